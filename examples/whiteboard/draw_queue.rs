@@ -22,11 +22,16 @@ impl DrawQueue {
     }
 }
 
+/// Returns whether the room commits commands faster than this app applies them. More drafts would only slow it down.
+pub fn is_backed_up(room: &Room) -> bool {
+    room.status().commit.0.saturating_sub(room.status().applied.0) >= ELEMENTS_PER_FRAME_MAX as u64
+}
+
 /// Proposes the next elements, as fast as the room commits them.
 pub fn draw_next(mut queue: ResMut<DrawQueue>, rooms: Query<&Room>, mut drafts: ResMut<Drafts>) {
     // A room knows whether this person may draw as soon as it knows its node.
     let Some(room) = rooms.single().ok().filter(|room| room.status().node.is_some()) else { return };
-    let free = PENDING_MAX.saturating_sub(room.status().pending);
+    let free = if is_backed_up(room) { 0 } else { PENDING_MAX.saturating_sub(room.status().pending) };
     let next = queue.0.len().min(free).min(ELEMENTS_PER_FRAME_MAX);
     let next = queue.0.drain(..next).collect::<Vec<_>>();
     if let Err(error) = add_all(next, room, &mut drafts) {

@@ -3,6 +3,7 @@
 use crate::{
     boards::BoardsPlugin,
     canvas::CanvasPlugin,
+    draw_queue,
     dropped_files::DroppedFilesPlugin,
     files,
     loading::LoadingPlugin,
@@ -35,7 +36,7 @@ pub const SIZE_PX: (u32, u32) = (1280, 800);
 /// The time per frame for applying other people's strokes. A window that was hidden for a long time catches up in a few
 /// slow frames instead of many smooth ones.
 const APPLY_BUDGET: Duration = Duration::from_millis(12);
-/// The same for a board that is loading. It may take half of the time, however slow the window is.
+/// The same for a board or a file that is loading. It may take half of the time, however slow the window is.
 const LOADING_BUDGET_MAX: Duration = Duration::from_millis(250);
 /// How often the window updates when nothing wakes it.
 const IDLE_INTERVAL: Duration = Duration::from_secs(2);
@@ -75,11 +76,11 @@ impl Plugin for WindowPlugin {
             .init_resource::<Theme>()
             .insert_resource(ApplyBudget(APPLY_BUDGET))
             .add_plugins(CanvasPlugin {
-                grid: !self.board_only,
+                board_only: self.board_only,
                 always_smooth: self.picture.is_some() && !self.board_only,
             });
         app.add_systems(First, choose_budget.after(TimeSystems));
-        wake_when_something_arrives(app);
+        app.insert_resource(AppWaker::new(waker(app)));
         if self.board_only {
             app.init_resource::<Toolbox>()
                 .init_resource::<Pointer>()
@@ -113,7 +114,7 @@ impl WindowPlugin {
 
 /// Chooses how much of a frame the room's commands may take.
 fn choose_budget(rooms: Query<&Room>, time: Res<Time<Real>>, mut budget: ResMut<ApplyBudget>) {
-    let is_loading = rooms.iter().any(|room| !room.is_caught_up());
+    let is_loading = rooms.iter().any(|room| !room.is_caught_up() || draw_queue::is_backed_up(room));
     let longest = if is_loading { LOADING_BUDGET_MAX } else { APPLY_BUDGET };
     // The last frame's commands count, too. So this approaches the time that everything else takes.
     budget.0 = (time.delta() / 2).clamp(APPLY_BUDGET, longest);
@@ -133,11 +134,10 @@ impl Wake for WindowWaker {
     }
 }
 
-fn wake_when_something_arrives(app: &mut App) {
-    if let Some(proxy) = app.world().get_resource::<EventLoopProxyWrapper>() {
-        let waker = Waker::from(Arc::new(WindowWaker((**proxy).clone())));
-        app.insert_resource(AppWaker::new(waker));
-    }
+/// Returns a waker that makes the window draw a frame.
+pub fn waker(app: &App) -> Waker {
+    let proxy = app.world().resource::<EventLoopProxyWrapper>();
+    Waker::from(Arc::new(WindowWaker((**proxy).clone())))
 }
 
 fn apply_window_theme(window: Single<&Window, With<PrimaryWindow>>, mut theme: ResMut<Theme>) {

@@ -22,7 +22,7 @@ pub struct Board {
     timelines: BTreeMap<NodeId, Timeline>,
     /// The shown strokes and shapes, from bottom to top.
     shown: BTreeSet<Rank>,
-    /// The shown pictures, from bottom to top. They lie beneath everything else.
+    /// The shown pictures, from bottom to top.
     pictures: BTreeSet<Rank>,
     changes: Changes,
     /// The hash of the shown strokes and shapes. An element added on top extends it; any other change clears it.

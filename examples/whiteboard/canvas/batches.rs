@@ -3,14 +3,14 @@
 use super::depth::Depth;
 use crate::board::{ElementId, Rank};
 use bevy::prelude::*;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The side of a cell, in board pixels.
 const CELL_PX: f32 = 1024.0;
 /// The maximum number of elements in a batch. Changing one of them rebuilds the batch.
 const ELEMENTS_MAX: usize = 128;
 /// The maximum cost of a batch, unless a single element is more expensive.
-const COST_MAX: u64 = 120_000;
+const COST_MAX: u64 = 240_000;
 /// The number of log entries whose translucent elements share a mesh.
 const ENTRIES_PER_RUN: i64 = 64;
 
@@ -19,8 +19,9 @@ const ENTRIES_PER_RUN: i64 = 64;
 pub enum Region {
     /// The opaque elements with their centre in a square of the board.
     Cell(i32, i32),
-    /// The translucent elements on neighbouring levels. They blend with what lies beneath, so their order counts.
-    Run(i64),
+    /// The translucent elements on neighbouring levels. They blend with what lies beneath, so their order counts. Each
+    /// picture on these levels starts another run.
+    Run(i64, Option<Rank>),
 }
 
 /// A batch's region, and its number there. Crowded cells have several batches.
@@ -67,12 +68,18 @@ pub struct BatchMesh {
 pub struct Batches {
     pub all: BTreeMap<BatchKey, Batch>,
     homes: BTreeMap<ElementId, (BatchKey, Rank)>,
+    pictures: BTreeSet<Rank>,
+}
+
+fn run((level, _): Rank) -> i64 {
+    level.entries().div_euclid(ENTRIES_PER_RUN)
 }
 
 impl Member {
-    fn region(&self) -> Region {
+    fn region(&self, pictures: &BTreeSet<Rank>) -> Region {
         if self.is_translucent {
-            return Region::Run(self.rank.0.entries().div_euclid(ENTRIES_PER_RUN));
+            let beneath = pictures.range(..self.rank).next_back().filter(|picture| run(**picture) == run(self.rank));
+            return Region::Run(run(self.rank), beneath.copied());
         }
         let cell = (self.area.center() / CELL_PX).floor().as_ivec2();
         Region::Cell(cell.x, cell.y)
@@ -84,12 +91,12 @@ impl Region {
     pub fn origin(self) -> Vec2 {
         match self {
             Self::Cell(x, y) => IVec2::new(x, y).as_vec2() * CELL_PX,
-            Self::Run(_) => Vec2::ZERO,
+            Self::Run(..) => Vec2::ZERO,
         }
     }
 
     pub fn is_translucent(self) -> bool {
-        matches!(self, Self::Run(_))
+        matches!(self, Self::Run(..))
     }
 }
 
@@ -114,7 +121,7 @@ impl Batch {
 impl Batches {
     /// Adds an element, or updates it. Its batch is outdated then.
     pub fn put(&mut self, member: Member, frame: u64, is_urgent: bool) {
-        let (id, region) = (member.rank.1, member.region());
+        let (id, region) = (member.rank.1, member.region(&self.pictures));
         let home = self.homes.get(&id).filter(|((old, _), rank)| *old == region && *rank == member.rank);
         let key = match home {
             Some((key, _)) => *key,
@@ -129,6 +136,15 @@ impl Batches {
         batch.area = Some(batch.area.map_or(member.area, |area| area.union(member.area)));
         batch.outdate(frame, is_urgent);
         self.homes.insert(id, (key, member.rank));
+    }
+
+    /// Sets the places of all pictures. Returns the elements that may belong to another run now.
+    pub fn split_at(&mut self, pictures: BTreeSet<Rank>) -> Vec<Rank> {
+        let runs: BTreeSet<_> = self.pictures.symmetric_difference(&pictures).copied().map(run).collect();
+        self.pictures = pictures;
+        let first = |run| (Region::Run(run, None), 0);
+        let batches = runs.into_iter().flat_map(|run| self.all.range(first(run)..first(run + 1)));
+        batches.flat_map(|(_, batch)| batch.elements.keys().copied()).collect()
     }
 
     /// Returns the first batch of a region that has space. A run has only one.
@@ -178,10 +194,10 @@ mod tests {
 
     #[test]
     fn an_element_belongs_to_the_cell_of_its_centre() {
-        let regions = [-7.0, -3.0, 1018.0, 1020.0].map(|x| member(1, x).region());
+        let regions = [-7.0, -3.0, 1018.0, 1020.0].map(|x| member(1, x).region(&default()));
         assert_eq!(regions, [-1, 0, 0, 1].map(|x| Region::Cell(x, 0)));
         let translucent = Member { is_translucent: true, ..member(130, 5_000.0) };
-        assert_eq!(translucent.region(), Region::Run(2));
+        assert_eq!(translucent.region(&default()), Region::Run(2, None));
     }
 
     #[test]
@@ -204,6 +220,17 @@ mod tests {
         assert_eq!(sizes.collect::<Vec<_>>(), [(3, 900, Some(7)), (1, 300, Some(7))]);
         assert!(batches.all.values().all(|batch| batch.urgent_in == Some(7)));
         assert_eq!(batches.ranks().count(), 4);
+    }
+
+    #[test]
+    fn translucent_elements_above_and_beneath_a_picture_have_separate_meshes() {
+        let mut batches = Batches::default();
+        let translucent = |index| Member { is_translucent: true, ..member(index, 0.0) };
+        [1, 3, 4, 100].into_iter().for_each(|index| batches.put(translucent(index), 0, false));
+        for (_, id) in batches.split_at([member(2, 0.0).rank].into()) {
+            batches.put(translucent(id.0), 1, false);
+        }
+        assert_eq!(batches.all.values().map(|batch| batch.elements.len()).collect::<Vec<_>>(), [1, 2, 1]);
     }
 
     #[test]

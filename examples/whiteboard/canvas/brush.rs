@@ -21,6 +21,12 @@ pub fn pieces(curve: Curve, tolerance: f32) -> u16 {
     (bend(curve) / (4.0 * tolerance)).sqrt().ceil().clamp(1.0, PIECES_MAX) as u16
 }
 
+/// Returns the same for an arc.
+pub fn arc_pieces(angle: f32, radius: f32, tolerance: f32) -> u32 {
+    let step = 2.0 * (1.0 - tolerance / radius).clamp(0.0, 1.0).acos();
+    (angle.abs() / step).ceil().max(1.0) as u32
+}
+
 /// Returns how far a curve is from a straight line that is travelled at constant speed.
 pub fn bend(curve: Curve) -> f32 {
     let [from, control, to] = curve.map(Vec2::from);
@@ -123,8 +129,7 @@ impl Canvas {
 
     /// Draws a sector of a disc, starting in the direction `from`.
     fn sector(&mut self, disc: &Disc, from: Vec2, angle: f32) {
-        let step = 2.0 * (1.0 - self.tolerance / disc.radius).clamp(0.0, 1.0).acos();
-        let steps = (angle.abs() / step).ceil().max(1.0) as u32;
+        let steps = arc_pieces(angle, disc.radius, self.tolerance);
         let mut last = self.corner(disc.middle + from * disc.radius);
         for i in 1..=steps {
             let direction = Rot2::radians(angle * i as f32 / steps as f32) * from;

@@ -1,10 +1,21 @@
 //! Which part of the infinite board the window shows.
 
-use bevy::{camera::ScalingMode, prelude::*, render::renderer::RenderAdapterInfo};
+use super::cache::Policy;
+use bevy::{
+    camera::{CameraMainTextureUsages, ScalingMode},
+    prelude::*,
+    render::{
+        render_resource::TextureUsages,
+        renderer::{RenderAdapterInfo, RenderDevice},
+    },
+    window::PrimaryWindow,
+};
 use wgpu_types::DeviceType;
 
 /// The minimum and maximum zoom.
 pub const ZOOM_RANGE: (f32, f32) = (0.1, 8.0);
+/// The greatest distance from the board's origin, in screen pixels. It lies far beyond all elements.
+const DISTANCE_MAX_PX: f32 = 5e8;
 
 /// The visible part of the board. Board coordinates are pixels at 100% zoom. `y` grows downwards, as on screen.
 #[derive(Resource, Clone, Copy, Debug, PartialEq)]
@@ -43,26 +54,71 @@ impl View {
     }
 }
 
+/// A [`View`] in whole screen pixels. Panning by whole pixels leaves the board's picture unchanged, so it can be reused.
+#[derive(Clone, Copy, Debug)]
+pub struct Sight {
+    /// The window, in screen pixels from the board's origin.
+    pub window: IRect,
+    /// Physical pixels per board pixel.
+    pub scale: f32,
+}
+
+impl Sight {
+    pub fn of(view: View, window: &Window) -> Self {
+        let scale = view.zoom * window.scale_factor();
+        let min = nearest_pixel(view.corner * scale);
+        Self { window: IRect { min, max: min + window.physical_size().as_ivec2() }, scale }
+    }
+
+    /// Returns the part of the board that the window shows.
+    pub fn area(self) -> Rect {
+        self.area_of(self.window)
+    }
+
+    pub fn area_of(self, pixels: IRect) -> Rect {
+        Rect { min: pixels.min.as_vec2() / self.scale, max: pixels.max.as_vec2() / self.scale }
+    }
+
+    /// Returns all pixels that an area of the board may touch.
+    pub fn pixels_around(self, area: Rect) -> IRect {
+        IRect { min: nearest_pixel(area.min * self.scale) - 2, max: nearest_pixel(area.max * self.scale) + 2 }
+    }
+}
+
+fn nearest_pixel(at: Vec2) -> IVec2 {
+    (at + 0.5).floor().clamp(Vec2::splat(-DISTANCE_MAX_PX), Vec2::splat(DISTANCE_MAX_PX)).as_ivec2()
+}
+
 #[derive(Component)]
 pub struct ViewCamera;
 
-pub fn spawn_camera(mut commands: Commands) {
-    let projection = OrthographicProjection {
-        scaling_mode: ScalingMode::WindowSize,
+/// Returns a projection with the camera in the top left corner. A sprite's `z` is exactly its value in the depth buffer.
+pub fn projection(scaling_mode: ScalingMode) -> Projection {
+    Projection::Orthographic(OrthographicProjection {
+        scaling_mode,
         viewport_origin: Vec2::new(0.0, 1.0),
+        near: -1.0,
+        far: 0.0,
         ..OrthographicProjection::default_2d()
-    };
-    commands.spawn((ViewCamera, Camera2d, Msaa::Sample4, Projection::Orthographic(projection)));
+    })
+}
+
+pub fn spawn_camera(mut commands: Commands) {
+    let usages = CameraMainTextureUsages::default().with(TextureUsages::COPY_DST);
+    commands.spawn((ViewCamera, Camera2d, Msaa::Sample4, usages, projection(ScalingMode::WindowSize)));
 }
 
 /// Applies the [`View`] to the camera.
-pub fn follow_view(view: Res<View>, mut cameras: Query<(&mut Transform, &mut Projection), With<ViewCamera>>) {
-    for (mut transform, mut projection) in &mut cameras {
-        if let Projection::Orthographic(projection) = &mut *projection {
-            projection.scale = view.zoom.recip();
-        }
-        transform.translation = Vec3::new(view.corner.x, -view.corner.y, transform.translation.z);
+pub fn follow_view(
+    (view, window): (Res<View>, Single<&Window, With<PrimaryWindow>>),
+    camera: Single<(&mut Transform, &mut Projection), With<ViewCamera>>,
+) {
+    let (mut transform, mut projection) = camera.into_inner();
+    if let Projection::Orthographic(projection) = &mut *projection {
+        projection.scale = view.zoom.recip();
     }
+    let corner = Sight::of(*view, &window).area().min;
+    transform.translation = Vec3::new(corner.x, -corner.y, 0.0);
 }
 
 /// Leaves edges as they are if there is no graphics card. Smoothing them would take most of a frame's time.
@@ -70,6 +126,11 @@ pub fn save_time(adapter: Res<RenderAdapterInfo>, mut camera: Single<&mut Msaa, 
     if adapter.device_type == DeviceType::Cpu {
         **camera = Msaa::Off;
     }
+}
+
+pub fn enable_cache(adapter: Res<RenderAdapterInfo>, device: Res<RenderDevice>, mut commands: Commands) {
+    let has_graphics_card = adapter.device_type != DeviceType::Cpu;
+    commands.insert_resource(Policy::new(has_graphics_card, device.limits().max_texture_dimension_2d));
 }
 
 #[cfg(test)]

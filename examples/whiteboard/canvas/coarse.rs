@@ -6,16 +6,15 @@ use super::{
 };
 use crate::board::{
     Pressure,
-    path::{self, Dab, Segment},
+    path::{self, Dab},
 };
-use bevy::math::{Rot2, Vec2};
+use bevy::math::Vec2;
 use std::f32::consts::PI;
 
-/// A line is a mere ribbon, with square ends and corners, if it is thinner than this many times the tolerance: a pixel on
-/// screen.
-const RIBBON_WIDTH_MAX: f32 = 10.0;
-/// The cosine of the sharpest turn that a ribbon makes with a single pair of corners, 60°.
-const TURN_COSINE_MIN: f32 = 0.5;
+/// A line has square ends and corners if it is thinner than this many times the tolerance: about a pixel on screen.
+const THIN_WIDTH_MAX: f32 = 15.0;
+/// The cosine of half the sharpest turn that a ribbon makes with a single pair of corners, 60°.
+const HALF_TURN_COSINE_MIN: f32 = 0.866;
 
 /// Tessellates a line. `pressures` is empty if all are even.
 pub fn line(points: &[(f32, f32)], pressures: &[Pressure], width: f32, tolerance: f32) -> Triangles {
@@ -25,18 +24,19 @@ pub fn line(points: &[(f32, f32)], pressures: &[Pressure], width: f32, tolerance
     let all = if pressures.is_empty() { &even } else { pressures };
     let dabs = thin_out(&path::dabs(points, all, width, |curve| brush::pieces(curve, tolerance)), tolerance);
     let widest = 2.0 * dabs.iter().map(|dab| dab.radius).fold(0.0, f32::max);
-    if widest < RIBBON_WIDTH_MAX * 2.0 * tolerance {
-        ribbon(&dabs)
-    } else if pressures.is_empty() {
-        let corners = dabs.iter().map(|dab| dab.center);
-        let path: Vec<_> = corners
-            .enumerate()
-            .map(|(nth, at)| if nth == 0 { Segment::Start(at) } else { Segment::Line(at) })
-            .collect();
-        tessellation::tessellate(&path, width, tolerance)
+    if widest < THIN_WIDTH_MAX * 2.0 * tolerance {
+        ribbon(&dabs, None)
+    } else if dabs.windows(2).all(|ends| widens_gently(ends[0], ends[1], tolerance)) {
+        ribbon(&dabs, Some(tolerance))
     } else {
         brush::paint(&dabs, tolerance)
     }
+}
+
+/// Returns whether a ribbon between two discs is within the tolerance of their outer tangents.
+fn widens_gently(from: Dab, to: Dab, tolerance: f32) -> bool {
+    let length_squared = Vec2::from(from.center).distance_squared(to.center.into());
+    from.radius.max(to.radius) * (to.radius - from.radius).powi(2) <= 2.0 * tolerance * length_squared
 }
 
 /// Drops the discs that lie on straight lines between others, within the tolerance.
@@ -81,8 +81,8 @@ impl Chord {
         }
         self.length = self.length.max(length);
         if length > tolerance {
-            let angle = (tolerance / length).asin();
-            let [right, left] = [-angle, angle].map(|angle| Rot2::radians(angle) * (way / length));
+            let sine = tolerance / length;
+            let [right, left] = [-sine, sine].map(|sine| Vec2::new((1.0 - sine * sine).sqrt(), sine).rotate(way));
             self.sides = Some(match self.sides {
                 None => [right, left],
                 Some([old_right, old_left]) => [
@@ -95,32 +95,35 @@ impl Chord {
     }
 }
 
-/// Draws two triangles for each straight piece.
-fn ribbon(dabs: &[Dab]) -> Triangles {
-    let mut triangles = Triangles::new();
-    let ways =
-        dabs.windows(2).map(|pair| (Vec2::from(pair[1].center) - Vec2::from(pair[0].center)).normalize_or_zero());
-    let ways: Vec<_> = ways.collect();
+/// Draws two triangles for each straight piece. With a tolerance, ends and corners are round within it.
+fn ribbon(dabs: &[Dab], tolerance: Option<f32>) -> Triangles {
+    let mut triangles = Triangles::with_capacity(2 * dabs.len(), 6 * dabs.len());
     let (Some(first), Some(last)) = (dabs.first(), dabs.last()) else { return triangles };
-    if ways.iter().all(|way| *way == Vec2::ZERO) {
-        // A square that is as large as the disc.
-        let half = first.radius * PI.sqrt() / 2.0;
-        pair(&mut triangles, Vec2::from(first.center) - Vec2::X * half, Vec2::Y * half);
-        pair(&mut triangles, Vec2::from(first.center) + Vec2::X * half, Vec2::Y * half);
-        return triangles;
-    }
-    let start = Vec2::from(first.center) - ways[0] * first.radius;
-    pair(&mut triangles, start, ways[0].perp() * first.radius);
+    let ways =
+        dabs.windows(2).map(|pair| (Vec2::from(pair[1].center) - Vec2::from(pair[0].center)).normalize_or(Vec2::X));
+    let ways: Vec<_> = ways.collect();
+    let [start, end] = [ways.first(), ways.last()].map(|way| way.copied().unwrap_or(Vec2::X));
+    // A square end is as large as half a disc.
+    let overhang = if tolerance.is_some() { 0.0 } else { PI / 4.0 };
+    pair(&mut triangles, Vec2::from(first.center) - start * first.radius * overhang, start.perp() * first.radius);
     for (dab, turn) in dabs[1..].iter().zip(ways.windows(2)) {
         let (center, middle) = (Vec2::from(dab.center), (turn[0] + turn[1]).normalize_or_zero());
-        if turn[0].dot(turn[1]) >= TURN_COSINE_MIN {
-            pair(&mut triangles, center, middle.perp() * (dab.radius / middle.dot(turn[0])));
+        let cosine = middle.dot(turn[0]);
+        if cosine >= HALF_TURN_COSINE_MIN && tolerance.is_none_or(|limit| dab.radius / cosine - dab.radius <= limit) {
+            pair(&mut triangles, center, middle.perp() * (dab.radius / cosine));
         } else {
-            turn.iter().for_each(|way| pair(&mut triangles, center, way.perp() * dab.radius));
+            // Pairs that rotate around the corner make it round.
+            let angle = turn[0].angle_to(turn[1]);
+            let steps = tolerance.map_or(1, |tolerance| brush::arc_pieces(angle, dab.radius, tolerance));
+            let turns = (0..=steps).map(|step| Vec2::from_angle(angle * step as f32 / steps as f32));
+            turns.for_each(|by| pair(&mut triangles, center, by.rotate(turn[0].perp()) * dab.radius));
         }
     }
-    let way = ways[ways.len() - 1];
-    pair(&mut triangles, Vec2::from(last.center) + way * last.radius, way.perp() * last.radius);
+    pair(&mut triangles, Vec2::from(last.center) + end * last.radius * overhang, end.perp() * last.radius);
+    for disc in [first, last].into_iter().filter_map(|dab| Some(tessellation::disc(dab.center, dab.radius, tolerance?)))
+    {
+        tessellation::append(&mut triangles, &disc, |at| at);
+    }
     triangles
 }
 

@@ -19,9 +19,9 @@ use std::{collections::BTreeSet, time::Duration};
 use web_time::Instant;
 
 /// How long a frame may build meshes.
-const BUDGET: Duration = Duration::from_millis(4);
-/// A window that is slow anyway may spend this share of a frame on them, up to the [`SLOW_BUDGET`].
-const SLOW_SHARE: u32 = 4;
+const BUDGET: Duration = Duration::from_millis(2);
+/// While the view rests, a slow window may spend this share of a frame on them, up to the [`SLOW_BUDGET`].
+const SLOW_SHARE: u32 = 2;
 const SLOW_BUDGET: Duration = Duration::from_millis(100);
 /// How long it may show changes that somebody has just made, so that nothing flickers when an element is dragged.
 const URGENT_BUDGET: Duration = Duration::from_millis(12);
@@ -75,8 +75,9 @@ pub fn draw_committed(
     let detail = committed.affordable(Detail::of(view.zoom * window.scale_factor()), sight);
     let frame = committed.frame;
     let began = Instant::now();
-    // Otherwise the window may have slept since the last frame.
-    let usual = if committed.is_behind { (time.delta() / SLOW_SHARE).clamp(BUDGET, SLOW_BUDGET) } else { BUDGET };
+    // A window that isn't behind may have slept since the last frame.
+    let may_be_slow = committed.is_behind && !view.is_changed();
+    let usual = if may_be_slow { (time.delta() / SLOW_SHARE).clamp(BUDGET, SLOW_BUDGET) } else { BUDGET };
     let mut done = 0;
     let jobs = committed.jobs(sight, detail);
     for (urgency, key) in &jobs {
@@ -94,7 +95,7 @@ pub fn draw_committed(
             entity.take().into_iter().for_each(|entity| commands.entity(entity).despawn());
         } else {
             let place = mesh.place(batch.bottom(|rank| depths.of(rank)));
-            let bundle = (Mesh2d(meshes.add(mesh.finish())), inks.get(key.0.is_translucent()), place);
+            let bundle = (mesh.footprint(), Mesh2d(meshes.add(mesh.finish())), inks.get(key.0.is_translucent()), place);
             entity = Some(match entity {
                 Some(entity) => commands.entity(entity).insert(bundle).id(),
                 None => commands.spawn(bundle).id(),
@@ -140,7 +141,9 @@ impl Committed {
         let hidden = self.hidden.symmetric_difference(&shown.hidden);
         let marked = hidden.chain(self.erasing.symmetric_difference(&shown.erasing));
         changed.extend(marked.filter_map(|id| Some((board.get(*id)?.level, *id))));
-        self.version = board.version();
+        if std::mem::replace(&mut self.version, board.version()) != board.version() {
+            changed.extend(self.batches.split_at(board.pictures().map(|(id, record)| (record.level, id)).collect()));
+        }
         if self.hidden != shown.hidden {
             self.hidden.clone_from(&shown.hidden);
         }

@@ -16,7 +16,7 @@ const NEW_STEPS: u32 = 1 << 16;
 const GAP: u32 = 64;
 /// The first element's step. Beneath it, there is space for elements that are sent to the bottom.
 const FIRST: u32 = 1 << 20;
-/// Everything in the stack is closer than this depth. The grid and the pictures are farther away.
+/// Everything in the stack is closer than this depth. The grid is farther away.
 const GROUND: f32 = 0.5;
 
 /// Where something lies between the back of the depth buffer, which is zero, and its front, which is one.

@@ -3,11 +3,12 @@
 use super::{
     camera::View,
     depth::Depth,
+    footprint::Footprint,
     ink::{InkMesh, Inks, Shade},
     tessellation::Triangles,
 };
 use crate::tools::Command;
-use bevy::{camera::visibility::NoFrustumCulling, prelude::*, window::PrimaryWindow};
+use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_egui::egui::Color32;
 
 /// The distance between dots at 100% zoom, in board pixels.
@@ -16,8 +17,11 @@ const SPACING_PX: f32 = 24.0;
 const DOT_PX: f32 = 1.6;
 
 /// The dots' entity, with the layout of its mesh.
-#[derive(Component)]
-pub struct Grid(Option<Layout>);
+#[derive(Component, Default)]
+pub struct Grid {
+    layout: Option<Layout>,
+    is_hidden: bool,
+}
 
 #[derive(Clone, Copy, PartialEq)]
 struct Layout {
@@ -26,34 +30,40 @@ struct Layout {
 }
 
 /// Shows or hides the dots.
-pub fn switch_grid(mut commands: MessageReader<Command>, mut grid: Single<&mut Visibility, With<Grid>>) {
+pub fn switch_grid(mut commands: MessageReader<Command>, mut grid: Single<&mut Grid>) {
     for _ in commands.read().filter(|command| **command == Command::SwitchGrid) {
-        grid.toggle_inherited_hidden();
+        **grid = Grid { layout: None, is_hidden: !grid.is_hidden };
     }
 }
 
 pub fn spawn_grid(mut commands: Commands, inks: Res<Inks>) {
-    commands.spawn((Grid(None), Mesh2d::default(), inks.get(false), Transform::default(), NoFrustumCulling));
+    commands.spawn((Grid::default(), Mesh2d::default(), inks.get(false), Transform::default(), Footprint::NOWHERE));
 }
 
 /// Rebuilds the mesh when the zoom or the window's size changes. Panning only moves it.
 pub fn lay_out_grid(
     view: Res<View>,
     window: Single<&Window, With<PrimaryWindow>>,
-    grid: Single<(&mut Grid, &mut Mesh2d, &mut Transform)>,
+    grid: Single<(Entity, &mut Grid, &mut Transform)>,
+    mut commands: Commands,
     mut meshes: ResMut<Assets<Mesh>>,
 ) {
-    let (mut grid, mut mesh, mut transform) = grid.into_inner();
+    let (entity, mut grid, mut transform) = grid.into_inner();
     let (spacing, fading) = spacing(view.zoom);
     let pair = 2.0 * spacing;
     let first = (view.corner / pair).floor() * pair;
     transform.translation = Vec3::new(first.x, -first.y, 0.0);
     let layout = Layout { zoom: view.zoom, size: window.size() };
-    if grid.0 == Some(layout) {
+    if grid.layout.replace(layout) == Some(layout) {
         return;
     }
-    grid.0 = Some(layout);
-    mesh.0 = meshes.add(dots(layout, spacing, fading));
+    if grid.is_hidden {
+        commands.entity(entity).insert(Footprint::NOWHERE);
+    } else {
+        let mesh = dots(layout, spacing, fading);
+        let everywhere = Footprint { area: Rect { min: Vec2::MIN, max: Vec2::MAX }, ..mesh.footprint() };
+        commands.entity(entity).insert((Mesh2d(meshes.add(mesh.finish())), everywhere));
+    }
 }
 
 /// Returns the distance between dots at a zoom level, in board pixels, and the opacity of every second dot.
@@ -64,26 +74,25 @@ fn spacing(zoom: f32) -> (f32, f32) {
     (spacing, (2.0 * on_screen - 1.0).clamp(0.0, 1.0))
 }
 
-fn dots(layout: Layout, spacing: f32, fading: f32) -> Mesh {
+fn dots(layout: Layout, spacing: f32, fading: f32) -> InkMesh {
     let Layout { zoom, size } = layout;
     let shade = |opacity| Shade::new(|theme| theme.faint(to_bevy(theme.tokens().grid), opacity), 1.0);
     let (strong, faint) = (shade(1.0), shade(fading));
     let half = DOT_PX / zoom / 2.0;
     let count = (size / (spacing * zoom)).ceil().as_ivec2() + IVec2::splat(3);
     let mut mesh = InkMesh::default();
+    let mut dot = Triangles { vertices: Vec::new(), indices: vec![0, 1, 2, 0, 2, 3] };
     for (row, column) in (0..count.y).flat_map(|row| (0..count.x).map(move |column| (row, column))) {
         let every_second = row % 2 != 0 || column % 2 != 0;
         if every_second && fading < 0.05 {
             continue;
         }
         let (x, y) = (column as f32 * spacing, row as f32 * spacing);
-        let dot = Triangles {
-            vertices: vec![[x - half, y - half], [x + half, y - half], [x + half, y + half], [x - half, y + half]],
-            indices: vec![0, 1, 2, 0, 2, 3],
-        };
+        dot.vertices.clear();
+        dot.vertices.extend([[x - half, y - half], [x + half, y - half], [x + half, y + half], [x - half, y + half]]);
         mesh.add(&dot, if every_second { faint } else { strong }, Depth::GRID);
     }
-    mesh.finish()
+    mesh
 }
 
 fn to_bevy(color: Color32) -> Color {

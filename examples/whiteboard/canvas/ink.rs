@@ -4,7 +4,7 @@
 //! who shares a mesh, and another theme changes no meshes. An element's own triangles have the same depth, and only the
 //! first one at a place is drawn: a translucent line that crosses itself has an even tone.
 
-use super::{depth::Depth, tessellation::Triangles};
+use super::{depth::Depth, footprint::Footprint, tessellation::Triangles};
 use crate::theme::Theme;
 use bevy::{
     asset::{RenderAssetUsages, uuid_handle},
@@ -152,6 +152,11 @@ impl InkMesh {
     /// Returns the number of corners.
     pub fn len(&self) -> usize {
         self.positions.len()
+    }
+
+    pub fn footprint(&self) -> Footprint {
+        let area = self.positions.iter().fold(Rect::EMPTY, |area, [x, y, _]| area.union_point(Vec2::new(*x, -y)));
+        Footprint { area, triangles: self.indices.len() / 3 }.moved(self.origin)
     }
 
     /// Returns where to put the mesh. Translucent meshes are drawn in the order of their depths.

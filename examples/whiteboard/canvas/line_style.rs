@@ -56,15 +56,15 @@ pub fn parts(kind: ShapeKind, line: &Stroke, look: &Look) -> Vec<Part> {
 }
 
 /// Tessellates the line of a shape.
-pub fn line(kind: ShapeKind, line: &Stroke, look: &Look, tolerance: f32) -> Triangles {
+pub fn line(kind: ShapeKind, line: &Stroke, look: &Look, width: f32, tolerance: f32) -> Triangles {
     let mut all = Triangles::new();
     let mut add = |triangles| tessellation::append(&mut all, &triangles, |at| at);
     for Part { points, dashes } in parts(kind, line, look) {
         match dashes {
-            None => add(tessellation::line(&points, &[], line.width(), tolerance)),
+            None => add(tessellation::line(&points, &[], width, tolerance)),
             Some((dash, gap)) => {
                 let dashes = split(&exact_pieces(&points), dash, dash + gap);
-                dashes.iter().for_each(|dash| add(tessellation::tessellate(dash, line.width(), tolerance)));
+                dashes.iter().for_each(|dash| add(tessellation::tessellate(dash, width, tolerance)));
             }
         }
     }

@@ -2,11 +2,13 @@
 
 mod batches;
 mod brush;
+mod cache;
 mod camera;
 mod coarse;
 mod committed;
 mod depth;
 mod detail;
+pub mod footprint;
 mod grid;
 pub mod hit;
 mod ink;
@@ -19,7 +21,7 @@ mod preview;
 mod tessellation;
 mod uncommitted;
 
-pub use camera::{View, ZOOM_RANGE};
+pub use camera::{View, ZOOM_RANGE, projection};
 pub use paint::{Layer, triangles};
 pub use preview::Shown;
 pub use tessellation::Triangles;
@@ -30,8 +32,8 @@ use bevy::{prelude::*, window::RequestRedraw};
 use depth::Depths;
 
 pub struct CanvasPlugin {
-    /// Whether to draw a grid of dots behind the strokes.
-    pub grid: bool,
+    /// Whether another camera takes a picture of the board alone. It needs no grid, and can't use the window's cache.
+    pub board_only: bool,
     /// Whether edges are smooth even without a graphics card.
     pub always_smooth: bool,
 }
@@ -44,7 +46,9 @@ pub enum CanvasSystems {
 
 impl Plugin for CanvasPlugin {
     fn build(&self, app: &mut App) {
-        app.add_plugins(ink::InkPlugin)
+        app.add_plugins((ink::InkPlugin, footprint::track_damage, cache::copy_in_renderer))
+            .init_resource::<cache::Plan>()
+            .init_resource::<cache::Copies>()
             .init_resource::<View>()
             .init_resource::<Shown>()
             .init_resource::<Depths>()
@@ -56,11 +60,12 @@ impl Plugin for CanvasPlugin {
                 Update,
                 (
                     (paint_background, ink::follow_theme),
-                    camera::follow_view,
+                    (camera::follow_view, grid::lay_out_grid),
                     preview::update_shown,
                     committed::draw_committed,
                     (uncommitted::draw_uncommitted, pictures::draw_pictures),
-                    redraw_while_waiting,
+                    cache::plan_frame,
+                    (cache::cull, cache::show_stretched, redraw_while_waiting),
                 )
                     .chain()
                     .in_set(CanvasSystems::Draw),
@@ -68,9 +73,9 @@ impl Plugin for CanvasPlugin {
         if !self.always_smooth {
             app.add_systems(PostStartup, camera::save_time);
         }
-        if self.grid {
-            app.add_systems(Startup, grid::spawn_grid)
-                .add_systems(Update, (grid::switch_grid, grid::lay_out_grid).in_set(CanvasSystems::Draw));
+        if !self.board_only {
+            app.add_systems(Startup, (grid::spawn_grid, camera::enable_cache))
+                .add_systems(Update, grid::switch_grid.in_set(CanvasSystems::Draw).before(grid::lay_out_grid));
         }
     }
 }

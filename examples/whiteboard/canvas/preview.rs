@@ -1,7 +1,7 @@
 //! The board as this person sees it: the committed elements, with their own drafts and everybody's drags applied on top.
 
 use crate::{
-    board::{Area, Board, Content, Drafts, ElementId, Preview, Rank, Record, Version},
+    board::{Area, Board, Content, Drafts, ElementId, Preview, Record, Version},
     presence::People,
     theme::ERASING_OPACITY,
     tools::Writing,
@@ -58,9 +58,7 @@ impl Shown {
         let drafts = drafts.filter(|(id, _)| !self.moving.contains_key(id));
         let moving = self.moving.iter().map(|(id, record)| (*id, record));
         let mut elements: Vec<_> = committed.chain(drafts).chain(moving).collect();
-        let rank =
-            |(id, record): &(ElementId, &Record)| -> (bool, Rank) { (!record.is_picture(), (record.level, *id)) };
-        elements.sort_by_key(rank);
+        elements.sort_by_key(|(id, record)| (record.level, *id));
         elements
     }
 }

@@ -90,9 +90,9 @@ fn bend(path: &[Segment]) -> f32 {
     bends.fold(0.0, f32::max)
 }
 
-fn disc((x, y): (f32, f32), radius: f32, tolerance: f32) -> Triangles {
+pub fn disc((x, y): (f32, f32), radius: f32, tolerance: f32) -> Triangles {
     let half_side = (1.0 - tolerance / radius).clamp(0.0, 1.0).acos();
-    let sides = (PI / half_side).ceil().max(8.0) as u32;
+    let sides = (PI / half_side).ceil().max(4.0) as u32;
     let corner = |side: u32| Vec2::from_angle(side as f32 / sides as f32 * TAU) * radius + Vec2::new(x, y);
     Triangles {
         vertices: (0..sides).map(|side| corner(side).to_array()).collect(),
@@ -164,9 +164,9 @@ mod tests {
     }
 
     /// Draws the union of the triangles.
-    fn by_triangles(stroke: &Stroke) -> Vec<u8> {
+    fn by_triangles(stroke: &Stroke, tolerance: f32) -> Vec<u8> {
         let mut paper = Paper::new();
-        let triangles = line(&stroke.points().collect::<Vec<_>>(), stroke.pressures(), stroke.width(), TOLERANCE_PX);
+        let triangles = line(&stroke.points().collect::<Vec<_>>(), stroke.pressures(), stroke.width(), tolerance);
         for corners in triangles.indices.chunks(3) {
             let mut triangle = PathBuilder::new();
             let mut corners = corners.iter().map(|&corner| triangles.vertices[corner as usize]);
@@ -223,13 +223,16 @@ mod tests {
         paper.coverage()
     }
 
-    /// Asserts that at most 1% of the inked pixels differ by more than 16 of 255.
+    /// Asserts that at most 1% of the inked pixels differ by more than 16 of 255, or by twice as much at 200 %.
     fn assert_alike(name: &str, stroke: &Stroke) {
-        let (ours, theirs) = (by_triangles(stroke), by_path(stroke));
-        let differing = ours.iter().zip(&theirs).filter(|(a, b)| a.abs_diff(**b) > 16).count();
+        let theirs = by_path(stroke);
         let inked = theirs.iter().filter(|coverage| **coverage > 0).count();
         assert!(inked > 0, "{name}: nothing was drawn");
-        assert!(differing * 100 <= inked, "{name}: {differing} of {inked} inked pixels differ");
+        for (tolerance, limit) in [(TOLERANCE_PX, 16), (2.0 * TOLERANCE_PX, 32)] {
+            let ours = by_triangles(stroke, tolerance);
+            let differing = ours.iter().zip(&theirs).filter(|(a, b)| a.abs_diff(**b) > limit).count();
+            assert!(differing * 100 <= inked, "{name}: {differing} of {inked} inked pixels differ for {tolerance}");
+        }
     }
 
     fn stroke(width: f32, points: impl IntoIterator<Item = (f32, f32)>) -> Stroke {
@@ -291,11 +294,12 @@ mod tests {
                 Ok(((x, y), Pressure(u.arbitrary()?)))
             });
             let presses = presses.collect::<Result<Vec<_>, arbtest::arbitrary::Error>>()?;
+            let tolerance = TOLERANCE_PX * u.choose(&[1.0, 2.0, 8.0])?;
             let even = u.arbitrary()?;
             let presses = presses.into_iter().map(|(at, press)| (at, if even { Pressure::EVEN } else { press }));
             for piece in Stroke::pressed([0; 3], width, presses).unwrap().pieces() {
                 let points: Vec<_> = piece.points().collect();
-                let vertices = line(&points, piece.pressures(), piece.width(), TOLERANCE_PX).vertices.len();
+                let vertices = line(&points, piece.pressures(), piece.width(), tolerance).vertices.len();
                 assert!(
                     vertices <= VERTICES_PER_COST * piece.cost() as usize,
                     "{vertices} > {} of {piece:?}",

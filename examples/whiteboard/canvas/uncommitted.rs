@@ -5,6 +5,7 @@ use super::{
     Depths, Shown, View,
     depth::{Depth, is_new},
     detail::Detail,
+    footprint::Footprint,
     ink::{InkMesh, Inks},
     paint::paint,
 };
@@ -31,6 +32,7 @@ pub struct Uncommitted(BTreeMap<ElementId, Drawn>);
 struct Drawn {
     entity: Entity,
     look: Look,
+    footprint: Footprint,
 }
 
 /// Everything that determines what an element looks like. It is redrawn only if its look changes.
@@ -69,25 +71,20 @@ pub fn draw_uncommitted(
         match uncommitted.0.get_mut(&id) {
             Some(drawn) if drawn.look == look => {}
             Some(drawn) if look.is_moved(&drawn.look) => {
-                commands.entity(drawn.entity).insert(look.mesh().place(look.depth));
+                drawn.footprint = drawn.footprint.moved(look.mesh().origin - drawn.look.mesh().origin);
+                commands.entity(drawn.entity).insert((look.mesh().place(look.depth), drawn.footprint));
                 drawn.look = look;
             }
             drawn => {
                 let mut mesh = look.mesh();
                 paint(&mut mesh, &look.drawn, look.opacity, look.depth, look.detail);
                 let (place, ink) = (mesh.place(look.depth), inks.get(look.opacity * look.drawn.look.opacity() < 1.0));
+                let footprint = mesh.footprint();
                 // Bevy logs an error for each empty mesh.
                 let mesh = if mesh.is_empty() { Mesh2d::default() } else { Mesh2d(meshes.add(mesh.finish())) };
-                match drawn {
-                    Some(drawn) => {
-                        commands.entity(drawn.entity).insert((mesh, ink, place));
-                        drawn.look = look;
-                    }
-                    None => {
-                        let entity = commands.spawn((mesh, ink, place)).id();
-                        uncommitted.0.insert(id, Drawn { entity, look });
-                    }
-                }
+                let entity = drawn.map_or_else(|| commands.spawn_empty().id(), |drawn| drawn.entity);
+                commands.entity(entity).insert((mesh, ink, place, footprint));
+                uncommitted.0.insert(id, Drawn { entity, look, footprint });
             }
         }
     }

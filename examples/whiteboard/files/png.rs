@@ -63,7 +63,7 @@ fn draw(canvas: &mut Pixmap, drawn: &Drawn, transform: Transform) {
             path.line_to(cx, cy);
             path.close();
         }
-        let (Layer::Fill([red, green, blue]) | Layer::Ink([red, green, blue]) | Layer::Words([red, green, blue])) =
+        let (Layer::Fill([red, green, blue]) | Layer::Ink([red, green, blue]) | Layer::Faint([red, green, blue], _)) =
             layer;
         let mut paint = Paint::default();
         paint.set_color_rgba8(red, green, blue, 255);

@@ -1,7 +1,7 @@
 //! Draws the picture of the board alone on a separate image, so that it doesn't depend on the window's size and scale.
 
 use super::{BoardComplete, Picture, finish, is_time, pixels};
-use crate::window::SIZE_PX;
+use crate::{canvas::projection, window::SIZE_PX};
 use bevy::{
     camera::{RenderTarget, ScalingMode},
     prelude::*,
@@ -48,15 +48,10 @@ struct TileCamera {
 fn spawn_tile_camera(mut commands: Commands, mut images: ResMut<Assets<Image>>) {
     let size = TILE_PX * OVERSAMPLING;
     let target = images.add(Image::new_target_texture(size.x, size.y, TextureFormat::Rgba8UnormSrgb, None));
-    let projection = OrthographicProjection {
-        scaling_mode: ScalingMode::Fixed { width: TILE_PX.x as f32, height: TILE_PX.y as f32 },
-        viewport_origin: Vec2::new(0.0, 1.0),
-        ..OrthographicProjection::default_2d()
-    };
     let picture = RgbImage::new(SIZE_PX.0, SIZE_PX.1);
     let tiles = TileCamera { target: target.clone(), captured_tiles: 0, copied_tiles: 0, picture };
     let camera = Camera { is_active: false, ..default() };
-    let projection = Projection::Orthographic(projection);
+    let projection = projection(ScalingMode::Fixed { width: TILE_PX.x as f32, height: TILE_PX.y as f32 });
     commands.spawn((tiles, Camera2d, camera, RenderTarget::Image(target.into()), Msaa::Off, projection));
 }
 

@@ -292,7 +292,7 @@ impl Edit<'_> {
     fn next_position(&self, is_up: bool) -> Option<StackPosition> {
         let mut others: Vec<(Rank, Rect)> = Vec::new();
         let mut selected: Vec<(Rank, Rect)> = Vec::new();
-        for (id, record) in self.shown.elements(self.board).into_iter().filter(|(_, record)| !record.is_picture()) {
+        for (id, record) in self.shown.elements(self.board) {
             let list = if self.selection.ids().contains(&id) { &mut selected } else { &mut others };
             list.push(((record.level, id), record.drawn.bounds()));
         }

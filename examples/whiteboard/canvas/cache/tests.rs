@@ -1,0 +1,85 @@
+//! Which entities a frame draws.
+
+use super::*;
+use crate::canvas::footprint::track_damage;
+
+/// A crowded board with two neighbours, an entity far from them, and one beyond the window's right edge.
+struct Scene {
+    app: App,
+    entities: [Entity; 4],
+}
+
+fn footprint(x: f32) -> Footprint {
+    Footprint { area: Rect::new(x, 100.0, x + 50.0, 150.0), triangles: 60_000 }
+}
+
+impl Scene {
+    fn new(has_graphics_card: bool) -> Self {
+        let mut app = App::new();
+        app.add_plugins(track_damage)
+            .insert_resource(Policy::new(has_graphics_card, 2_048))
+            .init_resource::<View>()
+            .init_resource::<Theme>()
+            .init_resource::<Time<Real>>()
+            .init_resource::<Assets<Image>>()
+            .init_resource::<Missed>()
+            .init_resource::<Plan>()
+            .init_resource::<Copies>()
+            .add_systems(Update, (plan_frame, cull).chain());
+        app.world_mut().spawn((Window::default(), PrimaryWindow));
+        let entities = [100.0, 140.0, 500.0, 1_300.0].map(|x| app.world_mut().spawn(footprint(x)).id());
+        let mut scene = Self { app, entities };
+        assert_eq!(scene.drawn_after(|_| {}), [0, 1, 2]);
+        scene
+    }
+
+    fn drawn_after(&mut self, change: impl FnOnce(&mut World)) -> Vec<usize> {
+        change(self.app.world_mut());
+        self.app.update();
+        (0..4).filter(|nth| self.app.world().get(self.entities[*nth]) == Some(&Visibility::Inherited)).collect()
+    }
+
+    fn is_stretched(&self) -> bool {
+        self.app.world().resource::<Plan>().stretched.is_some()
+    }
+}
+
+#[test]
+fn a_change_redraws_the_old_place_and_the_new_one() {
+    let mut scene = Scene::new(false);
+    let [first, ..] = scene.entities;
+    assert!(scene.drawn_after(|_| {}).is_empty());
+    assert_eq!(scene.drawn_after(|world| _ = world.entity_mut(first).insert(footprint(800.0))), [0, 1]);
+    assert_eq!(scene.drawn_after(|world| _ = world.entity_mut(first).insert(footprint(520.0))), [0, 2]);
+    assert_eq!(scene.drawn_after(|world| _ = world.despawn(first)), [2]);
+}
+
+#[test]
+fn panning_draws_only_what_comes_into_sight() {
+    let mut scene = Scene::new(false);
+    assert_eq!(scene.drawn_after(|world| world.resource_mut::<View>().corner.x = 200.3), [3]);
+    assert!(scene.drawn_after(|world| world.resource_mut::<View>().corner.x = 0.0).is_empty());
+    assert!(scene.drawn_after(|world| world.resource_mut::<View>().corner.x = f32::MAX).is_empty());
+}
+
+#[test]
+fn another_theme_or_a_missed_frame_redraws_everything() {
+    let mut scene = Scene::new(false);
+    assert_eq!(scene.drawn_after(|world| world.insert_resource(Theme::Dark)), [0, 1, 2]);
+    assert_eq!(scene.drawn_after(|world| world.resource::<Missed>().0.store(true, Ordering::Relaxed)), [0, 1, 2]);
+}
+
+#[test]
+fn a_crowded_board_is_stretched_until_the_zoom_rests() {
+    let mut scene = Scene::new(false);
+    assert!(scene.drawn_after(|world| world.resource_mut::<View>().zoom = 1.1).is_empty() && scene.is_stretched());
+    assert_eq!(scene.drawn_after(|world| world.resource_mut::<Time<Real>>().advance_by(ZOOM_REST)), [0, 1, 2]);
+    assert!(!scene.is_stretched());
+    assert_eq!(scene.drawn_after(|world| world.resource_mut::<View>().zoom = 0.5), [0, 1, 2, 3], "too far to stretch");
+}
+
+#[test]
+fn everything_is_drawn_if_that_is_cheap_or_the_window_is_too_large_to_cache() {
+    assert_eq!(Scene::new(true).drawn_after(|_| {}), [0, 1, 2]);
+    assert_eq!(Scene::new(false).drawn_after(|world| world.insert_resource(Policy::new(false, 1_500))), [0, 1, 2]);
+}
