@@ -2,18 +2,26 @@
 //!
 //! First build the whiteboard with `cargo build --release --all-features --example whiteboard`. Then run
 //! `cargo bench --all-features --bench board -- [PROGRAM [ELEMENTS]]`, to measure another whiteboard, or only boards up
-//! to a size. This needs a display; `xvfb-run -a` provides one.
+//! to a size. This needs a display; `xvfb-run -a` provides one. Joining a board is measured if coturn is installed.
 //!
 //! `cargo bench --all-features --bench board -- --drawing ELEMENTS` prints such a board as an Excalidraw file.
 
 mod drawing;
+mod join;
+#[path = "../bulk/line.rs"]
+mod line;
+#[path = "../../tests/relay/mod.rs"]
+#[allow(clippy::unwrap_used)]
+mod turn;
 
+use bevy_quorum::signaling::SignalingServer;
 use serde_json::Value;
 use std::{
     env, fs,
     io::{BufRead, BufReader},
+    net::Ipv4Addr,
     path::{Path, PathBuf},
-    process::{Child, Command, Stdio},
+    process::{Child, ChildStdout, Command, Stdio},
 };
 
 /// The number of elements on each board.
@@ -33,11 +41,14 @@ fn main() {
     };
     println!("{}", program.display());
     let limit = arguments.get(1).map_or(usize::MAX, |limit| limit.parse().expect("ELEMENTS is a number"));
+    let signaling = SignalingServer::start((Ipv4Addr::LOCALHOST, 0)).expect("a port is free");
+    let url = signaling.url();
     for count in BOARDS.into_iter().filter(|count| *count <= limit) {
         let folder = tempfile::tempdir().expect("a temporary folder can be created");
-        let drawn = if count > 0 { draw(&program, folder.path(), count) } else { 0 };
+        let drawn = if count > 0 { draw(&program, folder.path(), &url, count) } else { 0 };
         println!("{drawn} elements");
-        measure(&program, folder.path());
+        measure(&program, folder.path(), &url);
+        join::measure(&program, folder.path(), &url);
     }
 }
 
@@ -49,43 +60,56 @@ fn built_whiteboard() -> PathBuf {
 }
 
 /// Fills a board without a window. Returns how many elements it has then.
-fn draw(program: &Path, folder: &Path, count: usize) -> u64 {
+fn draw(program: &Path, folder: &Path, signaling: &str, count: usize) -> u64 {
     let file = folder.join("board.excalidraw");
     fs::write(&file, drawing::of(count).to_string()).expect("the temporary folder is writable");
-    let mut whiteboard = start(program, &folder.join("board"), &["--headless", "--status-json", "--open"], Some(&file));
-    let drawn = lines(&mut whiteboard).find_map(|status| {
+    let options = ["--headless", "--status-json", "--signal", signaling, "--open", &file.to_string_lossy()];
+    let drawn = Whiteboard::start(program, &folder.join("board"), &options).reports().find_map(|status| {
         let elements = status["elements"].as_object().into_iter().flatten();
         let drawn = elements.filter_map(|(_, count)| count.as_u64()).sum();
         (status["pending"] == 0 && drawn > 0).then_some(drawn)
     });
-    whiteboard.kill().expect("a process can be killed");
-    whiteboard.wait().expect("a killed process ends");
     drawn.expect("the whiteboard draws the file")
 }
 
 /// Opens the board in a window and prints what the whiteboard reports.
-fn measure(program: &Path, folder: &Path) {
-    let mut whiteboard = start(program, &folder.join("board"), &["--measure"], None);
-    for line in lines(&mut whiteboard) {
-        println!("  {line}");
+fn measure(program: &Path, folder: &Path, signaling: &str) {
+    let mut whiteboard = Whiteboard::start(program, &folder.join("board"), &["--measure", "--signal", signaling]);
+    whiteboard.reports().for_each(|report| println!("  {report}"));
+    assert!(whiteboard.process.wait().expect("the whiteboard ends").success(), "the whiteboard failed");
+}
+
+/// A running whiteboard. Dropping it kills the process.
+struct Whiteboard {
+    process: Child,
+    output: BufReader<ChildStdout>,
+}
+
+impl Whiteboard {
+    fn start(program: &Path, folder: &Path, options: &[&str]) -> Self {
+        let mut process = Command::new(program)
+            .args(options)
+            .arg("--data")
+            .arg(folder)
+            .stdout(Stdio::piped())
+            .spawn()
+            .expect("`cargo build --release --all-features --example whiteboard` has built the whiteboard");
+        Self { output: BufReader::new(process.stdout.take().expect("stdout is piped")), process }
     }
-    assert!(whiteboard.wait().expect("the whiteboard ends").success(), "the whiteboard failed");
+
+    fn lines(&mut self) -> impl Iterator<Item = String> {
+        (&mut self.output).lines().map_while(Result::ok)
+    }
+
+    /// Returns the JSON lines that it prints.
+    fn reports(&mut self) -> impl Iterator<Item = Value> {
+        self.lines().filter_map(|line| serde_json::from_str(&line).ok())
+    }
 }
 
-fn start(program: &Path, folder: &Path, options: &[&str], file: Option<&Path>) -> Child {
-    Command::new(program)
-        .args(options)
-        .args(file)
-        .arg("--data")
-        .arg(folder)
-        .args(["--listen", "127.0.0.1:0"])
-        .stdout(Stdio::piped())
-        .spawn()
-        .expect("`cargo build --release --all-features --example whiteboard` has built the whiteboard")
-}
-
-/// Returns the JSON lines that a whiteboard prints.
-fn lines(whiteboard: &mut Child) -> impl Iterator<Item = Value> + use<> {
-    let output = BufReader::new(whiteboard.stdout.take().expect("stdout is piped"));
-    output.lines().map_while(Result::ok).filter_map(|line| serde_json::from_str(&line).ok())
+impl Drop for Whiteboard {
+    fn drop(&mut self) {
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
 }

@@ -1,8 +1,8 @@
-//! A Bevy page that shows a single square, as a baseline for the whiteboard's page.
+//! A Bevy page that shows a single square, which the wheel moves, as a baseline for the whiteboard's page.
 
 #[cfg(target_arch = "wasm32")]
 fn main() {
-    use bevy::prelude::*;
+    use bevy::{input::mouse::AccumulatedMouseScroll, prelude::*, window::RequestRedraw, winit::WinitSettings};
     use js_sys::{Function, Reflect};
     use wasm_bindgen::JsCast;
 
@@ -12,10 +12,16 @@ fn main() {
         commands.spawn(Sprite::from_color(Color::BLACK, Vec2::splat(100.0)));
     }
 
+    fn pan(wheel: Res<AccumulatedMouseScroll>, mut square: Single<&mut Transform, With<Sprite>>) {
+        square.translation.y -= wheel.delta.y;
+    }
+
     /// Hides the loading screen after the same number of frames as the whiteboard.
-    fn uncover(mut frames: Local<u32>) {
+    fn uncover(mut frames: Local<u32>, mut redraw: MessageWriter<RequestRedraw>) {
         *frames = frames.saturating_add(1);
-        if *frames == 2 {
+        if *frames < 2 {
+            redraw.write(RequestRedraw);
+        } else if *frames == 2 {
             let page = Reflect::get(&js_sys::global(), &"quorumPage".into());
             let ready = page.and_then(|page| Reflect::get(&page, &"ready".into()));
             if let Some(ready) = ready.ok().and_then(|ready| ready.dyn_into::<Function>().ok()) {
@@ -27,8 +33,9 @@ fn main() {
     let window = Window { canvas: Some("#board".into()), fit_canvas_to_parent: true, ..default() };
     App::new()
         .add_plugins(DefaultPlugins.set(WindowPlugin { primary_window: Some(window), ..default() }))
+        .insert_resource(WinitSettings::desktop_app())
         .add_systems(Startup, show)
-        .add_systems(Update, uncover)
+        .add_systems(Update, (pan, uncover))
         .run();
 }
 

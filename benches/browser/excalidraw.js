@@ -6,4 +6,4 @@ import { createElement } from "react";
 import { createRoot } from "react-dom/client";
 
 const initialData = fetch("/drawing").then((drawing) => drawing.json());
-createRoot(document.getElementById("root")).render(createElement(Excalidraw, { initialData }));
+createRoot(document.getElementById("root")).render(createElement(Excalidraw, { initialData, handleKeyboardGlobally: true }));

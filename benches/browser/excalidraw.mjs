@@ -1,204 +1,199 @@
-// Compares the whiteboard with Excalidraw on a large board: how long it takes until input is visible, and how busy the
-// page's main thread is in the meantime. Without a graphics card, WebGL takes most of the time, so compare that with the
-// bare page.
+// Compares the whiteboard with Excalidraw on a large board: how long it takes until input is visible, and until the
+// picture is complete. Without a graphics card, WebGL takes most of the time, so compare that with the bare page.
 
+import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { Board, Host, Native, chromium, cleanUp, folder, onCleanUp } from "../../tests/browser/lab.mjs";
+import { Board, Host, Native, cleanUp, folder, onCleanUp } from "../../tests/browser/lab.mjs";
 import { LARGE } from "./page.mjs";
+import { memoryMb, processorSeconds } from "./processes.mjs";
 import { percentile } from "./table.mjs";
 
 /** The drawing that both show, as an Excalidraw file. */
 const DRAWING = process.env.QUORUM_DRAWING;
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
-const STEPS = Number(process.env.STEPS ?? 15);
-/** Both draw the last changes within this time, and the whiteboard prepares finer meshes. */
-const PAUSE_MS = 150;
-/** The keys that show everything, which is 10 % of the board's size, and the middle at 100 %. Both have the same. */
-const ZOOMS = { 0.1: ["Shift", "Digit1"], 1: ["Control", "Digit0"] };
-const CENTER = [LARGE.width / 2, LARGE.height / 2];
+/** An even number, so that the view ends where it began. */
+const STEPS = 2 * Math.ceil((process.env.STEPS ?? 4) / 2);
+const NOTCH_PX = 60;
+const [X, Y] = [LARGE.width / 2, LARGE.height / 2];
 
-/** Frames come as soon as they are drawn, so that waiting for the screen doesn't count. */
-const UNLIMITED = { args: ["--disable-frame-rate-limit", "--disable-gpu-vsync"] };
+/** How far the wheel turns to zoom by a tenth: in from 10 %, and out from 100 %. */
+const ZOOM_STEPS = { whiteboard: { 0.1: -50, 1: 56 }, excalidraw: { 0.1: -1, 1: 10 } };
 
+/** Each action yields after every input that is measured. */
 const ACTIONS = {
-    async pan(page, step) {
-        await page.mouse.wheel({ deltaY: step % 2 ? -60 : 60 });
+    /** Up and down. */
+    async *pan({ page }) {
+        for (let step = 0; step < STEPS; step++) yield page.mouse.wheel({ deltaY: step % 2 ? -NOTCH_PX : NOTCH_PX });
     },
-    async zoom(page, step) {
-        // First in, because neither can zoom out any further.
+    /** Pans to parts of the board that haven't been in sight for a while, so that their pixels aren't cached. */
+    async *explore({ page }) {
+        for (const deltaY of [-700, -700, 700, 700 - STEPS * NOTCH_PX]) {
+            await page.mouse.wheel({ deltaY });
+            await finishStep(page);
+        }
+        for (let step = 0; step < STEPS; step++) yield page.mouse.wheel({ deltaY: NOTCH_PX });
+    },
+    async *zoom({ page, name }, zoom) {
         await page.keyboard.down("Control");
-        await page.mouse.wheel({ deltaY: step % 2 ? 60 : -60 });
+        await finishStep(page);
+        for (let step = 0; step < STEPS; step++) yield page.mouse.wheel({ deltaY: ZOOM_STEPS[name][zoom] * (-1) ** step });
         await page.keyboard.up("Control");
+    },
+    async *stroke({ page }) {
+        await page.keyboard.press("p");
+        await page.mouse.down();
+        await finishStep(page);
+        for (let step = 1; step <= STEPS; step++) yield page.mouse.move(X + (180 * step) / STEPS, Y + (step % 2) * 60);
+        await page.mouse.up();
+        await finishStep(page);
+        await withControl(page, () => page.keyboard.press("z"));
     },
 };
 
 export async function excalidraw(table, browsers) {
-    if (!browsers.chromium) return;
     const count = JSON.parse(readFileSync(DRAWING)).elements.length;
-    table.heading(`time until input is visible, with ${count} elements at ${LARGE.width}×${LARGE.height}`);
-    const [whiteboard, bare] = await openBoard(count);
-    const pages = { whiteboard, excalidraw: await openExcalidraw() };
-    await table.measure("bare_page: a frame", () => measure(bare, "pan"), milliseconds);
-    await bare.close();
-    for (const zoom of Object.keys(ZOOMS)) {
-        for (const action of Object.keys(ACTIONS)) {
-            await compare(table, pages, count, zoom, ["visible", (page) => measure(page, action)], action);
-            await compare(table, pages, count, zoom, ["main thread", (page) => measureWork(page, action)], action);
+    for (const [browser, launch] of Object.entries(browsers)) {
+        table.heading(`${browser}, with ${count} elements at ${LARGE.width}×${LARGE.height}`);
+        const host = await Host.start();
+        await table.measure("bare_page: a frame", async () => measureBarePage(await launch(), host), milliseconds);
+        const apps = [await openBoard(await launch(), host, count), await openExcalidraw(await launch())];
+        for (const zoom of [0.1, 1]) {
+            for (const { name, page } of apps) {
+                await zoomTo(page, zoom);
+                table.row(`${name}: picture at ${zoom * 100} %`, await new Board(page).picture(`${browser} ${name} ${zoom}`));
+            }
+            for (const action of Object.keys(ACTIONS)) {
+                await compare(table, apps, action, zoom, `elements=${count} action=${action} zoom=${zoom}`);
+                assert.equal(await apps[1].page.$eval(".reset-zoom-button", (button) => button.textContent), `${zoom * 100}%`);
+            }
+            const { page, emptyMb } = apps[0];
+            table.row("whiteboard: memory above an empty board", `${Math.ceil(memoryMb(pid(page)) - emptyMb)} MB`);
         }
+        await measureBytes(table, apps[0].page);
+        await cleanUp();
     }
-    await cleanUp();
 }
 
-/** Measures both pages in turns, and prints the medians and their ratio. */
-async function compare(table, pages, count, zoom, [part, take], action) {
-    const times = { whiteboard: [], excalidraw: [] };
+/** Measures both apps in turns, and prints the medians and their ratios. */
+async function compare(table, apps, action, zoom, label) {
+    const steps = apps.map(() => []);
     for (let round = 0; round < ROUNDS; round++) {
-        for (const [name, page] of Object.entries(pages)) {
-            await zoomTo(page, zoom);
-            times[name].push(...(await take(page)));
-        }
+        for (const [index, app] of apps.entries()) steps[index].push(...(await measure(app, action, zoom)));
     }
-    const medians = {};
-    for (const [name, all] of Object.entries(times)) {
-        const label = `${name}: ${action} at ${zoom * 100} %, ${part}`;
-        medians[name] = await table.measure(label, async () => all, milliseconds);
+    for (const part of ["visible", "complete", "processor"]) {
+        const [ours, theirs] = steps.map((all) => milliseconds(all.map((step) => step[part])));
+        table.row(`${action}, ${part}`, `whiteboard ${ours.text}   excalidraw ${theirs.text}`);
+        table.ratio(`board/excalidraw ${label}${part === "visible" ? "" : ` ${part}`}:`, theirs.value, ours.value);
     }
-    const label = `board/excalidraw elements=${count} action=${action} zoom=${zoom} ${part}`;
-    table.ratio(label, medians.excalidraw, medians.whiteboard);
+    const frames = steps[0].flatMap((step) => step.frames);
+    const most = (part) => Math.max(...frames.map((frame) => frame[part]));
+    const { text } = milliseconds(frames.map((frame) => frame.ms));
+    table.row(`${action}, whiteboard's frames`, `main thread ${text}, up to ${most("calls")} draw calls and ${most("triangles")} triangles`);
 }
 
+async function measure(app, action, zoom) {
+    const [{ page }, steps] = [app, []];
+    await page.mouse.move(X, Y);
+    await finishStep(page);
+    for await (const _ of ACTIONS[action](app, zoom)) {
+        const { changes, frames, processor } = await finishStep(page);
+        assert.ok(changes.length > 0, `${app.name} shows each ${action}`);
+        steps.push({ visible: changes[0], complete: changes.at(-1), processor, frames });
+    }
+    await finishStep(page);
+    return steps;
+}
+
+/** The processor time that each page's browser had used at the end of its last step. */
+const used = new WeakMap();
+
+async function finishStep(page) {
+    const [before, step] = [used.get(page), await page.evaluate(() => window.finishStep())];
+    used.set(page, processorSeconds(pid(page)));
+    return { ...step, processor: 1000 * (used.get(page) - before) };
+}
+
+/** Prints what a page sends to one peer during a gesture with 60 points, including previews and heartbeats. */
+async function measureBytes(table, page) {
+    for (const [gesture, key] of [["stroke", "p"], ["drag", "v"]]) {
+        await page.keyboard.press(key);
+        await page.mouse.move(X, Y);
+        await finishStep(page);
+        await page.mouse.down();
+        for (let point = 1; point < 60; point++) await page.mouse.move(X + 2 * point, Y + 20 * Math.sin(point / 5));
+        await page.mouse.up();
+        table.row(`whiteboard: sent for a ${gesture}`, `${(await finishStep(page)).sent} bytes`);
+    }
+}
+
+async function measureBarePage(browser, host) {
+    const page = await open(browser, `${host.url}/bare_page/`);
+    await page.waitForFunction(async () => (await window.finishStep()).frames.length > 0);
+    const steps = await measure({ name: "bare_page", page }, "pan");
+    await page.close();
+    return steps.map((step) => step.visible);
+}
+
+/** Zooms out from the board's origin, where the drawing begins, or back in to the drawing's middle. */
 async function zoomTo(page, zoom) {
-    const [modifier, key] = ZOOMS[zoom];
-    await page.bringToFront();
-    await page.mouse.move(...CENTER);
-    await page.keyboard.down(modifier);
-    await page.keyboard.press(key);
-    await page.keyboard.up(modifier);
-    await pause();
+    await page.mouse.move(1, 1);
+    await finishStep(page);
+    await withControl(page, async () => {
+        if (zoom === 1) return page.keyboard.press("Digit0");
+        for (let turn = 0; turn < 12; turn++) await page.mouse.wheel({ deltaY: 400 });
+    });
+    // The edges of the window may still change after its middle is complete.
+    while ((await finishStep(page)).frames.length > 1);
 }
 
-/** Opens a page that joins a board with the drawing, and an empty Bevy page. */
-async function openBoard(count) {
-    const host = await Host.start();
-    const signal = ["--signal", host.url.replace("http", "ws")];
-    const native = Native.start(["--headless", "--data", await folder(), "--open", DRAWING, ...signal]);
-    const { hash } = new URL(await native.link());
-    const total = ({ elements }) => Object.values(elements).reduce((sum, kind) => sum + kind, 0);
-    await native.wait("the drawing", (status) => status.pending === 0 && total(status) === count);
-    const browser = await chromium(UNLIMITED);
-    const board = await Board.open(browser, `${host.url}/${hash}`, { viewport: LARGE, prepare });
-    await board.wait("the drawing", (status) => total(status) === count);
-    const bare = await browser.newPage();
-    await bare.setViewport(LARGE);
-    await prepare(bare);
-    await bare.goto(`${host.url}/bare_page/`);
-    await bare.waitForSelector("#board");
-    return [board.page, bare];
+async function withControl(page, action) {
+    await page.keyboard.down("Control");
+    await action();
+    await finishStep(page);
+    await page.keyboard.up("Control");
+}
+
+/** Opens an empty board in a page. A native peer then adds the drawing. */
+async function openBoard(browser, host, count) {
+    const board = new Board(await open(browser, `${host.url}/whiteboard/?status-json&name=Ada`));
+    await board.wait("a leader", (status) => status.role === "leader");
+    await finishStep(board.page);
+    const emptyMb = memoryMb(pid(board.page));
+    Native.start([await board.link(), "--headless", "--data", await folder(), "--open", DRAWING]);
+    await board.wait("the drawing", ({ elements }) => Object.values(elements).reduce((sum, kind) => sum + kind, 0) === count);
+    return { name: "whiteboard", page: board.page, emptyMb };
 }
 
 /** Opens the drawing as the whiteboard saves it, because the file may lack fields that Excalidraw needs. */
-async function openExcalidraw() {
+async function openExcalidraw(browser) {
     const [data, saved] = [await folder(), join(await folder(), "saved.excalidraw")];
     const convert = ["--headless", "--data", data, "--open", DRAWING, "--export", saved];
     await promisify(execFile)(process.env.QUORUM_WHITEBOARD, convert);
     const { serve } = await import("../../tests/excalidraw/site.mjs");
     const { server, url } = await serve(fileURLToPath(new URL("excalidraw.js", import.meta.url)), { "/drawing": readFileSync(saved) });
     onCleanUp(async () => server.close());
-    const page = await (await chromium(UNLIMITED)).newPage();
+    const page = await open(browser, url);
+    await page.waitForSelector(".reset-zoom-button");
+    return { name: "excalidraw", page };
+}
+
+async function open(browser, url) {
+    const page = await browser.newPage();
     await page.setViewport(LARGE);
-    await prepare(page);
+    await page.evaluateOnNewDocument(new Function(readFileSync(new URL("frames.js", import.meta.url), "utf8")));
     await page.goto(url);
-    await page.waitForSelector("canvas.interactive");
     return page;
 }
 
-async function prepare(page) {
-    await page.evaluateOnNewDocument(watch);
-}
-
-/** Repeats an action. Returns the times until it was visible, in milliseconds. The first one isn't counted. */
-async function measure(page, action) {
-    const times = [];
-    await page.evaluate(() => (window.isWatched = true));
-    for (let step = 0; step <= STEPS; step++) {
-        const visible = page.evaluate(() => window.untilVisible());
-        // The page listens before it gets the input, because both use the same connection.
-        await ACTIONS[action](page, step);
-        times.push(await visible);
-        await pause();
-    }
-    await page.evaluate(() => (window.isWatched = false));
-    return times.slice(1);
-}
-
-/** Repeats an action without looking at the picture. Returns how long the main thread works each time. */
-async function measureWork(page, action) {
-    const times = [];
-    for (let step = 0; step < STEPS; step++) {
-        const { TaskDuration: before } = await page.metrics();
-        await ACTIONS[action](page, step);
-        await pause();
-        times.push(((await page.metrics()).TaskDuration - before) * 1000);
-    }
-    return times;
-}
-
-function pause() {
-    return new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+function pid(page) {
+    return page.browser().process().pid;
 }
 
 function milliseconds(values) {
     const [p50, p95] = [percentile(values, 50), percentile(values, 95)];
-    return { text: `p50 ${p50.toFixed(1)} ms   p95 ${p95.toFixed(1)} ms   (${values.length} times)`, value: p50 };
-}
-
-/** Runs in the page before its own scripts. After each frame, it looks whether the middle of the page has changed. */
-function watch() {
-    const [WIDTH, HEIGHT] = [640, 400];
-    const copy = new OffscreenCanvas(WIDTH, HEIGHT).getContext("2d", { willReadFrequently: true });
-    // Nothing on the bare page ever changes, so each frame counts.
-    const hasContent = !location.pathname.startsWith("/bare_page");
-    let last, changed;
-
-    /** Returns the middle of all canvases, or nothing if none has been drawn in this frame. */
-    const read = () => {
-        copy.clearRect(0, 0, WIDTH, HEIGHT);
-        for (const canvas of document.querySelectorAll("canvas")) {
-            copy.drawImage(canvas, (WIDTH - canvas.width) / 2, (HEIGHT - canvas.height) / 2);
-        }
-        const pixels = new Uint32Array(copy.getImageData(0, 0, WIDTH, HEIGHT).data.buffer);
-        return pixels[0] === 0 ? undefined : pixels;
-    };
-
-    // WebGL's picture can be read only until the end of the frame in which it was drawn.
-    const request = window.requestAnimationFrame.bind(window);
-    const look = () => {
-        const now = window.isWatched ? read() : undefined;
-        const isSame = () => hasContent && last?.every((pixel, index) => pixel === now[index]);
-        if (!now || isSame()) return;
-        last = now;
-        changed?.();
-    };
-    window.requestAnimationFrame = (draw) => request((time) => {
-        draw(time);
-        look();
-    });
-
-    window.untilVisible = () => new Promise((resolve, reject) => {
-        setTimeout(() => reject(new Error("the picture doesn't change")), 20_000);
-        const begin = () => {
-            const since = performance.now();
-            changed = () => {
-                changed = undefined;
-                resolve(performance.now() - since);
-            };
-            const wait = () => changed && window.requestAnimationFrame(wait);
-            wait();
-        };
-        addEventListener("wheel", begin, { capture: true, once: true });
-    });
+    return { text: `p50 ${p50.toFixed(1)} ms, p95 ${p95.toFixed(1)} ms`, value: p50 };
 }

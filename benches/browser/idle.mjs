@@ -1,9 +1,8 @@
 // The CPU time of an idle board.
 
-import { execFileSync } from "node:child_process";
-import { readFile, readdir } from "node:fs/promises";
 import { Host, Native, display, folder, cleanUp } from "../../tests/browser/lab.mjs";
 import { LARGE, Page } from "./page.mjs";
+import { processorSeconds } from "./processes.mjs";
 
 /** The length of the measurement, in milliseconds. */
 const MEASURED_MS = Number(process.env.IDLE_SECONDS ?? 10) * 1000;
@@ -50,12 +49,9 @@ async function whiteboard(launch) {
 /** Returns the share of one core that a process and all its descendants use. */
 async function used(root) {
     await sleep(PAUSE_MS);
-    const [before, since] = [await ticks(root), performance.now()];
+    const [before, since] = [processorSeconds(root), performance.now()];
     await sleep(MEASURED_MS);
-    const after = await ticks(root);
-    const seconds = (performance.now() - since) / 1000;
-    const spent = [...after].reduce((sum, [pid, ticks]) => sum + ticks - (before.get(pid) ?? 0), 0);
-    return spent / ticksPerSecond() / seconds;
+    return (1000 * (processorSeconds(root) - before)) / (performance.now() - since);
 }
 
 function sleep(time) {
@@ -64,26 +60,4 @@ function sleep(time) {
 
 function share(value) {
     return { text: `${(value * 100).toFixed(1)}% of a core`, value };
-}
-
-/** Returns the clock ticks, user and system, of a process and its descendants by process id. */
-async function ticks(root) {
-    const processes = new Map();
-    for (const pid of (await readdir("/proc")).filter((name) => /^\d+$/.test(name))) {
-        // The process may have ended meanwhile.
-        const text = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => undefined);
-        if (text) processes.set(Number(pid), stat(text));
-    }
-    const below = (pid) => pid === root || (processes.has(pid) && below(processes.get(pid).parent));
-    return new Map([...processes].filter(([pid]) => below(pid)).map(([pid, { ticks }]) => [pid, ticks]));
-}
-
-/** Parses the fields after the program's name, which is in parentheses and may contain spaces. */
-function stat(text) {
-    const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
-    return { parent: Number(fields[1]), ticks: Number(fields[11]) + Number(fields[12]) };
-}
-
-function ticksPerSecond() {
-    return Number(execFileSync("getconf", ["CLK_TCK"], { encoding: "utf8" }));
 }
