@@ -35,6 +35,9 @@ pub enum Failure {
     /// wasm-bindgen rejected the module.
     #[error("wasm-bindgen can't process {}: {reason:#}", module.display())]
     Bindings { module: PathBuf, reason: Box<dyn Error + Send + Sync> },
+    /// A page for publishing would take too long to load.
+    #[error("{name} is {size}, but the limit is {limit}; install wasm-opt, or make the page smaller")]
+    TooLarge { name: String, size: String, limit: String },
     /// A file or folder can't be read or written.
     #[error("can't access {}: {error}; `--out` chooses another folder", path.display())]
     File { path: PathBuf, error: io::Error },

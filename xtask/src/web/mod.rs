@@ -97,8 +97,12 @@ pub fn run(arguments: &Arguments) -> Result<(), Failure> {
         pages::write_front(&out, &pages, &shell, arguments.profile)?;
     }
 
-    print!("{}", sizes::Table::of(&shell, &built)?);
+    let sizes = sizes::Table::of(&shell, &built)?;
+    print!("{sizes}");
     println!("pages: {}", out.display());
+    if arguments.profile == Profile::Web {
+        sizes.check()?;
+    }
     match arguments.serve {
         Some(address) => serve::serve(&out, address),
         None => Ok(()),

@@ -4,6 +4,9 @@ use super::assets::{BROTLI, Folder, compressed, files};
 use crate::failure::{Failure, OrFail};
 use std::{fmt, fs, path::Path};
 
+/// The maximum download of a published page, in compressed bytes.
+const PAGE_BYTES_MAX: u64 = 5_000_000;
+
 /// One line for each file, and one for each page's total download.
 pub struct Table {
     rows: Vec<Row>,
@@ -27,6 +30,16 @@ impl Table {
             all.push(total);
         }
         Ok(Self { rows: shared.into_iter().chain(all).collect() })
+    }
+
+    /// Returns an error if a page is too large to publish.
+    pub fn check(&self) -> Result<(), Failure> {
+        match self.rows.iter().rfind(|row| row.brotli > PAGE_BYTES_MAX) {
+            Some(row) => {
+                Err(Failure::TooLarge { name: row.name.clone(), size: size(row.brotli), limit: size(PAGE_BYTES_MAX) })
+            }
+            None => Ok(()),
+        }
     }
 }
 
@@ -85,5 +98,12 @@ mod tests {
         let total = sum("pen total", own.iter());
         let table = Table { rows: own.into_iter().chain([total]).collect() }.to_string();
         assert_eq!(table.lines().last(), Some("pen total                  15 B        6 B"));
+    }
+
+    #[test]
+    fn a_page_may_take_five_megabytes_to_download() {
+        let table = |brotli| Table { rows: vec![Row { name: "pen total".into(), raw: 20_000_000, brotli }] };
+        assert!(table(5_000_000).check().is_ok());
+        assert!(table(5_000_001).check().is_err());
     }
 }
