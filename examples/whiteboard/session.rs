@@ -158,17 +158,20 @@ fn print_invitation(rooms: Query<(&Room, &RoomState)>, output: Res<Output>, mut 
     }
 }
 
-/// Exits with the room's error. A window that has already shown a board stays open and shows the error instead.
+/// Exits with the room's error. A window stays open and shows the error instead, unless a script waits for the
+/// program and no board has been shown.
 fn exit_if_failed(
     rooms: Query<&RoomState, (Changed<RoomState>, Without<Successor>)>,
-    windows: Query<&Window>,
+    args: Res<CommandLine>,
     mut was_open: Local<bool>,
     mut exit: MessageWriter<AppExit>,
 ) {
+    let Arguments { headless, board_only, screenshot, export, .. } = &args.0;
+    let is_for_script = *board_only || screenshot.is_some() || export.is_some();
     for state in &rooms {
         match state {
             RoomState::Open | RoomState::Joining => *was_open = true,
-            RoomState::Failed(error) if *was_open && !windows.is_empty() => {
+            RoomState::Failed(error) if !headless && (*was_open || !is_for_script) => {
                 Failure::Room(error.to_string()).report();
             }
             RoomState::Failed(error) => exit_with(&Failure::Room(error.to_string()), &mut exit),
@@ -205,5 +208,26 @@ fn exit_with(failure: &Failure, exit: &mut MessageWriter<AppExit>) {
 fn print_status(change: Res<StatusChange>, output: Res<Output>) {
     if let Some(line) = change.line() {
         output.state(line.json());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use clap::Parser;
+
+    fn exits_after_failure(arguments: &str) -> bool {
+        let mut app = App::new();
+        app.insert_resource(CommandLine(Arguments::parse_from(arguments.split(' '))));
+        app.world_mut().spawn(RoomState::Failed(RoomError::Unsupported("here")));
+        app.add_systems(Update, exit_if_failed).update();
+        app.should_exit().is_some()
+    }
+
+    #[test]
+    fn a_window_stays_open_to_say_why_its_board_cannot_be_opened() {
+        assert!(!exits_after_failure("whiteboard"));
+        assert!(exits_after_failure("whiteboard --headless"));
+        assert!(exits_after_failure("whiteboard --export board.png"));
     }
 }
