@@ -11,6 +11,8 @@ pub const TEXT_BYTES_MAX: usize = 2_000;
 pub const LINE_HEIGHT: f32 = 1.25;
 /// The approximate number of vertices that a letter takes.
 const LETTER_COST: u64 = 60;
+/// The same for an emoji.
+const EMOJI_COST: u64 = 400;
 
 /// What an element says, and which command last changed that. A text fills its area, which its author has measured.
 /// Inside a shape, each app breaks the text into lines itself.
@@ -44,7 +46,8 @@ impl Content {
 
     /// Returns the approximate number of vertices that the text takes.
     pub fn cost(&self) -> u64 {
-        self.0.chars().count() as u64 * LETTER_COST
+        let is_emoji = |letter| matches!(letter, '\u{2600}'..='\u{2bff}' | '\u{1f300}'..='\u{1faff}');
+        self.0.chars().map(|letter| if is_emoji(letter) { EMOJI_COST } else { LETTER_COST }).sum()
     }
 }
 

@@ -19,6 +19,7 @@ use std::{
 
 static INTER: LazyLock<FontRef> = LazyLock::new(|| font(fonts::INTER));
 static PATRICK_HAND: LazyLock<FontRef> = LazyLock::new(|| font(fonts::PATRICK_HAND));
+static EMOJI: LazyLock<FontRef> = LazyLock::new(|| font(fonts::EMOJI));
 /// The triangles of the letters that have been used, for a font size of [`SIZE`], and for each number of times that the
 /// tolerance has been doubled.
 static LETTERS: Mutex<BTreeMap<(Letter, u8), Triangles>> = Mutex::new(BTreeMap::new());
@@ -50,8 +51,16 @@ pub enum Font {
 /// A letter in the font that has it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Letter {
-    font: Font,
+    face: Face,
     glyph: GlyphId,
+}
+
+/// A font file.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Face {
+    Inter,
+    PatrickHand,
+    Emoji,
 }
 
 impl Font {
@@ -127,6 +136,11 @@ impl Font {
         lines.iter().map(|line| line.trim_end().to_owned()).collect()
     }
 
+    /// Returns the first letter of a text that the fonts lack. It is drawn as a box.
+    pub fn first_missing(self, text: &str) -> Option<char> {
+        text.chars().find(|letter| !letter.is_control() && self.letter(*letter).0 == Letter::UNKNOWN)
+    }
+
     fn width(self, line: &str) -> f32 {
         line.chars().map(|letter| self.letter(letter).1).sum()
     }
@@ -134,15 +148,21 @@ impl Font {
     /// Returns a letter, and its width as a share of the font size. Letters that the handwriting lacks have the plain
     /// font, and unknown ones are boxes.
     fn letter(self, letter: char) -> (Letter, f32) {
+        // Joiners, variation selectors and skin tones only modify their neighbours.
+        if matches!(letter, '\u{200b}'..='\u{200f}' | '\u{fe00}'..='\u{fe0f}' | '\u{1f3fb}'..='\u{1f3ff}') {
+            return (self.letter(' ').0, 0.0);
+        }
         let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(found) = known.get(&(self, letter)) {
             return *found;
         }
-        let written = PATRICK_HAND.charmap().map(letter).filter(|_| self == Self::Handwriting);
-        let written = written.map(|glyph| Letter { font: Self::Handwriting, glyph });
-        let found = written.or_else(|| Some(Letter { font: Self::Plain, glyph: INTER.charmap().map(letter)? }));
+        let faces: &[Face] = match self {
+            Self::Plain => &[Face::Inter, Face::Emoji],
+            Self::Handwriting => &[Face::PatrickHand, Face::Inter, Face::Emoji],
+        };
+        let found = faces.iter().find_map(|&face| Some(Letter { face, glyph: face.font().charmap().map(letter)? }));
         let (is_known, found) = (found.is_some(), found.unwrap_or(Letter::UNKNOWN));
-        let metrics = found.font().glyph_metrics(Size::new(1.0), LocationRef::default());
+        let metrics = found.face.font().glyph_metrics(Size::new(1.0), LocationRef::default());
         let found = (found, metrics.advance_width(found.glyph).unwrap_or(0.5));
         // What the fonts lack isn't remembered, so that people can't fill the memory with rare letters.
         if is_known {
@@ -153,12 +173,15 @@ impl Font {
 }
 
 impl Letter {
-    const UNKNOWN: Self = Self { font: Font::Plain, glyph: GlyphId::NOTDEF };
+    const UNKNOWN: Self = Self { face: Face::Inter, glyph: GlyphId::NOTDEF };
+}
 
+impl Face {
     fn font(self) -> &'static FontRef<'static> {
-        match self.font {
-            Font::Plain => &INTER,
-            Font::Handwriting => &PATRICK_HAND,
+        match self {
+            Self::Inter => &INTER,
+            Self::PatrickHand => &PATRICK_HAND,
+            Self::Emoji => &EMOJI,
         }
     }
 }
@@ -229,7 +252,7 @@ fn append(triangles: &mut Triangles, letter: (Letter, u8), place: impl Fn(Vec2) 
 fn tessellate(letter: Letter, tolerance: f32) -> Triangles {
     let mut outline = Outline { path: Builder::new(), is_open: false };
     let settings = DrawSettings::unhinted(Size::new(SIZE), LocationRef::default());
-    if let Some(glyph) = letter.font().outline_glyphs().get(letter.glyph)
+    if let Some(glyph) = letter.face.font().outline_glyphs().get(letter.glyph)
         && let Err(error) = glyph.draw(settings, &mut outline)
     {
         warn!("a letter could not be drawn: {error}");
@@ -317,6 +340,7 @@ mod tests {
     #[test]
     fn no_letter_is_more_expensive_than_estimated() {
         let letters = (' '..'\u{2400}').filter(|letter| INTER.charmap().map(*letter).is_some());
+        let letters = letters.chain(EMOJI.charmap().mappings().filter_map(|(code, _)| char::from_u32(code)));
         let mut count = 0;
         for letter in letters.filter_map(|letter| Content::tidied(&letter.to_string())) {
             for font in [Font::Plain, Font::Handwriting] {
@@ -327,5 +351,14 @@ mod tests {
             count += 1;
         }
         assert!(count > 500, "{count}");
+    }
+
+    #[test]
+    fn emoji_are_drawn_and_missing_letters_are_found() {
+        for font in [Font::Plain, Font::Handwriting] {
+            assert_eq!(font.first_missing("Yes 👍🏽\n❤\u{fe0f}"), None);
+            assert_eq!(font.measure("❤\u{fe0f}"), font.measure("❤"));
+            assert_eq!(font.first_missing("In 東京"), Some('東'));
+        }
     }
 }

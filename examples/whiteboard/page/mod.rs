@@ -9,6 +9,7 @@ mod document;
 mod events;
 pub mod failure;
 mod file_drop;
+mod fonts;
 mod join;
 mod name;
 mod pen;
@@ -103,7 +104,7 @@ fn app(address: &Address, join: Join, settings: Settings, strokes: Vec<board::St
         app.insert_resource(secret);
     }
     if !address.board_only() {
-        app.add_plugins(file_drop::FileDropPlugin);
+        app.add_plugins(file_drop::FileDropPlugin).add_systems(PostStartup, fonts::register);
     }
     if address.status_json() {
         app.add_plugins(StatusPlugin)

@@ -61,6 +61,7 @@ pub fn place_on_board(corner: Pos2, width: Option<f32>, font: &str, color: Color
         ("outline", "none".to_owned()),
         ("padding", "0".to_owned()),
         ("resize", "none".to_owned()),
+        ("font-kerning", "none".to_owned()),
         ("white-space", if width.is_some() { "pre-wrap" } else { "pre" }.to_owned()),
     ] {
         let _ = style.set_property(property, &value);

@@ -33,8 +33,11 @@ pub fn show(
     let (corner, width) = draft.field();
     let (corner, width) = (view.to_screen(corner), width.map(|width| width * view.zoom));
     let (font_px, color) = (draft.font_size * view.zoom, theme.swatch(draft.look.color));
-    let font =
-        if Font::of(&draft.look) == Font::Plain { "Inter, system-ui, sans-serif" } else { "'Patrick Hand', cursive" };
+    let font = if Font::of(&draft.look) == Font::Plain {
+        "Inter, 'Noto Emoji', sans-serif"
+    } else {
+        "'Patrick Hand', Inter, 'Noto Emoji', cursive"
+    };
     text_field::place_on_board(pos2(corner.x, corner.y), width, &format!("{font_px}px/1.25 {font}"), color);
     draft.typed = text_field::text().unwrap_or_default();
     if !text_field::has_focus() {

@@ -218,6 +218,9 @@ pub fn rescue(mut writing: ResMut<Writing>, (board, shown): (Res<Board>, Res<Sho
 /// Proposes the text. An empty one is erased. Returns whether this person was writing.
 pub fn finish(writing: &mut Writing, drafts: &mut Drafts, rooms: &Query<&Room>) -> bool {
     let (Some(draft), Some(room)) = (writing.0.take(), rooms.iter().next()) else { return false };
+    if Font::of(&draft.look).first_missing(&draft.typed).is_some() {
+        drafts.refusal = Some("The board shows some of these letters as boxes. Saved drawings keep them.".to_owned());
+    }
     let id = draft.id;
     let result = match draft.drawn() {
         Some(Drawn { area, text, .. }) if draft.is_old => drafts.edit(room, [Rewrite { id, text, area }]),
