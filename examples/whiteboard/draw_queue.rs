@@ -1,8 +1,9 @@
 //! Adds the elements of files as if a person had drawn them.
 
 use crate::{
-    board::{Change, Drafts, ElementId, Revise, Stroke, Ties},
+    board::{ACTION_MAX, AddPicture, Change, Drafts, ElementId, Revise, Stroke, Ties},
     files::Item,
+    pictures,
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
@@ -14,40 +15,79 @@ const PENDING_MAX: usize = 2_000;
 
 /// The elements still to be drawn.
 #[derive(Resource, Debug, Default)]
-pub struct DrawQueue(pub VecDeque<Item>);
+pub struct DrawQueue {
+    /// Each element, and whether it begins an undo step.
+    waiting: VecDeque<(Item, bool)>,
+    /// Whether an element of the current step has been proposed.
+    is_in_step: bool,
+}
 
 impl DrawQueue {
+    /// Each of these strokes is an undo step of its own.
     pub fn of_strokes(strokes: Vec<Stroke>) -> Self {
-        Self(strokes.into_iter().map(Item::from).collect())
+        Self { waiting: strokes.into_iter().map(|stroke| (stroke.into(), true)).collect(), is_in_step: false }
+    }
+
+    /// Adds the elements of a file, from bottom to top, as one undo step.
+    ///
+    /// If they don't fit into one step, each gets its own. That keeps the undo history small, which every command
+    /// encodes again.
+    pub fn add_file(&mut self, items: Vec<Item>) {
+        let is_too_large = items.len() > ACTION_MAX;
+        self.waiting.extend(items.into_iter().enumerate().map(|(index, item)| (item, index == 0 || is_too_large)));
+    }
+
+    pub fn len(&self) -> usize {
+        self.waiting.len()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.waiting.is_empty()
+    }
+
+    fn propose(&mut self, count: usize, room: &Room, drafts: &mut Drafts) -> Result<(), ProposeError> {
+        let mut kept = Vec::new();
+        for (Item { drawn, ties, fields, picture }, begins_step) in self.waiting.drain(..count) {
+            self.is_in_step &= !begins_step;
+            let (id, continued) = (ElementId::random(), self.is_in_step);
+            if let Some(file) = picture {
+                let Some((file, _)) = pictures::share(file, room, drafts) else { continue };
+                drafts.add_picture(room, AddPicture { id, area: drawn.area, file, continued }, drawn.look.opacity)?;
+            } else {
+                drafts.add(room, id, &drawn, continued)?;
+            }
+            self.is_in_step = true;
+            tie(id, ties, room, drafts)?;
+            kept.extend(fields.map(|fields| (id, fields)));
+        }
+        drafts.keep_fields(room, kept)
     }
 }
 
 /// Proposes the next elements, as fast as the room commits them.
-pub fn draw_next(mut queue: ResMut<DrawQueue>, rooms: Query<&Room>, mut drafts: ResMut<Drafts>) {
+pub fn draw_next(
+    mut queue: ResMut<DrawQueue>,
+    rooms: Query<&Room>,
+    mut drafts: ResMut<Drafts>,
+    waker: Option<Res<AppWaker>>,
+) {
     // A room knows whether this person may draw as soon as it knows its node.
     let Some(room) = rooms.single().ok().filter(|room| room.status().node.is_some()) else { return };
     let free = PENDING_MAX.saturating_sub(room.status().pending);
-    let next = queue.0.len().min(free).min(ELEMENTS_PER_FRAME_MAX);
-    let next = queue.0.drain(..next).collect::<Vec<_>>();
-    if let Err(error) = add_all(next, room, &mut drafts) {
-        queue.0.clear();
+    let count = queue.len().min(free).min(ELEMENTS_PER_FRAME_MAX);
+    // One picture a frame is enough, because photos take some time.
+    let picture = queue.waiting.iter().take(count).position(|(item, _)| item.picture.is_some());
+    if let Err(error) = queue.propose(picture.map_or(count, |index| index + 1), room, &mut drafts) {
+        queue.waiting.clear();
         drafts.refusal = Some(format!("the file can't be drawn: {error}"));
     }
-}
-
-fn add_all(items: Vec<Item>, room: &Room, drafts: &mut Drafts) -> Result<(), ProposeError> {
-    let mut fields = Vec::new();
-    for item in items {
-        let id = ElementId::random();
-        drafts.add(room, id, &item.drawn, false)?;
-        tie(id, item.ties, room, drafts)?;
-        fields.extend(item.fields.map(|fields| (id, fields)));
+    if let Some(waker) = waker.filter(|_| picture.is_some() && !queue.is_empty()) {
+        waker.wake();
     }
-    drafts.keep_fields(room, fields)
 }
 
 /// Proposes what a new element is tied to.
-pub fn tie(id: ElementId, ties: Ties, room: &Room, drafts: &mut Drafts) -> Result<(), ProposeError> {
+fn tie(id: ElementId, ties: Ties, room: &Room, drafts: &mut Drafts) -> Result<(), ProposeError> {
     let group = ties.group.map(|group| Change::Group(Some(group)));
     let changes = group.into_iter().chain(ties.is_locked.then_some(Change::Lock(true)));
     drafts.edit(room, changes.flat_map(|change| Revise::also([id], change)))

@@ -6,7 +6,7 @@ use crate::{
     files::{self, Item, Scene},
     panels::Notice,
     picture_file::is_picture,
-    pictures::{self, PictureQueue},
+    pictures::PictureQueue,
     tools::{Opened, Toolbox, can_draw},
 };
 use bevy::prelude::*;
@@ -27,8 +27,10 @@ pub enum FileDrag {
     Left,
     /// The content of a dropped file, or a sentence explaining why it can't be read.
     Dropped(Result<Vec<u8>, String>),
-    /// Text from the clipboard. See `tools::paste`.
+    /// Text from the clipboard. See `tools::clipboard`.
     Pasted(String),
+    /// The person wants to paste, but the system's clipboard can't be read.
+    PasteDenied,
 }
 
 /// Where events wait that don't come from a system: a browser's, and the files that somebody has chosen.
@@ -75,7 +77,7 @@ impl Plugin for DroppedFilesPlugin {
             .add_systems(Update, read_files.in_set(DroppedFilesSystems).run_if(resource_exists::<DrawQueue>));
         #[cfg(not(target_arch = "wasm32"))]
         app.add_systems(Update, native::read_events.before(DroppedFilesSystems))
-            .add_systems(Update, (native::choose, pictures::paste).run_if(can_draw));
+            .add_systems(Update, (native::choose, crate::pictures::paste).run_if(can_draw));
     }
 }
 
@@ -99,15 +101,15 @@ fn read_files(
             continue;
         }
         if let Some(scene) = contents.as_ref().ok().and_then(|contents| files::embedded::find(contents)) {
-            notice.show(open(&scene, &mut queue, &mut pictures, &mut opened));
+            notice.show(open(&scene, &mut queue, &mut opened));
             continue;
         }
         if let Some(picture) = contents.as_ref().ok().filter(|contents| is_picture(contents)) {
-            pictures.0.push(picture.clone().into());
+            pictures.0.push(picture.clone());
             continue;
         }
         if let Some(scene) = contents.as_ref().ok().filter(|contents| files::is_scene(contents)) {
-            notice.show(open(scene, &mut queue, &mut pictures, &mut opened));
+            notice.show(open(scene, &mut queue, &mut opened));
             continue;
         }
         match contents.as_deref().map_err(String::clone).and_then(strokes) {
@@ -115,7 +117,7 @@ fn read_files(
                 notice.show(summary(strokes.len()));
                 let scene = Scene { items: strokes.into_iter().map(Item::from).collect(), ..default() };
                 opened.0 = scene.bounds();
-                queue.0.extend(scene.items);
+                queue.add_file(scene.items);
             }
             Err(reason) => notice.show(reason),
         }
@@ -123,23 +125,13 @@ fn read_files(
 }
 
 /// Adds the elements of an Excalidraw file. Returns what to tell the person.
-fn open(file: &[u8], queue: &mut DrawQueue, pictures: &mut PictureQueue, opened: &mut Opened) -> String {
+fn open(file: &[u8], queue: &mut DrawQueue, opened: &mut Opened) -> String {
     match files::read(file) {
         Ok(scene) => {
             opened.0 = scene.bounds();
-            let Scene { items, unknown, shortened } = scene;
-            let mut text = match (items.len(), unknown) {
-                (added, 0) => format!("Added {added} elements from the file."),
-                (added, unknown) => {
-                    format!("Added {added} elements from the file. The board can't show {unknown} others.")
-                }
-            };
-            if shortened > 0 {
-                text += &format!(" The file says more about {shortened} of them than the board can keep.");
-            }
-            let (images, others) = pictures::split(items);
-            queue.0.extend(others);
-            pictures.0.extend(images);
+            let warning = scene.warning().map(|warning| format!(" {warning}")).unwrap_or_default();
+            let text = format!("Added {} from the file.{warning}", files::counted(scene.items.len()));
+            queue.add_file(scene.items);
             text
         }
         Err(error) => format!("This file can't be opened: {error}."),
@@ -252,7 +244,7 @@ mod tests {
         assert_eq!(*app.world().resource::<FileOverBoard>(), FileOverBoard(false));
         let text = |notice: Res<Notice>| notice.text().unwrap_or_default().to_owned();
         let text = app.world_mut().run_system_once(text).unwrap();
-        let strokes = app.world().resource::<DrawQueue>().0.len();
+        let strokes = app.world().resource::<DrawQueue>().len();
         assert_eq!(app.world().resource::<Opened>().0.is_some(), strokes > 0, "the person gets to see them");
         (strokes, text)
     }
@@ -279,5 +271,12 @@ mod tests {
         assert!(check_size(DROPPED_BYTES_MAX).is_ok());
         let error = check_size(DROPPED_BYTES_MAX + 1).unwrap_err();
         assert!(error.contains("17 MB") && error.contains("16 MB"), "{error}");
+    }
+
+    #[test]
+    fn people_learn_what_looks_different() {
+        let page = r#"{"type":"excalidraw","elements":[{"type":"iframe","width":9,"height":9}]}"#;
+        let text = "Added 1 element from the file. The board can't show embedded pages.";
+        assert_eq!(dropped(page.as_bytes()), (1, text.to_owned()));
     }
 }

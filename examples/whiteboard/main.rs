@@ -52,8 +52,6 @@ mod signaling;
 use bevy::prelude::*;
 #[cfg(not(target_arch = "wasm32"))]
 use board::BoardPlugin;
-#[cfg(not(target_arch = "wasm32"))]
-use pictures::NewPicture;
 
 #[cfg(not(target_arch = "wasm32"))]
 fn main() -> std::process::ExitCode {
@@ -72,18 +70,16 @@ fn run() -> Result<AppExit, errors::Failure> {
         None => Vec::new(),
     };
     let mut elements = draw_queue::DrawQueue::of_strokes(strokes);
-    let mut pictures =
-        args.paste.iter().map(|path| pictures::read(path).map(NewPicture::from)).collect::<Result<Vec<_>, _>>()?;
-    let mut opened = tools::Opened::default();
+    let pictures = args.paste.iter().map(|path| pictures::read(path)).collect::<Result<Vec<_>, _>>()?;
+    let (mut opened, mut warning) = (tools::Opened::default(), None);
     if let Some(path) = &args.open {
         let scene = files::read_from(path)?;
-        if scene.unknown > 0 {
-            eprintln!("whiteboard: the board can't show {} elements of {}", scene.unknown, path.display());
+        warning = scene.warning();
+        if let Some(warning) = &warning {
+            eprintln!("whiteboard: {}: {warning}", path.display());
         }
         opened.0 = scene.bounds();
-        let (opened_pictures, others) = pictures::split(scene.items);
-        elements.0.extend(others);
-        pictures.extend(opened_pictures);
+        elements.add_file(scene.items);
     }
     let setup = setup::Setup::prepare(&args)?;
 
@@ -92,6 +88,10 @@ fn run() -> Result<AppExit, errors::Failure> {
         app.add_plugins(headless::HeadlessPlugin);
     } else {
         app.add_plugins(window(&args));
+    }
+    if let Some(warning) = warning {
+        let show = move |mut notice: ResMut<panels::Notice>| notice.show(&warning);
+        app.add_systems(Startup, show.run_if(resource_exists::<panels::Notice>));
     }
     if args.measure {
         app.add_plugins(measure::MeasurePlugin);

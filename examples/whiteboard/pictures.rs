@@ -3,8 +3,6 @@
 use crate::{
     board::{AddPicture, Area, Drafts, Drawn, ElementId, Look},
     canvas::View,
-    draw_queue,
-    files::Item,
     picture_file::PictureFile,
 };
 use bevy::{prelude::*, window::PrimaryWindow};
@@ -26,34 +24,9 @@ const SHARE_MAX: f32 = 0.6;
 /// The size of the window as far as a program without one is concerned.
 const WINDOW_PX: Vec2 = Vec2::new(1280.0, 800.0);
 
-/// The pictures still to be added.
+/// The files of the pictures still to be added.
 #[derive(Resource, Debug, Default)]
-pub struct PictureQueue(pub Vec<NewPicture>);
-
-#[derive(Clone, Debug)]
-pub struct NewPicture {
-    file: Vec<u8>,
-    /// What an opened file says about it. By default, it is added in the middle of the window.
-    item: Option<Item>,
-}
-
-impl From<Vec<u8>> for NewPicture {
-    fn from(file: Vec<u8>) -> Self {
-        Self { file, item: None }
-    }
-}
-
-/// Splits the elements of a file into pictures and others.
-pub fn split(items: Vec<Item>) -> (Vec<NewPicture>, Vec<Item>) {
-    let (mut pictures, mut others) = (Vec::new(), Vec::new());
-    for mut item in items {
-        match item.picture.take() {
-            Some(file) => pictures.push(NewPicture { file, item: Some(item) }),
-            None => others.push(item),
-        }
-    }
-    (pictures, others)
-}
+pub struct PictureQueue(pub Vec<Vec<u8>>);
 
 /// Reads a picture from a file.
 #[cfg(not(target_arch = "wasm32"))]
@@ -67,7 +40,7 @@ pub fn read(path: &Path) -> Result<Vec<u8>, Failure> {
     if is_picture(&file) { Ok(file) } else { Err(failure(PictureError::UnknownFormat.to_string())) }
 }
 
-/// Adds what is in the system's clipboard. On pages, the browser reports what people paste: see `page::file_drop`.
+/// Adds what is in the system's clipboard. For pages, see `page::file_drop`.
 #[cfg(not(target_arch = "wasm32"))]
 pub fn paste(
     mut commands: MessageReader<Command>,
@@ -77,11 +50,12 @@ pub fn paste(
 ) {
     if commands.read().any(|command| *command == Command::Paste) {
         if let Ok(file) = pasted() {
-            return queue.0.push(file.into());
+            return queue.0.push(file);
         }
         match arboard::Clipboard::new().and_then(|mut clipboard| clipboard.get_text()) {
             Ok(text) => _ = texts.write(FileDrag::Pasted(text)),
-            Err(error) => notice.show(format!("There is nothing to paste: {error}")),
+            Err(arboard::Error::ContentNotAvailable) => notice.show("There is nothing to paste"),
+            Err(_) => _ = texts.write(FileDrag::PasteDenied),
         }
     }
 }
@@ -113,32 +87,32 @@ pub fn add_next(
     let view = view.map_or_else(View::default, |view| *view);
     let window = window.single().map_or(WINDOW_PX, Window::size);
     if let Err(reason) = add(&mut drafts, room, queue.0.remove(0), view, window) {
-        drafts.refusal = Some(format!("This picture can't be added: {reason}."));
+        refuse(&reason, &mut drafts);
     }
     if let Some(waker) = waker.filter(|_| !queue.0.is_empty()) {
         waker.wake();
     }
 }
 
-fn add(drafts: &mut Drafts, room: &Room, picture: NewPicture, view: View, window: Vec2) -> Result<(), String> {
-    let NewPicture { file, item } = picture;
-    let PictureFile { bytes, kind, size } = PictureFile::prepare(file).map_err(|error| error.to_string())?;
-    let share = (window * SHARE_MAX / size).min_element().min(1.0);
-    let middle = Rect::from_center_size(view.to_board(window / 2.0), size * share / view.zoom);
-    let item = match item {
-        Some(item) => item,
-        None => {
-            let area = Area::between(middle.min, middle.max).ok_or("there is no space for it here")?;
-            Drawn::picture(area, Look::PICTURE).map_err(|error| error.to_string())?.into()
-        }
-    };
-    let file = room.add_blob(bytes, kind).map_err(|error| error.to_string())?;
-    propose(drafts, room, item, file).map_err(|error| error.to_string())
+fn add(drafts: &mut Drafts, room: &Room, file: Vec<u8>, view: View, window: Vec2) -> Result<(), String> {
+    let Some((file, size)) = share(file, room, drafts) else { return Ok(()) };
+    let scale = (window * SHARE_MAX / size).min_element().min(1.0);
+    let middle = Rect::from_center_size(view.to_board(window / 2.0), size * scale / view.zoom);
+    let area = Area::between(middle.min, middle.max).ok_or("there is no space for it here")?;
+    let drawn = Drawn::picture(area, Look::PICTURE).map_err(|error| error.to_string())?;
+    let add = AddPicture { id: ElementId::random(), area, file, continued: false };
+    drafts.add_picture(room, add, drawn.look.opacity).map_err(|error| error.to_string())
 }
 
-fn propose(drafts: &mut Drafts, room: &Room, item: Item, file: Blob) -> Result<(), ProposeError> {
-    let (id, Item { drawn, ties, fields, .. }) = (ElementId::random(), item);
-    drafts.add_picture(room, AddPicture { id, area: drawn.area, file }, drawn.look.opacity)?;
-    draw_queue::tie(id, ties, room, drafts)?;
-    drafts.keep_fields(room, fields.into_iter().map(|fields| (id, fields)).collect())
+/// Converts a picture and hands it to the room. Returns its blob and its size, or tells the person why that failed.
+pub fn share(file: Vec<u8>, room: &Room, drafts: &mut Drafts) -> Option<(Blob, Vec2)> {
+    let prepared = PictureFile::prepare(file).map_err(|error| error.to_string());
+    let shared = prepared.and_then(|PictureFile { bytes, kind, size }| {
+        Ok((room.add_blob(bytes, kind).map_err(|error| error.to_string())?, size))
+    });
+    shared.inspect_err(|reason| refuse(reason, drafts)).ok()
+}
+
+fn refuse(reason: &str, drafts: &mut Drafts) {
+    drafts.refusal = Some(format!("This picture can't be added: {reason}."));
 }

@@ -56,7 +56,7 @@ fn update(
     change.changed = false;
     let Ok(room) = rooms.single() else { return };
     let mut status = room.status().clone();
-    status.pending += queue.0.len();
+    status.pending += queue.len();
     let version = board.version();
     let summary = match change.board.take().filter(|(of, _)| *of == version) {
         Some((_, summary)) => summary,

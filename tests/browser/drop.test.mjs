@@ -31,5 +31,5 @@ test("a dropped stroke file is drawn and can be undone, and other files are igno
     await board.page.keyboard.down("Control");
     await board.page.keyboard.press("z");
     await board.page.keyboard.up("Control");
-    await board.wait("one stroke less", (status) => status.strokes === 29 && status.pending === 0);
+    await board.wait("an empty board", (status) => status.strokes === 0 && status.pending === 0);
 });

@@ -93,6 +93,8 @@ test("shapes and text are drawn, moved and undone in Firefox", async () => {
     const moved = await board.wait("a move", ({ digest, pending }) => digest !== drawn.digest && pending === 0);
     await page.keyboard.press("Enter");
     await page.waitForSelector("textarea#text-field");
+    const hasFont = () => [...document.fonts].some(({ family, status }) => /Patrick Hand/.test(family) && status === "loaded");
+    await until("the board's font in the browser", () => page.evaluate(hasFont));
     await page.keyboard.type("inside");
     await page.keyboard.press("Escape");
     const written = await board.wait("a text", ({ digest, pending }) => digest !== moved.digest && pending === 0);
@@ -141,4 +143,18 @@ test("a tour of all tools leaves the same drawing as natively, and copies it as 
     await until("a picture in the clipboard", async () => (await copied()).includes("image/png"));
     await press(page, "ctrl+v", { commands: ["Paste"] });
     await board.wait("the picture", ({ elements }) => elements.picture === 1);
+
+    // Copied pictures travel in Excalidraw's format, and the menu pastes them, too.
+    await press(page, "ctrl+a");
+    await press(page, "ctrl+x");
+    await sees(board, {});
+    const text = () => page.evaluate(() => navigator.clipboard.readText().catch(() => ""));
+    await until("the picture's file in the clipboard", async () => (await text()).includes("data:image/png"));
+    const scene = JSON.parse(await text());
+    scene.elements = scene.elements.filter(({ type }) => type === "image");
+    assert.equal(scene.elements.length, 1, "the keys pasted once");
+    await page.evaluate((text) => navigator.clipboard.writeText(text), JSON.stringify(scene));
+    await follow(page, "menu 1000 300");
+    await follow(page, "click 1070 352");
+    await sees(board, { picture: 1 });
 });

@@ -16,7 +16,7 @@ import { serve } from "./site.mjs";
 
 const WHITEBOARD = process.env.QUORUM_WHITEBOARD;
 /** Pictures are compared in this many squares, which are about 8 pixels wide. */
-const [COLUMNS, ROWS] = [74, 51];
+const [COLUMNS, ROWS] = [74, 74];
 /** How much of a square a visible line covers at least, and what is left of it in a neighbouring square. */
 const [LINE, TRACE] = [0.12, 0.02];
 
@@ -38,7 +38,7 @@ after(async () => {
 });
 
 /** Fields that change with every save, and those of which the board has its own, almost equal values. */
-const CHANGING = ["version", "versionNonce", "seed", "index", "updated"];
+const CHANGING = ["version", "versionNonce", "seed", "index", "updated", "fileId"];
 const PLACE = ["x", "y", "width", "height", "angle", "points", "pressures"];
 
 /** Returns these fields of an element, with rounded numbers. By default, those that have to stay the same. */
@@ -57,16 +57,18 @@ function convert(file, ending) {
     return readFileSync(saved).toString("base64");
 }
 
-/** Asserts that wherever one picture has ink, the other has some nearby. Fonts and arrows aren't quite the same. */
+/** Asserts that wherever one picture has ink or a colour, the other has it nearby. Fonts and arrows aren't quite the same. */
 async function assertAlike(picture, other, what) {
     const ink = (png) => page.evaluate((...args) => window.excalidraw.ink(...args), png, COLUMNS, ROWS);
     const pictures = [await ink(picture), await ink(other)];
     for (const [squares, others] of [pictures, pictures.toReversed()]) {
-        const isNear = (index) => [-1, 0, 1].some((row) => [-1, 0, 1].some((column) => others[index + row * COLUMNS + column] > TRACE));
-        const inked = squares.flatMap((ink, index) => (ink > LINE ? [index] : []));
-        assert.ok(inked.length > 500, "nothing was drawn");
-        const missing = inked.filter((index) => !isNear(index));
-        assert.equal(missing.length, 0, `${what}: ${missing.length} of ${inked.length} squares differ`);
+        for (const tone of ["ink", "red", "green", "blue"]) {
+            const isNear = (index) => [-1, 0, 1].some((row) => [-1, 0, 1].some((column) => others[index + row * COLUMNS + column]?.[tone] > TRACE));
+            const inked = squares.flatMap((square, index) => (square[tone] > LINE ? [index] : []));
+            assert.ok(inked.length > (tone === "ink" ? 500 : 50), `${what} has no ${tone}`);
+            const missing = inked.filter((index) => !isNear(index));
+            assert.equal(missing.length, 0, `${what}: ${missing.length} of ${inked.length} squares differ in ${tone}`);
+        }
     }
 }
 
@@ -81,7 +83,7 @@ test("drawings are the same in Excalidraw and on the whiteboard", async () => {
         const saved = convert(drawing, ending);
         const open = (...args) => window.excalidraw.open(...args);
         const opened = await page.evaluate(`(${open})(...${JSON.stringify([saved, `drawing.${ending}`, type])})`);
-        assert.equal(opened.types.length, 10, opened.types.join(", "));
+        assert.equal(opened.types.length, 18, opened.types.join(", "));
         await assertAlike(opened.picture, picture, `a drawing that the whiteboard saved as .${ending}`);
     }
 });

@@ -169,7 +169,7 @@ impl<'w, 's> Editor<'w, 's> {
             return Err(Reject::because("the board can't show this picture"));
         }
         let picture = Picture { author: self.author, index: self.index, area: add.area };
-        self.add(add.id, Picture::COST, false, (picture, add.file.clone()))
+        self.add(add.id, Picture::COST, add.continued, (picture, add.file.clone()))
     }
 
     /// Keeps what a file says about elements that the author has added.

@@ -105,7 +105,7 @@ fn elements_keep_their_order_among_themselves_in_the_stack() {
 fn a_picture_cannot_become_too_small_or_too_large() {
     let mut lab = Lab::new();
     let file = Blob::of(b"a picture", "png").unwrap();
-    lab.play(ADA, &AddPicture { id: ElementId(1), area: area(0, 0), file }).unwrap();
+    lab.play(ADA, &AddPicture { id: ElementId(1), area: area(0, 0), file, continued: false }).unwrap();
     let refusal = refused("the board can't show this so large or so far away");
     for bad in [Area { width: 0, ..area(0, 0) }, Area { height: -(1 << 18), ..area(0, 0) }] {
         assert_eq!(lab.place(BOB, 1, bad), refusal);
@@ -118,7 +118,7 @@ fn a_picture_cannot_become_too_small_or_too_large() {
 fn an_element_that_cannot_be_drawn_any_more_leaves_the_stack() {
     let mut lab = Lab::new();
     let file = Blob::of(b"a picture", "png").unwrap();
-    lab.play(ADA, &AddPicture { id: ElementId(1), area: area(0, 0), file }).unwrap();
+    lab.play(ADA, &AddPicture { id: ElementId(1), area: area(0, 0), file, continued: false }).unwrap();
     assert!(!lab.board().is_empty());
     let world = lab.0.app().world_mut();
     let picture = world.query_filtered::<Entity, With<Picture>>().single(world).unwrap();

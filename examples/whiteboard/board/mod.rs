@@ -38,7 +38,7 @@ pub use drawn::{Appearance, Drawn, Kind};
 pub use editor::Ink;
 pub use edits::{Change, LookChange, Place, Restack, Revise, Rewrite, StackPosition};
 pub use element::{Binding, ElementId, Layer, Level, LineStyle, Look, Mark, Placement, Style, Ties};
-pub use file_fields::{FileFields, KeepFields};
+pub use file_fields::{FIELDS_BYTES_MAX, FileFields, KeepFields};
 pub use permission::may_draw;
 #[cfg(any(test, target_arch = "wasm32"))]
 pub use person::BrowserSecret;
@@ -49,12 +49,13 @@ pub use picture::{AddPicture, Picture};
 pub use pressure::Pressure;
 pub use preview::Preview;
 pub use record::{Rank, Record};
-pub use shape::{Shape, ShapeKind, bent_arrow, bent_line};
+pub use shape::{Shape, ShapeKind, bent_arrow, bent_line, double_arrow};
 pub use state::Board;
 #[cfg(test)]
 pub use stroke::COORDINATE_MAX;
 pub use stroke::{Point, Rgb, STEPS_PER_PX, Stroke, StrokeError};
 pub use text::{Content, LINE_HEIGHT, TEXT_BYTES_MAX, Text};
+pub use undo::ACTION_MAX;
 pub use whispers::{Cursor, Dragged, LivePiece, LiveStroke, LiveText, PIECE_POINTS_MAX};
 
 use bevy::prelude::*;

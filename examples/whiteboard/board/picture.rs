@@ -37,14 +37,17 @@ impl Picture {
 
 /// Adds a picture.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
-#[portable(name = "picture_add", version = 1, migrate = read_earlier)]
+#[portable(name = "picture_add", version = 2, migrate = read_earlier)]
 pub struct AddPicture {
     pub id: ElementId,
     pub area: Area,
     pub file: Blob,
+    /// Whether this belongs to the same action as the author's previous command, so that both are undone together.
+    pub continued: bool,
 }
 
-/// Version 0 looks the same, but programs that know only that one can't show photos.
+/// In versions 0 and 1, each picture is an action of its own. Programs that know only version 0 can't show photos.
 fn read_earlier(version: u16, bytes: &[u8]) -> Option<AddPicture> {
-    (version == 0).then(|| wire::decode(bytes, COMMAND_BYTES_MAX).ok())?
+    let (id, area, file) = (version < 2).then(|| wire::decode(bytes, COMMAND_BYTES_MAX).ok())??;
+    Some(AddPicture { id, area, file, continued: false })
 }

@@ -142,6 +142,15 @@ pub fn bent_arrow(points: &[Point], width: u16) -> Vec<Point> {
     with_sharp_corners(from, &[&points[1..], &[side, tip]].concat(), other)
 }
 
+/// Returns the same with a head at both ends.
+pub fn double_arrow(points: &[Point], width: u16) -> Vec<Point> {
+    let (start, tip) = (points[0], points[points.len() - 1]);
+    let whole = points.windows(2).map(|ends| length(ends[0], ends[1])).sum();
+    let [first, second] = arrow_head(points[1], start, whole, width);
+    let [side, other] = arrow_head(points[points.len() - 2], tip, whole, width);
+    with_sharp_corners(first, &[&[start, second], points, &[side, tip]].concat(), other)
+}
+
 /// Returns a line with sharp corners. It must have at least two points.
 pub fn bent_line(points: &[Point]) -> Vec<Point> {
     with_sharp_corners(points[0], &points[1..points.len() - 1], points[points.len() - 1])

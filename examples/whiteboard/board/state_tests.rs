@@ -92,7 +92,12 @@ fn undo_affects_only_the_authors_own_actions() {
 fn pictures_are_undone_like_strokes() {
     let mut lab = Lab::new();
     let area = Area::between(Vec2::ZERO, Vec2::new(300.0, 200.0)).unwrap();
-    let add = |id, kind| AddPicture { id: ElementId(id), area, file: Blob::of(b"a picture", kind).unwrap() };
+    let add = |id, kind| AddPicture {
+        id: ElementId(id),
+        area,
+        file: Blob::of(b"a picture", kind).unwrap(),
+        continued: false,
+    };
     lab.play(ADA, &add(1, "png")).unwrap();
     lab.draw(ADA, 2).unwrap();
     lab.play(BOB, &add(4, "jpg")).unwrap();
@@ -113,7 +118,7 @@ fn a_board_has_space_for_a_hundred_pictures() {
     let mut lab = Lab::new();
     let area = Area::between(Vec2::ZERO, Vec2::new(300.0, 200.0)).unwrap();
     let file = Blob::of(b"a picture", "png").unwrap();
-    let mut add = |id| lab.play(ADA, &AddPicture { id: ElementId(id), area, file: file.clone() });
+    let mut add = |id| lab.play(ADA, &AddPicture { id: ElementId(id), area, file: file.clone(), continued: false });
     (0..100).for_each(|id| add(id).unwrap());
     assert_eq!(add(100), refused("the board is full"));
 }

@@ -68,8 +68,9 @@ impl Actions {
 
     /// Adds changes to the latest action.
     fn extend_last(&mut self, touches: Vec<Touch>) {
-        let last = self.pop().unwrap_or_default();
-        self.push(last.into_iter().chain(touches));
+        let last = self.lengths.pop().unwrap_or(0);
+        self.push(touches);
+        *self.lengths.last_mut().expect("an action was just added") += last;
     }
 
     fn pop(&mut self) -> Option<Vec<Touch>> {

@@ -1,9 +1,14 @@
 //! Reads and writes Excalidraw's format: the elements that the board knows, and the nearest thing for some others.
 
+mod bindings;
+mod differences;
+#[cfg(test)]
+mod exchange_tests;
 mod fields;
 mod read;
 mod write;
 
+pub use differences::Difference;
 pub use fields::visible_part;
 #[cfg(not(target_arch = "wasm32"))]
 pub use read::SceneError;
@@ -70,7 +75,7 @@ mod tests {
             Drawn::stroke(Stroke::pressed([1, 2, 3], 17.0, pen).unwrap()).with_opacity(25),
         ];
         let picture = Drawn::picture(backwards.turned_to(1.0), Look { opacity: 50, ..Look::PICTURE }).unwrap();
-        let picture = Item { picture: Some(b"\x89PNG".to_vec()), ..Item::from(picture) };
+        let picture = Item { picture: Some(b"\x89PNG\r\n\x1a\n".to_vec()), ..Item::from(picture) };
         let items = elements.into_iter().map(Item::from).chain([picture]);
         items.map(|item| Item { ties: Ties { group: None, is_locked: true }, ..item }).collect()
     }
@@ -92,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_and_deleted_elements_are_skipped_and_only_the_former_counted() {
+    fn malformed_and_deleted_elements_are_skipped_and_only_the_former_counted() {
         let file = json!({ "type": "excalidraw", "elements": [
             { "type": "hologram", "x": 1 }, { "type": "ellipse", "width": 9, "height": 9, "isDeleted": true },
             { "type": "ellipse", "width": 9, "height": 9 }, { "type": "freedraw", "points": [[1e300, null]] }, 7,

@@ -14,7 +14,7 @@ use crate::{draw_file::FILE_BYTES_MAX, errors::Failure};
 pub use download::{download, request};
 #[cfg(not(target_arch = "wasm32"))]
 pub use excalidraw::SceneError;
-pub use excalidraw::{is_scene, read, visible_part, write_clipboard};
+pub use excalidraw::{Difference, is_scene, read, visible_part, write_clipboard};
 #[cfg(not(target_arch = "wasm32"))]
 pub use export::ExportPlugin;
 pub use save::{Reason, Save, SavePlugin, Saved};
@@ -24,15 +24,18 @@ use crate::{
     canvas::Triangles,
 };
 use bevy::math::Rect;
+use std::collections::BTreeSet;
 
 /// The elements of a file, from bottom to top.
 #[derive(Clone, Debug, Default)]
 pub struct Scene {
     pub items: Vec<Item>,
-    /// The number of elements that the board can't show.
+    /// The number of elements that were left out.
     pub unknown: usize,
     /// The number of elements with more data than the board can keep for the file.
     pub shortened: usize,
+    /// What looks different on the board.
+    pub differences: BTreeSet<Difference>,
 }
 
 impl Scene {
@@ -40,6 +43,26 @@ impl Scene {
     pub fn bounds(&self) -> Option<Rect> {
         bounds(&self.items)
     }
+
+    /// Says what looks different on the board and what is lost. Returns `None` if there is nothing to say.
+    pub fn warning(&self) -> Option<String> {
+        let names: Vec<_> = self.differences.iter().map(|difference| difference.name()).collect();
+        let list = names.split_last().map(|(last, others)| match others {
+            [] => (*last).to_owned(),
+            others => format!("{} or {last}", others.join(", ")),
+        });
+        let sentences = [
+            list.map(|list| format!("The board can't show {list}.")),
+            (self.unknown > 0).then(|| format!("{} had to be left out.", counted(self.unknown))),
+            (self.shortened > 0).then(|| format!("Some data of {} is too large to keep.", counted(self.shortened))),
+        ];
+        sentences.into_iter().flatten().reduce(|text, sentence| format!("{text} {sentence}"))
+    }
+}
+
+/// Returns a number of elements in words.
+pub fn counted(elements: usize) -> String {
+    if elements == 1 { "1 element".to_owned() } else { format!("{elements} elements") }
 }
 
 /// An element in a file, with what it is tied to.

@@ -5,7 +5,7 @@ use crate::panels::Clip;
 use js_sys::{Array, Function, Object, Promise, Reflect};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::{ClipboardItem, Document, HtmlTextAreaElement};
+use web_sys::{Blob, ClipboardItem, Document, HtmlTextAreaElement};
 
 const FORBIDDEN: &str = "this browser doesn't allow it";
 
@@ -19,6 +19,21 @@ pub fn copy(clip: Clip, report: impl FnOnce(Result<(), String>) + 'static) {
         }),
         Err(reason) => report(Err(reason)),
     }
+}
+
+/// Returns the picture or text in the clipboard. Fails over plain HTTP, and if the person doesn't allow it.
+pub async fn read() -> Result<Option<Blob>, JsValue> {
+    let clipboard = Reflect::get(&window()?.navigator(), &"clipboard".into())?;
+    let read: Function = Reflect::get(&clipboard, &"read".into())?.dyn_into()?;
+    let reading: Promise = read.call0(&clipboard)?.dyn_into()?;
+    let items: Array = JsFuture::from(reading).await?.dyn_into()?;
+    for kind in ["image/png", "text/plain"] {
+        let mut items = items.iter().map(JsCast::unchecked_into::<ClipboardItem>);
+        if let Some(item) = items.find(|item| item.types().includes(&kind.into(), 0)) {
+            return Ok(Some(JsFuture::from(item.get_type(kind)).await?.unchecked_into()));
+        }
+    }
+    Ok(None)
 }
 
 /// Returns a promise, unless the text has been copied at once.

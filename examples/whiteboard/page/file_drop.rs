@@ -1,7 +1,7 @@
 //! Handles files dropped on the page or pasted. Without this, the browser would leave the board and show a dropped
 //! file.
 
-use super::{address::window, document, events, text_field};
+use super::{address::window, clipboard, document, events, text_field};
 use crate::{
     dropped_files::{DROPPED_FILES_MAX, FileDrag, Inbox, check_size},
     tools::{Command, can_draw},
@@ -10,14 +10,14 @@ use bevy::prelude::*;
 use js_sys::Uint8Array;
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::{ClipboardEvent, DataTransfer, DragEvent, Event, File, FileList, HtmlInputElement};
+use web_sys::{Blob, ClipboardEvent, DataTransfer, DragEvent, Event, FileList, HtmlInputElement};
 
 /// Sends the browser's drag events as [`FileDrag`] messages.
 pub struct FileDropPlugin;
 
 impl Plugin for FileDropPlugin {
     fn build(&self, app: &mut App) {
-        app.add_systems(PostStartup, listen).add_systems(Update, choose.run_if(can_draw));
+        app.add_systems(PostStartup, listen).add_systems(Update, (choose, paste).run_if(can_draw));
     }
 }
 
@@ -73,11 +73,31 @@ fn choose(inbox: Res<Inbox>, mut commands: MessageReader<Command>) {
     field.click();
 }
 
+/// Pastes from the menu, for which the browser sends no event.
+fn paste(inbox: Res<Inbox>, mut commands: MessageReader<Command>) {
+    if commands.read().filter(|command| **command == Command::Paste).count() == 0 {
+        return;
+    }
+    let inbox = inbox.clone();
+    spawn_local(async move {
+        inbox.push(match clipboard::read().await {
+            Ok(Some(file)) => match contents(&file).await {
+                Ok(text) if file.type_().starts_with("text/") => {
+                    FileDrag::Pasted(String::from_utf8_lossy(&text).into())
+                }
+                picture => FileDrag::Dropped(picture),
+            },
+            Ok(None) => FileDrag::Dropped(Err("There is nothing to paste".to_owned())),
+            Err(_) => FileDrag::PasteDenied,
+        });
+    });
+}
+
 fn read(inbox: &Inbox, files: Option<FileList>) {
     let files = files.iter().flat_map(|list| (0..list.length().min(DROPPED_FILES_MAX)).map(|i| list.get(i)));
     for file in files.flatten() {
         let inbox = inbox.clone();
-        spawn_local(async move { inbox.push(FileDrag::Dropped(contents(file).await)) });
+        spawn_local(async move { inbox.push(FileDrag::Dropped(contents(&file).await)) });
     }
 }
 
@@ -86,7 +106,7 @@ fn contains_files(dragged: &DataTransfer) -> bool {
     dragged.types().includes(&"Files".into(), 0)
 }
 
-async fn contents(file: File) -> Result<Vec<u8>, String> {
+async fn contents(file: &Blob) -> Result<Vec<u8>, String> {
     check_size(file.size() as u64)?;
     let unreadable = |_| "The browser can't read this file.".to_owned();
     let bytes = JsFuture::from(file.array_buffer()).await.map_err(unreadable)?;

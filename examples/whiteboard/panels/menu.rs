@@ -42,6 +42,7 @@ const SELECTED: Groups = &[
     &[
         (Command::CopyPicture, "Copy as a picture", "Alt Shift C"),
         (Command::SaveSelected(Format::Png), "Save as a picture", ""),
+        (Command::SaveSelected(Format::Svg), "Save as SVG", ""),
     ],
     &[(Command::Delete, "Delete", "Delete")],
 ];

@@ -5,12 +5,13 @@ use super::{
     contents::{Locked, with_contents},
 };
 use crate::{
-    board::{AddPicture, Board, Change, Drafts, ElementId, FileFields, Revise},
+    board::{AddPicture, Board, Change, Drafts, ElementId, FileFields, Kind, Revise},
     canvas::Shown,
     files::Item,
+    pictures,
 };
 use bevy::prelude::*;
-use bevy_quorum::prelude::*;
+use bevy_quorum::{blobs::BlobId, prelude::*};
 use std::collections::BTreeMap;
 
 /// What belongs to an element without being drawn: the file of a picture, and what only an Excalidraw file needs.
@@ -25,6 +26,18 @@ struct Copied {
     item: Item,
     /// The file of a picture.
     file: Option<Blob>,
+}
+
+impl Copied {
+    /// Returns the blob of a picture, after handing its bytes to the room.
+    fn blob(&self, room: &Room, drafts: &mut Drafts) -> Option<Blob> {
+        match (self.item.picture.clone(), &self.file) {
+            // The picture may come from another board.
+            (Some(bytes), Some(file)) => room.add_blob(bytes, file.kind()).ok(),
+            (Some(bytes), None) => pictures::share(bytes, room, drafts).map(|(file, _)| file),
+            (None, file) => file.clone(),
+        }
+    }
 }
 
 impl FromIterator<Item> for Copies {
@@ -48,9 +61,22 @@ impl Copies {
         Self(copied.collect())
     }
 
-    /// Returns the elements that the clipboard can hold for other programs: everything but pictures.
+    /// Returns the blobs of the pictures.
+    pub fn blobs(&self) -> impl Iterator<Item = BlobId> {
+        self.0.iter().filter_map(|copied| copied.file.as_ref().map(Blob::id))
+    }
+
+    /// Keeps the bytes of a picture, which other boards and programs need.
+    pub fn keep_picture(&mut self, blob: BlobId, bytes: &[u8]) {
+        for copied in self.0.iter_mut().filter(|copied| copied.file.as_ref().is_some_and(|file| file.id() == blob)) {
+            copied.item.picture = Some(bytes.to_vec());
+        }
+    }
+
+    /// Returns the elements for other programs, without the pictures whose bytes are missing.
     pub fn items(&self) -> Vec<Item> {
-        self.0.iter().filter(|copied| copied.file.is_none()).map(|copied| copied.item.clone()).collect()
+        let complete = self.0.iter().filter(|copied| copied.file.is_none() || copied.item.picture.is_some());
+        complete.map(|copied| copied.item.clone()).collect()
     }
 
     /// Returns the smallest rectangle around the elements, in board pixels.
@@ -78,16 +104,16 @@ impl Copies {
     fn try_add(&self, by: Vec2, room: &Room, drafts: &mut Drafts) -> Result<Vec<ElementId>, ProposeError> {
         let (mut added, mut groups) = (Vec::new(), BTreeMap::<u64, Vec<ElementId>>::new());
         let mut kept = Vec::new();
-        for Copied { item: Item { drawn, ties, fields, .. }, file } in &self.0 {
+        for copied in &self.0 {
+            let Item { drawn, ties, fields, .. } = &copied.item;
             let area = drawn.area.moved_to(drawn.area.corners().0 + by);
             let Some(moved) = area.and_then(|area| drawn.placed(area).ok()) else { continue };
-            let id = ElementId::random();
-            match file {
-                Some(file) => {
-                    let add = AddPicture { id, area: moved.area, file: file.clone() };
-                    drafts.add_picture(room, add, moved.look.opacity)?;
-                }
-                None => drafts.add(room, id, &moved, !added.is_empty())?,
+            let (id, continued) = (ElementId::random(), !added.is_empty());
+            if moved.kind == Kind::Picture {
+                let Some(file) = copied.blob(room, drafts) else { continue };
+                drafts.add_picture(room, AddPicture { id, area: moved.area, file, continued }, moved.look.opacity)?;
+            } else {
+                drafts.add(room, id, &moved, continued)?;
             }
             added.push(id);
             kept.extend(fields.iter().map(|fields| (id, fields.clone())));

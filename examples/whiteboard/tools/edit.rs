@@ -1,22 +1,21 @@
 //! The commands that change the selected elements.
 
 use super::{
-    Alignment, Axis, Command, Selection, Tool, Toolbox, Write, align,
+    Alignment, Axis, Command, Selection, Toolbox, Write, align,
     arrows::Attached,
+    clipboard::Clipboard,
     contents::{Locked, contents, with_contents},
     copies::{Attachments, Copies},
-    font_size, steps, text,
+    font_size, steps,
 };
 use crate::{
     board::{
         Area, Board, Change, Drafts, Drawn, ElementId, LookChange, Place, Rank, Record, Restack, Revise, StackPosition,
     },
-    canvas::{Shown, View, hit, letters::Font},
-    dropped_files::FileDrag,
-    files::{self, Item},
+    canvas::{Shown, hit, letters::Font},
     panels::Notice,
 };
-use bevy::{prelude::*, window::PrimaryWindow};
+use bevy::prelude::*;
 use bevy_quorum::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,54 +23,6 @@ use std::collections::{BTreeMap, BTreeSet};
 /// clear what is in which one.
 const DUPLICATE_OFFSET: Vec2 = Vec2::splat(10.0);
 const FRAME_GAP: f32 = 20.0;
-
-/// What this person has copied, and the text for it in the system's clipboard.
-#[derive(Resource, Default)]
-pub struct Clipboard {
-    copies: Copies,
-    text: String,
-}
-
-impl Clipboard {
-    fn copy(&mut self, copies: Copies, notice: &mut Notice) {
-        self.text = files::write_clipboard(&copies.items());
-        self.copies = copies;
-        notice.copy(&self.text, "Copied");
-    }
-
-    /// Returns the elements for a pasted text: copied ones, those from Excalidraw, or the text itself.
-    fn elements(&self, text: &str, toolbox: &Toolbox) -> Option<Copies> {
-        if text == self.text {
-            return Some(self.copies.clone());
-        }
-        if let Some(scene) = files::read(text.as_bytes()).ok().filter(|scene| !scene.items.is_empty()) {
-            return Some(scene.items.into_iter().collect());
-        }
-        let drawn = text::drawn(text, Vec2::ZERO, toolbox.text_size(), toolbox.look)?;
-        Some([Item::from(drawn)].into_iter().collect())
-    }
-}
-
-/// Adds what this person has pasted, in the middle of the window.
-pub fn paste(
-    mut pasted: MessageReader<FileDrag>,
-    (mut selection, mut drafts, mut toolbox): (ResMut<Selection>, ResMut<Drafts>, ResMut<Toolbox>),
-    (clipboard, view): (Res<Clipboard>, Res<View>),
-    (rooms, window): (Query<&Room>, Single<&Window, With<PrimaryWindow>>),
-) {
-    let texts = pasted.read().filter_map(|event| match event {
-        FileDrag::Pasted(text) => Some(text),
-        _ => None,
-    });
-    for text in texts.filter(|_| !toolbox.only_watches).collect::<Vec<_>>() {
-        let (Some(room), Some(copies)) = (rooms.iter().next(), clipboard.elements(text, &toolbox)) else { continue };
-        let middle = view.to_board(window.size() / 2.0);
-        let by = copies.bounds().map_or(Vec2::ZERO, |bounds| middle - bounds.center());
-        if copies.add(by, room, &mut drafts, &mut selection) {
-            toolbox.tool = Tool::Select;
-        }
-    }
-}
 
 /// A direction in the stack.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -121,11 +72,11 @@ pub fn edit_selection(
                 Ok(())
             }
             Command::Copy if !edit.selection.is_empty() => {
-                clipboard.copy(copies(edit), &mut notice);
+                clipboard.copy(copies(edit), room, &mut notice);
                 Ok(())
             }
             Command::Cut if !edit.selection.is_empty() => {
-                clipboard.copy(copies(edit), &mut notice);
+                clipboard.copy(copies(edit), room, &mut notice);
                 edit.selection.replace(with_contents(edit.selection.ids(), Locked::Excluded, &board, &shown));
                 edit.erase()
             }

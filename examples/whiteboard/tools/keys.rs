@@ -250,6 +250,8 @@ fn with_control(letter: &str, key: KeyCode, shift: bool) -> Option<Command> {
         ("a", _) => Command::SelectAll,
         ("c", _) => Command::Copy,
         ("x", _) => Command::Cut,
+        // A browser reports what these keys paste, without asking for permission.
+        ("v", _) if cfg!(target_arch = "wasm32") => return None,
         ("v", _) => Command::Paste,
         ("d", _) => Command::Duplicate,
         ("o", _) => Command::ChooseFile,

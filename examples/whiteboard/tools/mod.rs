@@ -2,6 +2,7 @@
 
 mod align;
 mod arrows;
+mod clipboard;
 mod contents;
 mod copies;
 mod dropper;
@@ -176,7 +177,8 @@ impl Plugin for ToolsPlugin {
             .init_resource::<Writing>()
             .add_message::<Write>()
             .init_resource::<select::Gesture>()
-            .init_resource::<edit::Clipboard>()
+            .init_resource::<clipboard::Clipboard>()
+            .add_observer(clipboard::add_picture)
             .add_message::<Command>()
             .add_systems(
                 Update,
@@ -184,7 +186,7 @@ impl Plugin for ToolsPlugin {
                     follow_permission,
                     (pointer::track, keys::read_keys),
                     selection::drop_erased,
-                    (keys::run_commands, zoom_to_fit::zoom, edit::edit_selection, edit::paste, hand::pan_and_zoom)
+                    (keys::run_commands, zoom_to_fit::zoom, edit::edit_selection, clipboard::paste, hand::pan_and_zoom)
                         .chain(),
                     (
                         pen::draw,

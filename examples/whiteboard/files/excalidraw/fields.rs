@@ -4,15 +4,16 @@
 //! For each field, this is a list with the file's value and with what the board would have written instead, if anything.
 //! While the board would still write the same, nobody has changed the field, and the file's value is restored.
 
-use super::write::{ELEMENT, GROUP};
-use crate::board::FileFields;
+use super::{
+    bindings::has_label,
+    write::{GROUP, app_state, is_own_id},
+};
+use crate::board::{FIELDS_BYTES_MAX, FileFields};
 use bevy::math::{Rect, Vec2};
 use serde_json::{Map, Value, json};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Fields that change with every save, or that follow from other elements.
-const CHANGING: [&str; 8] =
-    ["version", "versionNonce", "seed", "index", "updated", "isDeleted", "containerId", "fileId"];
+const CHANGING: [&str; 7] = ["version", "versionNonce", "seed", "index", "updated", "isDeleted", "fileId"];
 /// Where an element lies. The board has its own values for this, which are almost the same.
 const PLACE: [&str; 7] = ["x", "y", "width", "height", "angle", "points", "pressures"];
 /// The fields of a line that only hand-drawn ones have.
@@ -21,30 +22,76 @@ const DRAWN_BY_HAND: [&str; 3] = ["pressures", "simulatePressure", "strokeOption
 const PART_MIN: f32 = 1e-3;
 /// Numbers that differ by less than this are the same.
 const TOLERANCE: f64 = 0.01;
-/// How much farther away from an element the end of an arrow may be than the corners to be attached to it.
-const REACH_PX: f64 = 32.0;
+/// The name under which a file's first element keeps the fields of the file itself.
+pub const OF_FILE: &str = "$file";
+
+/// Returns the fields of the file itself that the board wouldn't write, such as its background colour.
+pub fn of_file(scene: &Value) -> Option<Value> {
+    let is_kept = |(name, value): &(&String, &Value)| match name.as_str() {
+        "type" | "version" | "source" | "elements" | "files" => false,
+        "appState" => **value != app_state(),
+        _ => true,
+    };
+    let kept = scene.as_object()?.iter().filter(is_kept);
+    let kept: Map<_, _> = kept.map(|(name, value)| (name.clone(), value.clone())).collect();
+    (!kept.is_empty()).then(|| kept.into())
+}
 
 /// Returns the fields of an element, and of the text inside it, that the board wouldn't write. `own` are the elements
-/// that it would write. Returns an error if there are too many.
-pub fn beyond(originals: &[&Value], own: &[Value]) -> Result<Option<FileFields>, &'static str> {
+/// that it would write. Also returns whether some fields had to be dropped.
+pub fn beyond(originals: &[&Value], own: &[Value], of_file: Option<Value>) -> (Option<FileFields>, bool) {
     let pairs = originals.iter().zip(own).filter_map(|(original, own)| Some((original.as_object()?, own.as_object()?)));
-    let kept: Vec<Value> = pairs.map(|(original, own)| Value::Object(beyond_one(original, own))).collect();
-    if kept.iter().all(|fields| fields.as_object().is_none_or(Map::is_empty)) {
-        return Ok(None);
+    let mut kept: Vec<_> = pairs.map(|(original, own)| beyond_one(original, own)).collect();
+    if let Some(label) = kept.get_mut(1) {
+        label.remove("containerId");
     }
-    FileFields::try_from(Value::from(kept).to_string()).map(Some)
+    if let Some((first, of_file)) = kept.first_mut().zip(of_file) {
+        first.insert(OF_FILE.to_owned(), json!([of_file]));
+    }
+    if kept.iter().all(Map::is_empty) {
+        return (None, false);
+    }
+    let encode = |kept: &[Map<String, Value>]| FileFields::try_from(serde_json::to_string(kept).ok()?).ok();
+    match encode(&kept) {
+        Some(fields) => (Some(fields), false),
+        None => (encode(&shortened(&kept)), true),
+    }
+}
+
+/// Returns as many fields as fit, beginning with the smallest.
+fn shortened(kept: &[Map<String, Value>]) -> Vec<Map<String, Value>> {
+    let mut fields = Vec::new();
+    for (index, element) in kept.iter().enumerate() {
+        fields.extend(element.iter().map(|field| (json!(field).to_string().len(), index, field)));
+    }
+    fields.sort_by_key(|(bytes, ..)| *bytes);
+    let (mut fitting, mut total) = (vec![Map::new(); kept.len()], "[{},{}]".len());
+    for (bytes, index, (name, value)) in fields {
+        total += bytes;
+        if total <= FIELDS_BYTES_MAX {
+            fitting[index].insert(name.clone(), value.clone());
+        }
+    }
+    fitting
 }
 
 fn beyond_one(original: &Map<String, Value>, own: &Map<String, Value>) -> Map<String, Value> {
     let is_bent_line = is_stroke(own) && !is_stroke(original);
+    // The label of an arrow is a separate text on the board, which refers to the arrow's id.
+    let is_referred_to = own.contains_key("points") && original.get("boundElements").is_some_and(has_label);
     let kept = original.iter().filter_map(|(name, value)| {
         let before = own.get(name);
         let kept = match name.as_str() {
-            "id" if value.as_str()?.starts_with(ELEMENT) => return None,
+            "id" if !value.is_string() || is_own_id(value) && !is_referred_to => return None,
+            "startBinding" | "endBinding" if is_own_id(&value["elementId"]) && is_own_id(original.get("id")?) => {
+                return None;
+            }
+            "points" | "pressures" if before.is_none() => json!([value]),
             "groupIds" if is_own_group(value) => return None,
             "id" | "points" if is_bent_line || name == "id" => json!([value]),
             "boundElements" => {
-                let arrows = value.as_array()?.iter().filter(|bound| bound["type"] != "text").collect::<Vec<_>>();
+                let arrows = value.as_array()?.iter().filter(|bound| bound["type"] != "text");
+                let arrows: Vec<_> = arrows.filter(|arrow| !is_own_id(&arrow["id"])).collect();
                 json!([Some(arrows).filter(|arrows| !arrows.is_empty())?])
             }
             name if CHANGING.contains(&name) => return None,
@@ -120,7 +167,7 @@ fn restore_one(element: &mut Map<String, Value>, kept: &Map<String, Value>) {
         let is_restored = match (is_bent_line, PLACE.contains(&name.as_str())) {
             (true, _) if !can_be_line => pair.get(1).is_none() && name != "points",
             (true, true) => true,
-            (false, true) => false,
+            (false, true) => !element.contains_key(name),
             (_, false) => is_unchanged(name, pair),
         };
         is_restored.then(|| (name.clone(), value))
@@ -130,58 +177,6 @@ fn restore_one(element: &mut Map<String, Value>, kept: &Map<String, Value>) {
     if is_bent_line && can_be_line {
         element.retain(|name, _| !DRAWN_BY_HAND.contains(&name.as_str()));
     }
-}
-
-/// Drops references to elements that aren't in the file, and detaches arrows that somebody has moved away.
-pub fn drop_dangling(elements: &mut [Value]) {
-    let place = |element: &Value| Some((element["id"].as_str()?.to_owned(), Circle::around(element)?));
-    let places: BTreeMap<String, Circle> = elements.iter().filter_map(place).collect();
-    let mut attached = BTreeSet::new();
-    for element in elements.iter_mut() {
-        let points = element["points"].as_array().map(Vec::as_slice).unwrap_or_default();
-        let ends = [points.first(), points.last()].map(|point| point.and_then(|point| end(element, point)));
-        for (binding, end) in ["startBinding", "endBinding"].into_iter().zip(ends) {
-            let Some(shape) = element[binding]["elementId"].as_str().map(str::to_owned) else { continue };
-            if end.zip(places.get(&shape)).is_some_and(|(end, place)| place.reaches(end)) {
-                attached.insert((shape, element["id"].to_string()));
-            } else {
-                element[binding] = Value::Null;
-            }
-        }
-    }
-    for element in elements {
-        if element["frameId"].as_str().is_some_and(|frame| !places.contains_key(frame)) {
-            element["frameId"] = Value::Null;
-        }
-        let id = element["id"].as_str().unwrap_or_default().to_owned();
-        if let Some(bound) = element["boundElements"].as_array_mut() {
-            bound.retain(|bound| bound["type"] == "text" || attached.contains(&(id.clone(), bound["id"].to_string())));
-        }
-    }
-}
-
-/// The smallest circle around an element, which is the same however the element is turned.
-struct Circle {
-    center: [f64; 2],
-    radius: f64,
-}
-
-impl Circle {
-    fn around(element: &Value) -> Option<Self> {
-        let number = |name: &str| element[name].as_f64();
-        let half = [number("width")? / 2.0, number("height")? / 2.0];
-        let center = [number("x")? + half[0], number("y")? + half[1]];
-        Some(Self { center, radius: half[0].hypot(half[1]) })
-    }
-
-    fn reaches(&self, [x, y]: [f64; 2]) -> bool {
-        (x - self.center[0]).hypot(y - self.center[1]) <= self.radius + REACH_PX
-    }
-}
-
-/// Returns where a point of a line lies.
-fn end(line: &Value, point: &Value) -> Option<[f64; 2]> {
-    Some([line["x"].as_f64()? + point[0].as_f64()?, line["y"].as_f64()? + point[1].as_f64()?])
 }
 
 /// Returns whether two values mean the same.
@@ -267,7 +262,7 @@ mod tests {
 
     #[test]
     fn frames_and_pictures_stay_what_they_are() {
-        let file = json!({ "type": "excalidraw", "files": { "abc": { "dataURL": "data:image/png;base64,iVBORw==" } }, "elements": [
+        let file = json!({ "type": "excalidraw", "files": { "abc": { "dataURL": "data:image/png;base64,iVBORw0KGgo=" } }, "elements": [
             element(&json!({ "id": "picture", "type": "image", "fileId": "abc", "frameId": "frame", "crop": { "x": 3 }, "scale": [-1, 1] })),
             element(&json!({ "id": "frame", "type": "frame", "name": "Plan" })),
             element(&json!({ "id": "page", "type": "embeddable", "link": "https://example.org" })),
@@ -351,8 +346,10 @@ mod tests {
 
     #[test]
     fn too_much_data_is_reported() {
-        let large = element(&json!({ "id": "a", "customData": "x".repeat(3_000) }));
+        let large = element(&json!({ "id": "a", "link": "https://example.org", "customData": "x".repeat(3_000) }));
         let scene = read(&file(&[large])).unwrap();
         assert_eq!((scene.items.len(), scene.shortened), (1, 1));
+        assert_eq!(scene.warning().unwrap(), "Some data of 1 element is too large to keep.");
+        assert!(write(&scene.items).contains("https://example.org"), "the other fields are kept");
     }
 }

@@ -1,13 +1,14 @@
 //! Reads Excalidraw files.
 
-use super::{EVEN_WIDENING, KIND, PEN_SIZE, WIDENING, fields, widening, write::elements_of};
+use super::{Difference, EVEN_WIDENING, KIND, PEN_SIZE, WIDENING, fields, widening, write::elements_of};
 use crate::{
     board::{
         Area, Content, Drawn, Kind, LineStyle, Look, Point, Pressure, Rgb, STEPS_PER_PX, ShapeKind, Stroke, Ties,
-        bent_arrow, bent_line,
+        bent_arrow, bent_line, double_arrow,
     },
     canvas::letters::Font,
     files::{Item, Scene},
+    picture_file::is_picture,
     tools::{FRAME_TEXT_PX, steps},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
@@ -22,6 +23,11 @@ use std::collections::BTreeMap;
 const CURVE_PIECES: usize = 8;
 /// The numbers of Excalidraw's fonts that look written by hand.
 const HANDWRITING_FONTS: [u64; 3] = [5, 1, 8];
+/// The maximum number of pictures in a file, and their size in bytes. Any number of elements can refer to the same data.
+const PICTURES_MAX: usize = 100;
+const PICTURES_BYTES_MAX: usize = 256 * 1024 * 1024;
+/// The colour of a transparent line around nothing. People can still find it.
+const FAINT: Rgb = [0xe9, 0xec, 0xef];
 
 #[derive(Debug, thiserror::Error)]
 pub enum SceneError {
@@ -41,7 +47,7 @@ pub fn is_scene(file: &[u8]) -> bool {
     file.trim_ascii_start().starts_with(b"{")
 }
 
-/// Reads a file. Elements that the board can't show are counted.
+/// Reads a file. The scene says what the board can't show or keep.
 pub fn read(file: &[u8]) -> Result<Scene, SceneError> {
     let scene: Value = serde_json::from_slice(file)?;
     let kind = scene["type"].as_str().unwrap_or_default();
@@ -52,19 +58,21 @@ pub fn read(file: &[u8]) -> Result<Scene, SceneError> {
         originals: Vec::new(),
         shapes: BTreeMap::new(),
         groups: BTreeMap::new(),
+        pictures: 0,
+        pictures_bytes: 0,
     };
     for element in elements.iter().filter(|element| element["isDeleted"] != true) {
         if reader.add(element).is_none() {
             reader.scene.unknown += 1;
         }
     }
+    let mut of_file = fields::of_file(&scene);
     for (item, originals) in reader.scene.items.iter_mut().zip(&reader.originals) {
-        let fields = fields::beyond(originals, &elements_of(item, 0));
-        (item.fields, reader.scene.shortened) = match fields {
-            Ok(fields) => (fields, reader.scene.shortened),
-            Err(_) => (None, reader.scene.shortened + 1),
-        };
+        let (fields, is_shortened) = fields::beyond(originals, &elements_of(item, 0), of_file.take());
+        item.fields = fields;
+        reader.scene.shortened += usize::from(is_shortened);
     }
+    reader.scene.differences.extend(Difference::of_background(&scene));
     Ok(reader.scene)
 }
 
@@ -77,6 +85,8 @@ struct Reader<'a> {
     shapes: BTreeMap<&'a str, usize>,
     /// The groups, by their ids in the file.
     groups: BTreeMap<&'a str, u64>,
+    pictures: usize,
+    pictures_bytes: usize,
 }
 
 impl<'a> Reader<'a> {
@@ -86,20 +96,32 @@ impl<'a> Reader<'a> {
         let around = element["containerId"].as_str().and_then(|id| self.shapes.get(id));
         if let Some(index) = around.filter(|_| kind == "text") {
             let item = &mut self.scene.items[*index];
-            item.drawn = with_text(&item.drawn, element)?;
+            item.drawn = with_text(&item.drawn, self.originals[*index][0], element)?;
+            self.scene.differences.extend(Difference::of_label(element, &item.drawn));
             self.originals[*index].push(element);
             return Some(());
         }
         let (drawn, ties) = (drawn(kind, element)?, self.ties(element));
-        let picture = if kind == "image" { Some(picture_file(element, self.files)?) } else { None };
+        let picture = if kind == "image" { Some(self.picture_file(element)?) } else { None };
         if let (Some(id), Kind::Shape(kind)) = (element["id"].as_str(), drawn.kind)
             && kind.is_closed()
         {
             self.shapes.insert(id, self.scene.items.len());
         }
+        self.scene.differences.extend(Difference::of_element(element, &drawn));
         self.scene.items.push(Item { ties, picture, ..Item::from(drawn) });
         self.originals.push(vec![element]);
         Some(())
+    }
+
+    fn picture_file(&mut self, element: &Value) -> Option<Vec<u8>> {
+        let url = self.files[element["fileId"].as_str()?]["dataURL"].as_str()?;
+        if self.pictures >= PICTURES_MAX || self.pictures_bytes + url.len() > PICTURES_BYTES_MAX {
+            return None;
+        }
+        self.pictures_bytes += url.len();
+        let file = STANDARD.decode(url.strip_prefix("data:image/")?.split_once(";base64,")?.1).ok();
+        file.filter(|file| is_picture(file)).inspect(|_| self.pictures += 1)
     }
 
     /// The board has no groups of groups, so only the outermost one counts.
@@ -110,11 +132,12 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Writes a text inside a shape.
-fn with_text(shape: &Drawn, text: &Value) -> Option<Drawn> {
+/// Writes a text inside a shape. Both have one colour, which is the text's if the shape has no visible line.
+fn with_text(shape: &Drawn, container: &Value, text: &Value) -> Option<Drawn> {
     let original = text["originalText"].as_str().or(text["text"].as_str())?;
     let text_size = steps(number(text, "fontSize", 20.0).clamp(1.0, 2_000.0));
-    let styled = shape.styled(Look { text_size, ..shape.look }).ok()?;
+    let color = if is_transparent(&container["strokeColor"]) { look(text, 1.0).color } else { shape.look.color };
+    let styled = shape.styled(Look { color, text_size, ..shape.look }).ok()?;
     styled.saying(Content::tidied(original))
 }
 
@@ -126,11 +149,14 @@ fn drawn(kind: &str, element: &Value) -> Option<Drawn> {
         "ellipse" => ShapeKind::Ellipse,
         "diamond" => ShapeKind::Diamond,
         "text" => ShapeKind::Text,
-        "line" | "draw" => return line(element, ShapeKind::Line),
-        "arrow" => return line(element, ShapeKind::Arrow),
+        "line" | "draw" => return line(element, [false; 2]),
+        "arrow" => {
+            let has_end = element.get("endArrowhead") != Some(&Value::Null);
+            return line(element, [!element["startArrowhead"].is_null(), has_end]);
+        }
         "freedraw" => return stroke(element),
         "image" => return picture(element),
-        _ => return None,
+        _ => return placeholder(element),
     };
     let (area, look) = (area(element)?, look(element, 1.0));
     if kind == ShapeKind::Frame {
@@ -138,6 +164,8 @@ fn drawn(kind: &str, element: &Value) -> Option<Drawn> {
         return Drawn::shape(kind, area, look, element["name"].as_str().and_then(Content::tidied)).ok();
     }
     if kind != ShapeKind::Text {
+        // Every shape has a line, but the thinnest one is hardly visible.
+        let look = if is_transparent(&element["strokeColor"]) { Look { width: 1, ..look } } else { look };
         return Drawn::shape(kind, area, look, None).ok();
     }
     let text = Content::tidied(element["text"].as_str()?)?;
@@ -155,19 +183,32 @@ fn drawn(kind: &str, element: &Value) -> Option<Drawn> {
     Drawn::shape(kind, area, look, Some(text)).ok()
 }
 
-/// Straight lines and arrows are shapes. Those with more points become strokes.
-fn line(element: &Value, kind: ShapeKind) -> Option<Drawn> {
-    let (look, points) = (look(element, 1.0), turned_points(element)?);
-    if let [from, to] = points[..] {
+/// Returns a dashed box for an unknown kind of element. Saved files still contain the original.
+fn placeholder(element: &Value) -> Option<Drawn> {
+    let area = area(element).filter(|area| area.width != 0 || area.height != 0)?;
+    Drawn::shape(ShapeKind::Rectangle, area, Look { line: LineStyle::Dashed, ..look(element, 1.0) }, None).ok()
+}
+
+/// Straight lines with at most one head are shapes. Others become strokes. `heads` are those at the start and the end.
+fn line(element: &Value, heads: [bool; 2]) -> Option<Drawn> {
+    let (look, mut points) = (look(element, 1.0), turned_points(element)?);
+    if heads == [true, false] {
+        points.reverse();
+    }
+    let has_head = heads.contains(&true);
+    if let [from, to] = points[..]
+        && heads != [true; 2]
+    {
+        let kind = if has_head { ShapeKind::Arrow } else { ShapeKind::Line };
         return Drawn::shape(kind, Area::between(from, to)?, look, None).ok();
     }
-    let is_curved = !element["roundness"].is_null() && element["elbowed"] != true;
+    let is_curved = points.len() > 2 && !element["roundness"].is_null() && element["elbowed"] != true;
     let points = if is_curved { curve(&points) } else { points };
     let mut points = points.iter().map(|at| Point::nearest(at.x, at.y)).collect::<Option<Vec<_>>>()?;
     points.dedup();
-    let has_head = kind == ShapeKind::Arrow && element["endArrowhead"] != Value::Null;
     let points = match (points.len(), has_head) {
         (0 | 1, _) => points,
+        _ if heads == [true; 2] => double_arrow(&points, look.width),
         (_, true) => bent_arrow(&points, look.width),
         (_, false) if is_curved => points,
         (_, false) => bent_line(&points),
@@ -220,11 +261,6 @@ fn picture(element: &Value) -> Option<Drawn> {
     Drawn::picture(area, Look { opacity: look(element, 1.0).opacity, ..Look::PICTURE }).ok()
 }
 
-fn picture_file(element: &Value, files: &Value) -> Option<Vec<u8>> {
-    let url = files[element["fileId"].as_str()?]["dataURL"].as_str()?;
-    STANDARD.decode(url.strip_prefix("data:image/")?.split_once(";base64,")?.1).ok()
-}
-
 /// Returns an element's points on the board, before it is turned.
 fn points(element: &Value) -> Option<Vec<Vec2>> {
     let corner = Vec2::new(number(element, "x", 0.0), number(element, "y", 0.0));
@@ -263,18 +299,24 @@ fn look(element: &Value, widening: f32) -> Look {
         Some("text") => HANDWRITING_FONTS.contains(&element["fontFamily"].as_u64().unwrap_or(HANDWRITING_FONTS[0])),
         _ => number(element, "roughness", 1.0) > 0.0,
     };
+    let fill = color_of("backgroundColor");
+    let fallback = if is_transparent(&element["strokeColor"]) { fill.unwrap_or(FAINT) } else { [0x1e; 3] };
     Look {
-        fill: color_of("backgroundColor"),
+        fill,
         opacity: number(element, "opacity", 100.0).clamp(0.0, 100.0) as u8,
         line,
         is_sketchy,
         has_sharp_corners: element["type"] == "rectangle" && element["roundness"].is_null(),
-        ..Look::plain(color_of("strokeColor").unwrap_or([0x1e; 3]), width)
+        ..Look::plain(color_of("strokeColor").unwrap_or(fallback), width)
     }
 }
 
+pub fn is_transparent(color: &Value) -> bool {
+    color == "transparent"
+}
+
 /// Reads `#rgb` and `#rrggbb`. Other colours, such as `transparent`, are `None`.
-fn color(value: &Value) -> Option<Rgb> {
+pub fn color(value: &Value) -> Option<Rgb> {
     let digits = value.as_str()?.strip_prefix('#')?;
     let digits =
         if digits.len() == 3 { digits.chars().flat_map(|digit| [digit; 2]).collect() } else { digits.to_owned() };

@@ -1,6 +1,6 @@
 //! Writes Excalidraw files.
 
-use super::{KIND, WIDENING, fields, pressure_of};
+use super::{KIND, WIDENING, bindings, fields, pressure_of};
 use crate::{
     board::{Area, Drawn, ElementId, Kind, LineStyle, Look, ShapeKind, Ties},
     canvas::{
@@ -25,25 +25,42 @@ const BOX_WIDENING: [f32; 2] = [1.1, 1.5];
 /// Only this many frames contain anything in the file, so that saving a board full of frames doesn't take long.
 const FRAMES_MAX: usize = 1_000;
 /// How the ids that the board gives to elements and groups begin.
-pub const ELEMENT: &str = "element-";
+const ELEMENT: &str = "element-";
 pub const GROUP: &str = "group-";
 
 /// Returns the text that Excalidraw puts into the clipboard.
 pub fn write_clipboard(items: &[Item]) -> String {
-    json!({ "type": "excalidraw/clipboard", "elements": elements(items), "files": {} }).to_string()
+    json!({ "type": "excalidraw/clipboard", "elements": elements(items).0, "files": files(items) }).to_string()
 }
 
 /// Returns a file with these elements, which are ordered from bottom to top.
 pub fn write(items: &[Item]) -> String {
+    let (elements, mut scene) = elements(items);
+    scene.entry("appState").or_insert_with(app_state);
+    let about = [("type", json!(KIND)), ("version", json!(2)), ("source", json!("bevy_quorum"))];
+    let contents = [("elements", elements.into()), ("files", files(items).into())];
+    scene.extend(about.into_iter().chain(contents).map(|(name, value)| (name.to_owned(), value)));
+    serde_json::to_string_pretty(&scene).expect("a value can be written as JSON")
+}
+
+/// Returns the settings of a drawing that doesn't come from a file.
+pub fn app_state() -> Value {
+    json!({ "gridSize": 20, "viewBackgroundColor": "#ffffff" })
+}
+
+/// Returns whether the board chose an element's id. Such ids change with every save.
+pub fn is_own_id(id: &Value) -> bool {
+    id.as_str().is_some_and(|id| id.starts_with(ELEMENT))
+}
+
+fn files(items: &[Item]) -> Map<String, Value> {
     let mut files = Map::new();
     for file in items.iter().filter_map(|item| item.picture.as_ref()) {
         let (id, kind) = (file_id(file), media_type(file));
         let url = format!("data:{kind};base64,{}", STANDARD.encode(file));
         files.insert(id.clone(), json!({ "id": id, "mimeType": kind, "dataURL": url, "created": 1 }));
     }
-    let app = json!({ "gridSize": 20, "viewBackgroundColor": "#ffffff" });
-    let scene = json!({ "type": KIND, "version": 2, "source": "bevy_quorum", "elements": elements(items), "appState": app, "files": files });
-    serde_json::to_string_pretty(&scene).expect("a value can be written as JSON")
+    files
 }
 
 /// Returns what the scene calls a picture's file.
@@ -51,7 +68,9 @@ fn file_id(file: &[u8]) -> String {
     blake3::hash(file).to_hex()[..40].to_owned()
 }
 
-fn elements(items: &[Item]) -> Vec<Value> {
+/// Returns the elements, and the fields of the file that the lowest of them were opened from.
+fn elements(items: &[Item]) -> (Vec<Value>, Map<String, Value>) {
+    let mut of_file = None;
     let (mut elements, mut ids, mut first) = (Vec::new(), BTreeSet::new(), Vec::new());
     for item in items {
         first.push(elements.len());
@@ -59,7 +78,13 @@ fn elements(items: &[Item]) -> Vec<Value> {
         if let Some(kept) = &item.fields {
             fields::restore(&mut added, kept);
         }
+        if item.drawn.kind == Kind::Shape(ShapeKind::Arrow) && bindings::points_backwards(&added[0]) {
+            reverse(&mut added[0], item.drawn.area);
+        }
         for element in &mut added {
+            if let Some(Value::Object(kept)) = element.as_object_mut().and_then(|it| it.remove(fields::OF_FILE)) {
+                of_file.get_or_insert(kept);
+            }
             let id = element["id"].as_str().unwrap_or_default().to_owned();
             if !ids.insert(id) {
                 // Copies have the id of the original.
@@ -76,8 +101,19 @@ fn elements(items: &[Item]) -> Vec<Value> {
         elements.extend(added);
     }
     put_in_frames(&mut elements, items, &first);
-    fields::drop_dangling(&mut elements);
-    elements
+    bindings::drop_dangling(&mut elements);
+    bindings::bind_labels(&mut elements, items, &first);
+    bindings::bind_arrows(&mut elements, items, &first);
+    bindings::list_arrows(&mut elements);
+    (elements, of_file.unwrap_or_default())
+}
+
+/// Lets a straight arrow begin at its tip, as it did in its file.
+fn reverse(arrow: &mut Value, area: Area) {
+    let (from, tip) = area.corners();
+    arrow["x"] = tip.x.into();
+    arrow["y"] = tip.y.into();
+    arrow["points"] = json!([[0, 0], (from - tip).to_array()]);
 }
 
 /// Says which elements belong to a frame: those inside it, and those that did in the file and still touch it. Excalidraw

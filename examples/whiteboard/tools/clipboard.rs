@@ -1,0 +1,100 @@
+//! Copies and pastes elements, in the format of Excalidraw's clipboard.
+
+use super::{Selection, Tool, Toolbox, copies::Copies, text};
+use crate::{
+    board::Drafts,
+    canvas::View,
+    dropped_files::{FileDrag, check_size},
+    files::{self, Difference, Scene},
+    panels::Notice,
+};
+use bevy::{prelude::*, window::PrimaryWindow};
+use bevy_quorum::{blobs::BlobId, prelude::*};
+use std::collections::BTreeSet;
+
+const DENIED: &str = "The board can't read the clipboard. Press Ctrl V, or add a file instead.";
+
+/// What this person has copied.
+#[derive(Resource, Default)]
+pub struct Clipboard {
+    copies: Copies,
+    /// What was put into the system's clipboard for the copies: first without their pictures, then with them.
+    texts: Vec<String>,
+    /// The pictures that are being read from the store.
+    loading: BTreeSet<BlobId>,
+}
+
+impl Clipboard {
+    pub fn copy(&mut self, copies: Copies, room: &Room, notice: &mut Notice) {
+        // By the end of a download, the person may have copied something else in another program.
+        let downloads = room.downloads();
+        let mut loading: BTreeSet<_> = copies.blobs().collect();
+        loading.retain(|blob| !downloads.contains_key(blob) && room.load_blob(*blob).is_ok());
+        *self = Self { copies, texts: Vec::new(), loading };
+        self.publish(notice);
+    }
+
+    fn publish(&mut self, notice: &mut Notice) {
+        let text = files::write_clipboard(&self.copies.items());
+        notice.copy(&text, "Copied");
+        self.texts.push(text);
+    }
+
+    /// Returns the elements for a pasted text: copied ones, those from Excalidraw, or the text itself.
+    fn elements(&self, text: &str, toolbox: &Toolbox, notice: &mut Notice) -> Option<Copies> {
+        if self.texts.iter().any(|own| own == text) {
+            return Some(self.copies.clone());
+        }
+        check_size(text.len() as u64).inspect_err(|reason| notice.show(reason)).ok()?;
+        let scene = files::read(text.as_bytes()).ok().or_else(|| {
+            let drawn = text::drawn(text, Vec2::ZERO, toolbox.text_size(), toolbox.look)?;
+            let differences = Difference::of_text(text, &toolbox.look).collect();
+            Some(Scene { items: vec![drawn.into()], differences, ..default() })
+        })?;
+        if let Some(warning) = scene.warning() {
+            notice.show(warning);
+        }
+        Some(scene.items.into_iter().collect())
+    }
+}
+
+/// Writes the system's clipboard again once all copied pictures are loaded.
+pub fn add_picture(loaded: On<BlobLoaded>, mut clipboard: ResMut<Clipboard>, mut notice: ResMut<Notice>) {
+    if clipboard.loading.remove(&loaded.blob) {
+        clipboard.copies.keep_picture(loaded.blob, &loaded.bytes);
+        if clipboard.loading.is_empty() {
+            clipboard.publish(&mut notice);
+        }
+    }
+}
+
+/// Adds what this person has pasted, in the middle of the window.
+pub fn paste(
+    mut pasted: MessageReader<FileDrag>,
+    (mut selection, mut drafts, mut toolbox): (ResMut<Selection>, ResMut<Drafts>, ResMut<Toolbox>),
+    (clipboard, view, mut notice): (Res<Clipboard>, Res<View>, ResMut<Notice>),
+    (rooms, window): (Query<&Room>, Single<&Window, With<PrimaryWindow>>),
+) {
+    let Some(room) = rooms.iter().next().filter(|_| !toolbox.only_watches) else { return pasted.clear() };
+    for event in pasted.read() {
+        let copies = match event {
+            FileDrag::Pasted(text) => clipboard.elements(text, &toolbox, &mut notice),
+            FileDrag::PasteDenied if clipboard.texts.is_empty() => {
+                notice.show(DENIED);
+                None
+            }
+            FileDrag::PasteDenied => Some(clipboard.copies.clone()),
+            _ => None,
+        };
+        let Some(copies) = copies else { continue };
+        let middle = view.to_board(window.size() / 2.0);
+        let by = copies.bounds().map_or(Vec2::ZERO, |bounds| middle - bounds.center());
+        if copies.add(by, room, &mut drafts, &mut selection) {
+            toolbox.tool = Tool::Select;
+        }
+    }
+}
+
+#[cfg(all(test, feature = "playtest"))]
+#[path = "clipboard_tests.rs"]
+mod tests;

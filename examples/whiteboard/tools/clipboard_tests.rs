@@ -1,0 +1,136 @@
+//! Tests of pasting and of opening files, in a room without a window.
+#![allow(clippy::unwrap_used)]
+
+use super::*;
+use crate::{
+    board::{Area, Board, BoardPlugin, Drawn, ElementId, Look, ShapeKind},
+    canvas::Shown,
+    draw_queue::{DrawQueue, draw_next},
+    files::Item,
+    tools::copies::Attachments,
+};
+use bevy::ecs::system::RunSystemOnce;
+use bevy_quorum::playtest::{Guest, Party};
+use std::time::Duration;
+
+struct Desk(Party, Guest);
+
+impl Desk {
+    fn new() -> Self {
+        let mut party = Party::new(1, |app| {
+            app.add_plugins(BoardPlugin).add_message::<FileDrag>().add_observer(add_picture);
+            app.init_resource::<Clipboard>().init_resource::<Notice>().init_resource::<DrawQueue>();
+            app.init_resource::<Selection>().init_resource::<Toolbox>().init_resource::<View>();
+            app.add_systems(Update, (paste, draw_next).chain());
+            app.world_mut().spawn((Window::default(), PrimaryWindow));
+        })
+        .without_restores();
+        let host = party.open();
+        party.run_for(Duration::from_secs(1));
+        Self(party, host)
+    }
+
+    fn world(&mut self) -> &mut World {
+        self.0.app(self.1).world_mut()
+    }
+
+    /// Lets the room settle. Returns the kinds of the shown elements, from bottom to top.
+    fn stack(&mut self) -> Vec<&'static str> {
+        self.0.run_for(Duration::from_secs(1));
+        let shown = Shown::default();
+        let mut elements = shown.elements(self.world().resource());
+        elements.sort_by_key(|(_, record)| record.level);
+        elements.iter().map(|(_, record)| record.drawn.kind.name()).collect()
+    }
+
+    fn open(&mut self, items: Vec<Item>) -> Vec<&'static str> {
+        self.world().resource_mut::<DrawQueue>().add_file(items);
+        self.stack()
+    }
+
+    fn paste(&mut self, event: FileDrag) -> Vec<&'static str> {
+        self.world().write_message(event);
+        self.stack()
+    }
+
+    fn undo(&mut self) -> Vec<&'static str> {
+        self.0.room(self.1).propose(&crate::board::Undo).unwrap();
+        self.stack()
+    }
+
+    /// Copies everything. Returns the text for the system's clipboard.
+    fn copy(&mut self) -> String {
+        let copies = |board: Res<Board>, ids: Query<&ElementId>, files: Query<Attachments>| {
+            let mut selection = Selection::default();
+            selection.replace(ids.iter().copied());
+            Copies::of(&selection, &board, &Shown::default(), &files)
+        };
+        let copies: Copies = self.world().run_system_once(copies).unwrap();
+        let mut clipboard = Clipboard::default();
+        clipboard.copy(copies, self.0.room(self.1), &mut Notice::default());
+        self.world().insert_resource(clipboard);
+        self.stack();
+        self.world().resource::<Clipboard>().texts.last().unwrap().clone()
+    }
+}
+
+fn ellipse() -> Item {
+    let area = Area::between(Vec2::ZERO, Vec2::splat(50.0)).unwrap();
+    Drawn::shape(ShapeKind::Ellipse, area, Look::plain([0; 3], 16), None).unwrap().into()
+}
+
+fn picture() -> Item {
+    let file = tiny_skia::Pixmap::new(2, 2).unwrap().encode_png().unwrap();
+    Item { picture: Some(file), ..Drawn::picture(ellipse().drawn.area, Look::PICTURE).unwrap().into() }
+}
+
+#[test]
+fn an_opened_file_keeps_its_order_and_is_one_undo_step() {
+    let mut desk = Desk::new();
+    desk.open(vec![ellipse()]);
+    let damaged = Item { picture: Some(Vec::new()), ..picture() };
+    let stack = desk.open([vec![damaged, ellipse(), picture()], vec![ellipse(); 210]].concat());
+    assert_eq!((stack.len(), stack[2]), (213, "picture"));
+    assert_eq!(desk.undo(), ["ellipse"]);
+    assert!(desk.undo().is_empty(), "earlier steps can still be undone");
+}
+
+#[test]
+fn pasted_elements_keep_their_order_and_are_one_undo_step() {
+    let mut desk = Desk::new();
+    let text = files::write_clipboard(&[ellipse(), picture(), ellipse()]);
+    assert_eq!(desk.paste(FileDrag::Pasted(text)), ["ellipse", "picture", "ellipse"]);
+    assert!(desk.undo().is_empty());
+}
+
+#[test]
+fn a_copied_picture_can_be_pasted_on_another_board() {
+    let mut desk = Desk::new();
+    desk.open(vec![picture()]);
+    assert_eq!(Desk::new().paste(FileDrag::Pasted(desk.copy())), ["picture"]);
+}
+
+#[test]
+fn own_copies_are_pasted_without_the_systems_clipboard() {
+    let mut desk = Desk::new();
+    assert!(desk.paste(FileDrag::PasteDenied).is_empty());
+    assert_eq!(desk.world().resource::<Notice>().text(), Some(DENIED));
+    desk.open(vec![picture()]);
+    desk.copy();
+    assert_eq!(desk.paste(FileDrag::PasteDenied), ["picture"; 2]);
+}
+
+#[test]
+fn a_picture_in_the_log_of_an_earlier_version_is_still_added() {
+    #[derive(serde::Serialize, serde::Deserialize, Portable)]
+    #[portable(name = "picture_add", version = 1)]
+    struct Earlier {
+        id: ElementId,
+        area: Area,
+        file: Blob,
+    }
+    let mut room = bevy_quorum::playtest::Rehearsal::new(|app| _ = app.add_plugins(BoardPlugin));
+    let file = Blob::of(b"a picture", "png").unwrap();
+    room.play(NodeId(1), &Earlier { id: ElementId(1), area: picture().drawn.area, file }).unwrap();
+    assert!(!room.app().world().resource::<Board>().is_empty());
+}
