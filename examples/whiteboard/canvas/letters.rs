@@ -39,6 +39,8 @@ const X_HEIGHT: f32 = 0.55;
 pub const PADDING_PX: f32 = 8.0;
 /// The baseline's distance from the top of its line, as a share of the font size.
 const BASELINE: f32 = 0.95;
+/// What stands for a letter that the fonts lack. Their own sign for that is blank.
+const BOX: char = '□';
 
 /// The font of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -138,7 +140,8 @@ impl Font {
 
     /// Returns the first letter of a text that the fonts lack. It is drawn as a box.
     pub fn first_missing(self, text: &str) -> Option<char> {
-        text.chars().find(|letter| !letter.is_control() && self.letter(*letter).0 == Letter::UNKNOWN)
+        text.chars()
+            .find(|letter| !letter.is_control() && *letter != BOX && self.letter(*letter).0 == self.letter(BOX).0)
     }
 
     fn width(self, line: &str) -> f32 {
@@ -161,7 +164,8 @@ impl Font {
             Self::Handwriting => &[Face::PatrickHand, Face::Inter, Face::Emoji],
         };
         let found = faces.iter().find_map(|&face| Some(Letter { face, glyph: face.font().charmap().map(letter)? }));
-        let (is_known, found) = (found.is_some(), found.unwrap_or(Letter::UNKNOWN));
+        let unknown = || Letter { face: Face::Inter, glyph: INTER.charmap().map(BOX).unwrap_or(GlyphId::NOTDEF) };
+        let (is_known, found) = (found.is_some(), found.unwrap_or_else(unknown));
         let metrics = found.face.font().glyph_metrics(Size::new(1.0), LocationRef::default());
         let found = (found, metrics.advance_width(found.glyph).unwrap_or(0.5));
         // What the fonts lack isn't remembered, so that people can't fill the memory with rare letters.
@@ -170,10 +174,6 @@ impl Font {
         }
         found
     }
-}
-
-impl Letter {
-    const UNKNOWN: Self = Self { face: Face::Inter, glyph: GlyphId::NOTDEF };
 }
 
 impl Face {
@@ -359,6 +359,7 @@ mod tests {
             assert_eq!(font.first_missing("Yes 👍🏽\n❤\u{fe0f}"), None);
             assert_eq!(font.measure("❤\u{fe0f}"), font.measure("❤"));
             assert_eq!(font.first_missing("In 東京"), Some('東'));
+            assert!(!font.inside("東", Rect::new(0.0, 0.0, 20.0, 20.0)).letters(EXACT).indices.is_empty());
         }
     }
 }
