@@ -110,6 +110,18 @@ impl Area {
         Rect::from_corners(from, to)
     }
 
+    /// Moves, stretches and turns this area along with another one. Returns `None` if any of them isn't on the board.
+    pub fn following(self, before: Self, after: Self) -> Option<Self> {
+        if ![self, before, after].into_iter().all(Self::is_valid) {
+            return None;
+        }
+        let from = before.map(Point { x: self.x, y: self.y }, after);
+        let to = before.map(Point { x: self.x + self.width, y: self.y + self.height }, after);
+        let (width, height) = (to.x.checked_sub(from.x)?, to.y.checked_sub(from.y)?);
+        let turn = self.turn.wrapping_add(after.turn.wrapping_sub(before.turn));
+        Some(Self { x: from.x, y: from.y, width, height, turn }).filter(|area| area.is_valid())
+    }
+
     /// Moves a point of this area to the same place in another one.
     pub fn map(self, point: Point, to: Self) -> Point {
         Point {

@@ -6,7 +6,7 @@
 
 use super::{
     AddPicture, AddShape, AddStroke, Appearance, Binding, Drawn, ElementId, FileFields, KeepFields, Layer, Level, Mark,
-    Origin, Picture, Placement, Shape, Stroke, Style, Text, Ties, codec,
+    Origin, Picture, Placement, Shape, Stroke, Style, Text, codec,
     edits::{self, Edit},
     element::{Aspect, Elements, Property},
     undo::{Timeline, Touch},
@@ -139,7 +139,7 @@ impl<'w, 's> Editor<'w, 's> {
         self.elements.totals.bytes += ink.encoded.len() as u32;
         let cost = u64::from(ink.cost);
         match add.look() {
-            Some(look) => self.add(add.id, cost, add.continued, (ink, Style { look, writer: self.index })),
+            Some(look) => self.add(add.id, cost, add.continued, (ink, Style::new(look))),
             None => self.add(add.id, cost, add.continued, ink),
         }
     }
@@ -153,7 +153,7 @@ impl<'w, 's> Editor<'w, 's> {
         let drawn = drawn.filter(Drawn::is_affordable).or_reject("the board can't show this shape")?;
         let cost = drawn.cost();
         let placement = Placement { area: add.area, writer: index };
-        let style = Style { look: add.look, writer: index };
+        let style = Style::new(add.look);
         match add.text.clone() {
             Some(content) => {
                 let text = Text { content: Some(content), writer: index };
@@ -261,6 +261,15 @@ impl SharedElements<'_, '_> {
         }
     }
 
+    fn style(&self, entity: SharedId) -> Option<Style> {
+        let original = || Drawn::new(Origin::of(self.originals.get(entity).ok()?)?, Appearance::default()).ok();
+        self.styles.get(entity).ok().copied().or_else(|| Some(Style::new(original()?.look)))
+    }
+
+    fn binding(&self, entity: SharedId) -> Binding {
+        self.bindings.get(entity).ok().copied().unwrap_or_default()
+    }
+
     /// Returns what an element costs to draw if `change` is made. Returns `None` if it can't be drawn then.
     fn cost(&self, entity: SharedId, change: Option<&Property>) -> Option<u64> {
         let (placement, style) = (self.placements.get(entity).ok(), self.styles.get(entity).ok());
@@ -332,18 +341,12 @@ impl Elements for SharedElements<'_, '_> {
                 Ok(placement) => (Property::Area(placement.area), placement.writer),
                 Err(_) => (Property::Area(original()?.area), origin()?.index()),
             },
-            Aspect::Look => match self.styles.get(entity) {
-                Ok(style) => (Property::Look(style.look), style.writer),
-                Err(_) => (Property::Look(original()?.look), origin()?.index()),
-            },
+            Aspect::Look | Aspect::LookPart(_) => self.style(entity)?.property(aspect)?,
             Aspect::Level => match self.layers.get(entity) {
                 Ok(layer) => (Property::Level(layer.level), layer.writer),
                 Err(_) => (Property::Level(Level::new(origin()?.index())), origin()?.index()),
             },
-            Aspect::Ties => match self.bindings.get(entity) {
-                Ok(binding) => (Property::Ties(binding.ties), binding.writer),
-                Err(_) => (Property::Ties(Ties::default()), origin()?.index()),
-            },
+            Aspect::Ties | Aspect::Group | Aspect::Locked => self.binding(entity).property(aspect),
             Aspect::Text => match (self.texts.get(entity), origin()?) {
                 (Ok(text), _) => (Property::Text(text.content.clone()), text.writer),
                 (Err(_), Origin::Shape(shape)) if shape.kind.can_have_text() => (Property::Text(None), shape.index),
@@ -354,7 +357,7 @@ impl Elements for SharedElements<'_, '_> {
 
     fn set(&mut self, id: ElementId, property: Property, writer: LogIndex) {
         let Some(entity) = self.ids.get(&id) else { return };
-        if matches!(property, Property::Area(_) | Property::Look(_) | Property::Text(_)) {
+        if matches!(property, Property::Area(_) | Property::Text(_)) {
             self.count_change(entity, &property);
         }
         match property {
@@ -362,9 +365,16 @@ impl Elements for SharedElements<'_, '_> {
             Property::Area(area) => {
                 put(&mut self.placements, &mut self.room, entity, Placement { area, writer });
             }
-            Property::Look(look) => put(&mut self.styles, &mut self.room, entity, Style { look, writer }),
+            Property::Look(_) | Property::LookPart(_) => {
+                let Some(style) = self.style(entity).map(|style| style.with(&property, writer)) else { return };
+                self.count_change(entity, &Property::Look(style.look));
+                put(&mut self.styles, &mut self.room, entity, style);
+            }
             Property::Level(level) => put(&mut self.layers, &mut self.room, entity, Layer { level, writer }),
-            Property::Ties(ties) => put(&mut self.bindings, &mut self.room, entity, Binding { ties, writer }),
+            Property::Ties(_) | Property::Group(_) | Property::Locked(_) => {
+                let binding = self.binding(entity).with(&property, writer);
+                put(&mut self.bindings, &mut self.room, entity, binding);
+            }
             Property::Text(content) => put(&mut self.texts, &mut self.room, entity, Text { content, writer }),
         }
     }

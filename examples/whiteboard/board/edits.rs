@@ -2,12 +2,13 @@
 //! a person's preview.
 
 use super::{
-    Area, Content, ElementId, Level, LineStyle, Look, Rgb, Ties,
+    Area, Content, ElementId, Level, LineStyle, Look, Rgb,
     element::{Elements, Property},
     undo::Touch,
 };
-use bevy_quorum::{prelude::*, raft::LogIndex};
+use bevy_quorum::{prelude::*, raft::LogIndex, wire};
 use serde::{Deserialize, Serialize};
+use std::mem::discriminant;
 
 /// The maximum number of elements that one command can change.
 pub const EDITED_MAX: usize = 400;
@@ -56,7 +57,7 @@ pub enum Change {
 }
 
 /// A change of one part of a [`Look`].
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LookChange {
     Color(Rgb),
     Width(u16),
@@ -69,6 +70,12 @@ pub enum LookChange {
 }
 
 impl LookChange {
+    /// Returns which of the [`Look::parts`] this changes.
+    pub fn part(self) -> usize {
+        let is_same = |part: &Self| discriminant(part) == discriminant(&self);
+        Look::PICTURE.parts().iter().position(is_same).expect("a look has all parts")
+    }
+
     pub fn apply(self, look: Look) -> Look {
         match self {
             Self::Color(color) => Look { color, ..look },
@@ -96,17 +103,14 @@ impl Revise {
 }
 
 impl Edit for Revise {
-    fn changes(&self, elements: &dyn Elements, _: LogIndex) -> Vec<(ElementId, Property)> {
-        let new = |id: &ElementId| {
-            let property = match self.change {
-                Change::Erase => Property::Shown(false),
-                Change::Look(change) => Property::Look(change.apply(elements.look(*id)?)),
-                Change::Group(group) => Property::Ties(Ties { group, ..elements.ties(*id)? }),
-                Change::Lock(is_locked) => Property::Ties(Ties { is_locked, ..elements.ties(*id)? }),
-            };
-            Some((*id, property))
+    fn changes(&self, _: &dyn Elements, _: LogIndex) -> Vec<(ElementId, Property)> {
+        let property = match self.change {
+            Change::Erase => Property::Shown(false),
+            Change::Look(change) => Property::LookPart(change),
+            Change::Group(group) => Property::Group(group),
+            Change::Lock(is_locked) => Property::Locked(is_locked),
         };
-        self.ids.as_slice().iter().filter_map(new).collect()
+        self.ids.as_slice().iter().map(|id| (*id, property.clone())).collect()
     }
 
     fn is_continued(&self) -> bool {
@@ -140,21 +144,39 @@ impl Edit for Place {
 
 /// Changes what a text or a shape says. The author has measured the text, so the area changes, too.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
+#[portable(version = 1, migrate = Rewrite::with_fixed_area)]
 pub struct Rewrite {
     pub id: ElementId,
     pub text: Option<Content>,
     pub area: Area,
+    /// The element's area as the author saw it. If somebody has changed it since, `area` changes in the same way.
+    pub seen: Option<Area>,
+    pub continued: bool,
+}
+
+impl Rewrite {
+    pub fn new(id: ElementId, text: Option<Content>, area: Area) -> Self {
+        Self { id, text, area, seen: None, continued: false }
+    }
+
+    fn with_fixed_area(version: u16, bytes: &[u8]) -> Option<Self> {
+        let (id, text, area) = wire::decode(bytes, bytes.len()).ok().filter(|_| version == 0)?;
+        Some(Self::new(id, text, area))
+    }
 }
 
 impl Edit for Rewrite {
-    fn changes(&self, _: &dyn Elements, _: LogIndex) -> Vec<(ElementId, Property)> {
-        let area = Some(self.area).filter(|area| area.is_valid());
+    fn changes(&self, elements: &dyn Elements, _: LogIndex) -> Vec<(ElementId, Property)> {
+        let area = match self.seen.zip(elements.area(self.id)) {
+            Some((seen, present)) => self.area.following(seen, present),
+            None => Some(self.area).filter(|area| area.is_valid()),
+        };
         let area = area.map(|area| (self.id, Property::Area(area)));
         [(self.id, Property::Text(self.text.clone()))].into_iter().chain(area).collect()
     }
 
     fn is_continued(&self) -> bool {
-        false
+        self.continued
     }
 }
 

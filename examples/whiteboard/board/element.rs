@@ -1,8 +1,8 @@
 //! What strokes, shapes and pictures have in common: an id, a place, a look, and a level in the stack.
 
-use super::{Area, Content, Rgb, STEPS_PER_PX};
+use super::{Area, Content, LookChange, Rgb, STEPS_PER_PX};
 use bevy::prelude::Component;
-use bevy_quorum::{prelude::Portable, raft::LogIndex};
+use bevy_quorum::{prelude::Portable, raft::LogIndex, wire};
 use serde::{Deserialize, Serialize};
 
 /// An element's id. Its author chooses it at random, so the element has an id before it is committed.
@@ -31,11 +31,42 @@ pub struct Placement {
     pub writer: LogIndex,
 }
 
-/// An element's look, and which command last changed it. Opaque strokes have this once somebody changes it.
+/// An element's look, and which commands last changed it. Opaque strokes have this once somebody changes it.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Portable)]
+#[portable(version = 1, migrate = Style::with_one_writer)]
 pub struct Style {
     pub look: Look,
-    pub writer: LogIndex,
+    /// The writer of each [part](Look::parts), or zero if nobody has changed it.
+    pub writers: [LogIndex; Look::PARTS],
+}
+
+impl Style {
+    pub fn new(look: Look) -> Self {
+        Self { look, writers: Default::default() }
+    }
+
+    /// Returns the look or a part of it, and the command that last changed that.
+    pub fn property(&self, aspect: Aspect) -> Option<(Property, LogIndex)> {
+        Some(match aspect {
+            Aspect::LookPart(part) => (Property::LookPart(*self.look.parts().get(part)?), self.writers[part]),
+            _ => (Property::Look(self.look), self.writers.into_iter().max()?),
+        })
+    }
+
+    /// Returns the style after a command has changed a property.
+    pub fn with(mut self, property: &Property, writer: LogIndex) -> Self {
+        match *property {
+            Property::Look(look) => self = Self { look, writers: [writer; Look::PARTS] },
+            Property::LookPart(change) => (self.look, self.writers[change.part()]) = (change.apply(self.look), writer),
+            _ => {}
+        }
+        self
+    }
+
+    fn with_one_writer(version: u16, bytes: &[u8]) -> Option<Self> {
+        let (look, writer) = wire::decode(bytes, bytes.len()).ok().filter(|_| version == 0)?;
+        Some(Self { look, writers: [writer; Look::PARTS] })
+    }
 }
 
 /// An element's level in the stack, and which command put it there. Elements have this once somebody changes it.
@@ -45,12 +76,43 @@ pub struct Layer {
     pub writer: LogIndex,
 }
 
-/// What an element is tied to, and which command last changed that. Elements have this once somebody groups or locks
+/// What an element is tied to, and which commands last changed that. Elements have this once somebody groups or locks
 /// them.
-#[derive(Component, Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Portable)]
+#[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Portable)]
+#[portable(version = 1, migrate = Binding::with_one_writer)]
 pub struct Binding {
     pub ties: Ties,
-    pub writer: LogIndex,
+    /// The writers of the group and of the lock, or zero if nobody has changed them.
+    pub writers: [LogIndex; 2],
+}
+
+impl Binding {
+    /// Returns the ties or one of them, and the command that last changed that.
+    pub fn property(&self, aspect: Aspect) -> (Property, LogIndex) {
+        let [grouped, locked] = self.writers;
+        match aspect {
+            Aspect::Group => (Property::Group(self.ties.group), grouped),
+            Aspect::Locked => (Property::Locked(self.ties.is_locked), locked),
+            _ => (Property::Ties(self.ties), grouped.max(locked)),
+        }
+    }
+
+    /// Returns the binding after a command has changed a property.
+    pub fn with(mut self, property: &Property, writer: LogIndex) -> Self {
+        let [grouped, locked] = &mut self.writers;
+        match *property {
+            Property::Ties(ties) => (self.ties, *grouped, *locked) = (ties, writer, writer),
+            Property::Group(group) => (self.ties.group, *grouped) = (group, writer),
+            Property::Locked(is_locked) => (self.ties.is_locked, *locked) = (is_locked, writer),
+            _ => {}
+        }
+        self
+    }
+
+    fn with_one_writer(version: u16, bytes: &[u8]) -> Option<Self> {
+        let (ties, writer) = wire::decode(bytes, bytes.len()).ok().filter(|_| version == 0)?;
+        Some(Self { ties, writers: [writer; 2] })
+    }
 }
 
 /// What an element is tied to.
@@ -92,6 +154,7 @@ pub enum LineStyle {
 impl Look {
     /// The look of a picture, of which only the opacity matters.
     pub const PICTURE: Self = Self::plain([0; 3], 1);
+    pub const PARTS: usize = 8;
 
     /// Returns the look of a solid, opaque line.
     pub const fn plain(color: Rgb, width: u16) -> Self {
@@ -106,6 +169,21 @@ impl Look {
             has_sharp_corners: false,
             text_size,
         }
+    }
+
+    /// Returns the parts that people change and undo separately.
+    pub fn parts(self) -> [LookChange; Self::PARTS] {
+        let Self { color, width, fill, opacity, line, is_sketchy, has_sharp_corners, text_size } = self;
+        [
+            LookChange::Color(color),
+            LookChange::Width(width),
+            LookChange::Fill(fill),
+            LookChange::Opacity(opacity),
+            LookChange::Line(line),
+            LookChange::Sketchy(is_sketchy),
+            LookChange::SharpCorners(has_sharp_corners),
+            LookChange::TextSize(text_size),
+        ]
     }
 
     /// Returns the width of the line in board pixels.
@@ -162,11 +240,16 @@ impl Level {
 pub enum Property {
     Shown(bool),
     Area(Area),
+    /// All parts at once. Only the undo histories of stored boards contain this.
     Look(Look),
     Level(Level),
     /// What an element says, if anything.
     Text(Option<Content>),
+    /// The group and the lock at once. Only the undo histories of stored boards contain this.
     Ties(Ties),
+    LookPart(LookChange),
+    Group(Option<u64>),
+    Locked(bool),
 }
 
 /// The name of a [`Property`].
@@ -178,6 +261,10 @@ pub enum Aspect {
     Level,
     Text,
     Ties,
+    /// An index into [`Look::parts`].
+    LookPart(usize),
+    Group,
+    Locked,
 }
 
 impl Property {
@@ -189,6 +276,9 @@ impl Property {
             Self::Level(_) => Aspect::Level,
             Self::Text(_) => Aspect::Text,
             Self::Ties(_) => Aspect::Ties,
+            Self::LookPart(change) => Aspect::LookPart(change.part()),
+            Self::Group(_) => Aspect::Group,
+            Self::Locked(_) => Aspect::Locked,
         }
     }
 }
@@ -204,16 +294,9 @@ pub trait Elements {
         matches!(self.property(id, Aspect::Shown), Some((Property::Shown(true), _)))
     }
 
-    fn look(&self, id: ElementId) -> Option<Look> {
-        match self.property(id, Aspect::Look)?.0 {
-            Property::Look(look) => Some(look),
-            _ => None,
-        }
-    }
-
-    fn ties(&self, id: ElementId) -> Option<Ties> {
-        match self.property(id, Aspect::Ties)?.0 {
-            Property::Ties(ties) => Some(ties),
+    fn area(&self, id: ElementId) -> Option<Area> {
+        match self.property(id, Aspect::Area)?.0 {
+            Property::Area(area) => Some(area),
             _ => None,
         }
     }
@@ -230,6 +313,15 @@ pub trait Elements {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn stored_styles_and_bindings_with_one_writer_can_still_be_undone() {
+        let (look, ties, writer) = (Look::plain([1; 3], 8), Ties { group: Some(7), is_locked: true }, LogIndex(300));
+        let style = Style::migrate(0, &wire::encode(&(look, writer)).unwrap()).unwrap();
+        assert_eq!(style.property(Aspect::Look), Some((Property::Look(look), writer)));
+        let binding = Binding::migrate(0, &wire::encode(&(ties, writer)).unwrap()).unwrap();
+        assert_eq!(binding.property(Aspect::Ties), (Property::Ties(ties), writer));
+    }
 
     #[test]
     fn there_is_space_between_neighbouring_levels() {

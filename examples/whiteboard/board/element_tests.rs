@@ -166,14 +166,14 @@ fn the_later_of_two_texts_holds() {
     let add = |text| AddShape { id, continued: false, kind: ShapeKind::Text, area: area(0, 0), look, text };
     assert_eq!(lab.play(ADA, &add(None)), refused("the board can't show this shape"));
     lab.play(ADA, &add(Some(text("Hello")))).unwrap();
-    let rewrite = |new, x| Rewrite { id, text: Some(text(new)), area: area(x, 0) };
+    let rewrite = |new, x| Rewrite::new(id, Some(text(new)), area(x, 0));
     lab.play(ADA, &rewrite("Hello, Bob", 8)).unwrap();
     lab.play(BOB, &rewrite("Hello, Ada", 16)).unwrap();
     let says = |lab: &mut Lab| lab.board().get(id).unwrap().drawn.text.as_ref().unwrap().as_str().to_owned();
     assert_eq!(says(&mut lab), "Hello, Ada");
     lab.undo(BOB).unwrap();
     assert_eq!((says(&mut lab).as_str(), lab.drawn(1).0), ("Hello, Bob", area(8, 0)));
-    let nothing = Rewrite { id, text: None, area: area(0, 0) };
+    let nothing = Rewrite::new(id, None, area(0, 0));
     assert_eq!(lab.play(BOB, &nothing), refused("the board can't show this so large or so far away"));
 }
 
@@ -182,7 +182,7 @@ fn people_write_in_shapes_but_not_on_lines() {
     let mut lab = Lab::new();
     lab.add_shape(ADA, 1).unwrap();
     lab.draw(ADA, 2).unwrap();
-    let rewrite = |id, text| Rewrite { id: ElementId(id), text: Content::tidied(text), area: area(0, 0) };
+    let rewrite = |id, text| Rewrite::new(ElementId(id), Content::tidied(text), area(0, 0));
     lab.play(BOB, &rewrite(1, "Here")).unwrap();
     let says = |lab: &mut Lab| lab.board().get(ElementId(1)).unwrap().drawn.text.clone();
     assert_eq!(says(&mut lab), Content::tidied("Here"));
@@ -203,7 +203,7 @@ fn a_shape_has_space_for_the_longest_text() {
     let mut lab = Lab::new();
     lab.add_shape(ADA, 1).unwrap();
     let text = Content::tidied(&"a".repeat(crate::board::TEXT_BYTES_MAX));
-    lab.play(ADA, &Rewrite { id: ElementId(1), text: text.clone(), area: area(0, 0) }).unwrap();
+    lab.play(ADA, &Rewrite::new(ElementId(1), text.clone(), area(0, 0))).unwrap();
     assert_eq!(lab.board().get(ElementId(1)).unwrap().drawn.text, text);
 }
 
@@ -220,4 +220,41 @@ fn only_the_author_adds_what_a_file_says_and_it_goes_with_the_element() {
     lab.undo(ADA).unwrap();
     lab.add_shape(ADA, 2).unwrap();
     assert_eq!(bytes(&mut lab), 0);
+}
+
+#[test]
+fn each_part_of_a_look_is_undone_by_its_own_author() {
+    let mut lab = Lab::new();
+    lab.add_shape(ADA, 1).unwrap();
+    lab.restyle(ADA, 1, LookChange::Color([9; 3])).unwrap();
+    lab.restyle(BOB, 1, LookChange::Width(64)).unwrap();
+    lab.undo(ADA).unwrap();
+    assert_eq!((lab.shown(), lab.drawn(1).1), (vec![1], Look { width: 64, ..LOOK }));
+    lab.undo(BOB).unwrap();
+    lab.redo(ADA).unwrap();
+    assert_eq!(lab.drawn(1).1, Look { color: [9; 3], ..LOOK });
+}
+
+#[test]
+fn grouping_can_be_undone_after_somebody_else_has_locked_the_group() {
+    let mut lab = Lab::new();
+    lab.add_shape(ADA, 1).unwrap();
+    let tie = |change| Revise::all([ElementId(1)], change).next().unwrap();
+    lab.play(ADA, &tie(Change::Group(Some(7)))).unwrap();
+    lab.play(BOB, &tie(Change::Lock(true))).unwrap();
+    lab.undo(ADA).unwrap();
+    assert_eq!(lab.board().get(ElementId(1)).unwrap().ties, Ties { group: None, is_locked: true });
+}
+
+#[test]
+fn writing_keeps_a_move_that_its_author_has_not_seen() {
+    let mut lab = Lab::new();
+    lab.add_shape(ADA, 1).unwrap();
+    let moved = Area { turn: 9, ..area(80, 80) };
+    lab.place(BOB, 1, moved).unwrap();
+    let grow = Rewrite::new(ElementId(1), Content::tidied("a"), Area { height: 600, ..area(0, 0) });
+    for seen in [area(0, 0), area(i32::MAX, i32::MIN)] {
+        lab.play(ADA, &Rewrite { seen: Some(seen), ..grow.clone() }).unwrap();
+        assert_eq!(lab.drawn(1).0, Area { height: 600, ..moved });
+    }
 }

@@ -61,7 +61,7 @@ impl<'a> Overlay<'a> {
         writer: LogIndex,
     ) -> bool {
         let placement = shape.map(|shape| Placement { area: shape.area, writer });
-        let style = look.map(|look| Style { look, writer });
+        let style = look.map(Style::new);
         let text = shape.and_then(|shape| shape.text.clone()).map(|content| Text { content: Some(content), writer });
         let mark = Mark { shown: true, writer };
         let parts = Parts { id, origin, mark, placement, style, layer: None, text: text.as_ref(), binding: None };

@@ -3,8 +3,8 @@
 #[cfg(test)]
 use super::Stroke;
 use super::{
-    Appearance, Area, Binding, Content, Drawn, ElementId, Ink, Layer, Level, Mark, Picture, Placement, Shape, Style,
-    Text, Ties,
+    Appearance, Area, Binding, Content, Drawn, ElementId, Ink, Layer, Level, Look, Mark, Picture, Placement, Shape,
+    Style, Text, Ties,
     drawn::{Kind, Origin},
     element::{Aspect, Property},
 };
@@ -29,11 +29,20 @@ pub struct Record {
     mark: Mark,
     /// What the element is tied to.
     pub ties: Ties,
-    /// The last commands to change the place, the look, the level, the text and the ties.
-    writers: [LogIndex; 5],
+    writers: Writers,
     /// The number of the element's last change.
     pub(super) changed: u64,
     pub(super) hash: blake3::Hash,
+}
+
+/// The last commands to change each property.
+#[derive(Clone, Copy, Debug, PartialEq)]
+struct Writers {
+    placed: LogIndex,
+    styled: [LogIndex; Look::PARTS],
+    layered: LogIndex,
+    written: LogIndex,
+    tied: [LogIndex; 2],
 }
 
 /// Borrowed [`Components`].
@@ -64,15 +73,15 @@ impl<'a> Parts<'a> {
         Some(Self { id: *id, origin, mark: *mark, placement, style, layer, text, binding: binding.copied() })
     }
 
-    fn writers(&self) -> [LogIndex; 5] {
-        let writers = [
-            self.placement.map(|placement| placement.writer),
-            self.style.map(|style| style.writer),
-            self.layer.map(|layer| layer.writer),
-            self.text.map(|text| text.writer),
-            self.binding.map(|binding| binding.writer),
-        ];
-        writers.map(|writer| writer.unwrap_or(self.origin.index()))
+    fn writers(&self) -> Writers {
+        let added = self.origin.index();
+        Writers {
+            placed: self.placement.map_or(added, |placement| placement.writer),
+            styled: self.style.map(|style| style.writers).unwrap_or_default(),
+            layered: self.layer.map_or(added, |layer| layer.writer),
+            written: self.text.map_or(added, |text| text.writer),
+            tied: self.binding.unwrap_or_default().writers,
+        }
     }
 }
 
@@ -155,13 +164,15 @@ impl Record {
 
     /// Returns a property, and the command that last changed it. Lines, strokes and pictures have no [`Aspect::Text`].
     pub fn property(&self, aspect: Aspect) -> Option<(Property, LogIndex)> {
-        let [placed, styled, layered, written, tied] = self.writers;
+        let Writers { placed, styled, layered, written, tied } = self.writers;
         Some(match aspect {
             Aspect::Shown => (Property::Shown(self.mark.shown), self.mark.writer),
             Aspect::Area => (Property::Area(self.drawn.area), placed),
-            Aspect::Look => (Property::Look(self.drawn.look), styled),
+            Aspect::Look | Aspect::LookPart(_) => Style { look: self.drawn.look, writers: styled }.property(aspect)?,
             Aspect::Level => (Property::Level(self.level), layered),
-            Aspect::Ties => (Property::Ties(self.ties), tied),
+            Aspect::Ties | Aspect::Group | Aspect::Locked => {
+                Binding { ties: self.ties, writers: tied }.property(aspect)
+            }
             Aspect::Text if self.drawn.can_have_text() => (Property::Text(self.drawn.text.clone()), written),
             Aspect::Text => return None,
         })
@@ -169,7 +180,7 @@ impl Record {
 
     /// Changes a property in a preview. Changes that can't be drawn have no effect, because the room will reject them.
     pub fn set(&mut self, property: Property, writer: LogIndex) {
-        let [placed, styled, layered, written, tied] = &mut self.writers;
+        let Writers { placed, styled, layered, written, tied } = &mut self.writers;
         match property {
             Property::Shown(shown) => self.mark = Mark { shown, writer },
             Property::Area(area) => {
@@ -177,13 +188,17 @@ impl Record {
                     (self.drawn, *placed) = (drawn, writer);
                 }
             }
-            Property::Look(look) => {
+            Property::Look(_) | Property::LookPart(_) => {
+                let Style { look, writers } = Style { look: self.drawn.look, writers: *styled }.with(&property, writer);
                 if let Ok(drawn) = self.drawn.styled(look) {
-                    (self.drawn, *styled) = (drawn, writer);
+                    (self.drawn, *styled) = (drawn, writers);
                 }
             }
             Property::Level(level) => (self.level, *layered) = (level, writer),
-            Property::Ties(ties) => (self.ties, *tied) = (ties, writer),
+            Property::Ties(_) | Property::Group(_) | Property::Locked(_) => {
+                let Binding { ties, writers } = Binding { ties: self.ties, writers: *tied }.with(&property, writer);
+                (self.ties, *tied) = (ties, writers);
+            }
             Property::Text(text) => {
                 if let Some(drawn) = self.drawn.saying(text) {
                     (self.drawn, *written) = (drawn, writer);

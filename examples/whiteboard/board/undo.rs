@@ -34,12 +34,18 @@ pub struct Touch {
 }
 
 impl Touch {
+    /// Returns whether `next` changes the same property again, with no other change in between.
+    fn is_continued_by(&self, next: &Self) -> bool {
+        (self.id, self.writer) == (next.id, next.before_writer) && self.before.aspect() == next.before.aspect()
+    }
+
     /// Returns the change that takes this one back, or `None` if somebody else has changed the property since. An erased
     /// element can only come back.
     fn reverse(&self, elements: &dyn Elements) -> Option<Self> {
         let (present, writer) = elements.property(self.id, self.before.aspect())?;
-        let is_visible = self.before.aspect() == Aspect::Shown || elements.is_shown(self.id);
-        let can_reverse = writer == self.writer && present != self.before && is_visible;
+        let applies =
+            if self.before.aspect() == Aspect::Shown { present != self.before } else { elements.is_shown(self.id) };
+        let can_reverse = writer == self.writer && applies;
         can_reverse.then_some(Self {
             id: self.id,
             before: present,
@@ -66,10 +72,20 @@ impl Actions {
         self.lengths.push(length);
     }
 
-    /// Adds changes to the latest action.
-    fn extend_last(&mut self, touches: Vec<Touch>) {
-        let last = self.pop().unwrap_or_default();
-        self.push(last.into_iter().chain(touches));
+    /// Adds changes to the latest action. A property that changes repeatedly keeps only its first value.
+    fn extend_last(&mut self, mut touches: Vec<Touch>) {
+        let length = self.lengths.pop().unwrap_or(0);
+        let start = self.touches.len() - usize::from(length);
+        touches.retain(|touch| {
+            // The board needs every erasure, to know when nobody can bring the element back.
+            if touch.before.aspect() == Aspect::Shown {
+                return true;
+            }
+            let earlier = self.touches[start..].iter_mut().find(|earlier| earlier.is_continued_by(touch));
+            earlier.map(|earlier| earlier.writer = touch.writer).is_none()
+        });
+        self.push(touches);
+        *self.lengths.last_mut().expect("an action was just added") += length;
     }
 
     fn pop(&mut self) -> Option<Vec<Touch>> {
