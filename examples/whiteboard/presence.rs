@@ -1,12 +1,14 @@
 //! The people on the board: their names, colours, cursors, and the strokes they are drawing. All of this arrives as
 //! whispers. The board also stores the names of people who are away.
 
+mod drags;
+
 use crate::{
     board::{
-        self, Area, Board, BrowserId, Content, Cursor, Dragged, ElementId, Kind, LivePiece, LiveStroke, LiveText, Look,
-        Member, MyPerson, PIECE_POINTS_MAX, Person, PersonName, Point, Pressure, Rgb, Stroke, simplify::Press,
+        self, Area, Board, BrowserId, Content, Cursor, ElementId, LivePiece, LiveStroke, LiveText, Look, Member,
+        MyPerson, PIECE_POINTS_MAX, Person, PersonName, Point, Pressure, Rgb, Stroke, simplify::Press,
     },
-    canvas::{Shown, View},
+    canvas::{CanvasSystems, Shown, View},
     theme::PEOPLE,
     tools::{NewShape, PenTip, Pointer, Tool, Trail, Writing},
 };
@@ -26,12 +28,12 @@ const LABEL_FADE: Duration = Duration::from_millis(400);
 /// How long the stroke that another person is drawing stays visible without an update. Usually it has been committed by
 /// then.
 const LIVE_STROKE_TIMEOUT: Duration = Duration::from_secs(10);
-/// How often the elements that this person is dragging are sent while they stay in the same place.
-const DRAG_INTERVAL: Duration = Duration::from_millis(400);
+/// How often this person's drag or text is sent while it doesn't change.
+const REPEAT_INTERVAL: Duration = Duration::from_millis(400);
 /// The maximum number of letters that others see while somebody writes.
 const LIVE_LETTERS_MAX: usize = 200;
-/// How long elements that another person is dragging stay there without an update.
-const DRAG_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long another person counts as writing without an update. Idle windows send one every 2 s.
+const WRITING_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// What is known about people, including the one at this device.
 #[derive(Resource, Default)]
@@ -47,7 +49,7 @@ pub struct OtherPerson {
     /// The trail of their laser pointer.
     pub laser: Trail,
     live: Option<(LiveStroke, Instant)>,
-    dragged: Option<(Dragged, Instant)>,
+    dragged: Option<drags::LiveDrag>,
     writing: Option<(LiveText, Instant)>,
 }
 
@@ -104,7 +106,13 @@ impl People {
     /// Returns the elements that other people are dragging, and where to.
     pub fn dragged(&self) -> BTreeMap<ElementId, Area> {
         let dragged = self.0.values().filter_map(|person| person.dragged.as_ref());
-        dragged.flat_map(|(dragged, _)| dragged.areas()).copied().collect()
+        dragged.flat_map(|drag| &drag.areas).map(|(id, area)| (*id, *area)).collect()
+    }
+
+    /// Returns the elements of which other people are dragging copies.
+    pub fn copied(&self) -> impl Iterator<Item = &ElementId> {
+        let dragged = self.0.values().filter_map(|person| person.dragged.as_ref());
+        dragged.filter(|drag| drag.latest.is_copying).flat_map(|drag| drag.areas.keys())
     }
 
     /// Returns the texts that other people are writing.
@@ -114,7 +122,7 @@ impl People {
 
     /// Returns whether somebody else is changing this text.
     pub fn is_writing(&self, id: ElementId) -> bool {
-        self.texts().any(|text| text.id == id && text.text.is_some())
+        self.texts().any(|text| text.id == id)
     }
 
     fn entry(&mut self, node: NodeId) -> &mut OtherPerson {
@@ -152,14 +160,18 @@ impl Plugin for PresencePlugin {
         app.init_resource::<People>()
             .add_observer(receive_cursor)
             .add_observer(receive_stroke)
-            .add_observer(receive_drag)
+            .add_observer(drags::receive)
             .add_observer(receive_text)
             .add_observer(receive_name)
             .add_observer(recall_name)
             .add_systems(Update, (board::introduce_myself, include_myself))
             .add_systems(
                 Update,
-                (send_cursor, send_stroke, send_drag, send_text, clean_up, stay_awake_while_labels_fade),
+                (
+                    clean_up.before(CanvasSystems::Draw),
+                    (send_cursor, send_stroke, drags::send, send_text).after(CanvasSystems::Draw),
+                    stay_awake_while_labels_fade,
+                ),
             );
     }
 }
@@ -181,7 +193,7 @@ fn receive_stroke(whisper: On<Whispered<LivePiece>>, mut people: ResMut<People>,
     }
     let now = Instant::now();
     let person = people.entry(whisper.from);
-    if !whisper.permission.may_edit() {
+    if !whisper.permission.may_edit() || piece.opacity == 0 {
         person.live = None;
         return;
     }
@@ -191,12 +203,6 @@ fn receive_stroke(whisper: On<Whispered<LivePiece>>, mut people: ResMut<People>,
             *updated = now;
         }
         other => *other = Some((LiveStroke::new(piece), now)),
-    }
-}
-
-fn receive_drag(whisper: On<Whispered<Dragged>>, mut people: ResMut<People>) {
-    if whisper.permission.may_edit() {
-        people.entry(whisper.from).dragged = Some((whisper.value.clone(), Instant::now()));
     }
 }
 
@@ -255,6 +261,7 @@ fn send_cursor(
 fn send_stroke(
     rooms: Query<&Room>,
     (tip, shape): (Res<PenTip>, Res<NewShape>),
+    (board, shown): (Res<Board>, Res<Shown>),
     mut sent: Local<Option<(LivePiece, Instant)>>,
 ) {
     let piece = match (&tip.0, &shape.0, &*sent) {
@@ -267,7 +274,10 @@ fn send_stroke(
             opacity: sketch.drawn.look.opacity,
             ended: false,
         }),
-        (None, None, Some((last, _))) if !last.ended => Some(LivePiece { ended: true, ..last.clone() }),
+        (None, None, Some((last, _))) if !last.ended => {
+            let opacity = if shown.settled(&board, last.id).is_some() { last.opacity } else { 0 };
+            Some(LivePiece { ended: true, opacity, ..last.clone() })
+        }
         _ => None,
     };
     let Some(piece) = piece else { return };
@@ -282,45 +292,18 @@ fn send_stroke(
     }
 }
 
-/// Sends where this person is dragging elements to, and at the end where they stay.
-fn send_drag(
-    rooms: Query<&Room>,
-    (shown, board): (Res<Shown>, Res<Board>),
-    mut sent: Local<Option<(Dragged, Instant)>>,
-) {
-    let Some((last, when)) = &*sent else {
-        *sent = Dragged::new(shown.dragging.iter().map(|(id, area)| (*id, *area))).map(|first| (first, Instant::now()));
-        return;
-    };
-    let is_over = shown.dragging.is_empty();
-    let settled = |(id, _): &(ElementId, Area)| Some((*id, shown.settled(&board, *id)?.drawn.area));
-    let now = match is_over {
-        true => Dragged::new(last.areas().iter().filter_map(settled)),
-        false => Dragged::new(shown.dragging.iter().map(|(id, area)| (*id, *area))),
-    };
-    let interval = if now.as_ref() == Some(last) { DRAG_INTERVAL } else { WHISPER_INTERVAL };
-    if !is_over && when.elapsed() < interval {
-        return;
-    }
-    if let Some(dragged) = &now {
-        for room in &rooms {
-            let _ = room.whisper(dragged);
-        }
-    }
-    *sent = now.filter(|_| !is_over).map(|dragged| (dragged, Instant::now()));
-}
-
-/// Sends the text that this person is writing, at least every [`DRAG_INTERVAL`].
+/// Sends the text that this person is writing, at least every [`REPEAT_INTERVAL`].
 fn send_text(rooms: Query<&Room>, writing: Res<Writing>, mut sent: Local<Option<(LiveText, Instant)>>) {
-    let now = writing.0.as_ref().and_then(|draft| {
-        let drawn = draft.drawn()?;
-        let Kind::Shape(kind) = drawn.kind else { return None };
-        let beginning: String = drawn.text?.as_str().chars().take(LIVE_LETTERS_MAX).collect();
-        Some(LiveText { id: draft.id, kind, area: drawn.area, look: draft.look, text: Content::tidied(&beginning) })
+    let now = writing.0.as_ref().map(|draft| {
+        let area = draft.drawn().map(|drawn| drawn.area).unwrap_or_default();
+        let text = Content::tidied(&draft.typed.chars().take(LIVE_LETTERS_MAX).collect::<String>());
+        LiveText { id: draft.id, kind: draft.kind(), area, look: draft.look, text, ended: false }
     });
     let is_over = now.is_none();
-    let Some(text) = now.or_else(|| Some(LiveText { text: None, ..sent.as_ref()?.0.clone() })) else { return };
-    let interval = |last: &LiveText| if *last == text { DRAG_INTERVAL } else { WHISPER_INTERVAL };
+    let Some(text) = now.or_else(|| Some(LiveText { text: None, ended: true, ..sent.as_ref()?.0.clone() })) else {
+        return;
+    };
+    let interval = |last: &LiveText| if *last == text { REPEAT_INTERVAL } else { WHISPER_INTERVAL };
     if !is_over && sent.as_ref().is_some_and(|(last, when)| when.elapsed() < interval(last)) {
         return;
     }
@@ -354,10 +337,6 @@ fn clean_up(rooms: Query<&Room>, board: Res<Board>, mut people: ResMut<People>) 
     let is_over = |(live, updated): &(LiveStroke, Instant)| {
         board.get(live.id).is_some() || updated.elapsed() > LIVE_STROKE_TIMEOUT
     };
-    let is_there = |(id, area): &(ElementId, Area)| board.get(*id).is_none_or(|record| record.drawn.area == *area);
-    let has_arrived = |(dragged, updated): &(Dragged, Instant)| {
-        dragged.areas().iter().all(is_there) || updated.elapsed() > DRAG_TIMEOUT
-    };
     for (node, person) in &mut people.bypass_change_detection().0 {
         if !peers.contains(node) {
             person.cursor = None;
@@ -365,14 +344,10 @@ fn clean_up(rooms: Query<&Room>, board: Res<Board>, mut people: ResMut<People>) 
         if person.live.as_ref().is_some_and(is_over) {
             person.live = None;
         }
-        if person
-            .writing
-            .as_ref()
-            .is_some_and(|(text, updated)| text.text.is_none() || updated.elapsed() > DRAG_TIMEOUT)
-        {
+        if person.writing.as_ref().is_some_and(|(text, updated)| text.ended || updated.elapsed() > WRITING_TIMEOUT) {
             person.writing = None;
         }
-        if person.dragged.as_ref().is_some_and(has_arrived) {
+        if person.dragged.as_ref().is_some_and(|drag| drag.is_over(&board)) {
             person.dragged = None;
         }
     }

@@ -24,6 +24,7 @@ pub struct Drafts {
     /// The reason for the most recent failure, for the interface to take and show.
     pub refusal: Option<String>,
     version: u64,
+    latest: Option<Proposal>,
 }
 
 struct Draft {
@@ -107,6 +108,11 @@ impl Drafts {
         self.version
     }
 
+    /// Returns this person's latest proposal, even if it has been committed.
+    pub fn latest(&self) -> Option<Proposal> {
+        self.latest
+    }
+
     /// Applies the drafts on top of the board.
     pub fn preview(&self, board: &Board, me: NodeId) -> Preview {
         let mut overlay = Overlay::new(board);
@@ -122,6 +128,7 @@ impl Drafts {
 
     fn wait(&mut self, proposal: Proposal, action: Action) {
         self.version += 1;
+        self.latest = Some(proposal);
         self.waiting.insert(proposal, Draft { action, since: Instant::now() });
     }
 }

@@ -55,7 +55,7 @@ pub use state::Board;
 pub use stroke::COORDINATE_MAX;
 pub use stroke::{Point, Rgb, STEPS_PER_PX, Stroke, StrokeError};
 pub use text::{Content, LINE_HEIGHT, TEXT_BYTES_MAX, Text};
-pub use whispers::{Cursor, Dragged, LivePiece, LiveStroke, LiveText, PIECE_POINTS_MAX};
+pub use whispers::{Cursor, DRAGGED_PART_MAX, Dragged, LivePiece, LiveStroke, LiveText, PIECE_POINTS_MAX};
 
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;

@@ -11,6 +11,8 @@ pub const TEXT_BYTES_MAX: usize = 2_000;
 pub const LINE_HEIGHT: f32 = 1.25;
 /// The approximate number of vertices that a letter takes.
 const LETTER_COST: u64 = 60;
+/// What replaces a tab.
+const TAB: &str = "    ";
 
 /// What an element says, and which command last changed that. A text fills its area, which its author has measured.
 /// Inside a shape, each app breaks the text into lines itself.
@@ -29,13 +31,25 @@ impl Content {
     /// Turns typed text into valid content. Returns `None` if nothing is left.
     pub fn tidied(typed: &str) -> Option<Self> {
         let mut text = String::new();
-        for letter in typed.trim_end().replace('\t', "    ").chars().filter(|letter| is_allowed(*letter)) {
+        for letter in typed.trim_end().replace('\t', TAB).chars().filter(|letter| is_allowed(*letter)) {
             if text.len() + letter.len_utf8() > TEXT_BYTES_MAX {
                 break;
             }
             text.push(letter);
         }
         Self::try_from(text).ok()
+    }
+
+    /// Shortens what was just inserted into `before` until the whole text fits. Returns `None` if it fits as it is.
+    pub fn shortened(before: &str, typed: &str) -> Option<String> {
+        let [before, typed] = [before, typed].map(|text| text.replace('\t', TAB));
+        if typed.len() <= TEXT_BYTES_MAX {
+            return None;
+        }
+        let same = before.chars().rev().zip(typed.chars().rev()).take_while(|(old, new)| old == new);
+        let end: usize = same.map(|(letter, _)| letter.len_utf8()).sum();
+        let start = typed.floor_char_boundary(TEXT_BYTES_MAX.saturating_sub(end));
+        Some([&typed[..start], &typed[typed.len() - end..]].concat())
     }
 
     pub fn as_str(&self) -> &str {
@@ -65,6 +79,13 @@ impl TryFrom<String> for Content {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_full_text_loses_only_what_was_just_inserted() {
+        let rest = "é".repeat(TEXT_BYTES_MAX / 2 - 2);
+        assert_eq!(Content::shortened(&rest, &format!("a{rest}")), None);
+        assert_eq!(Content::shortened(&format!("a{rest}"), &format!("aöü{rest}")), Some(format!("aö{rest}")));
+    }
 
     #[test]
     fn typed_text_is_tidied_or_refused() {

@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 /// The maximum number of points in a [`LivePiece`]. Pieces overlap, so the next one makes up for a lost one.
 pub const PIECE_POINTS_MAX: usize = 96;
 
-/// The maximum number of elements that people see moving while somebody drags them.
-pub const DRAGGED_MAX: usize = 27;
+/// The maximum number of elements in one [`Dragged`].
+pub const DRAGGED_PART_MAX: usize = 27;
 
 /// Where a person's pointer is on the board.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Portable)]
@@ -46,48 +46,44 @@ pub struct LivePiece {
     /// The index of this part's first point within the stroke.
     pub from: u16,
     pub stretch: Stroke,
-    /// In percent.
+    /// In percent. Zero means that the stroke was abandoned.
     pub opacity: u8,
     /// Whether the pen has been lifted.
     pub ended: bool,
 }
 
-/// The elements that somebody is dragging, and where to. There are at most [`DRAGGED_MAX`].
+/// Some of the elements that somebody is dragging, and where to. In a large drag, the elements take turns.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
-#[serde(try_from = "Vec<(ElementId, Area)>")]
-pub struct Dragged(Vec<(ElementId, Area)>);
-
-impl Dragged {
-    /// Returns `None` if there are none, or too many to show them to others.
-    pub fn new(areas: impl IntoIterator<Item = (ElementId, Area)>) -> Option<Self> {
-        Self::try_from(areas.into_iter().take(DRAGGED_MAX + 1).collect::<Vec<_>>()).ok()
-    }
-
-    pub fn areas(&self) -> &[(ElementId, Area)] {
-        &self.0
-    }
+#[portable(version = 1)]
+pub struct Dragged {
+    /// Distinguishes this drag from the person's previous one.
+    pub number: u8,
+    /// How far all elements have moved since the drag began, in grid steps.
+    pub moved_by: (i32, i32),
+    /// Whether the originals stay where they are.
+    pub is_copying: bool,
+    pub areas: Vec<(ElementId, Area)>,
 }
 
-impl TryFrom<Vec<(ElementId, Area)>> for Dragged {
-    type Error = &'static str;
-
-    fn try_from(areas: Vec<(ElementId, Area)>) -> Result<Self, Self::Error> {
-        let is_valid = (1..=DRAGGED_MAX).contains(&areas.len()) && areas.iter().all(|(_, area)| area.is_valid());
-        if is_valid { Ok(Self(areas)) } else { Err("not a list of areas on the board") }
+impl Dragged {
+    pub fn is_valid(&self) -> bool {
+        self.areas.len() <= DRAGGED_PART_MAX && self.areas.iter().all(|(_, area)| area.is_valid())
     }
 }
 
 /// The text that somebody is writing.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
-#[portable(name = "writing")]
+#[portable(name = "writing", version = 1)]
 pub struct LiveText {
     pub id: ElementId,
     /// A text, or the shape around it.
     pub kind: ShapeKind,
     pub area: Area,
     pub look: Look,
-    /// The beginning of a long text, or `None` once the person is done.
+    /// The beginning of a long text, or `None` while the field is empty.
     pub text: Option<Content>,
+    /// Whether the person has stopped writing.
+    pub ended: bool,
 }
 
 impl LiveText {
@@ -190,8 +186,14 @@ mod tests {
     fn a_text_in_a_shape_that_the_board_would_refuse_is_not_drawn() {
         let area = Area { width: 1 << 23, height: 1 << 23, ..Area::default() };
         let look = Look { line: LineStyle::Dashed, is_sketchy: true, ..Look::plain([0; 3], 2048) };
-        let text =
-            |look| LiveText { id: ElementId(1), kind: ShapeKind::Ellipse, area, look, text: Content::tidied("a") };
+        let text = |look| LiveText {
+            id: ElementId(1),
+            kind: ShapeKind::Ellipse,
+            area,
+            look,
+            text: Content::tidied("a"),
+            ended: false,
+        };
         assert!(text(Look::plain([0; 3], 16)).drawn().is_some());
         assert_eq!(text(look).drawn(), None);
     }
@@ -199,11 +201,16 @@ mod tests {
     #[test]
     fn the_largest_drag_fits_one_packet() {
         let farthest = Area { x: -(1 << 23), y: -(1 << 23), width: 1 << 24, height: 1 << 24, turn: u16::MAX };
-        let areas = |count| (0..count).map(|index| (ElementId(u64::MAX - index), farthest));
-        let dragged = Dragged::new(areas(DRAGGED_MAX as u64)).unwrap();
-        assert!(bevy_quorum::wire::encode(&dragged).unwrap().len() <= 900);
-        assert_eq!(Dragged::new(areas(DRAGGED_MAX as u64 + 1)), None);
-        assert_eq!(Dragged::new([(ElementId(1), Area { x: i32::MAX, ..farthest })]), None);
+        let dragged = |count, area| Dragged {
+            number: u8::MAX,
+            moved_by: (i32::MIN, i32::MIN),
+            is_copying: true,
+            areas: vec![(ElementId(u64::MAX), area); count],
+        };
+        let largest = dragged(DRAGGED_PART_MAX, farthest);
+        assert!(largest.is_valid() && bevy_quorum::wire::encode(&largest).unwrap().len() <= 900);
+        assert!(!dragged(DRAGGED_PART_MAX + 1, farthest).is_valid());
+        assert!(!dragged(1, Area { x: i32::MAX, ..farthest }).is_valid());
     }
 
     #[test]

@@ -22,6 +22,8 @@ mod uncommitted;
 pub use camera::{View, ZOOM_RANGE};
 pub use paint::{Layer, triangles};
 pub use preview::Shown;
+#[cfg(all(test, feature = "playtest"))]
+pub use preview::update_shown;
 pub use tessellation::Triangles;
 pub use uncommitted::PENDING_GRACE;
 

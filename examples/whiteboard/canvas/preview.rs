@@ -18,6 +18,10 @@ pub struct Shown {
     pub erasing: BTreeSet<ElementId>,
     /// Where this person is dragging elements to.
     pub dragging: BTreeMap<ElementId, Area>,
+    /// How far this person's latest drag has moved all its elements, in board pixels.
+    pub moved_by: Vec2,
+    /// Whether this person is dragging copies, so that the originals stay visible.
+    pub is_copying: bool,
     /// Everything that somebody is dragging, and the shapes in which somebody is writing, as they look now.
     pub moving: BTreeMap<ElementId, Record>,
     /// The elements of the board that aren't visible as they are.
@@ -32,6 +36,11 @@ impl Shown {
     /// Returns whether a committed element is visible as it is on the board.
     pub fn shows(&self, id: ElementId) -> bool {
         !self.hidden.contains(&id)
+    }
+
+    /// Returns whether an element of the preview is visible as it is there.
+    pub fn shows_draft(&self, id: ElementId) -> bool {
+        !self.moving.contains_key(&id) && !self.rewritten.contains_key(&id)
     }
 
     /// Returns how opaque an element of the board is, from zero to one.
@@ -49,6 +58,13 @@ impl Shown {
         let is_visible = |record: &&Record| record.is_shown() && !self.preview.hidden.contains(&id);
         let draft = self.preview.shown.get(&id).map(|(record, _)| record);
         draft.or_else(|| board.get(id).filter(is_visible))
+    }
+
+    /// Puts all dragged elements back until the next update.
+    pub fn forget_drags(&mut self) {
+        self.moving.clear();
+        self.hidden.clone_from(&self.preview.hidden);
+        self.computed_for = None;
     }
 
     /// Returns everything that this person sees, from bottom to top.
@@ -87,14 +103,16 @@ pub fn update_shown(
     if is_outdated || shown.moved_to != moved_to || shown.rewritten != rewritten {
         let moving = moved_to.iter().filter_map(|(id, area)| Some((*id, shown.settled(&board, *id)?.placed(*area)?)));
         let mut moving: BTreeMap<_, _> = moving.collect();
+        moving.retain(|id, record| shown.dragging.contains_key(id) || record.drawn.is_affordable());
         for (id, live) in &rewritten {
             let Some(record) = moving.get(id).or_else(|| shown.settled(&board, *id)) else { continue };
             let (text, area) = live.clone().map_or((None, record.drawn.area), |(text, area)| (Some(text), area));
             moving.extend(record.rewritten(text, area).map(|record| (*id, record)));
         }
         shown.moving = moving;
-        shown.hidden =
-            shown.preview.hidden.iter().chain(shown.moving.keys()).chain(rewritten.keys()).copied().collect();
+        let copied: BTreeSet<_> = people.copied().chain(shown.dragging.keys().filter(|_| shown.is_copying)).collect();
+        let moved = shown.moving.keys().filter(|id| !copied.contains(id));
+        shown.hidden = shown.preview.hidden.iter().chain(moved).chain(rewritten.keys()).copied().collect();
         shown.rewritten = rewritten;
         shown.moved_to = moved_to;
     }
@@ -125,7 +143,7 @@ mod tests {
             .init_resource::<Shown>()
             .add_plugins(PresencePlugin);
         let (room, from, permission) = (app.world_mut().spawn_empty().id(), NodeId(2), Permission::Editor);
-        let value = LiveText { id, kind, area: area(150.0), look, text: Content::tidied("Hi everybody") };
+        let value = LiveText { id, kind, area: area(150.0), look, text: Content::tidied("Hi everybody"), ended: false };
         app.world_mut().trigger(Whispered { room, from, permission, value });
         app.world_mut().run_system_once(update_shown).unwrap();
         let seen = &app.world().resource::<Shown>().moving[&id].drawn;

@@ -103,7 +103,7 @@ struct Looks {
 impl Looks {
     /// Adds the elements that are waiting to be committed or that somebody is dragging.
     fn add_shown(&mut self, shown: &Shown, is_alone: bool, depths: &mut Depths) {
-        let waiting = shown.preview.shown.iter().filter(|(id, _)| !shown.moving.contains_key(id));
+        let waiting = shown.preview.shown.iter().filter(|(id, _)| shown.shows_draft(**id));
         let waiting = waiting.map(|(id, (record, since))| {
             let waits_long = since.elapsed() >= PENDING_GRACE && !is_alone;
             (*id, record, shown.opacity(*id).min(if waits_long { PENDING_OPACITY } else { 1.0 }))

@@ -3,12 +3,16 @@
 //! Everything else is left to the browser: reloading, developer tools, tabs and the address bar.
 
 use super::{document, events::listen};
+use crate::tools::shortcut_letter;
 use web_sys::{Event, KeyboardEvent};
 
 /// Keys that the board uses together with Ctrl or Cmd. "v" isn't one of them, or the browser wouldn't report what it
 /// pastes.
 const WITH_CONTROL: [&str; 21] =
     ["g", "l", "o", "'", "s", "e", "z", "y", "i", "a", "c", "x", "d", "[", "]", "{", "}", "0", "+", "=", "-"];
+
+/// The same for keys that count by their position, whatever the layout.
+const CODES_WITH_CONTROL: [&str; 3] = ["BracketLeft", "BracketRight", "Quote"];
 
 /// Also focuses the canvas, so that keys reach the board from the start.
 pub fn prevent() {
@@ -25,11 +29,18 @@ pub fn prevent() {
 }
 
 fn is_used_by_board(press: &KeyboardEvent) -> bool {
-    let key = press.key().to_lowercase();
+    let key = shortcut_letter(&press.key(), &press.code());
     let control = press.ctrl_key() || press.meta_key();
     // Space scrolls the page, and the slash opens Firefox's search.
     if control {
-        WITH_CONTROL.contains(&key.as_str())
+        WITH_CONTROL.contains(&key.as_str()) || CODES_WITH_CONTROL.contains(&press.code().as_str())
+    } else if press.alt_key() {
+        // These open the browser's menus.
+        key == "/"
+            || matches!(
+                (press.code().as_str(), press.shift_key()),
+                ("KeyC" | "KeyD", true) | ("KeyR" | "KeyS" | "KeyZ", false)
+            )
     } else {
         matches!(key.as_str(), " " | "/" | "?" | "'" | "backspace" | "arrowup" | "arrowdown")
     }

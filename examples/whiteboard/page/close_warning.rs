@@ -1,7 +1,7 @@
 //! Makes the browser ask before the page is closed while nobody else has what this person drew.
 
 use super::{address::window, events::listen};
-use crate::board::Board;
+use crate::{board::Board, tools::Writing};
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
 use std::sync::{
@@ -25,13 +25,14 @@ impl Plugin for CloseWarningPlugin {
 }
 
 /// Asks if there are unsaved changes, or if this is the only copy of the board.
-fn update(rooms: Query<&Room>, board: Res<Board>, should_ask: Res<ShouldAsk>) {
+fn update(rooms: Query<&Room>, board: Res<Board>, writing: Option<Res<Writing>>, should_ask: Res<ShouldAsk>) {
     let would_lose = |room: &Room| {
         let status = room.status();
         let is_only_copy = status.voters.len() + status.learners.len() <= 1 && !board.is_empty();
         status.pending > 0 || is_only_copy
     };
-    should_ask.0.store(rooms.iter().any(would_lose), Ordering::Relaxed);
+    let is_typing = writing.is_some_and(|writing| writing.0.as_ref().is_some_and(|draft| draft.is_unsaved()));
+    should_ask.0.store(is_typing || rooms.iter().any(would_lose), Ordering::Relaxed);
 }
 
 fn ask_before_unload(should_ask: ShouldAsk) {

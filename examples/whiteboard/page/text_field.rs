@@ -51,9 +51,11 @@ pub fn place_on_board(corner: Pos2, width: Option<f32>, font: &str, color: Color
     for (property, value) in [
         ("left", format!("{left}px")),
         ("top", format!("{top}px")),
-        ("width", width.map_or(format!("calc(100vw - {left}px)"), |width| format!("{width}px"))),
+        ("width", format!("{}px", width.unwrap_or(0.0).max(0.0))),
         ("text-align", if width.is_some() { "center" } else { "start" }.to_owned()),
-        ("height", format!("calc(100vh - {top}px)")),
+        ("height", "0".to_owned()),
+        ("overflow", "hidden".to_owned()),
+        ("border-radius", "0".to_owned()),
         ("font", font.to_owned()),
         ("color", css(color)),
         ("background", "transparent".to_owned()),
@@ -64,6 +66,17 @@ pub fn place_on_board(corner: Pos2, width: Option<f32>, font: &str, color: Color
         ("white-space", if width.is_some() { "pre-wrap" } else { "pre" }.to_owned()),
     ] {
         let _ = style.set_property(property, &value);
+    }
+    // The field is only as large as its text and the next letter, so that clicks beside it reach the board.
+    if width.is_none() {
+        let _ = style.set_property("width", &format!("calc({}px + 1em)", field.scroll_width()));
+    }
+    let _ = style.set_property("height", &format!("{}px", field.scroll_height()));
+}
+
+pub fn set_text(text: &str) {
+    if let Some(field) = field() {
+        let _ = Reflect::set(&field, &"value".into(), &text.into());
     }
 }
 

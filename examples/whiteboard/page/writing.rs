@@ -2,8 +2,9 @@
 
 use super::text_field::{self, Lines};
 use crate::{
-    board::{Drafts, TEXT_BYTES_MAX},
+    board::{Drafts, ElementId, TEXT_BYTES_MAX},
     canvas::{View, letters::Font},
+    panels::Notice,
     theme::Theme,
     tools::{Tool, Toolbox, Writing, finish_writing},
 };
@@ -11,20 +12,36 @@ use bevy::prelude::*;
 use bevy_egui::egui::pos2;
 use bevy_quorum::prelude::*;
 
+/// The element whose text is in the field.
+#[derive(Resource, Default)]
+pub struct OpenField(Option<ElementId>);
+
+/// Takes what was typed. This runs before the tools, because a click in the same frame ends the text.
+pub fn read(open: Res<OpenField>, mut writing: ResMut<Writing>, mut notice: ResMut<Notice>) {
+    if let Some(draft) = writing.bypass_change_detection().0.as_mut().filter(|draft| open.0 == Some(draft.id))
+        && let Some(typed) = text_field::text()
+        && !draft.set_typed(typed, &mut notice)
+    {
+        text_field::set_text(&draft.typed);
+    }
+}
+
 pub fn show(
     (theme, view): (Res<Theme>, Res<View>),
     (mut writing, mut drafts, mut toolbox): (ResMut<Writing>, ResMut<Drafts>, ResMut<Toolbox>),
     rooms: Query<&Room>,
     waker: Option<Res<AppWaker>>,
-    mut open: Local<Option<u64>>,
+    mut open: ResMut<OpenField>,
 ) {
-    let id = writing.0.as_ref().map(|draft| draft.id.0);
+    let open = &mut open.0;
+    let id = writing.0.as_ref().map(|draft| draft.id);
     if *open != id && open.take().is_some() {
         text_field::close();
     }
     let Some(draft) = &mut writing.bypass_change_detection().0 else { return };
     if open.is_none() {
-        if !text_field::open(Lines::Many, "Text", &draft.typed, TEXT_BYTES_MAX, waker.as_deref()) {
+        // One more letter than fits, so that the draft notices and says so.
+        if !text_field::open(Lines::Many, "Text", &draft.typed, TEXT_BYTES_MAX + 1, waker.as_deref()) {
             return;
         }
         *open = id;
@@ -36,7 +53,6 @@ pub fn show(
     let font =
         if Font::of(&draft.look) == Font::Plain { "Inter, system-ui, sans-serif" } else { "'Patrick Hand', cursive" };
     text_field::place_on_board(pos2(corner.x, corner.y), width, &format!("{font_px}px/1.25 {font}"), color);
-    draft.typed = text_field::text().unwrap_or_default();
     if !text_field::has_focus() {
         finish_writing(&mut writing, &mut drafts, &rooms);
         toolbox.tool = Tool::Select;

@@ -13,7 +13,7 @@ use crate::{
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
-    egui::{Align, Align2, Area, Id, Layout, Order, RichText, Ui, pos2},
+    egui::{Align, Align2, Area, Id, Layout, Order, RichText, ScrollArea, Ui, pos2, vec2},
 };
 
 const WIDTH_PX: f32 = 200.0;
@@ -78,11 +78,10 @@ const MAIN: Groups = &[
     ],
 ];
 
-/// Shows the button in the corner of a wide window. On phones, a long press opens the same entries.
+/// Shows the button in the corner of a wide window. On phones, it is in the toolbar.
 pub fn show_button(
     mut contexts: EguiContexts,
     (theme, open): (Res<Theme>, Res<Open>),
-    mut position: ResMut<MenuPosition>,
     mut commands: MessageWriter<Command>,
 ) -> Result {
     let context = contexts.ctx_mut()?;
@@ -90,14 +89,16 @@ pub fn show_button(
         return Ok(());
     }
     widgets::panel(context, theme.tokens(), "menu button", Align2::LEFT_TOP, |ui| {
-        let state = if *open == Open::MainMenu { ButtonState::Selected } else { ButtonState::Enabled };
-        let face = Face { icon: Icon::Menu, label: "Menu", keys: "" };
-        if widgets::icon_button(ui, theme.tokens(), face, state) {
-            position.0 = Vec2::new(widgets::MARGIN_PX, widgets::MARGIN_PX + widgets::row_px(f32::INFINITY));
-            commands.write(Command::Toggle(Open::MainMenu));
-        }
+        button(ui, theme.tokens(), *open, &mut commands);
     });
     Ok(())
+}
+
+pub fn button(ui: &mut Ui, tokens: &Tokens, open: Open, commands: &mut MessageWriter<Command>) {
+    let state = if open == Open::MainMenu { ButtonState::Selected } else { ButtonState::Enabled };
+    if widgets::icon_button(ui, tokens, Face { icon: Icon::Menu, label: "Menu", keys: "" }, state) {
+        commands.write(Command::Toggle(Open::MainMenu));
+    }
 }
 
 pub fn show(
@@ -113,11 +114,21 @@ pub fn show(
         _ => return Ok(()),
     };
     let tokens = theme.tokens();
-    let area = Area::new(Id::new("menu")).order(Order::Foreground).fixed_pos(pos2(position.0.x, position.0.y));
-    let chosen = area.constrain(true).show(contexts.ctx_mut()?, |ui| {
+    let context = contexts.ctx_mut()?;
+    let window = context.content_rect();
+    let area = Area::new(Id::new("menu")).order(Order::Foreground);
+    let beside_button = vec2(widgets::MARGIN_PX, widgets::MARGIN_PX + widgets::row_px(window.width()));
+    let area = match *open {
+        Open::MainMenu if widgets::is_narrow(context) => area.anchor(Align2::RIGHT_BOTTOM, -beside_button),
+        Open::MainMenu => area.anchor(Align2::LEFT_TOP, beside_button),
+        _ => area.fixed_pos(pos2(position.0.x, position.0.y)),
+    };
+    let height = window.height() - beside_button.y - widgets::FRAME_PX;
+    let chosen = area.constrain(true).show(context, |ui| {
         widgets::frame(tokens).show(ui, |ui| {
             ui.set_width(WIDTH_PX);
-            entries(ui, tokens, groups)
+            let list = ScrollArea::vertical().max_height(height).min_scrolled_height(height);
+            list.show(ui, |ui| entries(ui, tokens, groups)).inner
         })
     });
     if let Some(command) = chosen.inner.inner {

@@ -91,6 +91,8 @@ pub struct PanelsPlugin;
 
 impl Plugin for PanelsPlugin {
     fn build(&self, app: &mut App) {
+        #[cfg(target_arch = "wasm32")]
+        app.init_resource::<writing::OpenField>().add_systems(PreUpdate, writing::read);
         app.init_resource::<Open>()
             .init_resource::<Hidden>()
             .init_resource::<notice::Notice>()

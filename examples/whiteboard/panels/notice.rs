@@ -44,6 +44,11 @@ impl Notice {
         self.text.as_ref().map(|(text, _)| text.as_str())
     }
 
+    #[cfg(all(test, feature = "playtest"))]
+    pub fn is_copying(&self, text: &str) -> bool {
+        matches!(&self.to_copy, Some((Clip::Text(copied), _)) if copied == text)
+    }
+
     /// Copies `text` to the clipboard, then shows `message`.
     pub fn copy(&mut self, text: &str, message: &'static str) {
         self.to_copy = Some((Clip::Text(text.to_owned()), message));

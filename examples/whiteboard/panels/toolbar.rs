@@ -1,8 +1,9 @@
 //! Top centre, or bottom centre on a phone: the tools.
 
 use super::{
-    avatars,
+    Open, avatars,
     icons::Icon,
+    menu,
     widgets::{self, ButtonState, Face},
 };
 use crate::{
@@ -49,6 +50,7 @@ fn is_on_phones(tool: Tool, toolbox: &Toolbox) -> bool {
     match tool {
         Tool::Hand => toolbox.only_watches,
         Tool::Shape(kind) => kind == toolbox.shape,
+        Tool::Select => !toolbox.only_watches,
         Tool::Laser => false,
         _ => true,
     }
@@ -62,7 +64,7 @@ fn space_for_people(context: &Context) -> f32 {
 
 pub fn show(
     mut contexts: EguiContexts,
-    (theme, toolbox): (Res<Theme>, Res<Toolbox>),
+    (theme, toolbox, open): (Res<Theme>, Res<Toolbox>, Res<Open>),
     mut commands: MessageWriter<Command>,
 ) -> Result {
     let tokens = theme.tokens();
@@ -72,7 +74,7 @@ pub fn show(
         if is_narrow { (Align2::CENTER_BOTTOM, 0.0) } else { (Align2::CENTER_TOP, space_for_people(context)) };
     widgets::panel_at(context, tokens, "toolbar", edge, vec2(-left, 0.0), |ui| {
         ui.horizontal(|ui| {
-            ui.spacing_mut().item_spacing.x = GAP_PX;
+            ui.spacing_mut().item_spacing.x = if is_narrow { 0.0 } else { GAP_PX };
             for (tool, face) in TOOLS.into_iter().filter(|(tool, _)| !is_narrow || is_on_phones(*tool, &toolbox)) {
                 let state = match tool {
                     _ if toolbox.active() == tool => ButtonState::Selected,
@@ -81,6 +83,9 @@ pub fn show(
                 if widgets::icon_button(ui, tokens, face, state) {
                     commands.write(Command::Take(tool));
                 }
+            }
+            if is_narrow {
+                menu::button(ui, tokens, *open, &mut commands);
             }
         });
     });

@@ -1,6 +1,6 @@
 //! The field in which this person writes a text, exactly where the text will be on the board.
 
-use super::fonts::HANDWRITING;
+use super::{Notice, fonts::HANDWRITING};
 use crate::{
     board::{Drafts, TEXT_BYTES_MAX},
     canvas::{View, letters::Font},
@@ -22,6 +22,7 @@ pub fn show(
     (theme, view): (Res<Theme>, Res<View>),
     (mut writing, mut drafts, mut toolbox): (ResMut<Writing>, ResMut<Drafts>, ResMut<Toolbox>),
     rooms: Query<&Room>,
+    mut notice: ResMut<Notice>,
 ) -> Result {
     let Some(draft) = &mut writing.bypass_change_detection().0 else { return Ok(()) };
     let context = contexts.ctx_mut()?;
@@ -33,22 +34,25 @@ pub fn show(
     };
     let font = FontId::new((draft.font_size * view.zoom).max(FONT_MIN_PX), family);
     let id = Id::new(("writing", draft.id.0));
+    let mut typed = draft.typed.clone();
     if !context.memory(|memory| memory.has_focus(id.with("field"))) {
-        draft.typed += &context.input(|input| typed_at_once(&input.events));
+        typed += &context.input(|input| typed_at_once(&input.events));
     }
     let area = Area::new(id).order(Order::Middle).fixed_pos(pos2(corner.x, corner.y)).constrain(false);
     let field = area.show(context, |ui| {
-        let field = TextEdit::multiline(&mut draft.typed)
+        let field = TextEdit::multiline(&mut typed)
             .id(id.with("field"))
             .font(font)
             .text_color(theme.swatch(draft.look.color))
             .desired_width(width.map_or(f32::INFINITY, |width| width * view.zoom))
             .horizontal_align(if width.is_some() { Align::Center } else { Align::Min })
             .desired_rows(1)
-            .char_limit(TEXT_BYTES_MAX)
+            // One more than fits, so that the draft notices and says so.
+            .char_limit(TEXT_BYTES_MAX + 1)
             .frame(Frame::NONE);
         ui.add(field)
     });
+    draft.set_typed(typed, &mut notice);
     field.inner.request_focus();
     // Otherwise, egui would take the focus away first, and the last letter would be lost if it arrives with Escape.
     let keys = EventFilter { escape: true, horizontal_arrows: true, vertical_arrows: true, tab: false };

@@ -4,13 +4,15 @@
 
 use crate::{
     board::{Area, Board, ElementId, Kind, Record},
-    canvas::Shown,
+    canvas::{Shown, hit},
 };
 use bevy::prelude::*;
 use std::collections::BTreeMap;
 
 /// How far from a shape an arrow may end and still be attached to it, in board pixels.
 const REACH_PX: f32 = 8.0;
+/// The same inside an empty shape.
+const DEPTH_PX: f32 = 32.0;
 
 /// The lines and arrows that end at one of the elements that somebody is about to move.
 #[derive(Clone, Debug, Default)]
@@ -18,14 +20,15 @@ pub struct Attached(Vec<(ElementId, Area, [Option<ElementId>; 2])>);
 
 impl Attached {
     pub fn to(moving: &BTreeMap<ElementId, Area>, board: &Board, shown: &Shown) -> Self {
+        let elements = shown.elements(board);
         let arrows =
-            shown.elements(board).into_iter().filter(|(id, record)| is_line(record) && !moving.contains_key(id));
-        // An arrow that ends in a frame is attached to what is there, and not to the frame.
-        let holds_arrows = |record: &Record| !is_line(record) && !record.drawn.is_frame();
-        let shapes: Vec<_> = moving.iter().filter(|(id, _)| shown.get(board, **id).is_some_and(holds_arrows)).collect();
+            elements.iter().copied().filter(|(id, it)| is_line(it) && !it.ties.is_locked && !moving.contains_key(id));
+        let shapes: Vec<_> = elements.iter().copied().filter(|(_, record)| holds_arrows(record)).collect();
+        let moving_shapes: Vec<_> = shapes.iter().copied().filter(|(id, _)| moving.contains_key(id)).collect();
         let shape_at = |end: Vec2| {
-            let touched = |(_, area): &&(&ElementId, &Area)| area.px().inflate(REACH_PX).contains(area.turn_back(end));
-            shapes.iter().find(touched).map(|(id, _)| **id)
+            // Usually few shapes move, so this spares most arrows a search of the whole board.
+            holder(&moving_shapes, end)?;
+            holder(&shapes, end).filter(|id| moving.contains_key(id))
         };
         let attached = arrows.map(|(id, record)| {
             let (from, to) = record.drawn.area.corners();
@@ -34,24 +37,44 @@ impl Attached {
         Self(attached.filter(|(.., ends)| ends.iter().any(Option::is_some)).collect())
     }
 
-    /// Returns where the arrows lie after the elements have moved from `before` to `after`.
+    /// Returns where the arrows lie after the elements have moved from `before` to `after`. Their other ends stay
+    /// where they are at `present`, because somebody else may have moved them.
     pub fn follow<'a>(
         &'a self,
         before: &'a BTreeMap<ElementId, Area>,
         after: &'a BTreeMap<ElementId, Area>,
+        present: impl Fn(ElementId) -> Option<Area> + 'a,
     ) -> impl Iterator<Item = (ElementId, Area)> + 'a {
-        self.0.iter().filter_map(|(id, area, [from, to])| {
+        self.0.iter().filter_map(move |(id, area, [from, to])| {
             let moved = |end: Vec2, shape: &Option<ElementId>| {
                 let areas = shape.and_then(|shape| Some((before.get(&shape)?, after.get(&shape)?)));
-                areas.map_or(end, |(before, after)| place_in(end, *before, *after))
+                areas.map(|(before, after)| place_in(end, *before, *after))
             };
             let (start, tip) = area.corners();
-            Some((*id, Area::between(moved(start, from), moved(tip, to))?))
+            let (present_start, present_tip) = present(*id)?.corners();
+            Some((
+                *id,
+                Area::between(moved(start, from).unwrap_or(present_start), moved(tip, to).unwrap_or(present_tip))?,
+            ))
         })
     }
 }
 
-fn is_line(record: &Record) -> bool {
+/// Returns the topmost shape that the end of an arrow touches.
+fn holder(shapes: &[(ElementId, &Record)], end: Vec2) -> Option<ElementId> {
+    shapes.iter().rev().find_map(|&(id, record)| {
+        let (area, upright_end) = (record.drawn.area.px(), record.drawn.area.turn_back(end));
+        let reach = if area.contains(upright_end) { DEPTH_PX } else { REACH_PX };
+        area.inflate(REACH_PX).contains(upright_end).then(|| hit::topmost(&[(id, record)], end, reach))?
+    })
+}
+
+/// An arrow that ends in a frame is attached to what is there, and not to the frame.
+fn holds_arrows(record: &Record) -> bool {
+    !is_line(record) && !record.drawn.is_frame() && record.drawn.kind != Kind::Stroke
+}
+
+pub fn is_line(record: &Record) -> bool {
     matches!(record.drawn.kind, Kind::Shape(kind) if kind.is_line())
 }
 
@@ -75,7 +98,7 @@ mod tests {
         let attached = Attached(vec![(arrow, area(100.0, 25.0, 200.0), [Some(shape), None])]);
         let before = BTreeMap::from([(shape, area(0.0, 0.0, 100.0))]);
         let after = BTreeMap::from([(shape, area(10.0, 20.0, 200.0))]);
-        let (_, followed) = attached.follow(&before, &after).next().unwrap();
+        let (_, followed) = attached.follow(&before, &after, |_| Some(area(100.0, 25.0, 200.0))).next().unwrap();
         assert_eq!(followed.corners(), (Vec2::new(210.0, 45.0), Vec2::new(300.0, 75.0)));
     }
 }

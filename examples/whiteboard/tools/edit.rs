@@ -110,7 +110,9 @@ pub fn edit_selection(
                 Ok(())
             }
             Command::Write => {
-                if let [id] = edit.ids()[..] {
+                if let [id] = edit.ids()[..]
+                    && edit.unlocked().next().is_some()
+                {
                     texts.write(Write::In(id));
                 }
                 Ok(())
@@ -130,7 +132,9 @@ pub fn edit_selection(
                 edit.erase()
             }
             Command::Nudge(by) => edit.nudge(by),
-            Command::Group => edit.revise(Change::Group(Some(ElementId::random().0)), false),
+            Command::Group if edit.selection.ids().len() > 1 => {
+                edit.revise(Change::Group(Some(ElementId::random().0)), false)
+            }
             Command::Ungroup => edit.revise(Change::Group(None), false),
             Command::Lock => {
                 let all_are_locked = edit.records().all(|(_, record)| record.ties.is_locked);
@@ -188,6 +192,7 @@ impl Edit<'_> {
             Change::Erase => true,
             Change::Group(group) => record.ties.group != group,
             Change::Lock(is_locked) => record.ties.is_locked != is_locked,
+            Change::Look(_) if record.ties.is_locked => false,
             Change::Look(change) => {
                 let styled = record.drawn.styled(change.apply(record.drawn.look));
                 styled.is_ok_and(|styled| styled.look != record.drawn.look)
@@ -223,7 +228,12 @@ impl Edit<'_> {
         let Some(frame) = self.selection.bounds(self.board, self.shown) else { return Ok(()) };
         let inside = contents(self.selection.ids(), Locked::Excluded, self.board, self.shown).into_keys();
         let ids = self.unlocked().map(|(id, _)| id).chain(inside);
-        let areas: Vec<_> = ids.filter_map(|id| Some((id, align::mirrored(self.area(&id)?, frame, axis)?))).collect();
+        let mut areas: Vec<_> =
+            ids.filter_map(|id| Some((id, align::mirrored(self.area(&id)?, frame, axis)?))).collect();
+        // Arrows from elsewhere stay on their side of a shape. Otherwise, they would cross it.
+        let before = areas.iter().filter_map(|(id, _)| Some((*id, self.area(id)?.upright()))).collect();
+        let after = areas.iter().map(|(id, area)| (*id, area.upright())).collect();
+        areas.extend(Attached::to(&before, self.board, self.shown).follow(&before, &after, |id| self.area(&id)));
         self.drafts.edit(self.room, Place::all(areas))
     }
 
@@ -237,7 +247,7 @@ impl Edit<'_> {
         let moved = before.iter().filter_map(|(id, area)| Some((*id, area.moved_to(area.corners().0 + all[id])?)));
         let moved: BTreeMap<_, _> = moved.collect();
         let attached = Attached::to(&before, self.board, self.shown);
-        let areas: Vec<_> = attached.follow(&before, &moved).chain(moved.clone()).collect();
+        let areas: Vec<_> = attached.follow(&before, &moved, |id| self.area(&id)).chain(moved.clone()).collect();
         self.drafts.edit(self.room, Place::all(areas))
     }
 
@@ -265,7 +275,7 @@ impl Edit<'_> {
 
     /// Returns the areas of the selected texts after a change of their looks.
     fn fit_texts(&self, size: impl Fn(&Drawn) -> Option<f32>, change: LookChange) -> Vec<(ElementId, Area)> {
-        let texts = self.records().filter(|(_, record)| record.drawn.is_solid());
+        let texts = self.unlocked().filter(|(_, record)| record.drawn.is_solid());
         let resized = texts.filter_map(|(id, Record { drawn, .. })| {
             let font = Font::of(&change.apply(drawn.look));
             let (from, _) = drawn.area.corners();

@@ -17,7 +17,7 @@ pub enum Touched {
     Press(Vec2),
     Drag(Vec2),
     Release,
-    /// A second finger came down, so the first one wasn't meant to draw.
+    /// A second finger came down, or the system took over. The first finger wasn't meant to draw.
     Cancel,
     Pinch(Pinch),
     Nothing,
@@ -28,7 +28,11 @@ impl Fingers {
         match touch.phase {
             TouchPhase::Started => self.press(touch.id, touch.position),
             TouchPhase::Moved => self.drag(touch.id, touch.position),
-            TouchPhase::Ended | TouchPhase::Canceled => self.lift(touch.id),
+            TouchPhase::Ended => self.lift(touch.id),
+            TouchPhase::Canceled => match self.lift(touch.id) {
+                Touched::Release => Touched::Cancel,
+                other => other,
+            },
         }
     }
 

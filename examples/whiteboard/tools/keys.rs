@@ -1,10 +1,6 @@
 //! Keyboard shortcuts, and the commands they share with the panels.
 
-use super::{
-    Alignment, Axis, Direction, NewShape, PenTip, Selection, Tool, Toolbox, Writing,
-    select::{Gesture, abandon},
-    steps,
-};
+use super::{Alignment, Axis, Direction, Motion, PenTip, Pointer, Selection, Tool, Toolbox, Writing, steps};
 use crate::{
     board::{Drafts, LookChange},
     canvas::Shown,
@@ -103,7 +99,7 @@ impl Command {
 }
 
 /// The shortcuts in the help dialog.
-pub const SHORTCUTS: [(&str, &str); 49] = [
+pub const SHORTCUTS: [(&str, &str); 50] = [
     ("Select", "V or 1"),
     ("Rectangle, diamond, ellipse", "R, D, O or 2, 3, 4"),
     ("Arrow, line", "A, L or 5, 6"),
@@ -123,7 +119,8 @@ pub const SHORTCUTS: [(&str, &str); 49] = [
     ("Add to the selection", "Shift click"),
     ("Copy, cut, paste", "Ctrl C, X, V"),
     ("Duplicate", "Ctrl D, or Alt drag"),
-    ("Delete", "Delete"),
+    ("Delete", "Delete or Backspace"),
+    ("Move in a straight line", "Shift drag"),
     ("Move a little", "arrow keys, with Shift further"),
     ("Forward, backward", "Ctrl ] and ["),
     ("To the front, to the back", "Ctrl Shift ] and ["),
@@ -134,7 +131,7 @@ pub const SHORTCUTS: [(&str, &str); 49] = [
     ("Group, ungroup", "Ctrl G, Ctrl Shift G"),
     ("Lock or unlock", "Ctrl Shift L"),
     ("Undo", "Ctrl Z"),
-    ("Redo", "Ctrl Shift Z"),
+    ("Redo", "Ctrl Shift Z or Ctrl Y"),
     ("Cancel", "Esc"),
     ("Move the board", "Space drag, middle drag, wheel"),
     ("Zoom in or out", "Ctrl wheel, pinch, Ctrl + and −"),
@@ -207,11 +204,21 @@ pub fn read_keys(
     }
 }
 
-fn command_of(press: &KeyboardInput, modifiers: Modifiers) -> Option<Command> {
-    let letter = match &press.logical_key {
-        Key::Character(letter) => letter.to_lowercase(),
+/// Returns the letter that a key stands for in shortcuts. On layouts without Latin letters, that is the letter in the
+/// key's code, such as `KeyZ`.
+pub fn shortcut_letter(typed: &str, code: &str) -> String {
+    code.strip_prefix("Key").filter(|_| !typed.is_ascii()).unwrap_or(typed).to_lowercase()
+}
+
+fn letter_of(press: &KeyboardInput) -> String {
+    match &press.logical_key {
+        Key::Character(typed) => shortcut_letter(typed, &format!("{:?}", press.key_code)),
         _ => String::new(),
-    };
+    }
+}
+
+fn command_of(press: &KeyboardInput, modifiers: Modifiers) -> Option<Command> {
+    let letter = letter_of(press);
     let Modifiers { control, shift, alt } = modifiers;
     match () {
         () if press.repeat && alt => None,
@@ -235,10 +242,7 @@ pub fn tool_of(press: &KeyboardInput, keys: &ButtonInput<KeyCode>) -> Option<Too
     use KeyCode as K;
     let modifiers =
         [K::ControlLeft, K::ControlRight, K::SuperLeft, K::SuperRight, K::AltLeft, K::ShiftLeft, K::ShiftRight];
-    match &press.logical_key {
-        Key::Character(letter) if press.state.is_pressed() && !keys.any_pressed(modifiers) => Tool::of_key(letter),
-        _ => None,
-    }
+    Tool::of_key(&letter_of(press)).filter(|_| press.state.is_pressed() && !keys.any_pressed(modifiers))
 }
 
 fn with_control(letter: &str, key: KeyCode, shift: bool) -> Option<Command> {
@@ -268,12 +272,13 @@ fn with_control(letter: &str, key: KeyCode, shift: bool) -> Option<Command> {
         (_, K::ArrowRight) if shift => Command::Align(Alignment::Right),
         (_, K::ArrowUp) if shift => Command::Align(Alignment::Top),
         (_, K::ArrowDown) if shift => Command::Align(Alignment::Bottom),
-        (_, K::BracketRight) => Command::Restack(if shift { Direction::Top } else { Direction::Up }),
-        (_, K::BracketLeft) => Command::Restack(if shift { Direction::Bottom } else { Direction::Down }),
-        (_, K::Quote) => Command::SwitchGrid,
+        // Some layouts have these signs where others have brackets.
         ("+" | "=", _) | (_, K::NumpadAdd) => Command::ZoomIn,
         ("-", _) | (_, K::NumpadSubtract) => Command::ZoomOut,
         ("0", _) => Command::ZoomReset,
+        ("]", _) | (_, K::BracketRight) => Command::Restack(if shift { Direction::Top } else { Direction::Up }),
+        ("[", _) | (_, K::BracketLeft) => Command::Restack(if shift { Direction::Bottom } else { Direction::Down }),
+        (_, K::Quote) => Command::SwitchGrid,
         _ => return None,
     })
 }
@@ -305,9 +310,8 @@ fn without_control(letter: &str, key: KeyCode, shift: bool) -> Option<Command> {
 pub fn run_commands(
     mut requests: MessageReader<Command>,
     (mut toolbox, mut theme, mut open): (ResMut<Toolbox>, ResMut<Theme>, ResMut<Open>),
-    (mut drafts, mut shown): (ResMut<Drafts>, ResMut<Shown>),
-    (mut selection, mut gesture, mut shape): (ResMut<Selection>, ResMut<Gesture>, ResMut<NewShape>),
-    tip: Res<PenTip>,
+    (mut drafts, mut selection): (ResMut<Drafts>, ResMut<Selection>),
+    (shown, tip, pointer): (Res<Shown>, Res<PenTip>, Res<Pointer>),
     mut notice: ResMut<Notice>,
     rooms: Query<&Room>,
 ) {
@@ -343,11 +347,9 @@ pub fn run_commands(
                 notice.show(if toolbox.snaps { "Elements snap to each other" } else { "Elements don't snap any more" });
             }
             Command::Toggle(dialog) => *open = if *open == dialog { Open::Nothing } else { dialog },
+            Command::SelectAll => toolbox.tool = Tool::Select,
+            Command::Close if pointer.motions.iter().any(|(_, motion, _)| *motion == Motion::Cancel) => {}
             Command::Close => {
-                let was_drawing = shape.0.take().is_some();
-                if abandon(&mut gesture, &mut shown, &mut selection) || was_drawing {
-                    continue;
-                }
                 if *open == Open::Nothing {
                     selection.replace([]);
                 }
@@ -389,6 +391,15 @@ mod tests {
             window: Entity::PLACEHOLDER,
         };
         command_of(&press, modifiers)
+    }
+
+    #[test]
+    fn shortcuts_work_on_german_and_russian_keyboards() {
+        let control = Modifiers { control: true, ..Modifiers::default() };
+        assert_eq!(type_letter("+", KeyCode::BracketRight, control), Some(Command::ZoomIn));
+        assert_eq!(type_letter("z", KeyCode::KeyY, control), Some(Command::Undo));
+        assert_eq!(type_letter("я", KeyCode::KeyZ, control), Some(Command::Undo));
+        assert_eq!(type_letter("з", KeyCode::KeyP, Modifiers::default()), Some(Command::Take(Tool::Pen)));
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Opens the menu where the pointer is, and selects what lies there.
 
 use super::{
-    Pointer, Selection, Tool, Toolbox,
+    Motion, Pointer, Selection, Tool, Toolbox,
     select::{Gesture, REACH_PX, abandon},
     selection::with_groups,
 };
@@ -12,10 +12,11 @@ use crate::{
 };
 use bevy::{prelude::*, window::RequestRedraw};
 use std::time::Duration;
-use web_time::Instant;
 
 /// How long a finger rests on the board until the menu opens.
 const LONG_PRESS: Duration = Duration::from_millis(500);
+/// The most that one frame counts towards that. During a slow frame, the finger may have moved unnoticed.
+const FRAME_MAX: Duration = Duration::from_millis(50);
 /// How far the finger may move in the meantime.
 const STILL_PX: f32 = 8.0;
 
@@ -23,28 +24,39 @@ const STILL_PX: f32 = 8.0;
 #[derive(Resource, Default)]
 pub struct MenuPosition(pub Vec2);
 
+/// Turns a finger that rests where it came down into a right click, and discards what it has begun.
+pub fn detect_long_press(
+    mut pointer: ResMut<Pointer>,
+    (time, toolbox): (Res<Time<Real>>, Res<Toolbox>),
+    mut resting: Local<Option<(Vec2, Duration)>>,
+    mut redraw: MessageWriter<RequestRedraw>,
+) {
+    for (tool, motion, _) in &pointer.motions {
+        // These tools act as soon as they are pressed.
+        let has_acted = matches!(tool, Tool::Text | Tool::Note | Tool::Laser | Tool::Dropper);
+        *resting = match *motion {
+            Motion::Press(at) if pointer.is_finger && !has_acted && !toolbox.only_watches => Some((at, Duration::ZERO)),
+            Motion::Drag(to) => resting.filter(|(at, _)| at.distance(to) <= STILL_PX),
+            _ => None,
+        };
+    }
+    let Some((at, rested)) = &mut *resting else { return };
+    *rested += time.delta().min(FRAME_MAX);
+    if *rested >= LONG_PRESS {
+        pointer.cancel();
+        pointer.right_click = Some(*at);
+        *resting = None;
+    }
+    redraw.write(RequestRedraw);
+}
+
 pub fn open_menu(
     pointer: Res<Pointer>,
     (mut toolbox, mut selection, mut gesture): (ResMut<Toolbox>, ResMut<Selection>, ResMut<Gesture>),
     (mut open, mut position, mut shown): (ResMut<Open>, ResMut<MenuPosition>, ResMut<Shown>),
     (board, view): (Res<Board>, Res<View>),
-    mut resting: Local<Option<(Vec2, Instant)>>,
-    mut redraw: MessageWriter<RequestRedraw>,
 ) {
-    let finger = pointer.finger().filter(|_| pointer.pressed == Some(Tool::Select));
-    *resting = match (finger, *resting) {
-        (Some(now), Some((from, since))) if from.distance(now) <= STILL_PX => Some((from, since)),
-        (Some(now), _) => Some((now, Instant::now())),
-        (None, _) => None,
-    };
-    let long_press = resting.filter(|(_, since)| since.elapsed() >= LONG_PRESS).map(|(at, _)| at);
-    if resting.is_some() && long_press.is_none() {
-        redraw.write(RequestRedraw);
-    }
-    let Some(at) = pointer.right_click.or(long_press).filter(|_| !toolbox.only_watches) else { return };
-    if *open == Open::Menu && pointer.right_click.is_none() {
-        return;
-    }
+    let Some(at) = pointer.right_click.filter(|_| !toolbox.only_watches) else { return };
     abandon(&mut gesture, &mut shown, &mut selection);
     let on_board = view.to_board(at);
     let hit = hit::topmost(&shown.elements(&board), on_board, REACH_PX / view.zoom);
@@ -55,6 +67,8 @@ pub fn open_menu(
     if !is_selected {
         selection.replace(with_groups(hit, &board, &shown));
     }
-    toolbox.tool = Tool::Select;
+    if !selection.is_empty() {
+        toolbox.tool = Tool::Select;
+    }
     (*open, position.0) = (Open::Menu, at);
 }

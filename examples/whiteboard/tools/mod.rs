@@ -21,6 +21,8 @@ mod pointer;
 mod select;
 mod selection;
 mod snap;
+#[cfg(all(test, feature = "playtest"))]
+mod tests;
 mod text;
 mod zoom_to_fit;
 
@@ -29,6 +31,8 @@ pub use contents::{Locked, with_contents};
 pub use edit::Direction;
 pub use first_view::Opened;
 pub use frame::{HANDLES, Handle, SelectionFrame};
+#[cfg(target_arch = "wasm32")]
+pub use keys::shortcut_letter;
 pub use keys::{Command, SHORTCUTS};
 pub use laser::{Laser, Trail};
 pub use menu::MenuPosition;
@@ -183,7 +187,7 @@ impl Plugin for ToolsPlugin {
                 (
                     follow_permission,
                     (pointer::track, keys::read_keys),
-                    selection::drop_erased,
+                    (menu::detect_long_press, selection::drop_erased),
                     (keys::run_commands, zoom_to_fit::zoom, edit::edit_selection, edit::paste, hand::pan_and_zoom)
                         .chain(),
                     (
@@ -193,8 +197,8 @@ impl Plugin for ToolsPlugin {
                         laser::point,
                         dropper::take_color,
                         select::select,
+                        text::keep_up,
                         text::write,
-                        text::rescue,
                         menu::open_menu,
                     )
                         .chain(),

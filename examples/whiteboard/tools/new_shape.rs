@@ -77,6 +77,11 @@ fn propose(sketch: Sketch, drafts: &mut Drafts, rooms: &Query<&Room>) {
     }
 }
 
+/// Turns a line to the nearest multiple of [`ANGLE_STEP`].
+pub fn with_round_angle(line: Vec2) -> Vec2 {
+    Vec2::from_angle((line.to_angle() / ANGLE_STEP).round() * ANGLE_STEP) * line.length()
+}
+
 fn frame_look() -> Look {
     Look { text_size: steps(FRAME_TEXT_PX), ..Look::plain(FRAME_COLOR, steps(FRAME_WIDTH_PX)) }
 }
@@ -97,10 +102,7 @@ impl Sketch {
         let size = to - self.from;
         let size = match is_regular {
             false => size,
-            true if matches!(self.drawn.kind, Kind::Shape(kind) if kind.is_line()) => {
-                let angle = (size.to_angle() / ANGLE_STEP).round() * ANGLE_STEP;
-                Vec2::from_angle(angle) * size.length()
-            }
+            true if matches!(self.drawn.kind, Kind::Shape(kind) if kind.is_line()) => with_round_angle(size),
             true => Vec2::splat(size.abs().max_element()) * size.signum(),
         };
         let area = Area::between(self.from, self.from + size);

@@ -24,8 +24,10 @@ pub struct Pointer {
     pub motions: Vec<(Tool, Motion, Pressure)>,
     pub over_panel: bool,
     pub pinches: Vec<Pinch>,
-    /// Where the right button was pressed on the board.
+    /// Where the right button was pressed on the board, or where a finger has rested.
     pub right_click: Option<Vec2>,
+    /// Whether a finger made the latest press.
+    pub is_finger: bool,
     fingers: Fingers,
     pressure: Pressure,
 }
@@ -39,6 +41,7 @@ impl Default for Pointer {
             over_panel: false,
             pinches: Vec::new(),
             right_click: None,
+            is_finger: false,
             fingers: Fingers::default(),
             pressure: Pressure::EVEN,
         }
@@ -70,11 +73,6 @@ impl Pointer {
         self.position.map(|position| view.to_board(position))
     }
 
-    /// Returns the position of a finger on the screen.
-    pub fn finger(&self) -> Option<Vec2> {
-        self.position.filter(|_| !self.fingers.are_none())
-    }
-
     pub fn motions_of(&self, tool: Tool) -> impl Iterator<Item = Motion> + '_ {
         self.pressed_motions_of(tool).map(|(motion, _)| motion)
     }
@@ -87,7 +85,7 @@ impl Pointer {
     /// Starts a press, unless one is already in progress. A press that starts on a panel never reaches the board.
     fn press(&mut self, tool: Tool, on_panel: bool) {
         if let (None, false, Some(position)) = (self.pressed, on_panel, self.position) {
-            self.pressed = Some(tool);
+            (self.pressed, self.is_finger) = (Some(tool), !self.fingers.are_none());
             self.push(tool, Motion::Press(position));
         }
     }
@@ -117,7 +115,7 @@ impl Pointer {
         }
     }
 
-    fn cancel(&mut self) {
+    pub(super) fn cancel(&mut self) {
         if let Some(tool) = self.pressed.take() {
             self.push(tool, Motion::Cancel);
         }
@@ -183,9 +181,9 @@ pub fn track(
             }
             // Ignores the hand resting on the screen while the pen draws.
             WindowEvent::TouchInput(_) if pointer.pressed.is_some() && pointer.fingers.are_none() => {}
-            WindowEvent::TouchInput(touch) => {
-                let on_panel = on_panel(Some(touch.position));
-                apply_touch(&mut pointer, touch, tool, on_panel);
+            WindowEvent::TouchInput(touch) => apply_touch(&mut pointer, touch, tool, on_panel(Some(touch.position))),
+            WindowEvent::KeyboardInput(key) if key.key_code == KeyCode::Escape && key.state.is_pressed() => {
+                pointer.cancel()
             }
             WindowEvent::KeyboardInput(press) if !wants.wants_keyboard_input() && !toolbox.only_watches => {
                 tool = keys::tool_of(press, &keys).unwrap_or(tool);

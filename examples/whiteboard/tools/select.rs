@@ -2,15 +2,16 @@
 
 use super::{
     HANDLES, Handle, Selection, SelectionFrame, Tool, Toolbox, Write,
-    arrows::Attached,
+    arrows::{Attached, is_line},
     contents::{Locked, with_contents},
     copies::{Attachments, Copies},
+    new_shape::with_round_angle,
     pointer::{Motion, Pointer},
     selection::{enclosed, with_groups},
     snap::Targets,
 };
 use crate::{
-    board::{Area, Board, Drafts, ElementId, Place},
+    board::{Area, Board, Drafts, ElementId, Place, Record},
     canvas::{Shown, View, hit},
 };
 use bevy::{prelude::*, window::PrimaryWindow};
@@ -23,10 +24,14 @@ use web_time::Instant;
 
 /// How far from an element or a handle a press still counts, on the screen.
 pub const REACH_PX: f32 = 7.0;
+/// How far from a handle a finger still counts.
+const FINGER_REACH_PX: f32 = 22.0;
 /// How far the pointer moves on the screen before it drags something.
 const DRAG_MIN_PX: f32 = 4.0;
 /// The longest time between the presses of a double click.
 const DOUBLE_CLICK: Duration = Duration::from_millis(450);
+/// Presses within this number of frames count, too, however long the frames take.
+const DOUBLE_CLICK_FRAMES: u8 = 2;
 /// The distance between two points of a lasso on the screen.
 const LASSO_STEP_PX: f32 = 6.0;
 
@@ -39,33 +44,43 @@ pub const TURN_HANDLE_PX: f32 = 26.0;
 pub enum Gesture {
     #[default]
     Nothing,
-    Move {
-        from: Vec2,
-        areas: BTreeMap<ElementId, Area>,
-        attached: Attached,
-        targets: Option<Targets>,
-        /// The elements were copied for this, so moving them belongs to the same action.
-        are_copies: bool,
-        /// The element to select alone if the pointer doesn't move.
-        clicked: Option<ElementId>,
-    },
-    Stretch {
-        from: Vec2,
-        handle: Handle,
-        frame: SelectionFrame,
-        areas: BTreeMap<ElementId, Area>,
-        attached: Attached,
-        targets: Option<Targets>,
-    },
-    Turn {
-        frame: SelectionFrame,
-        areas: BTreeMap<ElementId, Area>,
-        attached: Attached,
-    },
+    Drag(Drag),
     Lasso {
         is_rectangle: bool,
         before: BTreeSet<ElementId>,
     },
+}
+
+/// A gesture that changes the areas of elements.
+pub struct Drag {
+    grip: Grip,
+    from: Vec2,
+    /// The areas when the pointer was pressed.
+    areas: BTreeMap<ElementId, Area>,
+    attached: Attached,
+    targets: Option<Targets>,
+    /// The pointer's latest position and the keys held then, once it has begun to drag.
+    latest: Option<(Vec2, Held)>,
+}
+
+/// What a drag does to its elements.
+#[derive(Clone, Copy)]
+enum Grip {
+    Move {
+        /// Whether the elements stay, and copies appear where the drag ends.
+        copies: bool,
+        /// What to do if the pointer doesn't move.
+        click: Option<Click>,
+    },
+    Stretch(SelectionFrame, Handle),
+    Turn(SelectionFrame),
+}
+
+/// What a click on a selected element does.
+#[derive(Clone, Copy)]
+enum Click {
+    SelectAlone(ElementId),
+    Deselect(ElementId),
 }
 
 /// The keys held during a gesture.
@@ -93,25 +108,28 @@ pub fn select(
     keys: Res<ButtonInput<KeyCode>>,
     (rooms, files): (Query<&Room>, Query<Attachments>),
     window: Single<&Window, With<PrimaryWindow>>,
-    mut last_press: Local<Option<(Vec2, Instant)>>,
+    mut last_press: Local<Option<(Vec2, Instant, u8)>>,
     mut texts: MessageWriter<Write>,
 ) {
-    let is_inverted = keys.any_pressed([KeyCode::ControlLeft, KeyCode::ControlRight]);
+    let is_inverted =
+        keys.any_pressed([KeyCode::ControlLeft, KeyCode::ControlRight, KeyCode::SuperLeft, KeyCode::SuperRight]);
     let sight = Rect::from_corners(view.corner, view.to_board(window.size()));
     let held = Held {
         shift: keys.any_pressed([KeyCode::ShiftLeft, KeyCode::ShiftRight]),
         alt: keys.any_pressed([KeyCode::AltLeft, KeyCode::AltRight]),
         snaps_in: (toolbox.snaps != is_inverted).then_some(sight),
     };
+    *last_press = last_press.map(|(at, when, frames)| (at, when, frames.saturating_add(1)));
     let mut has_dragged = false;
     let room = rooms.iter().next();
     let hands = &mut Hands { board: &board, shown: &mut shown, selection: &mut selection, drafts: &mut drafts, room };
     for motion in pointer.motions_of(Tool::Select) {
         has_dragged |= matches!(motion, Motion::Drag(_));
         if let Motion::Press(at) = motion {
-            let is_double = last_press
-                .is_some_and(|(before, when)| when.elapsed() < DOUBLE_CLICK && before.distance(at) < DRAG_MIN_PX);
-            *last_press = Some((at, Instant::now())).filter(|_| !is_double);
+            let is_double = last_press.is_some_and(|(before, when, frames)| {
+                (when.elapsed() < DOUBLE_CLICK || frames <= DOUBLE_CLICK_FRAMES) && before.distance(at) < DRAG_MIN_PX
+            });
+            *last_press = Some((at, Instant::now(), 0)).filter(|_| !is_double);
             if is_double {
                 abandon(&mut gesture, hands.shown, hands.selection);
                 texts.write(Write::At(view.to_board(at)));
@@ -119,13 +137,13 @@ pub fn select(
             }
         }
         match motion {
-            Motion::Press(at) => *gesture = hands.press(view.to_board(at), view.zoom, held, &files),
+            Motion::Press(at) => *gesture = hands.press(view.to_board(at), view.zoom, held, pointer.is_finger),
             Motion::Drag(to) => hands.drag(&mut gesture, view.to_board(to), view.zoom, held),
             Motion::Release(_) => {
                 hands.select_enclosed(&gesture);
-                hands.release(&std::mem::take(&mut *gesture));
+                hands.release(std::mem::take(&mut *gesture), view.zoom, &files);
             }
-            Motion::Cancel => _ = abandon(&mut gesture, hands.shown, hands.selection),
+            Motion::Cancel => abandon(&mut gesture, hands.shown, hands.selection),
         }
     }
     if has_dragged {
@@ -133,47 +151,59 @@ pub fn select(
     }
 }
 
-/// Abandons the gesture, so that nothing has happened. Returns whether there was one.
-pub fn abandon(gesture: &mut Gesture, shown: &mut Shown, selection: &mut Selection) -> bool {
+/// Abandons the gesture, so that nothing has happened.
+pub fn abandon(gesture: &mut Gesture, shown: &mut Shown, selection: &mut Selection) {
     let gesture = std::mem::take(gesture);
-    let was_active = !shown.dragging.is_empty() || !selection.lasso.is_empty();
     shown.dragging.clear();
     selection.lasso.clear();
     selection.guides.clear();
     if let Gesture::Lasso { before, .. } = gesture {
         selection.replace(before);
     }
-    was_active
+}
+
+/// Returns what the nearest handle does, if one is within reach.
+fn handle_at(frame: SelectionFrame, at: Vec2, zoom: f32, is_finger: bool) -> Option<Grip> {
+    // Large handles would cover a small box, so that fingers couldn't move it.
+    let [corner, _, opposite, _] = frame.corners(0.0);
+    let is_middle = corner.midpoint(opposite).distance(at) * zoom < FINGER_REACH_PX;
+    let reach = if is_finger && !is_middle { FINGER_REACH_PX } else { REACH_PX };
+    let handles = HANDLES.into_iter().map(|handle| (frame.at(handle, 0.0), Grip::Stretch(frame, handle)));
+    let handles = handles.chain([(frame.at(TURN_HANDLE, TURN_HANDLE_PX / zoom), Grip::Turn(frame))]);
+    let (nearest, grip) = handles.min_by(|(a, _), (b, _)| a.distance(at).total_cmp(&b.distance(at)))?;
+    (nearest.distance(at) * zoom <= reach).then_some(grip)
+}
+
+/// Returns a line after its end at `handle` has been dragged. Returns `None` if it has no end there.
+fn with_end_moved(line: Area, handle: Vec2, by: Vec2, has_round_angle: bool) -> Option<Area> {
+    let moved = |fixed: Vec2| if has_round_angle { fixed + with_round_angle(handle + by - fixed) } else { handle + by };
+    match line.corners() {
+        _ if line.turn != 0 => None,
+        (start, tip) if tip.distance(handle) < 1.0 => Area::between(start, moved(start)),
+        (start, tip) if start.distance(handle) < 1.0 => Area::between(moved(tip), tip),
+        _ => None,
+    }
 }
 
 impl Hands<'_> {
-    fn press(&mut self, at: Vec2, zoom: f32, held: Held, files: &Query<Attachments>) -> Gesture {
-        let reach = REACH_PX / zoom;
+    fn press(&mut self, at: Vec2, zoom: f32, held: Held, is_finger: bool) -> Gesture {
         let frame = self.selection.frame(self.board, self.shown);
-        if let Some(frame) = frame {
-            let is_at = |handle: Vec2| handle.distance(at) <= reach;
-            let handle = HANDLES.into_iter().find(|handle| is_at(frame.at(*handle, 0.0)));
-            let is_turning = is_at(frame.at(TURN_HANDLE, TURN_HANDLE_PX / zoom));
-            if is_turning || handle.is_some() {
-                let areas = self.areas();
-                let attached = Attached::to(&areas, self.board, self.shown);
-                return match handle {
-                    Some(handle) => Gesture::Stretch { from: at, handle, frame, areas, attached, targets: None },
-                    None => Gesture::Turn { frame, areas, attached },
-                };
-            }
+        if let Some(grip) = frame.and_then(|frame| handle_at(frame, at, zoom, is_finger)) {
+            return self.begin(grip, at, self.selection.ids());
         }
         let mut elements = self.shown.elements(self.board);
         elements.retain(|(_, record)| !record.ties.is_locked);
-        let hit = hit::topmost(&elements, at, reach);
+        let hit = hit::topmost(&elements, at, REACH_PX / zoom);
         let group = |id| with_groups([id], self.board, self.shown);
         let is_inside_selection = frame.is_some_and(|frame| frame.contains(at)) && !held.shift;
-        let clicked = match hit {
+        let click = match hit {
+            Some(id) if self.selection.ids().contains(&id) => {
+                Some(if held.shift { Click::Deselect(id) } else { Click::SelectAlone(id) })
+            }
             Some(id) if held.shift => {
                 group(id).into_iter().for_each(|id| self.selection.toggle(id));
                 None
             }
-            Some(id) if self.selection.ids().contains(&id) => Some(id),
             Some(id) => {
                 self.selection.replace(group(id));
                 None
@@ -187,52 +217,34 @@ impl Hands<'_> {
                 return Gesture::Lasso { is_rectangle: !held.alt, before: self.selection.ids().clone() };
             }
         };
-        let are_copies = held.alt && self.copy_selection(files);
-        let areas = self.areas_with_contents();
-        let attached = Attached::to(&areas, self.board, self.shown);
-        Gesture::Move { from: at, areas, attached, targets: None, are_copies, clicked }
+        let ids = with_contents(self.selection.ids(), Locked::Excluded, self.board, self.shown);
+        self.begin(Grip::Move { copies: held.alt, click }, at, &ids)
+    }
+
+    /// Begins to drag those of the elements that aren't locked.
+    fn begin(&self, grip: Grip, from: Vec2, ids: &BTreeSet<ElementId>) -> Gesture {
+        let area = |id: &ElementId| {
+            let record = self.shown.get(self.board, *id).filter(|record| !record.ties.is_locked)?;
+            Some((*id, record.drawn.area))
+        };
+        let areas = ids.iter().filter_map(area).collect();
+        let attached = match grip {
+            Grip::Move { copies: true, .. } => Attached::default(),
+            _ => Attached::to(&areas, self.board, self.shown),
+        };
+        Gesture::Drag(Drag { grip, from, areas, attached, targets: None, latest: None })
     }
 
     fn drag(&mut self, gesture: &mut Gesture, to: Vec2, zoom: f32, held: Held) {
         self.selection.guides.clear();
         match gesture {
             Gesture::Nothing => {}
-            Gesture::Move { from, areas, attached, targets, .. } => {
-                // Copies appear a frame after the press.
-                if areas.is_empty() {
-                    *areas = self.areas_with_contents();
-                    *attached = Attached::to(areas, self.board, self.shown);
+            Gesture::Drag(drag) => {
+                let may_be_click = matches!(drag.grip, Grip::Move { .. }) && drag.latest.is_none();
+                if !may_be_click || drag.from.distance(to) * zoom >= DRAG_MIN_PX {
+                    drag.latest = Some((to, held));
+                    self.show(drag, zoom);
                 }
-                let has_begun = !self.shown.dragging.is_empty();
-                if has_begun || from.distance(to) * zoom >= DRAG_MIN_PX {
-                    let bounds = areas.values().map(|area| area.bounds()).reduce(|all, area| all.union(area));
-                    let moved = |bounds: Rect| Rect { min: bounds.min + to - *from, max: bounds.max + to - *from };
-                    let to = to + self.snap(bounds.map(moved), Vec2::ONE, (targets, areas), zoom, held);
-                    let moved = areas.iter().filter_map(|(id, area)| {
-                        // Somebody else may change the size in the meantime.
-                        let now = self.shown.settled(self.board, *id)?.drawn.area;
-                        Some((*id, now.moved_to(area.corners().0 + to - *from)?))
-                    });
-                    let moved = moved.collect();
-                    self.shown.dragging = attached.follow(areas, &moved).chain(moved.clone()).collect();
-                }
-            }
-            Gesture::Turn { frame, areas, attached } => {
-                let angle = frame.angle_to(to, held.shift);
-                let turn = |id, area: &Area| frame.turn(self.shown.settled(self.board, id)?.drawn.kind, *area, angle);
-                let turned = areas.iter().filter_map(|(id, area)| Some((*id, turn(*id, area)?))).collect();
-                self.shown.dragging = attached.follow(areas, &turned).chain(turned.clone()).collect();
-            }
-            Gesture::Stretch { from, handle, frame, areas, attached, targets } => {
-                // Stretching a turned element along the sides of a box around several would distort it.
-                let keeps_proportions = held.shift || areas.len() > 1 && areas.values().any(|area| area.turn != 0);
-                let corner = frame.at(*handle, 0.0) + to - *from;
-                let corner =
-                    Some(Rect::from_corners(corner, corner)).filter(|_| !keeps_proportions && frame.is_upright());
-                let to = to + self.snap(corner, handle.0, (targets, areas), zoom, held);
-                let stretch = |area: &Area| frame.stretch(*area, *handle, to - *from, keeps_proportions);
-                let stretched = areas.iter().filter_map(|(id, area)| Some((*id, stretch(area)?))).collect();
-                self.shown.dragging = attached.follow(areas, &stretched).chain(stretched.clone()).collect();
             }
             Gesture::Lasso { is_rectangle, .. } => {
                 let lasso = &mut self.selection.lasso;
@@ -246,19 +258,78 @@ impl Hands<'_> {
         }
     }
 
-    /// Returns by how much dragged elements have to move to snap to others. Shows the lines that explain it. The targets
-    /// are looked up only once per gesture, because a board can have thousands.
-    fn snap(
+    /// Shows where the elements would lie if the drag ended now.
+    fn show(&mut self, drag: &mut Drag, zoom: f32) {
+        let Some((to, held)) = drag.latest else { return };
+        self.shown.moved_by = Vec2::ZERO;
+        self.shown.is_copying = matches!(drag.grip, Grip::Move { copies: true, .. });
+        let by = to - drag.from;
+        let areas = match drag.grip {
+            Grip::Move { .. } => self.moved(drag, by, zoom, held),
+            Grip::Stretch(frame, handle) => self.stretched(drag, (frame, handle), by, zoom, held),
+            Grip::Turn(frame) => {
+                let angle = frame.angle_to(to, held.shift);
+                let selected = self.selection.ids().iter().filter_map(|id| self.shown.settled(self.board, *id));
+                let frame = SelectionFrame::around(selected).unwrap_or(frame);
+                self.changed(drag, |before, now| {
+                    frame.turn(now.drawn.kind, Area { turn: before.turn, ..now.drawn.area }, angle)
+                })
+            }
+        };
+        let arrows = drag.attached.follow(&drag.areas, &areas, |id| Some(self.present(id)?.drawn.area));
+        self.shown.dragging = arrows.chain(areas.clone()).collect();
+    }
+
+    fn moved(&mut self, drag: &mut Drag, by: Vec2, zoom: f32, held: Held) -> BTreeMap<ElementId, Area> {
+        let axis = if by.x.abs() >= by.y.abs() { Vec2::X } else { Vec2::Y };
+        let freedom = if held.shift { axis } else { Vec2::ONE };
+        let by = by * freedom;
+        let bounds = drag.areas.values().map(|area| area.bounds()).reduce(|all, area| all.union(area));
+        let bounds = bounds.map(|bounds| Rect { min: bounds.min + by, max: bounds.max + by });
+        let by = by + self.snap(bounds, freedom, drag, zoom, held);
+        self.shown.moved_by = by;
+        self.changed(drag, |before, now| now.drawn.area.moved_to(before.corners().0 + by))
+    }
+
+    fn stretched(
         &mut self,
-        area: Option<Rect>,
-        freedom: Vec2,
-        (targets, dragged): (&mut Option<Targets>, &BTreeMap<ElementId, Area>),
+        drag: &mut Drag,
+        (frame, handle): (SelectionFrame, Handle),
+        by: Vec2,
         zoom: f32,
         held: Held,
-    ) -> Vec2 {
+    ) -> BTreeMap<ElementId, Area> {
+        let is_single = drag.areas.len() == 1;
+        // Stretching a turned element along the sides of a box around several would distort it.
+        let keeps_proportions = held.shift || !is_single && drag.areas.values().any(|area| area.turn != 0);
+        let grabbed = frame.at(handle, 0.0);
+        let corner = Rect::from_center_size(grabbed + by, Vec2::ZERO);
+        let corner = Some(corner).filter(|_| !keeps_proportions && frame.is_upright());
+        let by = by + self.snap(corner, handle.0, drag, zoom, held);
+        self.changed(drag, |before, now| {
+            let line = with_end_moved(before, grabbed, by, held.shift).filter(|_| is_single && is_line(now));
+            let area = line.or_else(|| frame.stretch(before, handle, by, keeps_proportions))?;
+            Some(Area { turn: now.drawn.area.turn, ..area })
+        })
+    }
+
+    /// Returns the new areas. `change` gets each element's area at the press, and the element as it is now, so that it
+    /// can keep what others have changed in the meantime.
+    fn changed(&self, drag: &Drag, change: impl Fn(Area, &Record) -> Option<Area>) -> BTreeMap<ElementId, Area> {
+        drag.areas.iter().filter_map(|(id, before)| Some((*id, change(*before, self.present(*id)?)?))).collect()
+    }
+
+    /// Returns an element, unless somebody has erased or locked it.
+    fn present(&self, id: ElementId) -> Option<&Record> {
+        self.shown.settled(self.board, id).filter(|record| !record.ties.is_locked)
+    }
+
+    /// Returns by how much dragged elements have to move to snap to others. Shows the lines that explain it. The targets
+    /// are looked up only once per gesture, because a board can have thousands.
+    fn snap(&mut self, area: Option<Rect>, freedom: Vec2, drag: &mut Drag, zoom: f32, held: Held) -> Vec2 {
         let (Some(area), Some(sight)) = (area, held.snaps_in) else { return Vec2::ZERO };
-        let look_up = || Targets::in_sight(sight, self.board, self.shown, |id| dragged.contains_key(&id));
-        let (by, guides) = targets.get_or_insert_with(look_up).snap(area, freedom, zoom);
+        let look_up = || Targets::in_sight(sight, self.board, self.shown, |id| drag.areas.contains_key(&id));
+        let (by, guides) = drag.targets.get_or_insert_with(look_up).snap(area, freedom, zoom);
         self.selection.guides = guides;
         by
     }
@@ -272,54 +343,43 @@ impl Hands<'_> {
         }
     }
 
-    fn release(&mut self, gesture: &Gesture) {
-        let areas = std::mem::take(&mut self.shown.dragging);
-        self.selection.guides.clear();
+    fn release(&mut self, gesture: Gesture, zoom: f32, files: &Query<Attachments>) {
         self.selection.lasso.clear();
-        match gesture {
-            Gesture::Move { clicked: Some(id), .. } if areas.is_empty() => {
-                self.selection.replace(with_groups([*id], self.board, self.shown));
-            }
-            Gesture::Move { are_copies, .. } => self.place(areas, *are_copies),
-            Gesture::Stretch { .. } | Gesture::Turn { .. } => self.place(areas, false),
-            Gesture::Nothing | Gesture::Lasso { .. } => {}
+        let Gesture::Drag(mut drag) = gesture else { return };
+        // Others may have changed something since the pointer last moved.
+        self.show(&mut drag, zoom);
+        self.selection.guides.clear();
+        let areas = std::mem::take(&mut self.shown.dragging);
+        match drag.grip {
+            Grip::Move { click: Some(click), .. } if drag.latest.is_none() => self.click(click),
+            Grip::Move { copies: true, .. } if !areas.is_empty() => self.add_copies(files),
+            _ => self.place(areas),
         }
     }
 
-    /// Proposes new places for elements. Somebody else may have erased some of them.
-    fn place(&mut self, areas: BTreeMap<ElementId, Area>, are_copies: bool) {
+    fn click(&mut self, click: Click) {
+        let group = |id| with_groups([id], self.board, self.shown);
+        let selected = match click {
+            Click::SelectAlone(id) => group(id),
+            Click::Deselect(id) => self.selection.ids() - &group(id),
+        };
+        self.selection.replace(selected);
+    }
+
+    /// Proposes new places for elements.
+    fn place(&mut self, mut areas: BTreeMap<ElementId, Area>) {
         let Some(room) = self.room else { return };
-        let moved = areas
-            .into_iter()
-            .filter(|(id, area)| self.shown.settled(self.board, *id).is_some_and(|record| record.drawn.area != *area));
-        let commands = Place::all(moved).map(|place| Place { continued: place.continued || are_copies, ..place });
-        if let Err(error) = self.drafts.edit(room, commands) {
+        areas.retain(|id, area| self.present(*id).is_some_and(|record| record.drawn.area != *area));
+        if let Err(error) = self.drafts.edit(room, Place::all(areas)) {
             self.drafts.refusal = Some(format!("Can't move this: {error}."));
         }
     }
 
-    /// Puts a copy on top of the selected elements and selects it.
-    fn copy_selection(&mut self, files: &Query<Attachments>) -> bool {
+    /// Adds copies of the selected elements where the drag has ended, and selects them.
+    fn add_copies(&mut self, files: &Query<Attachments>) {
+        let Some(room) = self.room else { return };
+        self.shown.forget_drags();
         let copies = Copies::of(self.selection, self.board, self.shown, files);
-        let Some(room) = self.room else { return false };
-        copies.add(Vec2::ZERO, room, self.drafts, self.selection)
-    }
-
-    /// Returns the areas of the selected elements that aren't locked.
-    fn areas(&self) -> BTreeMap<ElementId, Area> {
-        self.areas_of(self.selection.ids())
-    }
-
-    /// Returns the same, with what is inside selected frames.
-    fn areas_with_contents(&self) -> BTreeMap<ElementId, Area> {
-        self.areas_of(&with_contents(self.selection.ids(), Locked::Excluded, self.board, self.shown))
-    }
-
-    fn areas_of(&self, ids: &BTreeSet<ElementId>) -> BTreeMap<ElementId, Area> {
-        let area = |id: &ElementId| {
-            let record = self.shown.get(self.board, *id).filter(|record| !record.ties.is_locked)?;
-            Some((*id, record.drawn.area))
-        };
-        ids.iter().filter_map(area).collect()
+        copies.add(self.shown.moved_by, room, self.drafts, self.selection);
     }
 }

@@ -1,4 +1,4 @@
-//! Writes text on the board. The text is proposed when this person is done.
+//! Writes text on the board. The text is proposed every few seconds, and when this person is done.
 
 use super::{
     Selection, Tool, Toolbox,
@@ -21,9 +21,14 @@ use crate::{
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
+use std::time::Duration;
+use web_time::Instant;
 
 /// The font sizes, in board pixels.
 pub const TEXT_SIZES: [(f32, &str); 4] = [(16.0, "Small"), (20.0, "Medium"), (28.0, "Large"), (36.0, "Very large")];
+
+/// How long typed text waits until it is proposed, so that a crash costs little.
+const SAVE_AFTER: Duration = Duration::from_secs(2);
 
 /// The size of a new note, in board pixels.
 const NOTE_PX: f32 = 200.0;
@@ -44,21 +49,50 @@ pub struct Draft {
     pub typed: String,
     /// The shape around the text, if any.
     shape: Option<(ShapeKind, Area)>,
-    /// Whether the element is already on the board.
-    is_old: bool,
+    /// The element's area, once it is on the board.
+    placed: Option<Area>,
+    /// The text that this person found there, or proposed last.
+    saved: Option<Content>,
+    /// The proposal of that text. The next one continues its action, so that one undo takes back everything.
+    proposal: Option<Proposal>,
+    /// When to propose what has been typed since.
+    pub(super) save_at: Option<Instant>,
 }
 
 impl Draft {
+    fn new(id: ElementId, corner: Vec2, font_size: f32, look: Look) -> Self {
+        let typed = String::new();
+        Self {
+            id,
+            corner,
+            font_size,
+            look,
+            typed,
+            shape: None,
+            placed: None,
+            saved: None,
+            proposal: None,
+            save_at: None,
+        }
+    }
+
     /// Starts to change what an element says. Returns `None` if it can't say anything.
     fn of(id: ElementId, drawn: &Drawn) -> Option<Self> {
-        let shape = match drawn.kind {
-            Kind::Shape(ShapeKind::Text) => None,
-            Kind::Shape(kind) if kind.can_have_text() => Some((kind, drawn.area)),
-            _ => return None,
-        };
         let typed = drawn.text.as_ref().map(|text| text.as_str().to_owned()).unwrap_or_default();
-        let (corner, font_size) = (drawn.area.px().min, font_size(drawn)?);
-        Some(Self { id, corner, font_size, look: drawn.look, typed, shape, is_old: true })
+        let empty = Self::new(id, Vec2::ZERO, font_size(drawn)?, drawn.look);
+        let mut draft = Self { saved: Content::tidied(&typed), typed, ..empty };
+        draft.follow(drawn);
+        Some(draft)
+    }
+
+    /// Takes the element's place and look, which others may change while this person writes.
+    fn follow(&mut self, drawn: &Drawn) {
+        self.shape = match drawn.kind {
+            Kind::Shape(kind) if kind != ShapeKind::Text => Some((kind, drawn.area)),
+            _ => None,
+        };
+        (self.corner, self.look, self.placed) = (drawn.area.px().min, drawn.look, Some(drawn.area));
+        self.font_size = font_size(drawn).unwrap_or(self.font_size);
     }
 
     /// Starts a note with its centre here. Returns `None` if it wouldn't be on the board.
@@ -67,19 +101,55 @@ impl Draft {
         let look = Look { fill: Some(NOTE_FILL), ..Look::plain(toolbox.look.color, steps(WIDTHS[0].0)) };
         let look = Look { text_size: toolbox.look.text_size, is_sketchy: toolbox.look.is_sketchy, ..look };
         let (id, font_size, shape) = (ElementId::random(), toolbox.text_size(), Some((ShapeKind::Rectangle, area)));
-        Some(Self { id, corner: area.px().min, font_size, look, typed: String::new(), shape, is_old: false })
+        Some(Self { shape, ..Self::new(id, area.px().min, font_size, look) })
+    }
+
+    /// Takes the contents of the text field. Returns `false` if only a part of them fits.
+    pub fn set_typed(&mut self, typed: String, notice: &mut Notice) -> bool {
+        let shortened = Content::shortened(&self.typed, &typed);
+        let fits = shortened.is_none();
+        if !fits {
+            notice.show("This text is full. Start another one to write more");
+        }
+        self.typed = shortened.unwrap_or(typed);
+        fits
+    }
+
+    /// Returns whether this person has typed something that isn't proposed yet.
+    pub fn is_unsaved(&self) -> bool {
+        Content::tidied(&self.typed) != self.saved
+    }
+
+    /// Proposes the element as it is now, unless nothing would be left of it.
+    fn save(&mut self, drafts: &mut Drafts, room: &Room) -> Result<(), ProposeError> {
+        let Some(drawn) = self.drawn().filter(|_| self.is_unsaved() || self.placed.is_none()) else { return Ok(()) };
+        if self.placed.is_some() {
+            let continued = self.proposal.is_some() && self.proposal == drafts.latest();
+            let rewrite = Rewrite::new(self.id, drawn.text.clone(), drawn.area);
+            drafts.edit(room, [Rewrite { seen: self.placed, continued, ..rewrite }])?;
+        } else {
+            drafts.add(room, self.id, &drawn, false)?;
+        }
+        self.follow(&drawn);
+        (self.saved, self.proposal) = (drawn.text, drafts.latest());
+        Ok(())
+    }
+
+    pub fn kind(&self) -> ShapeKind {
+        self.shape.map_or(ShapeKind::Text, |(kind, _)| kind)
     }
 
     /// Returns the shape of a new note without its text, which is in a text field.
     pub fn sheet(&self) -> Option<Drawn> {
-        let (drawn, is_new) = (self.drawn()?, !self.is_old && self.shape.is_some());
+        let (drawn, is_new) = (self.drawn()?, self.placed.is_none() && self.shape.is_some());
         drawn.saying(None).filter(|_| is_new)
     }
 
     /// Returns the element as it will be on the board, or `None` if nothing will be left of it.
     pub fn drawn(&self) -> Option<Drawn> {
         let Some((kind, area)) = self.shape else {
-            return drawn(&self.typed, self.corner, self.font_size, self.look);
+            let upright = drawn(&self.typed, self.corner, self.font_size, self.look)?;
+            return upright.placed(self.turned(upright.area)).ok();
         };
         let text = Content::tidied(&self.typed);
         if kind == ShapeKind::Frame {
@@ -89,8 +159,15 @@ impl Draft {
         let missing = height + 2.0 * letters::PADDING_PX - area.px().height();
         // The shape grows downwards if the text doesn't fit, as far as the board reaches.
         let grown = Area::between(area.px().min, area.px().max + Vec2::new(0.0, missing)).filter(|_| missing > 0.0);
-        let area = grown.map_or(area, |grown| Area { turn: area.turn, ..grown });
+        let area = grown.map_or(area, |grown| self.turned(grown));
         Drawn::shape(kind, area, self.look, text).ok()
+    }
+
+    /// Turns a new area like the element, so that the corner where the text begins stays in place.
+    fn turned(&self, upright: Area) -> Area {
+        let Some(before) = self.placed else { return upright };
+        let area = Area { turn: before.turn, ..upright };
+        area.moved_to(self.corner + before.turn_point(self.corner) - area.turn_point(self.corner)).unwrap_or(area)
     }
 
     /// Returns where the text field is on the board. Inside a shape it has a width, and its text is centred.
@@ -167,8 +244,10 @@ pub fn write(
         }
     }
     let Some(request) = requested.or(pressed) else { return };
+    let mut elements = shown.elements(&board);
+    elements.retain(|(_, record)| !record.ties.is_locked);
     let hit = match request {
-        Write::At(at) => at_position(&shown.elements(&board), at, REACH_PX / view.zoom),
+        Write::At(at) => at_position(&elements, at, REACH_PX / view.zoom),
         Write::In(id) => Some(id),
         Write::Note(_) => None,
     };
@@ -184,8 +263,7 @@ pub fn write(
         (None, Write::At(at)) => {
             let (font_size, look) = (toolbox.text_size(), Look { fill: None, ..toolbox.look });
             let corner = at - Vec2::new(0.0, font_size * LINE_HEIGHT / 2.0);
-            let typed = String::new();
-            Draft { id: ElementId::random(), corner, font_size, look, typed, shape: None, is_old: false }
+            Draft::new(ElementId::random(), corner, font_size, look)
         }
     };
     selection.replace([]);
@@ -205,30 +283,45 @@ fn at_position(elements: &[(ElementId, &Record)], at: Vec2, reach: f32) -> Optio
     hit.or_else(|| elements.iter().rev().find(|(_, record)| is_middle(&record.drawn)).map(|(id, _)| *id))
 }
 
-/// Rescues what this person wrote if somebody else has erased the text in the meantime.
-pub fn rescue(mut writing: ResMut<Writing>, (board, shown): (Res<Board>, Res<Shown>), mut notice: ResMut<Notice>) {
-    let is_erased = |draft: &Draft| draft.is_old && shown.settled(&board, draft.id).is_none();
-    if writing.0.as_ref().is_some_and(is_erased)
-        && let Some(draft) = writing.0.take()
-    {
-        notice.copy(&draft.typed, "Somebody deleted this text. What you wrote is in your clipboard");
+/// Follows what others do to the element, and proposes the text from time to time. If somebody has erased the element,
+/// rescues what this person wrote.
+pub fn keep_up(
+    (mut writing, mut drafts, mut notice): (ResMut<Writing>, ResMut<Drafts>, ResMut<Notice>),
+    (board, shown): (Res<Board>, Res<Shown>),
+    rooms: Query<&Room>,
+) {
+    let (Some(draft), Some(room)) = (&mut writing.bypass_change_detection().0, rooms.iter().next()) else { return };
+    match shown.settled(&board, draft.id) {
+        Some(record) => draft.follow(&record.drawn),
+        None if draft.placed.is_some() => {
+            notice.copy(&draft.typed, "This text is no longer on the board. What you wrote is in your clipboard");
+            writing.0 = None;
+            return;
+        }
+        None => {}
+    }
+    let now = Instant::now();
+    if draft.is_unsaved() && *draft.save_at.get_or_insert(now + SAVE_AFTER) <= now {
+        draft.save_at = None;
+        report(draft.save(&mut drafts, room), &mut drafts);
     }
 }
 
 /// Proposes the text. An empty one is erased. Returns whether this person was writing.
 pub fn finish(writing: &mut Writing, drafts: &mut Drafts, rooms: &Query<&Room>) -> bool {
-    let (Some(draft), Some(room)) = (writing.0.take(), rooms.iter().next()) else { return false };
-    let id = draft.id;
+    let (Some(mut draft), Some(room)) = (writing.0.take(), rooms.iter().next()) else { return false };
     let result = match draft.drawn() {
-        Some(Drawn { area, text, .. }) if draft.is_old => drafts.edit(room, [Rewrite { id, text, area }]),
-        Some(drawn) => drafts.add(room, id, &drawn, false),
-        None if draft.is_old => drafts.edit(room, Revise::all([id], Change::Erase)),
-        None => Ok(()),
+        None if draft.placed.is_some() => drafts.edit(room, Revise::all([draft.id], Change::Erase)),
+        _ => draft.save(drafts, room),
     };
+    report(result, drafts);
+    true
+}
+
+fn report(result: Result<(), ProposeError>, drafts: &mut Drafts) {
     if let Err(error) = result {
         drafts.refusal = Some(format!("Can't write this: {error}."));
     }
-    true
 }
 
 #[cfg(test)]

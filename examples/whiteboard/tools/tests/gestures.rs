@@ -1,0 +1,105 @@
+//! What one person does with a mouse, a pen or a finger.
+
+use super::*;
+use TouchPhase::{Canceled, Ended, Moved, Started};
+
+#[test]
+fn arrows_follow_only_the_shapes_that_they_touch() {
+    let (mut lab, _) = Lab::with_box();
+    let ends = [[500, 120, 290, 120], [500, 150, 200, 150], [500, 180, 300, 180]];
+    let [touching, inside, locked] = ends.map(|ends| lab.add(ShapeKind::Arrow, ends));
+    lab.revise(locked, Change::Lock(true)).drag(ON_BOX, (150, 110));
+    lab.run(Command::Take(Tool::Pen)).drag((500, 20), (500, 300));
+    lab.run(Command::Take(Tool::Select)).drag((500, 50), (600, 50));
+    assert_eq!([touching, inside, locked].map(|id| lab.area(id)), [[500, 120, 290, 130], ends[1], ends[2]].map(area));
+}
+
+#[test]
+fn arrows_follow_mirrored_shapes() {
+    let (mut lab, left) = Lab::with_box();
+    let right = lab.add(ShapeKind::Rectangle, [500, 100, 700, 200]);
+    let arrow = lab.add(ShapeKind::Arrow, [400, 400, 200, 200]);
+    assert_eq!(lab.select(&[left, right]).run(Command::Flip(Axis::Across)).area(arrow), area([400, 400, 600, 200]));
+}
+
+#[test]
+fn a_locked_text_keeps_its_words_its_look_and_its_size() {
+    let (mut lab, _) = Lab::with_box();
+    let id = lab.add(ShapeKind::Text, [400, 100, 420, 125]);
+    let before = lab.revise(id, Change::Lock(true)).record(id).drawn;
+    lab.select(&[id]).run(Command::Look(LookChange::Color([9; 3]))).run(Command::TextSize(36.0));
+    assert!(lab.run(Command::Write).get::<Writing>().0.is_none());
+    lab.run(Command::Take(Tool::Text)).press((410, 110)).release().write("Other").stop_writing();
+    assert_eq!(lab.record(id).drawn, before);
+}
+
+#[test]
+fn alt_copies_only_when_a_drag_is_completed() {
+    let (mut lab, id) = Lab::with_box();
+    assert_eq!(lab.key(KeyCode::AltLeft).press((130, 100)).release().count(), 1);
+    lab.press((170, 100)).move_to((400, 300));
+    let shows_both = |shown: &Shown| shown.shows(id) && shown.moving.contains_key(&id);
+    assert!(shows_both(lab.bob().get()) && shows_both(lab.ada().get()));
+    assert_eq!(lab.key(KeyCode::Escape).release().count(), 1);
+    let copy = *lab.drag(ON_BOX, (150, 300)).get::<Selection>().ids().first().unwrap();
+    assert_eq!((lab.count(), lab.area(id), lab.area(copy)), (2, area(BOX), area([100, 300, 300, 400])));
+}
+
+/// The cancelled touch is tldraw's #10464.
+#[test]
+fn escape_and_a_cancelled_touch_leave_no_trace() {
+    let (mut lab, _) = Lab::with_box();
+    let before = lab.get::<Board>().digest();
+    for tool in [Tool::Select, Tool::Eraser, Tool::Frame, Tool::Pen] {
+        lab.ada().run(Command::Take(tool)).press(ON_BOX).move_to((400, 300)).key(KeyCode::Escape).release();
+        lab.touch(Started, (250, 100)).touch(Moved, (400, 300)).touch(Canceled, (400, 300));
+        assert_eq!((lab.get::<Pointer>().pressed, lab.get::<Board>().digest()), (None, before), "{tool:?}");
+        assert_eq!(lab.bob().get::<People>().live_strokes().count(), 0);
+    }
+    assert_eq!(lab.ada().touch(Started, ON_BOX).touch(Ended, ON_BOX).count(), 2, "the next touch draws");
+}
+
+/// tldraw's #10346.
+#[test]
+fn a_palm_does_not_disturb_the_pen() {
+    let (mut lab, _) = Lab::with_box();
+    lab.run(Command::Take(Tool::Pen)).touch(Started, (600, 500)).touch(Moved, (620, 500));
+    lab.get::<pen_pressure::PenPressure>().record(point((400, 300)), board::Pressure(60));
+    lab.press((400, 300)).touch(Ended, (620, 500)).touch(Started, (640, 500)).touch(Moved, (660, 520));
+    lab.move_to((500, 300)).release().touch(Moved, (680, 520)).touch(Ended, (680, 520));
+    let drawn: Vec<_> = lab.get::<Board>().shown().map(|(_, record)| record.drawn.area).collect();
+    assert_eq!(drawn, [BOX, [400, 300, 500, 300]].map(area));
+}
+
+#[test]
+fn a_long_press_opens_the_menu_but_a_pause_in_a_drag_does_not() {
+    let (mut lab, _) = Lab::with_box();
+    lab.touch(Started, ON_BOX).touch(Moved, (150, 300)).wait().wait().wait().touch(Ended, (150, 300));
+    assert_eq!(*lab.get::<Open>(), Open::Nothing);
+    lab.run(Command::Take(Tool::Pen)).touch(Started, (600, 500)).wait().wait().touch(Ended, (600, 500));
+    assert_eq!((*lab.get::<Open>(), lab.count(), lab.get::<Toolbox>().tool), (Open::Menu, 1, Tool::Pen));
+    assert_eq!(lab.run(Command::SelectAll).get::<Toolbox>().tool, Tool::Select);
+}
+
+#[test]
+fn a_finger_reaches_a_handle_from_further_away() {
+    let (mut lab, id) = Lab::with_box();
+    lab.select(&[id]).touch(Started, (314, 214)).touch(Moved, (414, 314)).touch(Ended, (414, 314));
+    assert_eq!(lab.area(id), area([100, 100, 400, 300]));
+}
+
+#[test]
+fn shift_keeps_a_move_straight_and_gives_a_line_a_round_angle() {
+    let (mut lab, id) = Lab::with_box();
+    assert_eq!(lab.select(&[id]).key(KeyCode::ShiftLeft).drag(ON_BOX, (250, 120)).area(id), area([200, 100, 400, 200]));
+    assert!(lab.press((260, 100)).release().get::<Selection>().is_empty(), "a click still deselects");
+    let line = lab.add(ShapeKind::Line, [500, 300, 600, 300]);
+    assert_eq!(lab.select(&[line]).drag((600, 300), (503, 500)).area(line), area([500, 300, 500, 500]));
+}
+
+#[test]
+fn the_command_key_makes_elements_snap() {
+    let (mut lab, id) = Lab::with_box();
+    lab.add(ShapeKind::Rectangle, [500, 400, 700, 500]);
+    assert_eq!(lab.key(KeyCode::SuperLeft).drag(ON_BOX, (547, 100)).area(id), area([500, 100, 700, 200]));
+}
