@@ -202,7 +202,9 @@ impl Drawn {
     /// Returns a rectangle around the element, with the width of its line and space for a frame's name.
     pub fn bounds(&self) -> Rect {
         let name = if self.is_frame() && self.text.is_some() { LINE_HEIGHT * self.look.text_px() } else { 0.0 };
-        self.area.bounds().inflate(self.line.reach() + name)
+        // An arrow's head reaches beyond its area.
+        let arrow = (self.kind == Kind::Shape(ShapeKind::Arrow)).then(|| self.points()).into_iter().flatten();
+        arrow.fold(self.area.bounds(), |bounds, point| bounds.union_point(point)).inflate(self.line.reach() + name)
     }
 
     pub fn is_frame(&self) -> bool {
