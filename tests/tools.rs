@@ -6,9 +6,19 @@
 
 mod support;
 
+use image::RgbImage;
 use serde_json::{Value, json};
-use std::{fs, os::unix::fs::PermissionsExt, process::Command, thread, time::Duration};
-use support::{Lab, VirtualScreen, Whiteboard};
+use std::{
+    fs,
+    os::unix::fs::PermissionsExt,
+    process::Command,
+    thread,
+    time::{Duration, Instant},
+};
+use support::{Lab, TIMEOUT, VirtualScreen, Whiteboard, differences};
+
+/// The number of pixels in which a window may differ from the picture that it saves.
+const DIFFERENCES_MAX: usize = 10;
 
 /// A person at a window.
 struct Person<'a> {
@@ -26,7 +36,10 @@ impl<'a> Person<'a> {
         // A system without a session bus shows its dialog with this program, which chooses a file at once.
         let programs = lab.path("programs");
         let search_path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap());
+        let home = lab.path("");
         let environment = [
+            ("HOME", home.to_str().unwrap()),
+            ("XDG_CONFIG_HOME", home.to_str().unwrap()),
             ("DISPLAY", screen.display()),
             ("PATH", &search_path),
             ("DBUS_SESSION_BUS_ADDRESS", "unix:path=/nonexistent"),
@@ -53,6 +66,12 @@ impl<'a> Person<'a> {
 
     /// The same along several points. The window also sees some in between.
     fn drag_along(&self, points: &[(i32, i32)]) {
+        self.hold_along(points);
+        self.follow("release");
+    }
+
+    /// The same without releasing.
+    fn hold_along(&self, points: &[(i32, i32)]) {
         let moves = points.windows(2).flat_map(|ends| {
             let between = |from: i32, to: i32, part: i32| from + (to - from) * part / 4;
             let ((from_x, from_y), (to_x, to_y)) = (ends[0], ends[1]);
@@ -61,7 +80,7 @@ impl<'a> Person<'a> {
         let moves: String = moves.map(|(x, y)| format!("mousemove {x} {y} sleep 0.05 ")).collect();
         let (x, y) = points[0];
         // A slow window may see the last motion and the next keys in the same frame.
-        self.act(&format!("mousemove {x} {y} sleep 0.1 mousedown 1 {moves}sleep 0.2 mouseup 1 sleep 0.2"));
+        self.act(&format!("mousemove {x} {y} sleep 0.1 mousedown 1 {moves}sleep 0.2"));
     }
 
     fn click(&self, at: (i32, i32)) {
@@ -74,17 +93,19 @@ impl<'a> Person<'a> {
 
     /// Follows an instruction from `support/tour.json`.
     fn follow(&self, instruction: &str) {
-        let (verb, rest) = instruction.split_once(' ').unwrap();
+        let (verb, rest) = instruction.split_once(' ').unwrap_or((instruction, ""));
+        let numbers: Vec<i32> = rest.split(' ').flat_map(str::parse).collect();
+        let points: Vec<_> = numbers.as_chunks().0.iter().map(|&[x, y]| (x, y)).collect();
         match verb {
             "key" => self.press(rest),
             "down" | "up" => self.act(&format!("key{verb} {rest}")),
             // What a click changes appears in the next frame, and keys may need it.
             "click" => self.act(&format!("mousemove {rest} sleep 0.1 click 1 sleep 0.5")),
             "menu" => self.act(&format!("mousemove {rest} sleep 0.1 click 3 sleep 0.5")),
-            "drag" => {
-                let numbers: Vec<i32> = rest.split(' ').map(|number| number.parse().unwrap()).collect();
-                self.drag_along(&numbers.chunks(2).map(|at| (at[0], at[1])).collect::<Vec<_>>());
-            }
+            "double" => self.act(&format!("mousemove {rest} sleep 0.1 click --repeat 2 --delay 1 1")),
+            "drag" => self.drag_along(&points),
+            "hold" => self.hold_along(&points),
+            "release" => self.act("mouseup 1 sleep 0.2"),
             "write" => {
                 thread::sleep(Duration::from_secs(2));
                 self.act(&format!("type --delay 60 {rest}"));
@@ -92,6 +113,28 @@ impl<'a> Person<'a> {
             }
             _ => panic!("{instruction}"),
         }
+    }
+
+    /// Waits until the screen meets a condition.
+    fn sees_on_screen(&self, what: &str, condition: impl Fn(&RgbImage) -> bool) {
+        if eventually(|| condition(&self.screen.picture()).then_some(())).is_none() {
+            let path = format!("{}/{what}.png", env!("CARGO_TARGET_TMPDIR"));
+            self.screen.picture().save(&path).unwrap();
+            panic!("waited for {what}; the screen is in {path}");
+        }
+    }
+
+    /// Drops the selection, saves a picture of the board, and waits until the window shows the same.
+    fn sees_what_is_saved(&self, lab: &Lab) {
+        self.act("mousemove 1200 700 key Escape ctrl+shift+e");
+        let file = lab.path("whiteboard.png");
+        let saved = eventually(|| image::open(&file).ok()).expect("the picture is saved").into_rgb8();
+        fs::remove_file(file).unwrap();
+        self.sees_on_screen("the saved picture", |screen| {
+            let count = differences(screen, &saved);
+            println!("{count} pixels differ");
+            count <= DIFFERENCES_MAX
+        });
     }
 
     /// Closes the window. Returns the drawing.
@@ -115,16 +158,30 @@ impl<'a> Person<'a> {
     }
 }
 
+/// Asks until there is an answer. Returns `None` if that takes too long.
+fn eventually<T>(ask: impl Fn() -> Option<T>) -> Option<T> {
+    let deadline = Instant::now() + TIMEOUT;
+    loop {
+        match ask() {
+            None if Instant::now() < deadline => thread::sleep(Duration::from_millis(100)),
+            answer => return answer,
+        }
+    }
+}
+
 /// Returns what a saved drawing says about its elements: enough to notice when a tool does something else.
 fn summary(scene: &Value) -> Vec<Value> {
     let elements = scene["elements"].as_array().unwrap();
     let summary = elements.iter().map(|element| {
         // How many points a hand-drawn line has depends on the display's speed.
         let sides = if element["type"] == "freedraw" { &[][..] } else { &["x", "y", "width", "height"] };
-        let sides = sides.iter().map(|side| json!(element[side].as_f64().unwrap().round() as i64));
-        let words = ["type", "strokeStyle", "backgroundColor", "opacity", "originalText", "name"];
+        let numbers = ["opacity", "strokeWidth", "roughness", "fontSize"].iter().chain(sides);
+        let numbers = numbers.filter_map(|name| element[name].as_f64());
+        let degrees = element["angle"].as_f64().unwrap().to_degrees();
+        let groups = element["groupIds"].as_array().unwrap().len();
+        let words = ["type", "strokeStyle", "strokeColor", "backgroundColor", "originalText", "name"];
         let words = words.iter().filter(|word| element.get(word).is_some()).map(|word| element[word].clone());
-        words.chain(sides).collect()
+        words.chain(numbers.chain([degrees, groups as f64]).map(|number| json!(number.round() as i64))).collect()
     });
     summary.collect()
 }
@@ -185,14 +242,14 @@ fn a_tour_of_all_tools_leaves_the_expected_drawing() {
     let lab = Lab::new();
     let tour: Value = serde_json::from_str(include_str!("support/tour.json")).unwrap();
     let ada = Person::sit_down(&screen, &lab, None);
-    let mut digest = String::new();
+    let (mut digest, mut elements) = (String::new(), Vec::new());
     for step in tour["steps"].as_array().unwrap() {
         println!("Ada {}", step["what"].as_str().unwrap());
         let actions = step["do"].as_array().unwrap().iter().map(|action| action.as_str().unwrap());
         actions.for_each(|action| ada.follow(action));
-        let elements = step["elements"].as_object().unwrap();
-        let elements: Vec<_> =
-            elements.iter().map(|(kind, count)| (kind.as_str(), count.as_u64().unwrap() as usize)).collect();
+        if let Some(counts) = step["elements"].as_object() {
+            elements = counts.iter().map(|(kind, count)| (kind.as_str(), count.as_u64().unwrap() as usize)).collect();
+        }
         if step["same"] == true {
             thread::sleep(Duration::from_secs(1));
             assert_eq!(ada.sees(&elements), digest, "{step}");
@@ -200,47 +257,16 @@ fn a_tour_of_all_tools_leaves_the_expected_drawing() {
             ada.sees_change(&digest);
             digest = ada.sees(&elements);
         }
+        if step["picture"] == true {
+            ada.sees_what_is_saved(&lab);
+        }
     }
-    assert_eq!(json!(summary(&ada.leave(&lab))), tour["drawing"]);
+    let drawing = json!(summary(&ada.leave(&lab)));
+    assert!(drawing == tour["drawing"], "the tour has left {drawing}");
 }
 
 #[test]
-fn people_write_in_shapes_turn_them_and_align_them() {
-    let Some(screen) = screen() else { return };
-    let lab = Lab::new();
-    let ada = Person::sit_down(&screen, &lab, None);
-    ada.press("r");
-    ada.drag((400, 200), (600, 300));
-    let empty = ada.sees(&[("rectangle", 1)]);
-    ada.press("Return");
-    thread::sleep(Duration::from_secs(2));
-    ada.act("type --delay 60 Inside");
-    ada.press("Escape");
-    let written = ada.sees_change(&empty);
-    ada.click((450, 200));
-    // The handle above the box turns it by a quarter.
-    ada.drag((500, 174), (700, 250));
-    let turned = ada.sees_change(&written);
-    ada.press("o");
-    ada.drag((700, 400), (780, 480));
-    let two = ada.sees(&[("ellipse", 1), ("rectangle", 1)]);
-    ada.press("ctrl+a");
-    ada.press("ctrl+shift+Up");
-    let aligned = ada.sees_change(&two);
-    assert!(turned != aligned);
-
-    let scene = ada.leave(&lab);
-    let [rectangle, text, ellipse] = [0, 1, 2].map(|index| &scene["elements"][index]);
-    assert_eq!((&text["originalText"], &text["containerId"]), (&"Inside".into(), &rectangle["id"]));
-    let angle = rectangle["angle"].as_f64().unwrap();
-    assert!((angle - std::f64::consts::FRAC_PI_2).abs() < 0.02, "{angle}");
-    // A quarter turn makes the rectangle 200 pixels high.
-    let top = rectangle["y"].as_f64().unwrap() - 50.0;
-    assert!((top - ellipse["y"].as_f64().unwrap()).abs() < 3.0, "{scene}");
-}
-
-#[test]
-fn people_add_files_and_draw_several_shapes_in_a_row() {
+fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
     let Some(screen) = screen() else { return };
     let lab = Lab::new();
     let (drawing, dialog) = (lab.path("drawing.excalidraw"), lab.path("programs/zenity"));
@@ -263,7 +289,13 @@ fn people_add_files_and_draw_several_shapes_in_a_row() {
     ada.click((400, 250));
     ada.press("i");
     ada.click((345, 500));
-    ada.sees_change(&black);
+    let red = ada.sees_change(&black);
+
+    let choose_in_list = |click| ["click 39 39", "click 100 90", click].map(|action| ada.follow(action));
+    choose_in_list("click 405 412");
+    ada.sees(&[]);
+    choose_in_list("click 440 450");
+    ada.window.wait("the first board", |status| status.digest == red);
 }
 
 #[test]
@@ -350,6 +382,8 @@ fn a_shape_that_somebody_deletes_during_a_drag_stays_deleted_and_can_return() {
     let drawn = ada.sees(&[("rectangle", 1)]);
     bob.sees(&[("rectangle", 1)]);
     ada.act("mousemove 500 200 sleep 0.1 mousedown 1 mousemove 520 260 sleep 0.1 mousemove 540 320");
+    let is_ink = |screen: &RgbImage, y| screen.get_pixel(480, y)[0] < 100;
+    bob.sees_on_screen("the drag", |screen| is_ink(screen, 320) && !is_ink(screen, 200));
     bob.press("ctrl+a");
     bob.press("Delete");
     ada.sees(&[]);

@@ -362,6 +362,13 @@ export class Story {
     }
 }
 
+/** Waits until the board has seen the latest input. No status shows that, and frames can take long here. */
+export function settle(page, frames = 4) {
+    return page.evaluate(async (frames) => {
+        for (let frame = 0; frame < frames; frame++) await new Promise((resolve) => requestAnimationFrame(resolve));
+    }, frames);
+}
+
 /** Returns whether the page shows a large red area. */
 export async function showsRed(page) {
     return (await colors(page)).red > 2_000;

@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { Board, Host, chromium, cleanUp } from "./lab.mjs";
+import { Board, Host, chromium, cleanUp, colors, settle, until } from "./lab.mjs";
 
 after(cleanUp);
 
 const PHONE = { viewport: { width: 390, height: 780, hasTouch: true, isMobile: true, deviceScaleFactor: 1 } };
 
-test("one finger draws, and pinching leaves no stroke", async () => {
+test("one finger draws and opens menus, and pinching leaves no stroke", async () => {
     const host = await Host.start();
     const board = await Board.open(await chromium(), host.url, PHONE);
     await board.wait("a leader", (status) => status.role === "leader");
@@ -31,4 +31,22 @@ test("one finger draws, and pinching leaves no stroke", async () => {
     await touchscreen.touchEnd();
     const after = await board.wait("another stroke", (status) => status.commit > drawn.commit && status.pending === 0);
     assert.equal(after.strokes, 2);
+
+    const tap = async (x, y, frames) => {
+        await touchscreen.touchStart(x, y);
+        await settle(board.page, frames);
+        await touchscreen.touchEnd();
+        await settle(board.page);
+    };
+    // A long press opens the menu, whose third entry draws a frame.
+    await tap(60, 200, 45);
+    await tap(120, 308);
+    await touchscreen.touchStart(100, 400);
+    await touchscreen.touchMove(200, 460);
+    await touchscreen.touchEnd();
+    assert.equal((await board.wait("a frame", ({ elements }) => elements.frame === 1)).strokes, 2);
+    // The last button of the toolbar opens the main menu.
+    await tap(327, 736);
+    await tap(250, 638);
+    await until("the dark theme", async () => (await colors(board.page)).light < 50_000);
 });

@@ -4,12 +4,14 @@
 #![allow(dead_code, unused_imports)]
 #![allow(clippy::unwrap_used)]
 
+mod likeness;
 mod program;
 mod rendezvous;
 mod strokes;
 mod virtual_screen;
 mod whiteboard;
 
+pub use likeness::differences;
 use program::program;
 pub use rendezvous::Rendezvous;
 pub use strokes::{StrokeFile, strokes};

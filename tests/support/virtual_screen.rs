@@ -1,28 +1,47 @@
 //! A virtual X display (Xvfb), for tests that open windows.
 
+use image::{Rgb, RgbImage};
 use std::{
+    fs,
     io::{BufRead, BufReader},
     process::{Child, Command, Stdio},
 };
+use tempfile::TempDir;
 
 /// A running display. Dropping it stops its server.
 pub struct VirtualScreen {
     server: Child,
     display: String,
+    /// Where the server keeps its pixels.
+    folder: TempDir,
 }
 
 impl VirtualScreen {
     /// Starts a display, or returns `None` if this machine has no Xvfb.
     pub fn start() -> Option<Self> {
+        let folder = tempfile::tempdir().ok()?;
         let mut server = Command::new("Xvfb")
-            .args(["-displayfd", "1", "-screen", "0", "1600x1000x24", "-nolisten", "tcp"])
+            .args(["-displayfd", "1", "-screen", "0", "1600x1000x24", "-nolisten", "tcp", "-fbdir"])
+            .arg(folder.path())
             .stdout(Stdio::piped())
             .stderr(Stdio::null())
             .spawn()
             .ok()?;
         let mut number = String::new();
         BufReader::new(server.stdout.take()?).read_line(&mut number).ok()?;
-        Some(Self { server, display: format!(":{}", number.trim()) })
+        Some(Self { server, display: format!(":{}", number.trim()), folder })
+    }
+
+    /// Returns what the display shows.
+    pub fn picture(&self) -> RgbImage {
+        let dump = fs::read(self.folder.path().join("Xvfb_screen0")).unwrap();
+        // An X window dump has a header, a table of colours, and then the pixels.
+        let [header, width, height, row_bytes, colors] =
+            [0, 4, 5, 12, 19].map(|field| u32::from_be_bytes(dump.as_chunks().0[field]));
+        RgbImage::from_fn(width, height, |x, y| {
+            let pixel = &dump[(header + 12 * colors + y * row_bytes + 4 * x) as usize..];
+            Rgb([pixel[2], pixel[1], pixel[0]])
+        })
     }
 
     /// Returns the value for `DISPLAY`.
