@@ -264,7 +264,7 @@ export class Board {
     }
 
     async status() {
-        const line = await this.page.evaluate(() => document.documentElement.dataset.status).catch((error) => {
+        const line = await this.page.evaluate(() => document.documentElement?.dataset.status).catch((error) => {
             // A page that is about to reload has no status.
             if (!error.message.includes("context was destroyed")) throw error;
         });

@@ -32,15 +32,16 @@ test("one finger draws and opens menus, and pinching leaves no stroke", async ()
     const after = await board.wait("another stroke", (status) => status.commit > drawn.commit && status.pending === 0);
     assert.equal(after.strokes, 2);
 
-    const tap = async (x, y, frames) => {
-        await touchscreen.touchStart(x, y);
-        await settle(board.page, frames);
-        await touchscreen.touchEnd();
-        await settle(board.page);
+    const tap = async (x, y) => {
+        // Both at once, or a slow frame would make it a long press.
+        await Promise.all([fingers("touchStart", [x, y]), fingers("touchEnd")]);
+        await settle(board.page, 8);
     };
     // A long press opens the menu, whose third entry draws a frame.
-    await tap(60, 200, 45);
-    await tap(120, 308);
+    await fingers("touchStart", [60, 340]);
+    await settle(board.page, 45);
+    await fingers("touchEnd");
+    await tap(120, 448);
     await touchscreen.touchStart(100, 400);
     await touchscreen.touchMove(200, 460);
     await touchscreen.touchEnd();

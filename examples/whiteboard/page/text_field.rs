@@ -54,6 +54,9 @@ pub fn place_on_board(corner: Pos2, width: Option<f32>, font: &str, color: Color
         ("width", format!("{}px", width.unwrap_or(0.0).max(0.0))),
         ("text-align", if width.is_some() { "center" } else { "start" }.to_owned()),
         ("height", "0".to_owned()),
+        // At the window's edge, the text scrolls.
+        ("max-width", width.map_or(format!("calc(100vw - {left}px)"), |_| "none".to_owned())),
+        ("max-height", format!("calc(100vh - {top}px)")),
         ("overflow", "hidden".to_owned()),
         ("border-radius", "0".to_owned()),
         ("font", font.to_owned()),

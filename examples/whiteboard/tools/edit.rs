@@ -136,10 +136,7 @@ pub fn edit_selection(
                 edit.revise(Change::Group(Some(ElementId::random().0)), false)
             }
             Command::Ungroup => edit.revise(Change::Group(None), false),
-            Command::Lock => {
-                let all_are_locked = edit.records().all(|(_, record)| record.ties.is_locked);
-                edit.revise(Change::Lock(!all_are_locked), false)
-            }
+            Command::Lock => edit.revise(Change::Lock(edit.unlocked().count() > 0), false),
             Command::Align(alignment) => edit.align(alignment),
             Command::Flip(axis) => edit.flip(axis),
             Command::Restack(direction) => edit.restack(direction),
