@@ -264,7 +264,7 @@ export class Board {
     }
 
     async status() {
-        const line = await this.page.evaluate(() => document.documentElement.dataset.status).catch((error) => {
+        const line = await this.page.evaluate(() => document.documentElement?.dataset.status).catch((error) => {
             // A page that is about to reload has no status.
             if (!error.message.includes("context was destroyed")) throw error;
         });
@@ -360,6 +360,13 @@ export class Story {
             return value === null ? undefined : { value };
         }, () => this.logs.join("\n")).then(({ value }) => value);
     }
+}
+
+/** Waits until the board has seen the latest input. No status shows that, and frames can take long here. */
+export function settle(page, frames = 4) {
+    return page.evaluate(async (frames) => {
+        for (let frame = 0; frame < frames; frame++) await new Promise((resolve) => requestAnimationFrame(resolve));
+    }, frames);
 }
 
 /** Returns whether the page shows a large red area. */

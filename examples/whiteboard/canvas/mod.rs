@@ -24,6 +24,8 @@ mod uncommitted;
 pub use camera::{View, ZOOM_RANGE, projection};
 pub use paint::{Layer, triangles};
 pub use preview::Shown;
+#[cfg(all(test, feature = "playtest"))]
+pub use preview::update_shown;
 pub use tessellation::Triangles;
 pub use uncommitted::PENDING_GRACE;
 
