@@ -133,8 +133,7 @@ async function measureBytes(table, page) {
 async function measureBarePage(browser, host) {
     const page = await open(browser, `${host.url}/bare_page/`);
     await page.waitForFunction(async () => (await window.finishStep()).frames.length > 0);
-    const steps = await measure({ name: "bare_page", page }, "pan");
-    await page.close();
+    const steps = await measure({ name: "bare_page", page }, "pan").finally(() => browser.close());
     return steps.map((step) => step.visible);
 }
 

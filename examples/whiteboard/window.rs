@@ -20,8 +20,8 @@ use bevy::{
     winit::{EventLoopProxy, EventLoopProxyWrapper, UpdateMode, WinitSettings, WinitUserEvent},
 };
 use bevy_egui::{
-    EguiInput, EguiPlugin, EguiPreUpdateSet,
-    egui::{Event, Modifiers},
+    EguiFullOutput, EguiInput, EguiPlugin, EguiPostUpdateSet, EguiPreUpdateSet,
+    egui::{Event, Modifiers, Shape},
     input::EguiWantsInput,
 };
 use bevy_quorum::prelude::*;
@@ -36,8 +36,10 @@ pub const SIZE_PX: (u32, u32) = (1280, 800);
 /// The time per frame for applying other people's strokes. A window that was hidden for a long time catches up in a few
 /// slow frames instead of many smooth ones.
 const APPLY_BUDGET: Duration = Duration::from_millis(12);
-/// The same for a board or a file that is loading. It may take half of the time, however slow the window is.
+/// The same for a board that is loading. It may take half of the time, however slow the window is.
 const LOADING_BUDGET_MAX: Duration = Duration::from_millis(250);
+/// The same while somebody adds a large file. On pages, longer frames could delay consensus until the leader changes.
+const BACKLOG_BUDGET_MAX: Duration = Duration::from_millis(80);
 /// How often the window updates when nothing wakes it.
 const IDLE_INTERVAL: Duration = Duration::from_secs(2);
 /// The number of frames that panels need for a new layout after input or news.
@@ -96,6 +98,10 @@ impl Plugin for WindowPlugin {
                     PreUpdate,
                     drop_needless_events.after(EguiPreUpdateSet::ProcessInput).before(EguiPreUpdateSet::BeginPass),
                 )
+                .add_systems(
+                    PostUpdate,
+                    drop_shadows.after(EguiPostUpdateSet::EndPass).before(EguiPostUpdateSet::ProcessOutput),
+                )
                 .add_systems(Update, (follow_window_theme, settle, files::request, files::download));
         }
         if let Some(picture) = &self.picture {
@@ -114,8 +120,13 @@ impl WindowPlugin {
 
 /// Chooses how much of a frame the room's commands may take.
 fn choose_budget(rooms: Query<&Room>, time: Res<Time<Real>>, mut budget: ResMut<ApplyBudget>) {
-    let is_loading = rooms.iter().any(|room| !room.is_caught_up() || draw_queue::is_backed_up(room));
-    let longest = if is_loading { LOADING_BUDGET_MAX } else { APPLY_BUDGET };
+    let longest = if rooms.iter().any(|room| !room.is_caught_up()) {
+        LOADING_BUDGET_MAX
+    } else if rooms.iter().any(draw_queue::is_backed_up) {
+        BACKLOG_BUDGET_MAX
+    } else {
+        APPLY_BUDGET
+    };
     // The last frame's commands count, too. So this approaches the time that everything else takes.
     budget.0 = (time.delta() / 2).clamp(APPLY_BUDGET, longest);
 }
@@ -162,6 +173,17 @@ fn drop_needless_events(mut inputs: Query<&mut EguiInput>, wants: Res<EguiWantsI
             Event::MouseWheel { .. } => wants.is_pointer_over_area(),
             _ => true,
         });
+    }
+}
+
+/// Leaves out the panels' shadows on machines that are too slow for smooth edges. egui draws a shadow beneath its whole
+/// panel, which doubles the panel's cost.
+fn drop_shadows(camera: Single<(&Msaa, &mut EguiFullOutput)>) {
+    let (msaa, mut output) = camera.into_inner();
+    for clipped in output.0.iter_mut().filter(|_| *msaa == Msaa::Off).flat_map(|output| &mut output.shapes) {
+        if let Shape::Vec(parts) = &mut clipped.shape {
+            parts.retain(|part| !matches!(part, Shape::Rect(rect) if rect.blur_width > 0.0));
+        }
     }
 }
 

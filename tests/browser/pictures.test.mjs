@@ -3,7 +3,7 @@
 import { after, test } from "node:test";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { Board, Host, Native, chromium, firefox, cleanUp, folder, showsRed, until } from "./lab.mjs";
+import { Board, Host, Native, chromium, firefox, cleanUp, folder, settle, showsRed, until } from "./lab.mjs";
 
 after(cleanUp);
 
@@ -47,4 +47,41 @@ test("a photo appears in browsers", async () => {
     const signal = host.url.replace("http", "ws");
     const native = Native.start(["--headless", "--signal", signal, "--data", await folder(), "--paste", file]);
     await seesPicture(await Board.open(await chromium(), await native.link(), PHONE));
+});
+
+test("a picture is stacked like a shape, and the page then sleeps", async () => {
+    const [host, file] = [await Host.start(), join(await folder(), "stack.excalidraw")];
+    const elements = [
+        { type: "rectangle", x: 60, y: 230, width: 360, height: 260, backgroundColor: "#a5d8ff", fillStyle: "solid" },
+        { type: "image", x: 90, y: 260, width: 300, height: 200, fileId: "red" },
+    ];
+    const files = { red: { mimeType: "image/png", dataURL: `data:image/png;base64,${RED}` } };
+    await writeFile(file, JSON.stringify({ type: "excalidraw", elements, files }));
+    const signal = host.url.replace("http", "ws");
+    const native = Native.start(["--headless", "--signal", signal, "--data", await folder(), "--open", file]);
+    const board = await Board.open(await chromium(), await native.link(), { ...PHONE, query: "&name=Ada" });
+    await seesPicture(board);
+    const { page } = board;
+    await page.keyboard.press("v");
+    await settle(page);
+    await page.mouse.click(240, 340);
+    await settle(page);
+    await page.keyboard.down("Control");
+    await page.keyboard.press("BracketLeft");
+    await until("the shape to cover the picture", async () => !(await showsRed(page)));
+    await page.keyboard.press("BracketRight");
+    await until("the picture on top", () => showsRed(page));
+
+    await page.evaluate(() => {
+        const context = document.getElementById("board").getContext("webgl2");
+        const draw = context.drawArrays.bind(context);
+        context.drawArrays = (...values) => ((window.hasDrawn = true), draw(...values));
+    });
+    await page.keyboard.up("Control");
+    await until("a frame", () => page.evaluate(() => window.hasDrawn));
+    await until("the page to stop drawing", async () => {
+        await page.evaluate(() => (window.hasDrawn = false));
+        await settle(page, 10);
+        return page.evaluate(() => !window.hasDrawn);
+    });
 });

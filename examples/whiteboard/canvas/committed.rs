@@ -19,9 +19,9 @@ use std::{collections::BTreeSet, time::Duration};
 use web_time::Instant;
 
 /// How long a frame may build meshes.
-const BUDGET: Duration = Duration::from_millis(2);
+const BUDGET: Duration = Duration::from_millis(4);
 /// While the view rests, a slow window may spend this share of a frame on them, up to the [`SLOW_BUDGET`].
-const SLOW_SHARE: u32 = 2;
+const SLOW_SHARE: u32 = 3;
 const SLOW_BUDGET: Duration = Duration::from_millis(100);
 /// How long it may show changes that somebody has just made, so that nothing flickers when an element is dragged.
 const URGENT_BUDGET: Duration = Duration::from_millis(12);
@@ -82,7 +82,8 @@ pub fn draw_committed(
     let jobs = committed.jobs(sight, detail);
     for (urgency, key) in &jobs {
         let budget = if *urgency == Urgency::Now { usual.max(URGENT_BUDGET) } else { usual };
-        if done > 0 && began.elapsed() >= budget {
+        // The next mesh probably takes as long as the others.
+        if done > 0 && began.elapsed() + began.elapsed() / done as u32 > budget {
             break;
         }
         done += 1;

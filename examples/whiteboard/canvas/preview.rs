@@ -69,13 +69,18 @@ impl Shown {
 
     /// Returns everything that this person sees, from bottom to top.
     pub fn elements<'a>(&'a self, board: &'a Board) -> Vec<(ElementId, &'a Record)> {
+        let mut elements: Vec<_> = self.unsorted(board).collect();
+        elements.sort_by_key(|(id, record)| (record.level, *id));
+        elements
+    }
+
+    /// Returns the same in any order, for searches that can stop early.
+    pub fn unsorted<'a>(&'a self, board: &'a Board) -> impl Iterator<Item = (ElementId, &'a Record)> {
         let committed = board.pictures().chain(board.shown()).filter(|(id, _)| self.shows(*id));
         let drafts = self.preview.shown.iter().map(|(id, (record, _))| (*id, record));
         let drafts = drafts.filter(|(id, _)| !self.moving.contains_key(id));
         let moving = self.moving.iter().map(|(id, record)| (*id, record));
-        let mut elements: Vec<_> = committed.chain(drafts).chain(moving).collect();
-        elements.sort_by_key(|(id, record)| (record.level, *id));
-        elements
+        committed.chain(drafts).chain(moving)
     }
 }
 

@@ -6,7 +6,7 @@ use crate::{
     canvas::{Shown, View},
     loading::Loading,
     theme::Theme,
-    tools::{Command, everything},
+    tools::Command,
 };
 use bevy::prelude::*;
 use bevy_egui::{
@@ -40,7 +40,7 @@ pub fn show(
     let window = Vec2::new(context.content_rect().width(), context.content_rect().height());
     let free = free_area(window);
     if search.is_due(*view, window, (board.version(), drafts.version())) {
-        search.is_lost = is_lost(everything(&board, &shown), *view, free);
+        search.is_lost = is_lost(shown.unsorted(&board).map(|(_, record)| record.drawn.bounds()), *view, free);
     }
     if !search.is_lost || !loading.is_done() {
         return Ok(());
