@@ -10,9 +10,10 @@ export function processorSeconds(root) {
     return sum(family(root).map(({ ticks }) => ticks)) / TICKS_PER_SECOND;
 }
 
-/** Memory that processes share is divided among them. */
+/** Leaves out mapped files, because their share shrinks when another browser starts. */
 export function memoryMb(root) {
-    return sum(family(root).map(({ pid }) => read(pid, "smaps_rollup").match(/^Pss:\s+(\d+)/m)?.[1] ?? 0)) / 1024;
+    const rows = family(root).flatMap(({ pid }) => [...read(pid, "smaps_rollup").matchAll(/^Pss_(?:Anon|Shmem):\s+(\d+)/gm)]);
+    return sum(rows.map(([, kilobytes]) => kilobytes)) / 1024;
 }
 
 function family(root) {
