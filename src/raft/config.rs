@@ -30,7 +30,7 @@ pub struct Config {
     pub voters_max: usize,
     /// The maximum number of encoded bytes of entries or commands in one message.
     pub append_bytes_max: usize,
-    /// The maximum number of bytes in flight to one follower.
+    /// The maximum number of bytes in flight to one follower. The leader sends less on a slow line.
     pub window_bytes: usize,
     /// The maximum number of bytes of a node's own commands in flight to the leader.
     pub forward_window_bytes: usize,

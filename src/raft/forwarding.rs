@@ -5,6 +5,7 @@ use super::{
     entry::ENTRY_BYTES,
     inflight::{Inflight, RoundTrip},
     role::{Leadership, RoleState},
+    window::Window,
 };
 use bytes::Bytes;
 
@@ -19,6 +20,7 @@ pub(super) struct Forwarding {
     /// All commands up to here were sent.
     sent: Serial,
     inflight: Inflight,
+    window: Window,
     round_trip: RoundTrip,
     /// The number of attempts since the leader last appended a command.
     retries: u32,
@@ -41,6 +43,7 @@ impl Forwarding {
         self.unanswered = 0;
         self.forgotten = false;
         self.blocked = None;
+        self.window = Window::default();
         self.send_again();
     }
 
@@ -66,12 +69,17 @@ impl Forwarding {
 
     /// Returns whether another message may be sent.
     fn has_room(&self, window_bytes: usize) -> bool {
-        if self.is_probing() { self.inflight.is_empty() } else { self.inflight.has_room(window_bytes) }
+        if self.is_probing() {
+            self.inflight.is_empty()
+        } else {
+            self.inflight.has_room(self.window.bytes(window_bytes))
+        }
     }
 
     pub fn send_again(&mut self) {
         self.sent = self.acknowledged;
         self.inflight.clear();
+        self.window.halve();
     }
 }
 
@@ -151,7 +159,10 @@ impl Node {
             forwarding.acknowledged = appended;
             forwarding.sent = forwarding.sent.max(appended);
             forwarding.retries = 0;
-            forwarding.inflight.answered(appended.0);
+            let (_, before) = forwarding.inflight.size();
+            if forwarding.inflight.answered(appended.0).is_some() && sent <= self.now {
+                forwarding.window.answered(self.now - sent, before, forwarding.inflight.size().1);
+            }
         }
         // A leader that is blocked drops everything it receives. Sending it again immediately would achieve nothing.
         if gap && blocked.is_none() && (forwarding.restarted..=self.now).contains(&sent) {

@@ -57,6 +57,7 @@ mod term_limit;
 mod trace;
 mod transfer;
 mod viewers;
+mod window;
 
 pub use backpressure::Queue;
 pub use blocked::Blocked;

@@ -6,6 +6,7 @@ use super::{
     log::Log,
     shipment::Outgoing,
     snapshot::SnapshotImage,
+    window::Window,
 };
 use bytes::Bytes;
 use std::{ops::Range, time::Duration};
@@ -46,6 +47,7 @@ pub(super) struct Progress {
     pub delay: Option<DecayingMax>,
     streaming: bool,
     inflight: Inflight,
+    window: Window,
     round_trip: RoundTrip,
     retries: u32,
     /// When the current attempt began. Answers to earlier messages are outdated.
@@ -80,6 +82,7 @@ impl Progress {
             delay: None,
             streaming: true,
             inflight: Inflight::default(),
+            window: Window::default(),
             round_trip: RoundTrip::default(),
             retries: 0,
             restarted: now,
@@ -159,9 +162,11 @@ impl Progress {
         }
         self.matched = matched;
         self.next = self.next.max(matched.next());
+        let (_, before) = self.in_flight();
         // After a retry it is unknown which attempt was answered (Karn's algorithm).
         if let Some(sent) = self.inflight.answered(matched.0).filter(|_| self.retries == 0) {
             self.round_trip.observe(now - sent);
+            self.window.answered(now - sent, before, self.in_flight().1);
         }
         self.streaming = true;
         self.retries = 0;
@@ -197,7 +202,11 @@ impl Progress {
 
     /// Returns whether entries can be sent from a log that begins after `base`.
     pub fn is_ready(&self, base: LogIndex, last: LogIndex, now: Moment, config: &Config) -> bool {
-        let room = if self.streaming { self.inflight.has_room(config.window_bytes) } else { self.inflight.is_empty() };
+        let room = if self.streaming {
+            self.inflight.has_room(self.window.bytes(config.window_bytes))
+        } else {
+            self.inflight.is_empty()
+        };
         self.next > base && self.next <= last && room && self.is_heard(now, config.election_timeout_max)
     }
 
@@ -242,7 +251,8 @@ impl Progress {
         if let Some(shipment) = self.shipment.as_mut().filter(|_| !is_fetching) {
             let (since, retries) = shipment.waiting_since();
             if since + self.round_trip.retry_timeout(retries) <= now {
-                shipment.lose(now, config.window_bytes, config.append_bytes_max);
+                self.window.halve();
+                shipment.lose(now, self.window.bytes(config.window_bytes), config.append_bytes_max);
             }
         }
     }
@@ -285,7 +295,7 @@ impl Progress {
             return None;
         }
         let shipment = self.shipment.as_mut()?;
-        let (offset, bytes) = shipment.next(now, config.window_bytes, config.append_bytes_max)?;
+        let (offset, bytes) = shipment.next(now, self.window.bytes(config.window_bytes), config.append_bytes_max)?;
         Some((shipment.image(), offset, bytes))
     }
 
@@ -301,13 +311,16 @@ impl Progress {
         let Some(shipment) = self.shipment.as_mut().filter(|shipment| shipment.image().index() == mark) else {
             return;
         };
+        let before = shipment.bytes_in_flight();
         if let Some(sample) = shipment.acknowledged(received, missing, sent, now) {
             self.round_trip.observe(sample);
+            self.window.answered(sample, before, shipment.bytes_in_flight());
         }
     }
 
     fn restart(&mut self, now: Moment) {
         self.inflight.clear();
+        self.window.halve();
         self.next = if self.matched > LogIndex(0) { self.matched.next() } else { self.probe };
         self.streaming = false;
         self.restarted = now;

@@ -63,6 +63,10 @@ impl Outgoing {
         self.answered || self.received > 0
     }
 
+    pub fn bytes_in_flight(&self) -> usize {
+        self.inflight.size().1
+    }
+
     /// Returns the next chunk and its offset, or `None` if the window is full or everything has been sent.
     pub fn next(&mut self, now: Moment, window_bytes: usize, chunk_bytes: usize) -> Option<(u64, Bytes)> {
         let chunk_bytes = chunk_bytes as u64;

@@ -11,6 +11,7 @@ mod batches;
 mod catch_up;
 mod chaos;
 mod coming_and_going;
+mod congestion;
 mod early;
 mod election;
 mod exactly_once;

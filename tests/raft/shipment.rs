@@ -5,11 +5,18 @@ use bevy_quorum::raft::{Config, LogIndex, MessageBody, Moment};
 use std::{ops::Range, time::Duration};
 
 const CHUNK_BYTES: usize = 1_000;
+const WINDOW_CHUNKS: usize = 30;
 
 /// Creates a leader in term 3 with a snapshot up to index 50, whose state has `state_bytes` bytes. Its log ends at
 /// index 52.
 fn leader(state_bytes: usize) -> Lab {
-    let config = Config { makes_snapshots: true, append_bytes_max: CHUNK_BYTES, tail_bytes: 0, ..Config::default() };
+    let config = Config {
+        makes_snapshots: true,
+        append_bytes_max: CHUNK_BYTES,
+        window_bytes: WINDOW_CHUNKS * CHUNK_BYTES,
+        tail_bytes: 0,
+        ..Config::default()
+    };
     let snapshot = snapshot(at(2, 50), 3, &vec![7; state_bytes]);
     let setup = Setup::three_voters().snapshot(snapshot).log(&[2]).committed(51).config(config);
     let lab = setup.start().elected();
@@ -95,9 +102,7 @@ fn a_follower_that_lost_its_chunks_receives_them_again() {
 fn no_more_chunks_are_in_flight_than_the_window_allows() {
     let mut lab = leader(2_000_000);
     report_mismatch(&mut lab);
-    let window = Config::default().window_bytes / CHUNK_BYTES;
-    let sent = acknowledge(&mut lab, 1_000, Vec::new()).len();
-    assert!((200..=window + 1).contains(&sent), "{sent}");
+    assert_eq!(acknowledge(&mut lab, 1_000, Vec::new()).len(), WINDOW_CHUNKS);
     assert_eq!(acknowledge(&mut lab, 3_000, Vec::new()).len(), 2, "two acknowledged chunks make room for two more");
 }
 

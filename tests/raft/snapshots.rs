@@ -176,38 +176,44 @@ fn a_snapshot_arrives_despite_lost_duplicated_and_reordered_messages() {
     }
 }
 
-#[test]
-fn a_snapshot_transfer_continues_after_each_broken_connection() {
-    let (mut cluster, late) = with_late_node(8, 20_000_000);
+/// Returns a cluster whose leader is about to send a snapshot, that leader, and the receiver.
+fn begin_transfer(seed: u64, bytes: usize) -> (Cluster, u64, u64) {
+    let (mut cluster, late) = with_late_node(seed, bytes);
     let leader = cluster.wait_for_leader();
     cluster.set_conditions(Conditions::round_trip(Duration::from_millis(100)));
     cluster.restart(late);
+    (cluster, leader, late)
+}
+
+fn finish_transfer(mut cluster: Cluster) -> Duration {
+    assert_eq!(cluster.restores(), 0);
+    cluster.run_until(SECOND * 10, |cluster| cluster.restores() == 1)
+}
+
+#[test]
+fn a_snapshot_transfer_continues_after_each_broken_connection() {
+    let whole = finish_transfer(begin_transfer(8, 20_000_000).0);
+    let (mut cluster, leader, late) = begin_transfer(8, 20_000_000);
     for _ in 0..3 {
-        cluster.run_for(Duration::from_millis(500));
-        assert_eq!(cluster.restores(), 0);
+        cluster.run_for(whole / 3);
         cluster.cut_between(leader, late);
         cluster.run_for(Duration::from_millis(150));
         cluster.heal();
     }
-    // Resending everything after each interruption would take longer.
-    let took = cluster.run_until(SECOND * 10, Cluster::is_settled);
-    assert!(took < Duration::from_millis(3_700), "{took:?}");
+    let rest = finish_transfer(cluster);
+    assert!(rest < whole / 2, "{rest:?} of {whole:?}");
 }
 
 #[test]
 fn a_new_leader_continues_the_snapshot_transfer_of_the_last_one() {
     for seed in 0..5 {
-        let (mut cluster, late) = with_late_node(seed, 6_000_000);
-        let leader = cluster.wait_for_leader();
-        cluster.set_conditions(Conditions::round_trip(Duration::from_millis(100)));
-        cluster.restart(late);
-        cluster.run_for(Duration::from_millis(1_200));
-        assert_eq!(cluster.restores(), 0);
+        let whole = finish_transfer(begin_transfer(seed, 6_000_000).0);
+        let (mut cluster, leader, _) = begin_transfer(seed, 6_000_000);
+        cluster.run_for(whole - Duration::from_millis(200));
         cluster.kill(leader);
         cluster.run_until(SECOND * 30, |cluster| cluster.leader().is_some_and(|new| new != leader));
-        let took = cluster.run_until(SECOND * 10, |cluster| cluster.restores() == 1);
-        // Starting over would take more than a second.
-        assert!(took < Duration::from_millis(900), "{took:?}");
+        let rest = finish_transfer(cluster);
+        assert!(rest < whole * 2 / 3, "{rest:?} of {whole:?}");
     }
 }
 
