@@ -24,6 +24,7 @@ pub struct Board {
     shown: BTreeSet<Rank>,
     /// The shown pictures, from bottom to top.
     pictures: BTreeSet<Rank>,
+    kinds: BTreeMap<&'static str, usize>,
     changes: Changes,
     /// The hash of the shown strokes and shapes. An element added on top extends it; any other change clears it.
     hashed: OnceLock<blake3::Hasher>,
@@ -123,6 +124,7 @@ impl Board {
         if !record.is_shown() {
             return;
         }
+        *self.kinds.entry(record.drawn.kind.name()).or_default() += 1;
         if record.is_picture() {
             self.pictures.insert(rank);
             return;
@@ -137,6 +139,9 @@ impl Board {
 
     fn unstack(&mut self, id: ElementId, record: &Record) {
         let rank = (record.level, id);
+        if record.is_shown() {
+            self.kinds.entry(record.drawn.kind.name()).and_modify(|count| *count -= 1);
+        }
         if record.is_picture() {
             self.pictures.remove(&rank);
         } else if self.shown.remove(&rank) {
@@ -152,11 +157,7 @@ impl Board {
 
     /// Returns the number of shown elements of each kind.
     pub fn kinds(&self) -> BTreeMap<&'static str, usize> {
-        let mut kinds = BTreeMap::new();
-        for (_, record) in self.shown().chain(self.pictures()) {
-            *kinds.entry(record.drawn.kind.name()).or_default() += 1;
-        }
-        kinds
+        self.kinds.clone().into_iter().filter(|(_, count)| *count > 0).collect()
     }
 }
 
