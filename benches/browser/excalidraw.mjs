@@ -29,13 +29,23 @@ const ACTIONS = {
     async *pan({ page }) {
         for (let step = 0; step < STEPS; step++) yield page.mouse.wheel({ deltaY: step % 2 ? -NOTCH_PX : NOTCH_PX });
     },
-    /** Pans to parts of the board that haven't been in sight for a while, so that their pixels aren't cached. */
+    /** Pans on to parts that haven't been in sight for a while. The whiteboard draws ahead between the steps. */
     async *explore({ page }) {
         for (const deltaY of [-700, -700, 700, 700 - STEPS * NOTCH_PX]) {
             await page.mouse.wheel({ deltaY });
             await finishStep(page);
         }
         for (let step = 0; step < STEPS; step++) yield page.mouse.wheel({ deltaY: NOTCH_PX });
+    },
+    /** Pans so far at once that nothing is cached. */
+    async *jump({ page }) {
+        for (let step = 0; step < STEPS; step++) {
+            for (const deltaY of [-LARGE.height, -LARGE.height]) {
+                await page.mouse.wheel({ deltaY });
+                await finishStep(page);
+            }
+            yield page.mouse.wheel({ deltaY: 2 * LARGE.height });
+        }
     },
     async *zoom({ page, name }, zoom) {
         await page.keyboard.down("Control");

@@ -1,6 +1,6 @@
 //! Which part of the infinite board the window shows.
 
-use super::cache::Policy;
+use super::cache::{Plan, Policy};
 use bevy::{
     camera::{CameraMainTextureUsages, ScalingMode},
     prelude::*,
@@ -8,7 +8,6 @@ use bevy::{
         render_resource::TextureUsages,
         renderer::{RenderAdapterInfo, RenderDevice},
     },
-    window::PrimaryWindow,
 };
 use wgpu_types::DeviceType;
 
@@ -108,17 +107,13 @@ pub fn spawn_camera(mut commands: Commands) {
     commands.spawn((ViewCamera, Camera2d, Msaa::Sample4, usages, projection(ScalingMode::WindowSize)));
 }
 
-/// Applies the [`View`] to the camera.
-pub fn follow_view(
-    (view, window): (Res<View>, Single<&Window, With<PrimaryWindow>>),
-    camera: Single<(&mut Transform, &mut Projection), With<ViewCamera>>,
-) {
+/// Points the camera at what this frame draws.
+pub fn aim((view, plan): (Res<View>, Res<Plan>), camera: Single<(&mut Transform, &mut Projection), With<ViewCamera>>) {
     let (mut transform, mut projection) = camera.into_inner();
     if let Projection::Orthographic(projection) = &mut *projection {
         projection.scale = view.zoom.recip();
     }
-    let corner = Sight::of(*view, &window).area().min;
-    transform.translation = Vec3::new(corner.x, -corner.y, 0.0);
+    transform.translation = Vec3::new(plan.corner.x, -plan.corner.y, 0.0);
 }
 
 /// Leaves edges as they are if there is no graphics card. Smoothing them would take most of a frame's time.

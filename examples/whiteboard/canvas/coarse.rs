@@ -13,23 +13,26 @@ use std::f32::consts::PI;
 
 /// A line has square ends and corners if it is thinner than this many times the tolerance: about a pixel on screen.
 const THIN_WIDTH_MAX: f32 = 15.0;
+/// Such a line may leave its path by this many times the tolerance, a fifth of a pixel. Its exact edge can't be seen.
+const THIN_SLACK: f32 = 2.0;
 /// The cosine of half the sharpest turn that a ribbon makes with a single pair of corners, 60°.
 const HALF_TURN_COSINE_MIN: f32 = 0.866;
 
 /// Tessellates a line. `pressures` is empty if all are even.
 pub fn line(points: &[(f32, f32)], pressures: &[Pressure], width: f32, tolerance: f32) -> Triangles {
-    // One half for the path, and one for its edge.
-    let tolerance = tolerance / 2.0;
+    // One half for following the curves, and one for dropping discs.
+    let half = tolerance / 2.0;
     let even = if pressures.is_empty() { vec![Pressure::EVEN; points.len()] } else { Vec::new() };
     let all = if pressures.is_empty() { &even } else { pressures };
-    let dabs = thin_out(&path::dabs(points, all, width, |curve| brush::pieces(curve, tolerance)), tolerance);
-    let widest = 2.0 * dabs.iter().map(|dab| dab.radius).fold(0.0, f32::max);
-    if widest < THIN_WIDTH_MAX * 2.0 * tolerance {
-        ribbon(&dabs, None)
-    } else if dabs.windows(2).all(|ends| widens_gently(ends[0], ends[1], tolerance)) {
-        ribbon(&dabs, Some(tolerance))
+    let dabs = path::dabs(points, all, width, |curve| brush::pieces(curve, half));
+    if dabs.iter().all(|dab| 2.0 * dab.radius < THIN_WIDTH_MAX * tolerance) {
+        return ribbon(&thin_out(&dabs, THIN_SLACK * tolerance), None);
+    }
+    let dabs = thin_out(&dabs, half);
+    if dabs.windows(2).all(|ends| widens_gently(ends[0], ends[1], half)) {
+        ribbon(&dabs, Some(half))
     } else {
-        brush::paint(&dabs, tolerance)
+        brush::paint(&dabs, half)
     }
 }
 

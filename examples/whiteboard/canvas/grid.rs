@@ -1,6 +1,7 @@
 //! The dots behind the strokes. They make panning and zooming visible, and thin out as the view zooms out.
 
 use super::{
+    cache::Plan,
     camera::View,
     depth::Depth,
     footprint::Footprint,
@@ -40,19 +41,15 @@ pub fn spawn_grid(mut commands: Commands, inks: Res<Inks>) {
     commands.spawn((Grid::default(), Mesh2d::default(), inks.get(false), Transform::default(), Footprint::NOWHERE));
 }
 
-/// Rebuilds the mesh when the zoom or the window's size changes. Panning only moves it.
+/// Rebuilds the mesh when the zoom or the window's size changes.
 pub fn lay_out_grid(
     view: Res<View>,
     window: Single<&Window, With<PrimaryWindow>>,
-    grid: Single<(Entity, &mut Grid, &mut Transform)>,
+    grid: Single<(Entity, &mut Grid)>,
     mut commands: Commands,
     mut meshes: ResMut<Assets<Mesh>>,
 ) {
-    let (entity, mut grid, mut transform) = grid.into_inner();
-    let (spacing, fading) = spacing(view.zoom);
-    let pair = 2.0 * spacing;
-    let first = (view.corner / pair).floor() * pair;
-    transform.translation = Vec3::new(first.x, -first.y, 0.0);
+    let (entity, mut grid) = grid.into_inner();
     let layout = Layout { zoom: view.zoom, size: window.size() };
     if grid.layout.replace(layout) == Some(layout) {
         return;
@@ -60,10 +57,17 @@ pub fn lay_out_grid(
     if grid.is_hidden {
         commands.entity(entity).insert(Footprint::NOWHERE);
     } else {
-        let mesh = dots(layout, spacing, fading);
+        let mesh = dots(layout);
         let everywhere = Footprint { area: Rect { min: Vec2::MIN, max: Vec2::MAX }, ..mesh.footprint() };
         commands.entity(entity).insert((Mesh2d(meshes.add(mesh.finish())), everywhere));
     }
+}
+
+/// Moves the mesh by whole pairs of dots, so that they seem to stay in place.
+pub fn follow_camera(view: Res<View>, plan: Res<Plan>, mut grid: Single<&mut Transform, With<Grid>>) {
+    let pair = 2.0 * spacing(view.zoom).0;
+    let first = (plan.corner / pair).floor() * pair;
+    grid.translation = Vec3::new(first.x, -first.y, 0.0);
 }
 
 /// Returns the distance between dots at a zoom level, in board pixels, and the opacity of every second dot.
@@ -74,8 +78,9 @@ fn spacing(zoom: f32) -> (f32, f32) {
     (spacing, (2.0 * on_screen - 1.0).clamp(0.0, 1.0))
 }
 
-fn dots(layout: Layout, spacing: f32, fading: f32) -> InkMesh {
+fn dots(layout: Layout) -> InkMesh {
     let Layout { zoom, size } = layout;
+    let (spacing, fading) = spacing(zoom);
     let shade = |opacity| Shade::new(|theme| theme.faint(to_bevy(theme.tokens().grid), opacity), 1.0);
     let (strong, faint) = (shade(1.0), shade(fading));
     let half = DOT_PX / zoom / 2.0;

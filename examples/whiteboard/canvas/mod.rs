@@ -62,12 +62,12 @@ impl Plugin for CanvasPlugin {
                 Update,
                 (
                     (paint_background, ink::follow_theme),
-                    (camera::follow_view, grid::lay_out_grid),
+                    grid::lay_out_grid,
                     preview::update_shown,
                     committed::draw_committed,
                     (uncommitted::draw_uncommitted, pictures::draw_pictures),
                     cache::plan_frame,
-                    (cache::cull, cache::show_stretched, redraw_while_waiting),
+                    (camera::aim, grid::follow_camera, cache::cull, cache::show_stretched, redraw_while_waiting),
                 )
                     .chain()
                     .in_set(CanvasSystems::Draw),

@@ -3,6 +3,9 @@
 //! Only entities that touch those parts of the window are visible. The renderer stores the parts in the cache, and
 //! fills the rest of the window from it. A new zoom changes every pixel, so a crowded board is stretched until the zoom
 //! rests.
+//!
+//! The camera needn't look at what the window shows, because the cache covers whatever it has drawn. So it runs ahead
+//! while people pan, and they usually arrive at pixels that are ready.
 
 mod copies;
 mod tiles;
@@ -56,6 +59,8 @@ pub struct Cache {
     tiles: Tiles,
     /// What the window showed when it was last drawn.
     sight: Sight,
+    /// The direction of the last pan, until the pixels there have been drawn.
+    heading: IVec2,
     theme: Theme,
     /// The latest scale, and when it was chosen.
     zoomed: (f32, Duration),
@@ -64,6 +69,8 @@ pub struct Cache {
 /// What this frame shows.
 #[derive(Resource, Default)]
 pub struct Plan {
+    /// The top left corner of what the camera sees, in board pixels.
+    pub corner: Vec2,
     /// The areas to draw, in board pixels.
     areas: Vec<Rect>,
     stretched: Option<(Sprite, Transform)>,
@@ -82,7 +89,7 @@ pub fn plan_frame(
     let (sight, damage) = (Sight::of(*view, &window), std::mem::take(&mut damage.0));
     let (area, size) = (sight.area(), Tiles::texture_size(sight.window));
     let triangles: usize = footprints.iter().filter(|one| one.overlaps(area)).map(|one| one.triangles).sum();
-    (*plan, *copies) = default();
+    (*plan, *copies) = (Plan { corner: area.min, ..default() }, default());
     let policy = policy.filter(|policy| triangles >= policy.keep_from && size.max_element() <= policy.texture_px_max);
     kept.take_if(|cache| policy.is_none() || cache.tiles.size() != size.as_ivec2() || cache.theme != *theme);
     let Some(policy) = policy else { return plan.areas.push(area) };
@@ -91,6 +98,7 @@ pub fn plan_frame(
         texture: images.add(texture(size)),
         tiles: Tiles::new(size),
         sight,
+        heading: IVec2::ZERO,
         theme: *theme,
         zoomed: (sight.scale, time.elapsed()),
     });
@@ -101,7 +109,7 @@ pub fn plan_frame(
     if cache.is_zooming(sight, time.elapsed()) && triangles >= policy.stretch_from && cache.can_stretch_to(sight) {
         plan.stretched = Some(cache.sprite());
     } else {
-        (plan.areas, *copies) = cache.update(sight);
+        (*plan, *copies) = cache.update(sight);
     }
 }
 
@@ -150,19 +158,29 @@ impl Cache {
         (sprite, Transform::from_xyz(area.center().x, -area.center().y, 0.5))
     }
 
-    /// Returns the areas of the board that have to be drawn, and what to copy afterwards.
-    fn update(&mut self, sight: Sight) -> (Vec<Rect>, Copies) {
-        if std::mem::replace(&mut self.sight, sight).scale != sight.scale {
+    /// Returns what has to be drawn, and what to copy afterwards.
+    fn update(&mut self, sight: Sight) -> (Plan, Copies) {
+        let (before, window) = (std::mem::replace(&mut self.sight, sight), sight.window);
+        let is_moving = window != before.window;
+        if before.scale != sight.scale {
             self.tiles.forget_all();
+            self.heading = IVec2::ZERO;
+        } else if is_moving {
+            self.heading = window.min - before.window.min;
         }
-        let (window, missing) = (sight.window, self.tiles.fill(sight.window));
+        let camera = self.tiles.ahead(window, self.heading, is_moving);
+        let missing = self.tiles.fill(camera);
+        if missing.is_empty() && !is_moving {
+            self.heading = IVec2::ZERO;
+        }
         let copies = Copies {
             texture: self.texture.id(),
             window: window.size().as_uvec2(),
-            store: missing.iter().flat_map(|part| self.tiles.blocks(*part, window)).collect(),
+            store: missing.iter().flat_map(|part| self.tiles.blocks(*part, camera)).collect(),
             restore: self.tiles.blocks(window, window).collect(),
         };
-        (missing.into_iter().map(|part| sight.area_of(part)).collect(), copies)
+        let areas = missing.into_iter().map(|part| sight.area_of(part)).collect();
+        (Plan { corner: sight.area_of(camera).min, areas, stretched: None }, copies)
     }
 }
 

@@ -63,6 +63,16 @@ fn panning_draws_only_what_comes_into_sight() {
 }
 
 #[test]
+fn a_pause_in_panning_draws_what_comes_next() {
+    let mut scene = Scene::new(false);
+    let [.., last] = scene.entities;
+    scene.app.world_mut().entity_mut(last).insert(footprint(1_450.0));
+    assert!(scene.drawn_after(|world| world.resource_mut::<View>().corner.x = 60.0).is_empty());
+    assert_eq!(scene.drawn_after(|_| {}), [3]);
+    assert!(scene.drawn_after(|world| world.resource_mut::<View>().corner.x = 250.0).is_empty());
+}
+
+#[test]
 fn another_theme_or_a_missed_frame_redraws_everything() {
     let mut scene = Scene::new(false);
     assert_eq!(scene.drawn_after(|world| world.insert_resource(Theme::Dark)), [0, 1, 2]);
