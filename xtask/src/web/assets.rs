@@ -76,6 +76,17 @@ impl Assets {
         self.finish(name, &draft, Some(&draft.join(bindings::module(name))))
     }
 
+    /// Copies the files that an example fetches later. They get their own hash, so they stay cached when its code changes.
+    pub fn fetched(&self, example: &str, source: &Path) -> Result<Folder, Failure> {
+        let name = format!("{example}-files");
+        let draft = self.draft(&name)?;
+        for entry in fs::read_dir(source).or_fail(source)? {
+            let entry = entry.or_fail(source)?;
+            fs::copy(entry.path(), draft.join(entry.file_name())).or_fail(&entry.path())?;
+        }
+        self.finish(&name, &draft, None)
+    }
+
     /// Creates an empty folder next to the finished ones. It gets its final name once it is complete.
     fn draft(&self, name: &str) -> Result<PathBuf, Failure> {
         let draft = self.parent.join(format!(".{name}"));

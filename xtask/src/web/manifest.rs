@@ -15,6 +15,8 @@ pub struct Example {
     pub about: String,
     /// Whether this is a test page, which is built only on request and not linked from the front page.
     pub hidden: bool,
+    /// A folder with files that the page fetches only when it needs them, relative to the workspace.
+    pub files: Option<PathBuf>,
 }
 
 /// The workspace metadata needed to build pages.
@@ -24,6 +26,7 @@ pub struct Manifest {
     pub examples: Vec<Example>,
     /// The library's version, which the pages include in error reports.
     pub version: String,
+    pub workspace_root: PathBuf,
     pub target_directory: PathBuf,
 }
 
@@ -55,6 +58,7 @@ impl Manifest {
         Ok(Self {
             examples,
             version: text(&package["version"], "the version")?,
+            workspace_root: text(&metadata["workspace_root"], "the workspace")?.into(),
             target_directory: text(&metadata["target_directory"], "the target directory")?.into(),
         })
     }
@@ -82,6 +86,7 @@ impl Example {
             title: text(&metadata["title"], "an example's title")?,
             about: text(&metadata["about"], "an example's description (`about`)")?,
             hidden: metadata["hidden"].as_bool().unwrap_or_default(),
+            files: metadata["files"].as_str().map(PathBuf::from),
         })
     }
 }
@@ -97,6 +102,7 @@ mod tests {
 
     fn manifest(web: &Value) -> Result<Manifest, Failure> {
         Manifest::from_metadata(&json!({
+            "workspace_root": "/",
             "target_directory": "/target",
             "packages": [
                 { "name": "xtask", "version": "0.0.0", "metadata": null },

@@ -4,6 +4,7 @@
 //! index.html                          the front page
 //! whiteboard/index.html               a page for each example
 //! assets/whiteboard-1f0c…/            its module and the script that loads it
+//! assets/whiteboard-files-77d2…/      what it fetches later, which doesn't count towards its size
 //! assets/page-93ab…/                  the files that all pages share
 //! ```
 //! Folders under `assets` are named after the hash of their content, so a server may let browsers cache them forever.
@@ -87,7 +88,9 @@ pub fn run(arguments: &Arguments) -> Result<(), Failure> {
     let mut built = Vec::new();
     for (example, module) in examples.iter().zip(&modules) {
         let folder = assets.example(&example.name, module)?;
-        pages::write_example(&out, example, &manifest.version, &shell, &folder, arguments.profile)?;
+        let source = example.files.as_ref().map(|files| manifest.workspace_root.join(files));
+        let files = source.map(|source| assets.fetched(&example.name, &source)).transpose()?;
+        pages::write_example(&out, example, &manifest.version, &shell, &folder, files.as_ref(), arguments.profile)?;
         built.push(folder);
     }
     // Earlier runs may have built other examples into the same folder.

@@ -20,6 +20,7 @@ pub fn write_example(
     version: &str,
     shell: &Folder,
     folder: &Folder,
+    files: Option<&Folder>,
     profile: Profile,
 ) -> Result<(), Failure> {
     let module = folder.path.join(bindings::module(&example.name));
@@ -34,6 +35,7 @@ pub fn write_example(
             ("script", &format!("../assets/{}/{}", folder.name, bindings::script(&example.name))),
             ("module", &format!("../assets/{}/{}", folder.name, bindings::module(&example.name))),
             ("size", &size),
+            ("files", &files.map(|files| format!("../assets/{}", files.name)).unwrap_or_default()),
         ],
     );
     write(&out.join(&example.name), &text, profile)
@@ -82,7 +84,13 @@ mod tests {
     use super::*;
 
     fn example(name: &str) -> Example {
-        Example { name: name.into(), title: "Pen & <Paper>".into(), about: "Say \"hello\".".into(), hidden: false }
+        Example {
+            name: name.into(),
+            title: "Pen & <Paper>".into(),
+            about: "Say \"hello\".".into(),
+            hidden: false,
+            files: None,
+        }
     }
 
     fn shell() -> Folder {
@@ -95,7 +103,7 @@ mod tests {
         let folder = Folder { name: "pen-fedcba9876543210".into(), path: out.path().join("module") };
         fs::create_dir(&folder.path).expect("the folder is writable");
         fs::write(folder.path.join("pen_bg.wasm"), "12345").expect("the folder is writable");
-        write_example(out.path(), &example("pen"), "1.2.3", &shell(), &folder, Profile::WebTest)
+        write_example(out.path(), &example("pen"), "1.2.3", &shell(), &folder, None, Profile::WebTest)
             .expect("the folder is writable");
         fs::read_to_string(out.path().join("pen/index.html")).expect("a page")
     }
