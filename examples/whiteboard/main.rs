@@ -10,6 +10,7 @@ mod draw_file;
 mod draw_queue;
 mod dropped_files;
 mod files;
+mod fonts;
 mod loading;
 mod log;
 mod majority;

@@ -11,13 +11,17 @@ pub const TEXT_BYTES_MAX: usize = 2_000;
 pub const LINE_HEIGHT: f32 = 1.25;
 /// The approximate number of vertices that a letter takes.
 const LETTER_COST: u64 = 60;
+/// The same for an Arabic letter or a Korean syllable.
+const CURVED_COST: u64 = 85;
+/// The same for a Chinese or Japanese letter.
+const HAN_COST: u64 = 130;
 /// The same for an emoji.
 const EMOJI_COST: u64 = 400;
 /// What replaces a tab.
 const TAB: &str = "    ";
 
 /// What an element says, and which command last changed that. A text fills its area, which its author has measured.
-/// Inside a shape, each app breaks the text into lines itself.
+/// Inside a shape, each app breaks the text into lines itself, with the same result.
 #[derive(Component, Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Portable)]
 pub struct Text {
     pub content: Option<Content>,
@@ -60,8 +64,13 @@ impl Content {
 
     /// Returns the approximate number of vertices that the text takes.
     pub fn cost(&self) -> u64 {
-        let is_emoji = |letter| matches!(letter, '\u{2600}'..='\u{2bff}' | '\u{1f300}'..='\u{1faff}');
-        self.0.chars().map(|letter| if is_emoji(letter) { EMOJI_COST } else { LETTER_COST }).sum()
+        let cost = |letter| match letter {
+            '\u{600}'..='\u{6ff}' | '\u{ac00}'..='\u{d7a3}' => CURVED_COST,
+            '\u{3000}'..='\u{9fff}' | '\u{f900}'..='\u{faff}' | '\u{ff00}'..='\u{ffef}' => HAN_COST,
+            '\u{2600}'..='\u{2bff}' | '\u{1f300}'..='\u{1faff}' => EMOJI_COST,
+            _ => LETTER_COST,
+        };
+        self.0.chars().map(cost).sum()
     }
 }
 

@@ -51,6 +51,8 @@ struct Crowd {
 pub struct Committed {
     batches: Batches,
     version: Version,
+    /// The number of fonts that have arrived.
+    fonts: usize,
     hidden: BTreeSet<ElementId>,
     erasing: BTreeSet<ElementId>,
     frame: u64,
@@ -138,6 +140,10 @@ impl Committed {
                 changed.extend(self.batches.ranks());
                 changed.extend(board.shown().map(|(id, record)| (record.level, id)));
             }
+        }
+        if std::mem::replace(&mut self.fonts, crate::fonts::loaded()) != self.fonts {
+            let texts = board.shown().filter(|(_, it)| it.drawn.text.iter().any(|text| !text.as_str().is_ascii()));
+            changed.extend(texts.map(|(id, record)| (record.level, id)));
         }
         let hidden = self.hidden.symmetric_difference(&shown.hidden);
         let marked = hidden.chain(self.erasing.symmetric_difference(&shown.erasing));

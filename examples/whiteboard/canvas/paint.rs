@@ -74,7 +74,7 @@ fn visible_width(width: f32, tolerance: f32) -> f32 {
 }
 
 /// Lays out what an element says, before its area is turned.
-pub fn layout(Drawn { kind, area, look, text, .. }: &Drawn) -> Option<Layout> {
+pub fn layout(Drawn { kind, area, look, text, .. }: &Drawn) -> Option<Layout<'_>> {
     let text = text.as_ref()?.as_str();
     Some(match kind {
         Kind::Shape(ShapeKind::Text) => Font::of(look).inside(text, area.px()),

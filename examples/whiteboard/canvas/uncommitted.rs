@@ -11,6 +11,7 @@ use super::{
 };
 use crate::{
     board::{self, Board, ElementId, Record},
+    fonts,
     presence::People,
     theme::PENDING_OPACITY,
     tools::{NewShape, PenTip, Writing},
@@ -42,6 +43,8 @@ struct Look {
     opacity: f32,
     depth: Depth,
     detail: Detail,
+    /// The number of fonts that have arrived.
+    fonts: usize,
 }
 
 pub fn draw_uncommitted(
@@ -138,7 +141,7 @@ impl Looks {
     }
 
     fn add(&mut self, id: ElementId, drawn: board::Drawn, opacity: f32, depth: Depth) {
-        self.looks.push((id, Look { drawn, opacity, depth, detail: self.detail }));
+        self.looks.push((id, Look { drawn, opacity, depth, detail: self.detail, fonts: fonts::loaded() }));
     }
 }
 
@@ -154,6 +157,7 @@ impl Look {
         let corner =
             |drawn: &board::Drawn| drawn.line.grid().first().map(|at| (at.x - drawn.area.x, at.y - drawn.area.y));
         (self.opacity, self.depth, self.detail) == (before.opacity, before.depth, before.detail)
+            && self.fonts == before.fonts
             && (new.area.width, new.area.height, new.area.turn) == (old.area.width, old.area.height, old.area.turn)
             && (new.kind, new.look, &new.text) == (old.kind, old.look, &old.text)
             && new.line.grid().len() == old.line.grid().len()

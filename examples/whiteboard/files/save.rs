@@ -1,14 +1,17 @@
-//! Saves the board to a file, with its pictures.
+//! Saves the board to a file, once its pictures and fonts have arrived.
 
 use super::{Format, Item};
 use crate::{
     board::{Board, ElementId, FileFields, Kind, Picture},
-    canvas::Shown,
+    canvas::{Shown, letters::Font},
+    fonts::File,
 };
 use bevy::prelude::*;
 use bevy_quorum::{blobs::BlobId, prelude::*};
 use bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet};
+
+const NO_FONT: &str = "a font didn't load. Check your connection, then try again";
 
 /// A request to save the board, or only these elements if there are any.
 #[derive(Message, Clone, Debug, PartialEq)]
@@ -21,6 +24,16 @@ pub struct Save {
 impl Save {
     fn includes(&self, id: ElementId) -> bool {
         self.only.is_empty() || self.only.contains(&id)
+    }
+
+    /// Requests the fonts that the file needs, and returns their states.
+    fn fonts(&self, board: &Board, shown: &Shown) -> Vec<File> {
+        if self.format == Format::Excalidraw {
+            return Vec::new();
+        }
+        let elements = shown.elements(board).into_iter().filter(|(id, _)| self.includes(*id));
+        let texts = elements.filter_map(|(_, it)| Some((Font::of(&it.drawn.look), it.drawn.text.as_ref()?)));
+        texts.flat_map(|(font, text)| font.request(text.as_str())).collect()
     }
 }
 
@@ -95,6 +108,15 @@ fn finish(
     mut saved: MessageWriter<Saved>,
 ) {
     let Some(request) = saving.request.clone().filter(|_| saving.waiting.is_empty()) else { return };
+    let fonts = request.fonts(&board, &shown);
+    if fonts.iter().any(|file| matches!(file, File::Failed)) {
+        saved.write(Saved { file: Err(NO_FONT.to_owned()), request });
+        *saving = Saving::default();
+        return;
+    }
+    if fonts.iter().any(|file| file.bytes().is_none()) {
+        return;
+    }
     let blobs: BTreeMap<_, _> = blobs.iter().map(|(id, blob)| (*id, blob.id())).collect();
     let fields: BTreeMap<_, _> = fields.iter().collect();
     let elements = shown.elements(&board).into_iter().filter(|(id, _)| request.includes(*id));

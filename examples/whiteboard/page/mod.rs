@@ -92,6 +92,7 @@ fn app(address: &Address, join: Join, settings: Settings, strokes: Vec<board::St
             SavePlugin,
             MajorityPlugin,
             close_warning::CloseWarningPlugin,
+            fonts::fetch_when_needed,
         ))
         .add_systems(Startup, enter)
         .add_systems(PostStartup, (browser_defaults::prevent, pen::listen_to_pens))

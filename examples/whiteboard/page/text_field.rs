@@ -127,6 +127,7 @@ fn create(
         ("maxlength", &length_max.to_string()),
         ("autocomplete", if lines == Lines::One { "nickname" } else { "off" }),
         ("enterkeyhint", if lines == Lines::One { "done" } else { "enter" }),
+        ("dir", "auto"),
         ("spellcheck", "false"),
     ] {
         field.set_attribute(name, value)?;

@@ -50,12 +50,11 @@ pub fn show(
     let (corner, width) = draft.field();
     let (corner, width) = (view.to_screen(corner), width.map(|width| width * view.zoom));
     let (font_px, color) = (draft.font_size * view.zoom, theme.swatch(draft.look.color));
-    let font = if Font::of(&draft.look) == Font::Plain {
-        "Inter, 'Noto Emoji', sans-serif"
-    } else {
-        "'Patrick Hand', Inter, 'Noto Emoji', cursive"
-    };
-    text_field::place_on_board(pos2(corner.x, corner.y), width, &format!("{font_px}px/1.25 {font}"), color);
+    let font = Font::of(&draft.look);
+    font.request(&draft.typed);
+    let families: String = font.faces().iter().map(|face| format!("'{}', ", face.name())).collect();
+    let font = format!("{font_px}px/1.25 {families}sans-serif");
+    text_field::place_on_board(pos2(corner.x, corner.y), width, &font, color);
     if !text_field::has_focus() {
         finish_writing(&mut writing, &mut drafts, &rooms);
         toolbox.tool = Tool::Select;

@@ -10,7 +10,7 @@ mod cursors;
 mod drop_hint;
 #[cfg(not(target_arch = "wasm32"))]
 mod failure;
-pub mod fonts;
+mod fonts;
 mod help;
 mod icons;
 mod join_notice;
@@ -25,6 +25,8 @@ mod participants;
 mod people;
 mod properties;
 mod selection;
+#[cfg(not(target_arch = "wasm32"))]
+mod shaped_field;
 mod share;
 mod status;
 mod status_text;
@@ -98,7 +100,10 @@ impl Plugin for PanelsPlugin {
             .init_resource::<notice::Notice>()
             .add_systems(
                 PreUpdate,
-                set_up_contexts.after(EguiPreUpdateSet::InitContexts).before(EguiPreUpdateSet::BeginPass),
+                (set_up_contexts, fonts::add_fetched)
+                    .chain()
+                    .after(EguiPreUpdateSet::InitContexts)
+                    .before(EguiPreUpdateSet::BeginPass),
             )
             .add_systems(
                 EguiPrimaryContextPass,

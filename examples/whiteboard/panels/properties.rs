@@ -3,7 +3,6 @@
 use super::{
     Open,
     choices::Choices,
-    fonts::HANDWRITING,
     icons::Icon,
     toolbar,
     widgets::{self, ButtonState, Face},
@@ -11,6 +10,7 @@ use super::{
 use crate::{
     board::{Board, LineStyle, LookChange, Rgb},
     canvas::Shown,
+    fonts::HANDWRITING,
     theme::{FILLS, OPACITIES, PALETTE, QUICK_COLORS, Theme, Tokens, WIDTHS},
     tools::{Alignment, Command, Direction, Selection, TEXT_SIZES, Tool, Toolbox, steps},
 };

@@ -1,9 +1,13 @@
 //! The field in which this person writes a text, exactly where the text will be on the board.
 
-use super::{Notice, fonts::HANDWRITING};
+use super::{Notice, shaped_field::ShapedField};
 use crate::{
     board::{Drafts, TEXT_BYTES_MAX},
-    canvas::{View, letters::Font},
+    canvas::{
+        View,
+        letters::{Font, needs_shaping},
+    },
+    fonts::HANDWRITING,
     theme::Theme,
     tools::{Tool, Toolbox, Writing, finish_writing},
 };
@@ -39,18 +43,13 @@ pub fn show(
         typed += &context.input(|input| typed_at_once(&input.events));
     }
     let area = Area::new(id).order(Order::Middle).fixed_pos(pos2(corner.x, corner.y)).constrain(false);
+    let (color, width) = (theme.swatch(draft.look.color), width.map(|width| width * view.zoom));
     let field = area.show(context, |ui| {
-        let field = TextEdit::multiline(&mut typed)
-            .id(id.with("field"))
-            .font(font)
-            .text_color(theme.swatch(draft.look.color))
-            .desired_width(width.map_or(f32::INFINITY, |width| width * view.zoom))
-            .horizontal_align(if width.is_some() { Align::Center } else { Align::Min })
-            .desired_rows(1)
-            // One more than fits, so that the draft notices and says so.
-            .char_limit(TEXT_BYTES_MAX + 1)
-            .frame(Frame::NONE);
-        ui.add(field)
+        if needs_shaping(&typed) {
+            ShapedField::new(draft, font.size, color).show(ui, &mut typed, |typed| text_edit(typed, id, width))
+        } else {
+            ui.add(text_edit(&mut typed, id, width).font(font).text_color(color))
+        }
     });
     draft.set_typed(typed, &mut notice);
     field.inner.request_focus();
@@ -64,6 +63,17 @@ pub fn show(
         toolbox.tool = Tool::Select;
     }
     Ok(())
+}
+
+fn text_edit(typed: &mut String, id: Id, width: Option<f32>) -> TextEdit<'_> {
+    TextEdit::multiline(typed)
+        .id(id.with("field"))
+        .desired_width(width.unwrap_or(f32::INFINITY))
+        .horizontal_align(if width.is_some() { Align::Center } else { Align::Min })
+        .desired_rows(1)
+        // One more than fits, so that the draft notices and says so.
+        .char_limit(TEXT_BYTES_MAX + 1)
+        .frame(Frame::NONE)
 }
 
 /// Returns what was typed in the same frame as the click or key press that started the text. Without this, fast typists

@@ -45,6 +45,8 @@ pub use pointer::{Motion, Pointer};
 pub use select::{TURN_HANDLE, TURN_HANDLE_PX};
 pub use selection::Selection;
 pub use snap::Guide;
+#[cfg(not(target_arch = "wasm32"))]
+pub use text::Draft;
 pub use text::{TEXT_SIZES, Write, Writing, finish as finish_writing, font_size};
 pub use zoom_to_fit::everything;
 

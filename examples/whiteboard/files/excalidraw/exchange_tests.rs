@@ -77,7 +77,7 @@ fn differences_are_reported() {
         (with(label("box"), "strokeColor", "#f00"), Difference::LabelColor),
         (with(label("box"), "textAlign", "left"), Difference::LabelAlignment),
         (with(label("box"), "text", "long ".repeat(500)), Difference::LongText),
-        (with(label("nothing"), "text", "東京"), Difference::Letters),
+        (with(label("nothing"), "text", "தமிழ்"), Difference::Letters),
     ] {
         assert_eq!(open(&[shape(), element]).differences, [difference].into());
     }

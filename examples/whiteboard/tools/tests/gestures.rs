@@ -103,3 +103,14 @@ fn the_command_key_makes_elements_snap() {
     lab.add(ShapeKind::Rectangle, [500, 400, 700, 500]);
     assert_eq!(lab.key(KeyCode::SuperLeft).drag(ON_BOX, (547, 100)).area(id), area([500, 100, 700, 200]));
 }
+
+#[test]
+fn writers_are_warned_only_about_letters_that_no_font_has() {
+    let (mut lab, id) = Lab::with_box();
+    for (text, is_missing) in [("東京 서울 عمان חיפה दिल्ली ไทย", false), ("தமிழ்", true)]
+    {
+        let warning = &lab.select(&[id]).run(Command::Write).write(text).stop_writing().get::<Drafts>().refusal;
+        assert_eq!(warning.as_ref().is_some_and(|warning| warning.contains("as boxes")), is_missing, "{text}");
+        assert_eq!(lab.record(id).drawn.text, Content::tidied(text));
+    }
+}

@@ -1,0 +1,77 @@
+// The fonts that a page fetches when a text needs them.
+
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { after, test } from "node:test";
+import { Board, Host, Native, chromium, cleanUp, folder, settle, until } from "./lab.mjs";
+import { differences } from "./likeness.mjs";
+
+after(cleanUp);
+
+/** The number of pixels in which a page may differ from a saved picture. */
+const DIFFERENCES_MAX = 10;
+
+/** Takes a tool, clicks, and enters a text as an input method does. */
+async function write(board, tool, at, text) {
+    const [{ page }, before] = [board, await board.status()];
+    await page.keyboard.press(tool);
+    await page.mouse.click(...at);
+    await page.waitForSelector("textarea#text-field");
+    await page.keyboard.sendCharacter(text);
+    await page.keyboard.press("Escape");
+    await board.wait("the text", ({ digest, pending }) => digest !== before.digest && pending === 0);
+    await settle(page);
+}
+
+/** Waits until a picture has been saved and the page looks like it. */
+async function sees(board, file) {
+    const saved = await until(file, () => readFile(file).then((bytes) => bytes.length > 0 && bytes, () => false));
+    let count;
+    const isSame = async () => (count = await differences(board.page, saved)) <= DIFFERENCES_MAX;
+    await until("the letters", isSame, async () => `${count} pixels differ in ${await board.picture("fonts")}`);
+}
+
+test("fonts are fetched when needed, and what was written or saved without them looks as it does natively", async () => {
+    const [host, downloads] = [await Host.start(), await folder()];
+    const browser = await chromium({ downloadBehavior: { policy: "allow", downloadPath: downloads } });
+    // Requests for fonts wait until the test answers them.
+    const requests = [];
+    let network;
+    const prepare = async (page) => {
+        network = await page.createCDPSession();
+        network.on("Fetch.requestPaused", ({ requestId, request }) => requests.push({ requestId, url: request.url }));
+        await network.send("Fetch.enable", { patterns: [{ urlPattern: "*.ttf" }] });
+    };
+    const take = async (...scripts) => {
+        await until(`requests for ${scripts}`, async () => requests.length >= scripts.length);
+        assert.deepEqual(requests.map(({ url }) => basename(url)).sort(), scripts.map((name) => `NotoSans${name}.ttf`));
+        return requests.splice(0).map(({ requestId }) => ({ requestId }));
+    };
+    const board = await Board.open(browser, host.url, { viewport: { width: 1280, height: 800 }, prepare });
+    await board.wait("a leader", (status) => status.role === "leader");
+    const { page } = board;
+    await page.focus("#board");
+
+    await write(board, "t", [400, 200], "Hello, Grüße");
+    assert.deepEqual(requests, []);
+
+    await write(board, "t", [400, 260], "你好，世界");
+    const [first] = await take("Han");
+    await network.send("Fetch.fulfillRequest", { ...first, responseCode: 200, body: btoa("<p>Not a font") });
+    const [retry] = await take("Han");
+    await network.send("Fetch.continueRequest", retry);
+    await until("the font", () => page.evaluate(() => [...document.fonts].some(({ family }) => family === "NotoSansHan")));
+
+    await write(board, "n", [800, 300], "歡迎來臺灣。こんにちは、안녕하세요 नमस्ते दुनिया สวัสดีครับ\nمرحبا بالعالم (12) שלום עולם!");
+    const others = await take("Arabic", "Devanagari", "HanExtra", "Hangul", "Hebrew", "Thai");
+    for (const action of ["down", "up"]) for (const key of ["Control", "Shift", "KeyE"]) await page.keyboard[action](key);
+    await settle(page);
+    for (const request of others) await network.send("Fetch.continueRequest", request);
+
+    const native = join(downloads, "native.png");
+    await Native.start(["--headless", "--data", await folder(), "--export", native, await board.link()]).exited;
+    await sees(board, native);
+    await sees(board, join(downloads, "whiteboard.png"));
+    assert.deepEqual(requests, []);
+});
