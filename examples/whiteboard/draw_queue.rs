@@ -3,7 +3,7 @@
 use crate::{
     board::{ACTION_MAX, AddPicture, Change, Drafts, ElementId, Revise, Stroke, Ties},
     files::Item,
-    pictures,
+    pictures::{self, SceneQueue},
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
@@ -16,6 +16,7 @@ const PENDING_MAX: usize = 2_000;
 /// The elements still to be drawn.
 #[derive(Resource, Debug, Default)]
 pub struct DrawQueue {
+    files: SceneQueue,
     /// Each element, and whether it begins an undo step.
     waiting: VecDeque<(Item, bool)>,
     /// Whether an element of the current step has been proposed.
@@ -25,24 +26,27 @@ pub struct DrawQueue {
 impl DrawQueue {
     /// Each of these strokes is an undo step of its own.
     pub fn of_strokes(strokes: Vec<Stroke>) -> Self {
-        Self { waiting: strokes.into_iter().map(|stroke| (stroke.into(), true)).collect(), is_in_step: false }
+        Self { waiting: strokes.into_iter().map(|stroke| (stroke.into(), true)).collect(), ..default() }
     }
 
     /// Adds the elements of a file, from bottom to top, as one undo step.
-    ///
-    /// If they don't fit into one step, each gets its own. That keeps the undo history small, which every command
-    /// encodes again.
     pub fn add_file(&mut self, items: Vec<Item>) {
+        self.files.push(items);
+    }
+
+    /// If the elements don't fit into one step, each gets its own. That keeps the undo history small, which every command
+    /// encodes again.
+    fn add_prepared(&mut self, items: Vec<Item>) {
         let is_too_large = items.len() > ACTION_MAX;
         self.waiting.extend(items.into_iter().enumerate().map(|(index, item)| (item, index == 0 || is_too_large)));
     }
 
     pub fn len(&self) -> usize {
-        self.waiting.len()
+        self.files.len() + self.waiting.len()
     }
 
     pub fn is_empty(&self) -> bool {
-        self.waiting.is_empty()
+        self.len() == 0
     }
 
     fn propose(&mut self, count: usize, room: &Room, drafts: &mut Drafts) -> Result<(), ProposeError> {
@@ -51,7 +55,7 @@ impl DrawQueue {
             self.is_in_step &= !begins_step;
             let (id, continued) = (ElementId::random(), self.is_in_step);
             if let Some(file) = picture {
-                let Some((file, _)) = pictures::share(file, room, drafts) else { continue };
+                let Some(file) = pictures::share(file, room, drafts) else { continue };
                 drafts.add_picture(room, AddPicture { id, area: drawn.area, file, continued }, drawn.look.opacity)?;
             } else {
                 drafts.add(room, id, &drawn, continued)?;
@@ -78,9 +82,12 @@ pub fn draw_next(
 ) {
     // A room knows whether this person may draw as soon as it knows its node.
     let Some(room) = rooms.single().ok().filter(|room| room.status().node.is_some()) else { return };
+    while let Some(items) = queue.files.pop(&mut drafts, waker.as_deref()) {
+        queue.add_prepared(items);
+    }
     let free = if is_backed_up(room) { 0 } else { PENDING_MAX.saturating_sub(room.status().pending) };
-    let count = queue.len().min(free).min(ELEMENTS_PER_FRAME_MAX);
-    // One picture a frame is enough, because photos take some time.
+    let count = queue.waiting.len().min(free).min(ELEMENTS_PER_FRAME_MAX);
+    // One picture a frame is enough, because hashing a large one takes some time.
     let picture = queue.waiting.iter().take(count).position(|(item, _)| item.picture.is_some());
     if let Err(error) = queue.propose(picture.map_or(count, |index| index + 1), room, &mut drafts) {
         queue.waiting.clear();

@@ -105,7 +105,7 @@ fn read_files(
             continue;
         }
         if let Some(picture) = contents.as_ref().ok().filter(|contents| is_picture(contents)) {
-            pictures.0.push(picture.clone());
+            pictures.push(picture.clone());
             continue;
         }
         if let Some(scene) = contents.as_ref().ok().filter(|contents| files::is_scene(contents)) {

@@ -11,6 +11,7 @@ mod draw_queue;
 mod dropped_files;
 mod files;
 mod fonts;
+mod job;
 mod loading;
 mod log;
 mod majority;
@@ -103,7 +104,7 @@ fn run() -> Result<AppExit, errors::Failure> {
         files::SavePlugin,
         quit::QuitPlugin,
     ));
-    session::add_to(&mut app, args, setup, elements, pictures::PictureQueue(pictures));
+    session::add_to(&mut app, args, setup, elements, pictures::PictureQueue::from_iter(pictures));
     Ok(app.run())
 }
 

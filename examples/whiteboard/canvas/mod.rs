@@ -1,6 +1,8 @@
 //! Draws the visible part of the board, with its committed and uncommitted strokes.
 
 mod batches;
+#[cfg(target_arch = "wasm32")]
+mod bitmaps;
 mod brush;
 mod cache;
 mod camera;
@@ -15,7 +17,7 @@ mod ink;
 pub mod letters;
 pub mod line_style;
 mod paint;
-mod photo_loader;
+mod picture_loader;
 mod pictures;
 mod preview;
 mod tessellation;
@@ -56,7 +58,7 @@ impl Plugin for CanvasPlugin {
             .init_resource::<Depths>()
             .init_resource::<committed::Committed>()
             .init_resource::<uncommitted::Uncommitted>()
-            .register_asset_loader(photo_loader::PhotoLoader)
+            .register_asset_loader(picture_loader::PictureLoader)
             .add_systems(Startup, camera::spawn_camera)
             .add_systems(
                 Update,
@@ -72,6 +74,8 @@ impl Plugin for CanvasPlugin {
                     .chain()
                     .in_set(CanvasSystems::Draw),
             );
+        #[cfg(target_arch = "wasm32")]
+        app.add_plugins(bitmaps::upload_in_renderer);
         if !self.always_smooth {
             app.add_systems(PostStartup, camera::save_time);
         }

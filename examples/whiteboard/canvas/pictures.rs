@@ -4,6 +4,7 @@ use super::{
     Depths, Shown, View,
     depth::{Depth, is_new},
     footprint::Footprint,
+    picture_loader::PictureLoader,
 };
 use crate::{
     board::{Board, Drawn, ElementId, FileFields, Picture},
@@ -65,7 +66,8 @@ pub fn draw_pictures(
                 }
             }
             (None, Some(_)) if !is_loading && pixels < PIXELS_MAX && !downloads.contains(&file.id()) => {
-                commands.entity(entity).insert((Sprite::from_image(assets.load(file.to_string())), Footprint::NOWHERE));
+                let image = assets.load(PictureLoader::path(file));
+                commands.entity(entity).insert((Sprite::from_image(image), Footprint::NOWHERE));
                 is_loading = true;
             }
             (None, _) => {}

@@ -35,7 +35,7 @@ fn begin(
     let is_complete = |(room, state): (&Room, &RoomState)| {
         matches!(state, RoomState::Open) && room.is_caught_up() && room.status().pending == 0
     };
-    let has_arrived = rooms.iter().any(is_complete) && strokes.is_empty() && pictures.0.is_empty();
+    let has_arrived = rooms.iter().any(is_complete) && strokes.is_empty() && pictures.is_empty();
     if has_arrived && !target.is_saving {
         target.is_saving = true;
         requests.write(Save { format: target.format, reason: Reason::Export, only: BTreeSet::new() });

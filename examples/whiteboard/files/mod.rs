@@ -132,12 +132,12 @@ impl Format {
     }
 
     /// Returns a file with these elements, which are ordered from bottom to top.
-    fn write(self, items: &[Item]) -> Result<Vec<u8>, String> {
+    async fn write(self, items: &[Item]) -> Result<Vec<u8>, String> {
         match self {
             Self::Excalidraw => Ok(excalidraw::write(items).into_bytes()),
             Self::Svg => Ok(svg::write(items).into_bytes()),
             Self::Png => {
-                let image = png::write(items)?;
+                let image = png::write(items).await?;
                 Ok(embedded::add_to_png(image, &excalidraw::write(items)))
             }
         }
@@ -171,7 +171,7 @@ mod tests {
     use super::*;
     use crate::board::{Area, Look};
     use base64::{Engine, engine::general_purpose::STANDARD};
-    use bevy::math::Vec2;
+    use bevy::{math::Vec2, tasks::block_on};
     use serde_json::json;
     use std::f32::consts::FRAC_PI_2;
 
@@ -191,7 +191,8 @@ mod tests {
         let drawn = Drawn::picture(area, Look { opacity: 50, ..Look::PICTURE }).unwrap();
         let items = [Item { picture: Some(photo()), ..Item::from(drawn) }];
 
-        let [scene, svg, png] = [Format::Excalidraw, Format::Svg, Format::Png].map(|it| it.write(&items).unwrap());
+        let [scene, svg, png] =
+            [Format::Excalidraw, Format::Svg, Format::Png].map(|it| block_on(it.write(&items)).unwrap());
         assert_eq!(read(&scene).unwrap().items, items);
         assert!(String::from_utf8(scene).unwrap().contains("data:image/jpeg;base64,"));
         let svg = String::from_utf8(svg).unwrap();
@@ -216,7 +217,7 @@ mod tests {
         let Scene { items, .. } = read(file.to_string().as_bytes()).unwrap();
         assert_eq!(visible_part(items[0].fields.as_ref().unwrap()), Some(Rect::new(0.5, 0.0, 1.0, 1.0)));
 
-        let [svg, png] = [Format::Svg, Format::Png].map(|it| it.write(&items).unwrap());
+        let [svg, png] = [Format::Svg, Format::Png].map(|it| block_on(it.write(&items)).unwrap());
         assert!(String::from_utf8(svg).unwrap().contains("viewBox=\"0.5 0 0.5 1\""));
         let png = image::load_from_memory(&png).unwrap().into_rgb8();
         for x in [30, png.width() - 30] {

@@ -4,10 +4,12 @@ use super::{Item, frame, oriented, visible_part};
 use crate::{
     board::{Drawn, FileFields},
     canvas::{Layer, triangles},
-    picture_file::decode_jpeg,
+    picture_file::{self, PictureError},
 };
 use bevy::math::Vec2;
-use tiny_skia::{Color, FillRule, FilterQuality, IntRect, IntSize, Paint, PathBuilder, Pixmap, PixmapPaint, Transform};
+use tiny_skia::{
+    Color, ColorU8, FillRule, FilterQuality, IntRect, IntSize, Paint, PathBuilder, Pixmap, PixmapPaint, Transform,
+};
 
 /// The number of pixels per board pixel.
 const SCALE: f32 = 2.0;
@@ -15,7 +17,7 @@ const SCALE: f32 = 2.0;
 const SIDE_MAX_PX: f32 = if cfg!(target_arch = "wasm32") { 4096.0 } else { 8192.0 };
 
 /// Returns a PNG picture of these elements, which are ordered from bottom to top.
-pub fn write(items: &[Item]) -> Result<Vec<u8>, String> {
+pub async fn write(items: &[Item]) -> Result<Vec<u8>, String> {
     let frame = frame(items);
     let scale = SCALE.min(SIDE_MAX_PX / frame.size().max_element());
     let size = (frame.size() * scale).ceil().max(Vec2::ONE);
@@ -24,7 +26,7 @@ pub fn write(items: &[Item]) -> Result<Vec<u8>, String> {
     let transform = Transform::from_translate(-frame.min.x, -frame.min.y).post_scale(scale, scale);
     for Item { drawn, picture, fields, .. } in items {
         if let Some(file) = picture {
-            if let Some(picture) = decode(file) {
+            if let Some(picture) = decode(file).await.map_err(|error| error.to_string())? {
                 draw_picture(&mut canvas, drawn, &cropped(picture, fields.as_ref()), transform);
             }
             continue;
@@ -84,8 +86,14 @@ fn cropped(picture: Pixmap, fields: Option<&FileFields>) -> Pixmap {
 }
 
 /// Returns `None` if the picture is damaged. Then the board doesn't show it, either.
-fn decode(file: &[u8]) -> Option<Pixmap> {
-    let Ok(photo) = decode_jpeg(file) else { return Pixmap::decode_png(file).ok() };
-    let size = IntSize::from_wh(photo.width(), photo.height())?;
-    Pixmap::from_vec(photo.into_raw(), size)
+async fn decode(file: &[u8]) -> Result<Option<Pixmap>, PictureError> {
+    let mut picture = match picture_file::decode(file).await {
+        Err(PictureError::Damaged(_) | PictureError::UnknownFormat) => return Ok(None),
+        decoded => decoded?,
+    };
+    for image::Rgba([red, green, blue, alpha]) in picture.pixels_mut() {
+        let color = ColorU8::from_rgba(*red, *green, *blue, *alpha).premultiply();
+        (*red, *green, *blue) = (color.red(), color.green(), color.blue());
+    }
+    Ok(IntSize::from_wh(picture.width(), picture.height()).and_then(|size| Pixmap::from_vec(picture.into_raw(), size)))
 }

@@ -5,6 +5,7 @@ use crate::{
     board::{Board, ElementId, FileFields, Kind, Picture},
     canvas::{Shown, letters::Font},
     fonts::File,
+    job::Job,
 };
 use bevy::prelude::*;
 use bevy_quorum::{blobs::BlobId, prelude::*};
@@ -61,11 +62,13 @@ pub struct SavePlugin;
 impl Plugin for SavePlugin {
     fn build(&self, app: &mut App) {
         app.init_resource::<Saving>()
+            .init_resource::<Writer>()
             .init_resource::<Shown>()
             .add_message::<Save>()
             .add_message::<Saved>()
             .add_observer(receive)
             .add_observer(give_up)
+            .add_systems(PreUpdate, deliver)
             .add_systems(Update, (begin, finish).chain());
     }
 }
@@ -77,6 +80,10 @@ struct Saving {
     waiting: BTreeSet<BlobId>,
     files: BTreeMap<BlobId, Bytes>,
 }
+
+/// Writes one file at a time, because a picture of the board takes a lot of memory.
+#[derive(Resource, Default)]
+struct Writer(Job<Saved>);
 
 fn begin(
     mut requests: MessageReader<Save>,
@@ -105,8 +112,12 @@ fn finish(
     mut saving: ResMut<Saving>,
     (board, shown): (Res<Board>, Res<Shown>),
     (blobs, fields): (Query<(&ElementId, &Blob)>, Query<(&ElementId, &FileFields)>),
+    (mut writer, waker): (ResMut<Writer>, Option<Res<AppWaker>>),
     mut saved: MessageWriter<Saved>,
 ) {
+    if !writer.0.is_idle() {
+        return;
+    }
     let Some(request) = saving.request.clone().filter(|_| saving.waiting.is_empty()) else { return };
     let fonts = request.fonts(&board, &shown);
     if fonts.iter().any(|file| matches!(file, File::Failed)) {
@@ -127,6 +138,10 @@ fn finish(
         picture: blobs.get(&id).and_then(|blob| saving.files.get(blob)).map(|file| file.to_vec()),
     });
     let items: Vec<Item> = items.filter(|item| item.drawn.kind != Kind::Picture || item.picture.is_some()).collect();
-    saved.write(Saved { file: request.format.write(&items), request });
+    writer.0.start(waker.as_deref(), async move { Saved { file: request.format.write(&items).await, request } });
     *saving = Saving::default();
+}
+
+fn deliver(mut writer: ResMut<Writer>, mut saved: MessageWriter<Saved>) {
+    saved.write_batch(writer.0.take());
 }

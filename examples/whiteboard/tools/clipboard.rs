@@ -5,8 +5,9 @@ use crate::{
     board::Drafts,
     canvas::View,
     dropped_files::{FileDrag, check_size},
-    files::{self, Difference, Scene},
+    files::{self, Difference, Item, Scene},
     panels::Notice,
+    pictures::SceneQueue,
 };
 use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_quorum::{blobs::BlobId, prelude::*};
@@ -22,6 +23,8 @@ pub struct Clipboard {
     texts: Vec<String>,
     /// The pictures that are being read from the store.
     loading: BTreeSet<BlobId>,
+    /// What this person has pasted from elsewhere.
+    pasted: SceneQueue,
 }
 
 impl Clipboard {
@@ -30,7 +33,7 @@ impl Clipboard {
         let downloads = room.downloads();
         let mut loading: BTreeSet<_> = copies.blobs().collect();
         loading.retain(|blob| !downloads.contains_key(blob) && room.load_blob(*blob).is_ok());
-        *self = Self { copies, texts: Vec::new(), loading };
+        (self.copies, self.texts, self.loading) = (copies, Vec::new(), loading);
         self.publish(notice);
     }
 
@@ -40,11 +43,8 @@ impl Clipboard {
         self.texts.push(text);
     }
 
-    /// Returns the elements for a pasted text: copied ones, those from Excalidraw, or the text itself.
-    fn elements(&self, text: &str, toolbox: &Toolbox, notice: &mut Notice) -> Option<Copies> {
-        if self.texts.iter().any(|own| own == text) {
-            return Some(self.copies.clone());
-        }
+    /// Returns the elements for a text from elsewhere: those from Excalidraw, or the text itself.
+    fn elements(text: &str, toolbox: &Toolbox, notice: &mut Notice) -> Option<Vec<Item>> {
         check_size(text.len() as u64).inspect_err(|reason| notice.show(reason)).ok()?;
         let scene = files::read(text.as_bytes()).ok().or_else(|| {
             let drawn = text::drawn(text, Vec2::ZERO, toolbox.text_size(), toolbox.look)?;
@@ -54,7 +54,7 @@ impl Clipboard {
         if let Some(warning) = scene.warning() {
             notice.show(warning);
         }
-        Some(scene.items.into_iter().collect())
+        Some(scene.items)
     }
 }
 
@@ -72,21 +72,28 @@ pub fn add_picture(loaded: On<BlobLoaded>, mut clipboard: ResMut<Clipboard>, mut
 pub fn paste(
     mut pasted: MessageReader<FileDrag>,
     (mut selection, mut drafts, mut toolbox): (ResMut<Selection>, ResMut<Drafts>, ResMut<Toolbox>),
-    (clipboard, view, mut notice): (Res<Clipboard>, Res<View>, ResMut<Notice>),
+    (mut clipboard, view, mut notice): (ResMut<Clipboard>, Res<View>, ResMut<Notice>),
     (rooms, window): (Query<&Room>, Single<&Window, With<PrimaryWindow>>),
+    waker: Option<Res<AppWaker>>,
 ) {
     let Some(room) = rooms.iter().next().filter(|_| !toolbox.only_watches) else { return pasted.clear() };
+    let mut ready = Vec::new();
     for event in pasted.read() {
-        let copies = match event {
-            FileDrag::Pasted(text) => clipboard.elements(text, &toolbox, &mut notice),
-            FileDrag::PasteDenied if clipboard.texts.is_empty() => {
-                notice.show(DENIED);
-                None
+        match event {
+            FileDrag::Pasted(text) if !clipboard.texts.contains(text) => {
+                if let Some(items) = Clipboard::elements(text, &toolbox, &mut notice) {
+                    clipboard.pasted.push(items);
+                }
             }
-            FileDrag::PasteDenied => Some(clipboard.copies.clone()),
-            _ => None,
-        };
-        let Some(copies) = copies else { continue };
+            FileDrag::PasteDenied if clipboard.texts.is_empty() => notice.show(DENIED),
+            FileDrag::Pasted(_) | FileDrag::PasteDenied => ready.push(clipboard.copies.clone()),
+            _ => {}
+        }
+    }
+    while let Some(items) = clipboard.pasted.pop(&mut drafts, waker.as_deref()) {
+        ready.push(items.into_iter().collect());
+    }
+    for copies in ready {
         let middle = view.to_board(window.size() / 2.0);
         let by = copies.bounds().map_or(Vec2::ZERO, |bounds| middle - bounds.center());
         if copies.add(by, room, &mut drafts, &mut selection) {

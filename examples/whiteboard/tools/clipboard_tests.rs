@@ -6,7 +6,6 @@ use crate::{
     board::{Area, Board, BoardPlugin, Drawn, ElementId, Look, ShapeKind},
     canvas::Shown,
     draw_queue::{DrawQueue, draw_next},
-    files::Item,
     tools::copies::Attachments,
 };
 use bevy::ecs::system::RunSystemOnce;
@@ -36,6 +35,11 @@ impl Desk {
 
     /// Lets the room settle. Returns the kinds of the shown elements, from bottom to top.
     fn stack(&mut self) -> Vec<&'static str> {
+        self.0.run_for(Duration::from_secs(1));
+        // Pictures are prepared on another thread, which doesn't run in virtual time.
+        while self.world().resource::<DrawQueue>().len() + self.world().resource::<Clipboard>().pasted.len() > 0 {
+            self.0.run_for(Duration::from_millis(100));
+        }
         self.0.run_for(Duration::from_secs(1));
         let shown = Shown::default();
         let mut elements = shown.elements(self.world().resource());
@@ -93,6 +97,14 @@ fn an_opened_file_keeps_its_order_and_is_one_undo_step() {
     assert_eq!((stack.len(), stack[2]), (213, "picture"));
     assert_eq!(desk.undo(), ["ellipse"]);
     assert!(desk.undo().is_empty(), "earlier steps can still be undone");
+}
+
+#[test]
+fn a_file_waits_for_the_pictures_of_an_earlier_one() {
+    let mut desk = Desk::new();
+    desk.world().resource_mut::<DrawQueue>().add_file(vec![picture()]);
+    assert_eq!(desk.open(vec![ellipse()]), ["picture", "ellipse"]);
+    assert_eq!(desk.undo(), ["picture"]);
 }
 
 #[test]

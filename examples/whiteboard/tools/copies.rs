@@ -31,11 +31,10 @@ struct Copied {
 impl Copied {
     /// Returns the blob of a picture, after handing its bytes to the room.
     fn blob(&self, room: &Room, drafts: &mut Drafts) -> Option<Blob> {
-        match (self.item.picture.clone(), &self.file) {
+        match self.item.picture.clone() {
             // The picture may come from another board.
-            (Some(bytes), Some(file)) => room.add_blob(bytes, file.kind()).ok(),
-            (Some(bytes), None) => pictures::share(bytes, room, drafts).map(|(file, _)| file),
-            (None, file) => file.clone(),
+            Some(bytes) => pictures::share(bytes, room, drafts),
+            None => self.file.clone(),
         }
     }
 }

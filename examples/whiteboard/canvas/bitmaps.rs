@@ -1,0 +1,57 @@
+//! Copies the pictures that a browser has decoded straight into their textures.
+//!
+//! Reading their pixels from a canvas would take the page's memory, and some browsers scramble what is read.
+
+use bevy::{
+    asset::{AssetPath, RenderAssetUsages},
+    image::ToExtents,
+    prelude::*,
+    render::{Render, RenderApp, RenderSystems, render_asset::RenderAssets, renderer::RenderQueue, texture::GpuImage},
+};
+use std::cell::RefCell;
+use web_sys::ImageBitmap;
+use wgpu_types::{
+    CopyExternalImageSourceInfo, ExternalImageSource, Origin2d, PredefinedColorSpace, TextureDimension, TextureFormat,
+    TextureUsages,
+};
+
+thread_local! {
+    /// The bitmaps whose textures don't exist yet.
+    static WAITING: RefCell<Vec<(AssetPath<'static>, ImageBitmap)>> = const { RefCell::new(Vec::new()) };
+}
+
+pub fn upload_in_renderer(app: &mut App) {
+    app.sub_app_mut(RenderApp).add_systems(Render, upload.in_set(RenderSystems::PrepareResources));
+}
+
+/// Returns the image for the asset at `path`. It receives the bitmap's pixels before it is first drawn.
+pub fn image(bitmap: ImageBitmap, path: AssetPath<'static>) -> Image {
+    let (size, format) = (dimensions(&bitmap).to_extents(), TextureFormat::Rgba8UnormSrgb);
+    let mut image = Image::new_uninit(size, TextureDimension::D2, format, RenderAssetUsages::default());
+    image.texture_descriptor.usage |= TextureUsages::RENDER_ATTACHMENT;
+    WAITING.with_borrow_mut(|waiting| waiting.push((path, bitmap)));
+    image
+}
+
+fn upload(assets: Res<AssetServer>, images: Res<RenderAssets<GpuImage>>, queue: Res<RenderQueue>) {
+    for (path, bitmap) in WAITING.take() {
+        match assets.get_handle::<Image>(&path).map(|handle| images.get(&handle)) {
+            // The picture has left the window in the meantime.
+            None => bitmap.close(),
+            Some(None) => WAITING.with_borrow_mut(|waiting| waiting.push((path, bitmap))),
+            Some(Some(image)) => {
+                let source = ExternalImageSource::ImageBitmap(bitmap.clone());
+                let from = CopyExternalImageSourceInfo { source, origin: Origin2d::ZERO, flip_y: false };
+                let to = image.texture.as_image_copy().to_tagged(PredefinedColorSpace::Srgb, false);
+                queue.copy_external_image_to_texture(&from, to, dimensions(&bitmap).to_extents());
+                // The copy is only queued, and needs an open bitmap.
+                queue.submit([]);
+                bitmap.close();
+            }
+        }
+    }
+}
+
+fn dimensions(bitmap: &ImageBitmap) -> UVec2 {
+    UVec2::new(bitmap.width(), bitmap.height())
+}

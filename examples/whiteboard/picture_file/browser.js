@@ -1,0 +1,68 @@
+// Decodes and converts pictures for `browser.rs`, which has already checked their sizes.
+
+/** Answers a request in a worker, because browsers do much of this work on the calling thread. */
+export async function run(bytes, output, sideMax, quality) {
+    // The bytes are a view of the module's memory, so they must be copied before the first `await`.
+    const request = { file: new Blob([bytes]), output, sideMax, quality };
+    const { error, picture } = await inWorker(request).catch(() => answer(request));
+    if (error) throw error;
+    return picture;
+}
+
+/** Fails if the page may not start workers. The script isn't fetched, because the page's server may be gone. */
+async function inWorker(request) {
+    const script = `onmessage = async ({ data }) => {
+        const reply = await (${answer})(data);
+        postMessage(reply, reply.picture ? [reply.picture.bytes ?? reply.picture] : []);
+    };
+    onunhandledrejection = ({ reason }) => reportError(reason);`;
+    const address = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
+    let worker;
+    try {
+        worker = new Worker(address);
+        return await new Promise((resolve, reject) => {
+            worker.onmessage = ({ data }) => resolve(data);
+            worker.onerror = worker.onmessageerror = (event) => {
+                event.preventDefault();
+                reject(event);
+            };
+            worker.postMessage(request);
+        });
+    } finally {
+        worker?.terminate();
+        URL.revokeObjectURL(address);
+    }
+}
+
+/** `output` is "bitmap", "pixels" or a media type. Workers receive this function's text, so it can't call others. */
+async function answer({ file, output, sideMax, quality }) {
+    const canvas = (width, height) => new OffscreenCanvas(width, height).getContext("2d", { willReadFrequently: true });
+    // To prevent fingerprinting, some browsers add invisible noise, which is harmless. Others replace every pixel.
+    const isScrambled = () => {
+        const [probe, color, noiseMax] = [canvas(4, 4), [40, 120, 200, 255], 16];
+        probe.fillStyle = `rgb(${color.slice(0, 3)})`;
+        probe.fillRect(0, 0, 4, 4);
+        return probe.getImageData(0, 0, 4, 4).data.some((value, at) => Math.abs(value - color[at % 4]) > noiseMax);
+    };
+    // The native program ignores colour profiles, and everybody should see the same colours.
+    const options = { colorSpaceConversion: "none", premultiplyAlpha: output === "bitmap" ? "none" : "default" };
+    const bitmap = await createImageBitmap(file, options).catch(() => null);
+    if (!bitmap) return { error: "damaged" };
+    const side = Math.max(bitmap.width, bitmap.height);
+    if (output === "bitmap") return side <= sideMax ? { picture: bitmap } : { error: "damaged" };
+    try {
+        if (isScrambled()) return { error: "scrambled" };
+        const scaled = (length) => Math.max(1, Math.floor((length * Math.min(side, sideMax)) / side));
+        const [width, height] = [scaled(bitmap.width), scaled(bitmap.height)];
+        const context = canvas(width, height);
+        context.imageSmoothingQuality = "high";
+        context.drawImage(bitmap, 0, 0, width, height);
+        const encode = async () => (await context.canvas.convertToBlob({ type: output, quality })).arrayBuffer();
+        const bytes = output === "pixels" ? context.getImageData(0, 0, width, height).data.buffer : await encode();
+        return { picture: { width, height, bytes } };
+    } catch (error) {
+        return { error: String(error) };
+    } finally {
+        bitmap.close();
+    }
+}
