@@ -120,6 +120,12 @@ impl People {
         self.0.values().filter_map(|person| person.writing.as_ref().map(|(text, _)| text))
     }
 
+    /// Returns the people who are writing, with the top left corners of their elements.
+    pub fn writers(&self) -> impl Iterator<Item = (NodeId, Vec2)> {
+        let areas = self.0.iter().filter_map(|(node, person)| Some((*node, person.writing.as_ref()?.0.area)));
+        areas.filter(|(_, area)| area.is_valid()).map(|(node, area)| (node, area.bounds().min))
+    }
+
     /// Returns whether somebody else is changing this text.
     pub fn is_writing(&self, id: ElementId) -> bool {
         self.texts().any(|text| text.id == id)
@@ -295,7 +301,8 @@ fn send_stroke(
 /// Sends the text that this person is writing, at least every [`REPEAT_INTERVAL`].
 fn send_text(rooms: Query<&Room>, writing: Res<Writing>, mut sent: Local<Option<(LiveText, Instant)>>) {
     let now = writing.0.as_ref().map(|draft| {
-        let area = draft.drawn().map(|drawn| drawn.area).unwrap_or_default();
+        let area = draft.drawn().map(|drawn| drawn.area);
+        let area = area.or_else(|| Area::between(draft.corner, draft.corner)).unwrap_or_default();
         let text = Content::tidied(&draft.typed.chars().take(LIVE_LETTERS_MAX).collect::<String>());
         LiveText { id: draft.id, kind: draft.kind(), area, look: draft.look, text, ended: false }
     });

@@ -1,4 +1,4 @@
-//! Other people's cursors, with their names, and everybody's laser pointers.
+//! Other people's cursors, with their names, where they are writing, and everybody's laser pointers.
 
 use super::{icons, participants::display_name};
 use crate::{
@@ -10,12 +10,14 @@ use crate::{
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
-    egui::{Color32, FontId, Id, LayerId, Order, Painter, Rect, pos2, vec2},
+    egui::{Color32, FontId, Id, LayerId, Order, Painter, Pos2, Rect, pos2, vec2},
 };
 use bevy_quorum::prelude::*;
 
 /// The width of a laser pointer's trail at its tip.
 const TRAIL_PX: f32 = 6.0;
+/// How far above an element the name of its writer begins.
+const ABOVE_PX: f32 = 26.0;
 
 pub fn show(
     mut contexts: EguiContexts,
@@ -28,24 +30,33 @@ pub fn show(
     let colors = people.colors(room.status());
     let painter = context.layer_painter(LayerId::new(Order::Background, Id::new("cursors")));
     trail(&painter, &view, &laser.0, theme.tokens().error);
-    for (node, person, position) in people.cursors() {
+    let color_of = |node| {
         let [r, g, b] = colors.get(&node).copied().unwrap_or([90; 3]);
-        let color = Color32::from_rgb(r, g, b);
+        Color32::from_rgb(r, g, b)
+    };
+    for (node, corner) in people.writers() {
+        let (corner, text) = (view.to_screen(corner), format!("{} is writing", display_name(&people, node)));
+        label(&painter, pos2(corner.x, corner.y - ABOVE_PX), text, color_of(node), 1.0);
+    }
+    // A writer's cursor usually rests on the text, and would hide it.
+    for (node, person, position) in people.cursors().filter(|(node, ..)| people.writers().all(|it| it.0 != *node)) {
+        let color = color_of(node);
         trail(&painter, &view, &person.laser, color);
         let position = view.to_screen(position);
         let tip = pos2(position.x, position.y);
         icons::pointer(&painter, tip, color);
         let opacity = person.label_opacity();
         if opacity > 0.0 {
-            let name = display_name(&people, node);
-            let text = painter.layout_no_wrap(name, FontId::proportional(12.0), Color32::WHITE.gamma_multiply(opacity));
-            let corner = tip + vec2(14.0, 18.0);
-            let label = Rect::from_min_size(corner, text.size() + vec2(14.0, 6.0));
-            painter.rect_filled(label, 6.0, color.gamma_multiply(opacity));
-            painter.galley(corner + vec2(7.0, 3.0), text, Color32::WHITE);
+            label(&painter, tip + vec2(14.0, 18.0), display_name(&people, node), color, opacity);
         }
     }
     Ok(())
+}
+
+fn label(painter: &Painter, corner: Pos2, text: String, color: Color32, opacity: f32) {
+    let text = painter.layout_no_wrap(text, FontId::proportional(12.0), Color32::WHITE.gamma_multiply(opacity));
+    painter.rect_filled(Rect::from_min_size(corner, text.size() + vec2(14.0, 6.0)), 6.0, color.gamma_multiply(opacity));
+    painter.galley(corner + vec2(7.0, 3.0), text, Color32::WHITE);
 }
 
 /// Draws the trail of a laser pointer, which becomes thinner and fainter.
