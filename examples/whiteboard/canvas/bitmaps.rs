@@ -2,13 +2,19 @@
 //!
 //! Reading their pixels from a canvas would take the page's memory, and some browsers scramble what is read.
 
+use crate::picture_file::{self, PictureError};
 use bevy::{
     asset::{AssetPath, RenderAssetUsages},
     image::ToExtents,
     prelude::*,
-    render::{Render, RenderApp, RenderSystems, render_asset::RenderAssets, renderer::RenderQueue, texture::GpuImage},
+    render::{
+        Render, RenderApp, RenderSystems,
+        render_asset::RenderAssets,
+        renderer::{RenderDevice, RenderQueue},
+        texture::GpuImage,
+    },
 };
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use web_sys::ImageBitmap;
 use wgpu_types::{
     CopyExternalImageSourceInfo, ExternalImageSource, Origin2d, PredefinedColorSpace, TextureDimension, TextureFormat,
@@ -16,21 +22,25 @@ use wgpu_types::{
 };
 
 thread_local! {
+    /// The maximum width and height of a texture. Some browsers allow only WebGL's minimum, to prevent fingerprinting.
+    static SIDE_MAX: Cell<u32> = const { Cell::new(2_048) };
     /// The bitmaps whose textures don't exist yet.
     static WAITING: RefCell<Vec<(AssetPath<'static>, ImageBitmap)>> = const { RefCell::new(Vec::new()) };
 }
 
 pub fn upload_in_renderer(app: &mut App) {
+    app.add_systems(Startup, |device: Res<RenderDevice>| SIDE_MAX.set(device.limits().max_texture_dimension_2d));
     app.sub_app_mut(RenderApp).add_systems(Render, upload.in_set(RenderSystems::PrepareResources));
 }
 
-/// Returns the image for the asset at `path`. It receives the bitmap's pixels before it is first drawn.
-pub fn image(bitmap: ImageBitmap, path: AssetPath<'static>) -> Image {
+/// Returns the image for the asset at `path`. It receives its pixels before it is first drawn.
+pub async fn load(file: &[u8], path: AssetPath<'static>) -> Result<Image, PictureError> {
+    let bitmap = picture_file::bitmap(file, SIDE_MAX.get()).await?;
     let (size, format) = (dimensions(&bitmap).to_extents(), TextureFormat::Rgba8UnormSrgb);
     let mut image = Image::new_uninit(size, TextureDimension::D2, format, RenderAssetUsages::default());
     image.texture_descriptor.usage |= TextureUsages::RENDER_ATTACHMENT;
     WAITING.with_borrow_mut(|waiting| waiting.push((path, bitmap)));
-    image
+    Ok(image)
 }
 
 fn upload(assets: Res<AssetServer>, images: Res<RenderAssets<GpuImage>>, queue: Res<RenderQueue>) {

@@ -1,6 +1,5 @@
 //! Loads the board's pictures. Bevy's own loader would decode them on a page's only thread.
 
-use crate::picture_file;
 use bevy::{
     asset::{AssetLoader, LoadContext, io::Reader},
     prelude::*,
@@ -28,9 +27,9 @@ impl AssetLoader for PictureLoader {
         let mut file = Vec::new();
         reader.read_to_end(&mut file).await?;
         #[cfg(not(target_arch = "wasm32"))]
-        let image = Image::from_dynamic(picture_file::decode(&file).await?.into(), true, default());
+        let image = Image::from_dynamic(crate::picture_file::decode(&file).await?.into(), true, default());
         #[cfg(target_arch = "wasm32")]
-        let image = super::bitmaps::image(picture_file::bitmap(&file).await?, _context.path().clone());
+        let image = super::bitmaps::load(&file, _context.path().clone()).await?;
         Ok(image)
     }
 

@@ -49,11 +49,14 @@ async function answer({ file, output, sideMax, quality }) {
     const bitmap = await createImageBitmap(file, options).catch(() => null);
     if (!bitmap) return { error: "damaged" };
     const side = Math.max(bitmap.width, bitmap.height);
-    if (output === "bitmap") return side <= sideMax ? { picture: bitmap } : { error: "damaged" };
+    if (output === "bitmap" && side <= sideMax) return { picture: bitmap };
+    const scaled = (length) => Math.max(1, Math.floor((length * Math.min(side, sideMax)) / side));
+    const [width, height] = [scaled(bitmap.width), scaled(bitmap.height)];
     try {
+        if (output === "bitmap") {
+            return { picture: await createImageBitmap(bitmap, { ...options, resizeWidth: width, resizeHeight: height }) };
+        }
         if (isScrambled()) return { error: "scrambled" };
-        const scaled = (length) => Math.max(1, Math.floor((length * Math.min(side, sideMax)) / side));
-        const [width, height] = [scaled(bitmap.width), scaled(bitmap.height)];
         const context = canvas(width, height);
         context.imageSmoothingQuality = "high";
         context.drawImage(bitmap, 0, 0, width, height);

@@ -38,10 +38,10 @@ pub async fn decode(file: &[u8]) -> Result<RgbaImage, PictureError> {
     RgbaImage::from_raw(output.width(), output.height(), pixels).ok_or_else(|| damaged("it is incomplete"))
 }
 
-/// Decodes a picture on the board, and leaves its pixels with the browser.
-pub async fn bitmap(file: &[u8]) -> Result<ImageBitmap, PictureError> {
+/// Decodes a picture on the board, scales it down to `side_max`, and leaves its pixels with the browser.
+pub async fn bitmap(file: &[u8], side_max: u32) -> Result<ImageBitmap, PictureError> {
     check_shared(file)?;
-    ask(file, "bitmap", SIDE_MAX).await
+    ask(file, "bitmap", side_max).await
 }
 
 async fn ask<T: JsCast>(file: &[u8], output: &str, side_max: u32) -> Result<T, PictureError> {
