@@ -40,6 +40,7 @@ impl<'a> Person<'a> {
         let environment = [
             ("HOME", home.to_str().unwrap()),
             ("XDG_CONFIG_HOME", home.to_str().unwrap()),
+            ("USER", ""),
             ("DISPLAY", screen.display()),
             ("PATH", &search_path),
             ("DBUS_SESSION_BUS_ADDRESS", "unix:path=/nonexistent"),
@@ -135,6 +136,15 @@ impl<'a> Person<'a> {
             println!("{count} pixels differ");
             count <= DIFFERENCES_MAX
         });
+    }
+
+    /// Waits for a saved file, and removes it. `saves` lists its ending, a text, and how often it contains that text.
+    fn finds_saved(lab: &Lab, saves: &Value) {
+        let file = lab.path(&format!("whiteboard.{}", saves[0].as_str().unwrap()));
+        let count = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).matches(saves[1].as_str().unwrap()).count();
+        let found = || fs::read(&file).ok().map(count);
+        assert!(eventually(|| found().filter(|count| saves[2] == *count)).is_some(), "{saves}: {:?}", found());
+        fs::remove_file(&file).unwrap();
     }
 
     /// Closes the window. Returns the drawing.
@@ -250,7 +260,9 @@ fn a_tour_of_all_tools_leaves_the_expected_drawing() {
         if let Some(counts) = step["elements"].as_object() {
             elements = counts.iter().map(|(kind, count)| (kind.as_str(), count.as_u64().unwrap() as usize)).collect();
         }
-        if step["same"] == true {
+        if step["saves"].is_array() {
+            Person::finds_saved(&lab, &step["saves"]);
+        } else if step["same"] == true {
             thread::sleep(Duration::from_secs(1));
             assert_eq!(ada.sees(&elements), digest, "{step}");
         } else {
@@ -296,6 +308,14 @@ fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
     ada.sees(&[]);
     choose_in_list("click 440 450");
     ada.window.wait("the first board", |status| status.digest == red);
+
+    // A saved picture has the drawing inside.
+    ada.press("ctrl+shift+e");
+    let picture = lab.path("whiteboard.png");
+    eventually(|| fs::read(&picture).ok().filter(|file| file.ends_with(b"IEND\xae\x42\x60\x82"))).unwrap();
+    fs::rename(picture, drawing).unwrap();
+    ada.press("ctrl+o");
+    ada.sees(&[("ellipse", 2), ("rectangle", 4)]);
 }
 
 #[test]
@@ -395,4 +415,17 @@ fn a_shape_that_somebody_deletes_during_a_drag_stays_deleted_and_can_return() {
     ada.sees(&[]);
     bob.press("ctrl+z");
     assert_eq!(ada.sees(&[("rectangle", 1)]), drawn, "it returns to where it was before the drag");
+
+    let is_asked = |screen: &RgbImage| screen.get_pixel(1006, 156)[0] < 150;
+    ada.sees_on_screen("the question for a name", is_asked);
+    ada.follow("click 1200 116");
+    ada.act("type --delay 60 Ada");
+    ada.follow("click 1040 156");
+    ada.sees_on_screen("no more question", |screen| !is_asked(screen));
+    ada.press("t");
+    ada.click((500, 500));
+    let has_name = |screen: &RgbImage| screen.get_pixel(503, 472).0.iter().any(|channel| *channel < 150);
+    bob.sees_on_screen("who is writing", has_name);
+    ada.press("Escape");
+    bob.sees_on_screen("that nobody is writing", |screen| !has_name(screen));
 }

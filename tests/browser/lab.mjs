@@ -10,6 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
+import { inflateSync } from "node:zlib";
 import puppeteer from "puppeteer-core";
 
 /** How long a test waits for anything before it fails, in milliseconds. Generous, for busy machines. */
@@ -394,6 +395,27 @@ export async function colors(page) {
         }
         return { red, light };
     }, screenshot);
+}
+
+/** Waits until the pixel at a point `matches`. It is given as red, green and blue. */
+export function showsPixel(board, what, [x, y], matches) {
+    let pixel;
+    const ask = async () => {
+        const clip = { x, y, width: 1, height: 1 };
+        pixel = firstPixel(Buffer.from(await board.page.screenshot({ clip, captureBeyondViewport: false })));
+        return matches(pixel);
+    };
+    return until(what, ask, async () => `the pixel is ${pixel} in ${await board.picture(what)}`);
+}
+
+/** Reads a PNG file without a canvas, which the browser may scramble. PNG's filters don't change the first pixel. */
+function firstPixel(file) {
+    const parts = [];
+    for (let at = 8, end; at < file.length; at = end + 4) {
+        end = at + 8 + file.readUInt32BE(at);
+        if (file.toString("latin1", at + 4, at + 8) === "IDAT") parts.push(file.subarray(at + 8, end));
+    }
+    return [...inflateSync(Buffer.concat(parts)).subarray(1, 4)];
 }
 
 /** Returns `count` strokes. Each is unique, even among strokes with a different `seed`. */

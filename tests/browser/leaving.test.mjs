@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
-import { Board, Host, Native, agreed, chromium, folder, strokes, cleanUp, until } from "./lab.mjs";
+import { Board, Host, Native, agreed, chromium, folder, strokes, cleanUp, settle, until } from "./lab.mjs";
 
 afterEach(cleanUp);
 
@@ -27,6 +27,26 @@ test("closing the only copy of a drawing asks for confirmation", async () => {
     const { board } = await alone();
     await board.drawLine(200);
     await board.wait("the stroke", (status) => status.strokes === 1 && status.pending === 0);
+    await close(board);
+    assert.deepEqual(board.dialogs, ["beforeunload"]);
+});
+
+test("closing a page while typing asks for confirmation", async () => {
+    const { board } = await alone();
+    const { page } = board;
+    await page.focus("#board");
+    await page.keyboard.press("t");
+    await page.mouse.click(40, 200);
+    await page.waitForSelector("textarea#text-field");
+    // The clock stops, because a text that is saved after a while would be another reason to ask.
+    await page.evaluate(() => {
+        const now = performance.now();
+        performance.now = () => now;
+    });
+    await page.keyboard.type("Hi");
+    await settle(page);
+    const { elements, pending } = await board.status();
+    assert.deepEqual([elements, pending], [{}, 0]);
     await close(board);
     assert.deepEqual(board.dialogs, ["beforeunload"]);
 });

@@ -1,17 +1,32 @@
 // Pictures on the whiteboard.
 
-import { after, test } from "node:test";
+import assert from "node:assert/strict";
+import { afterEach, test } from "node:test";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { Board, Host, Native, chromium, firefox, cleanUp, folder, settle, showsRed, until } from "./lab.mjs";
+import { choose, press } from "./input.mjs";
+import { Board, Host, Native, chromium, firefox, cleanUp, folder, settle, showsPixel, showsRed, until } from "./lab.mjs";
 
-after(cleanUp);
+afterEach(cleanUp);
 
 /** A red picture of 300 by 200 pixels, as a PNG file in base64. */
 const RED = "iVBORw0KGgoAAAANSUhEUgAAASwAAADIAQMAAABoEU4WAAAABlBMVEX/AAD/AAD/OybuAAAAHklEQVR42u3BMQEAAADCoPVPbQdvoAAAAAAAAADgNx54AAG94zQeAAAAAElFTkSuQmCC";
 
 /** A red picture of 100 by 100 pixels, as a WebP file. The whiteboard shares it as a photo, in the format JPEG. */
 const RED_WEBP = "UklGRiIAAABXRUJQVlA4TBYAAAAvY8AYAAcQ/Y/+hwFICP/3SxH9TyUC";
+
+/** A red PNG file that is 2,100 pixels wide, which is more than some browsers allow for a texture. */
+const WIDE = "iVBORw0KGgoAAAANSUhEUgAACDQAAAABAQMAAAARwv7zAAAAA1BMVEX/AAAZ4gk3AAAAD0lEQVR4nGNgGAUMDAwMAAEIAAGRKR9tAAAAAElFTkSuQmCC";
+
+/** A black pixel, as a GIF file. */
+const GIF = "R0lGODdhAQABAIAAAAAAAAAAACwAAAAAAQABAAAIBAABBAQAOw==";
+
+/** The EXIF segment of a phone that was held upright: turn the picture by 90° clockwise. */
+const UPRIGHT = Buffer.from("ffe1002245786966000049492a0008000000010012010300010000000600000000000000", "hex");
+
+/** Medium tones, which change if a colour space is confused. */
+const [BROWN, BLUE] = [[180, 100, 40], [40, 100, 180]];
+const isNear = (color) => (pixel) => pixel.every((value, channel) => Math.abs(value - color[channel]) <= 8);
 
 /** High enough for a picture between the panels of a phone. */
 const PHONE = { viewport: { width: 480, height: 720 } };
@@ -41,12 +56,98 @@ test("a picture pasted natively appears in browsers, even after its author has l
     await seesPicture(second);
 });
 
-test("a photo appears in browsers", async () => {
-    const [host, file] = [await Host.start(), join(await folder(), "red.webp")];
-    await writeFile(file, Buffer.from(RED_WEBP, "base64"));
-    const signal = host.url.replace("http", "ws");
-    const native = Native.start(["--headless", "--signal", signal, "--data", await folder(), "--paste", file]);
-    await seesPicture(await Board.open(await chromium(), await native.link(), PHONE));
+/** Writes a temporary file and returns its path. */
+async function written(contents) {
+    const file = join(await folder(), "file");
+    await writeFile(file, contents);
+    return file;
+}
+
+/** Returns a file with a row of pictures, which are given in base64. A shape takes the place of each `null`. */
+function scene(pictures, y = 300) {
+    const element = (file, at) => ({ type: file ? "image" : "ellipse", fileId: `${at}`, x: 40 + 60 * at, y, width: 60, height: 60 });
+    const files = { ...pictures.map((file) => ({ dataURL: `data:image/png;base64,${file}` })) };
+    return written(JSON.stringify({ type: "excalidraw", elements: pictures.map(element), files }));
+}
+
+/** Returns a phone's photo. Once it is turned, it is brown above and blue below. */
+async function photo(page) {
+    const address = await page.evaluate((colors) => {
+        const canvas = Object.assign(document.createElement("canvas"), { width: 2400, height: 1800 });
+        const context = canvas.getContext("2d", { willReadFrequently: true });
+        colors.forEach((color, half) => Object.assign(context, { fillStyle: `rgb(${color})` }).fillRect(1200 * half, 0, 1200, 1800));
+        return canvas.toDataURL("image/jpeg");
+    }, [BROWN, BLUE]);
+    const file = Buffer.from(address.split(",")[1], "base64");
+    return written(Buffer.concat([file.subarray(0, 2), UPRIGHT, file.subarray(2)]));
+}
+
+/** Presses keys that save the board, and returns the file instead of downloading it. */
+async function saved(page, keys) {
+    await page.evaluate(() => {
+        window.saved = new Promise((resolve) => {
+            HTMLAnchorElement.prototype.click = function () {
+                resolve(fetch(this.href).then((response) => response.bytes()));
+            };
+        });
+    });
+    await press(page, keys);
+    return Buffer.from(await page.evaluate(async () => (await window.saved).toBase64()), "base64");
+}
+
+/** Runs in the page. Returns the size of a picture, and a pixel in its upper half. */
+async function inspect(base64) {
+    const picture = await createImageBitmap(new Blob([Uint8Array.fromBase64(base64)]));
+    const context = new OffscreenCanvas(1, 1).getContext("2d", { willReadFrequently: true });
+    context.drawImage(picture, -picture.width / 2, -picture.height / 4);
+    return { size: [picture.width, picture.height], pixel: [...context.getImageData(0, 0, 1, 1).data.slice(0, 3)] };
+}
+
+for (const [name, launch] of Object.entries({ chromium, firefox })) {
+    test(`${name}: the browser converts, shows and saves pictures`, async () => {
+        const board = await Board.open(await launch(), (await Host.start()).url, PHONE);
+        const { page } = board;
+        await board.wait("a leader", (status) => status.role === "leader");
+        // Only workers can decode pictures for now.
+        await page.evaluate(() => ([window.decode, window.createImageBitmap] = [createImageBitmap, undefined]));
+        await choose(page, await photo(page));
+        await showsPixel(board, "the photo's top", [300, 260], isNear(BROWN));
+        await showsPixel(board, "the photo's bottom", [180, 420], isNear(BLUE));
+        const png = await saved(page, "ctrl+shift+e");
+
+        // From here on, the page has to do without workers.
+        await page.evaluate(() => ([window.createImageBitmap, window.Worker] = [window.decode, undefined]));
+        assert.ok(isNear(BROWN)((await page.evaluate(inspect, png.toString("base64"))).pixel));
+        const damaged = RED_WEBP.slice(0, 36);
+        await choose(page, await scene([damaged, RED_WEBP, null, GIF]));
+        await board.wait("the scene", ({ elements, pending }) => elements.picture === 3 && pending === 0);
+        await showsPixel(board, "the GIF", [250, 330], isNear([0, 0, 0]));
+        const { elements, files } = JSON.parse(await saved(page, "ctrl+s"));
+        const kinds = elements.map(({ type, fileId }) => files[fileId]?.mimeType ?? type);
+        assert.deepEqual(kinds, ["image/jpeg", "image/jpeg", "ellipse", "image/png"]);
+        const shared = files[elements[0].fileId].dataURL.split(",")[1];
+        assert.deepEqual((await page.evaluate(inspect, shared)).size, [1536, 2048]);
+        assert.ok(!atob(shared).includes("Exif"));
+        await press(page, "ctrl+z");
+        await board.wait("only the photo", ({ elements }) => elements.picture === 1 && !elements.ellipse);
+    });
+}
+
+test("a guest whose browser resists fingerprinting sees distant pictures, and shares no scrambled ones", async () => {
+    const [signal, file] = [(await Host.start()).url.replace("http", "ws"), await scene([RED_WEBP, WIDE], 9000)];
+    const native = Native.start(["--headless", "--signal", signal, "--data", await folder(), "--open", file]);
+    await native.wait("the pictures", ({ elements }) => elements.picture === 2);
+    const browser = await firefox({
+        "privacy.fingerprintingProtection": true,
+        "privacy.fingerprintingProtection.overrides":
+            "+CanvasImageExtractionPrompt,+CanvasExtractionBeforeUserInputIsBlocked,+WebGLRenderCapability",
+    });
+    const board = await Board.open(browser, await native.link(), { ...PHONE, query: "&name=Ada" });
+    for (const x of [210, 270]) await showsPixel(board, "a picture", [x, 340], isNear([255, 0, 0]));
+    await choose(board.page, await scene([RED_WEBP, RED, null]));
+    const { elements } = await board.wait("the scene", ({ elements }) => elements.ellipse === 1);
+    await board.picture("a refused picture");
+    assert.equal(elements.picture, 3, "only the picture that needs no conversion is added");
 });
 
 test("a picture is stacked like a shape, and the page then sleeps", async () => {

@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { Board, Host, Native, chromium, cleanUp, firefox, folder, settle, until } from "./lab.mjs";
+import { drag, follow, press } from "./input.mjs";
+import { Board, Host, Native, chromium, cleanUp, firefox, folder, settle, showsPixel, until } from "./lab.mjs";
 import { differences } from "./likeness.mjs";
 
 after(cleanUp);
@@ -14,63 +15,12 @@ const tour = JSON.parse(await readFile(new URL("../support/tour.json", import.me
 /** The number of pixels in which a page may differ from the picture that it saves. */
 const DIFFERENCES_MAX = 10;
 
-/** Drags from the first point along the others. */
-async function drag(page, ...points) {
-    await hold(page, ...points);
-    await follow(page, "release");
-}
-
-/** The same without releasing. */
-async function hold(page, [fromX, fromY], ...points) {
-    await page.mouse.move(fromX, fromY);
-    await page.mouse.down();
-    for (const [x, y] of points) await page.mouse.move(x, y, { steps: 4 });
-    // Otherwise, the board may see the last motion and the next keys in the same frame.
-    await settle(page);
-}
-
-/** Presses keys with the names that the native tests use, such as `ctrl+shift+Up`. */
-async function press(page, keys, options) {
-    const names = keys.split("+").map(keyName);
-    const last = names.pop();
-    for (const modifier of names) await page.keyboard.down(modifier);
-    await page.keyboard.press(last, options);
-    for (const modifier of names.reverse()) await page.keyboard.up(modifier);
-}
-
-function keyName(key) {
-    const names = { ctrl: "Control", shift: "Shift", alt: "Alt", Up: "ArrowUp", Return: "Enter" };
-    const signs = { bracketleft: "BracketLeft", bracketright: "BracketRight", equal: "Equal", minus: "Minus", 0: "Digit0" };
-    return names[key] ?? signs[key] ?? (key.length === 1 ? `Key${key.toUpperCase()}` : key);
-}
-
-/** Follows an instruction of the tour. */
-async function follow(page, instruction) {
-    const [verb, ...words] = instruction.split(" ");
-    const points = words.flatMap((_, index) => (index % 2 ? [] : [words.slice(index, index + 2).map(Number)]));
-    const actions = {
-        key: () => (words[0] === "ctrl+v" ? paste(page) : press(page, words[0])),
-        down: () => page.keyboard.down(keyName(words[0])),
-        up: () => page.keyboard.up(keyName(words[0])),
-        click: () => page.mouse.click(...points[0]),
-        menu: () => page.mouse.click(...points[0], { button: "right" }),
-        drag: () => drag(page, ...points),
-        double: () => page.mouse.click(...points[0], { count: 2 }),
-        hold: () => hold(page, ...points),
-        release: () => page.mouse.up(),
-        write: async () => {
-            await page.waitForSelector("textarea#text-field");
-            await page.keyboard.type(words.join(" "));
-            await page.keyboard.press("Escape");
-        },
-    };
-    await actions[verb]();
-    if (["click", "menu", "release", "write"].includes(verb)) await settle(page);
-}
-
-async function paste(page) {
-    await until("a text in the clipboard", () => page.evaluate(async () => (await navigator.clipboard.readText()) !== ""));
-    await press(page, "ctrl+v", { commands: ["Paste"] });
+/** Waits for a saved file that contains a text this often, and removes it. */
+async function findsSaved(downloads, [ending, text, count]) {
+    const file = join(downloads, `whiteboard.${ending}`);
+    const found = async () => (await readFile(file, "latin1").catch(() => "")).split(text).length - 1;
+    await until(`${count} times ${text} in ${file}`, async () => (await found()) === count, found);
+    await rm(file);
 }
 
 /** Drops the selection, saves a picture of the board, and waits until the page shows the same. */
@@ -149,6 +99,55 @@ test("shapes and text are drawn, moved and undone in Firefox, and the list of bo
     await settle(page);
     await chooseInList([300, 370]);
     await board.wait("the first board", (status) => status.digest === drawn.digest);
+
+    // Firefox opens its menus with Alt and a letter, unless the page prevents that.
+    await page.focus("#board");
+    await page.evaluate(() => addEventListener("keydown", (event) => (window.isPrevented = event.defaultPrevented)));
+    for (const keys of ["alt+s", "alt+r", "alt+z", "alt+shift+c", "alt+shift+d", "alt+q"]) {
+        await press(page, keys);
+        assert.equal(await page.evaluate(() => window.isPrevented), keys !== "alt+q", keys);
+    }
+    await showsPixel(board, "the dark theme", [705, 505], ([red]) => red < 100);
+});
+
+test("a guest is asked for a name, and others see the guest drag and write", async () => {
+    const [host, viewport] = [await Host.start(), { width: 800, height: 520 }];
+    const ada = await Board.open(await chromium(), host.url, { viewport, query: "&name=Ada" });
+    const bob = await Board.open(await chromium(), await ada.link(), { viewport });
+    const does = async (...instructions) => {
+        for (const instruction of instructions) await follow(bob.page, instruction);
+    };
+    const isInk = (pixel) => Math.min(...pixel) < 150;
+    await bob.wait("two voters", (status) => status.voters.length === 2);
+    const name = await bob.page.waitForSelector("input#text-field");
+    await settle(bob.page);
+    await name.click({ count: 3 });
+    await bob.page.keyboard.type("Bob\n");
+    await does("click 560 156");
+    await bob.page.waitForSelector("input#text-field", { hidden: true });
+    assert.equal(await bob.page.evaluate(() => localStorage["whiteboard-name"]), "Bob");
+
+    await does("key r", "drag 300 200 460 260");
+    const { digest } = await sees(ada, { rectangle: 1 });
+    await does("hold 420 200 420 300");
+    await showsPixel(ada, "the dragged shape", [340, 300], isInk);
+    await showsPixel(ada, "its empty place", [340, 200], (pixel) => !isInk(pixel));
+    assert.equal((await ada.status()).digest, digest, "nothing is committed during a drag");
+    await does("release", "key t", "click 500 400");
+    await bob.page.waitForSelector("textarea#text-field");
+    await showsPixel(ada, "who is writing", [503, 372], isInk);
+
+    // Escape belongs to an input method while it composes a letter.
+    const session = await bob.page.createCDPSession();
+    await session.send("Input.imeSetComposition", { text: "´", selectionStart: 1, selectionEnd: 1 });
+    await does("key Escape");
+    await settle(bob.page);
+    await session.send("Input.insertText", { text: "é" });
+    assert.equal(await bob.page.$eval("textarea#text-field", (field) => field.value), "é");
+    await sees(ada, { rectangle: 1, text: 1 });
+    await ada.picture("somebody is writing");
+    await does("key Escape");
+    await showsPixel(ada, "that nobody is writing", [503, 372], (pixel) => !isInk(pixel));
 });
 
 test("a tour of all tools leaves the same drawing as natively, and copies it as a picture", async () => {
@@ -161,10 +160,12 @@ test("a tour of all tools leaves the same drawing as natively, and copies it as 
     const { page } = board;
     await page.focus("#board");
     let digest, elements;
-    for (const { what, do: instructions, elements: counts, same, picture } of tour.steps) {
+    for (const { what, do: instructions, elements: counts, same, saves, picture } of tour.steps) {
         elements = counts ?? elements;
         for (const instruction of instructions) await follow(page, instruction);
-        if (same) {
+        if (saves) {
+            await findsSaved(downloads, saves);
+        } else if (same) {
             await settle(page);
             assert.equal((await sees(board, elements)).digest, digest, what);
         } else {

@@ -1,0 +1,72 @@
+// Uses a page with the mouse and the keyboard, in the words of `tests/support/tour.json`.
+
+import { TIMEOUT_MS, settle, until } from "./lab.mjs";
+
+/** Drags from the first point along the others. */
+export async function drag(page, ...points) {
+    await hold(page, ...points);
+    await follow(page, "release");
+}
+
+/** The same without releasing. */
+async function hold(page, [fromX, fromY], ...points) {
+    await page.mouse.move(fromX, fromY);
+    await page.mouse.down();
+    for (const [x, y] of points) await page.mouse.move(x, y, { steps: 4 });
+    // Otherwise, the board may see the last motion and the next keys in the same frame.
+    await settle(page);
+}
+
+/** Presses keys with the names that the native tests use, such as `ctrl+shift+Up`. */
+export async function press(page, keys, options) {
+    const names = keys.split("+").map(keyName);
+    const last = names.pop();
+    for (const modifier of names) await page.keyboard.down(modifier);
+    await page.keyboard.press(last, options);
+    for (const modifier of names.reverse()) await page.keyboard.up(modifier);
+}
+
+function keyName(key) {
+    const names = { ctrl: "Control", shift: "Shift", alt: "Alt", Up: "ArrowUp", Return: "Enter" };
+    const signs = { bracketleft: "BracketLeft", bracketright: "BracketRight", equal: "Equal", minus: "Minus", 0: "Digit0" };
+    return names[key] ?? signs[key] ?? (key.length === 1 ? `Key${key.toUpperCase()}` : key);
+}
+
+/** Follows an instruction of the tour. */
+export async function follow(page, instruction) {
+    const [verb, ...words] = instruction.split(" ");
+    const points = words.flatMap((_, index) => (index % 2 ? [] : [words.slice(index, index + 2).map(Number)]));
+    const actions = {
+        key: () => (words[0] === "ctrl+v" ? paste(page) : press(page, words[0])),
+        down: () => page.keyboard.down(keyName(words[0])),
+        up: () => page.keyboard.up(keyName(words[0])),
+        click: () => page.mouse.click(...points[0]),
+        menu: () => page.mouse.click(...points[0], { button: "right" }),
+        drag: () => drag(page, ...points),
+        double: () => page.mouse.click(...points[0], { count: 2 }),
+        hold: () => hold(page, ...points),
+        release: () => page.mouse.up(),
+        write: async () => {
+            await page.waitForSelector("textarea#text-field");
+            await page.keyboard.type(words.join(" "));
+            await page.keyboard.press("Escape");
+        },
+    };
+    await actions[verb]();
+    if (["click", "menu", "release", "write"].includes(verb)) await settle(page);
+}
+
+async function paste(page) {
+    await until("a text in the clipboard", () => page.evaluate(async () => (await navigator.clipboard.readText()) !== ""));
+    await press(page, "ctrl+v", { commands: ["Paste"] });
+}
+
+/** Adds a file with the browser's dialog. */
+export async function choose(page, file) {
+    await page.focus("#board");
+    const dialog = page.waitForFileChooser({ timeout: TIMEOUT_MS });
+    // Browsers open the dialog only shortly after a key press, and a page's first frames are slow.
+    await settle(page, 8);
+    await press(page, "ctrl+o");
+    await (await dialog).accept([file]);
+}
