@@ -3,7 +3,7 @@
 /** Answers a request in a worker, because browsers do much of this work on the calling thread. */
 export async function run(bytes, output, sideMax, quality) {
     // The bytes are a view of the module's memory, so they must be copied before the first `await`.
-    const request = { file: new Blob([bytes]), output, sideMax, quality };
+    const request = { file: new Blob([bytes]), isJpeg: bytes[0] === 0xff, output, sideMax, quality };
     const { error, picture } = await inWorker(request).catch(() => answer(request));
     if (error) throw error;
     return picture;
@@ -35,7 +35,7 @@ async function inWorker(request) {
 }
 
 /** `output` is "bitmap", "pixels" or a media type. Workers receive this function's text, so it can't call others. */
-async function answer({ file, output, sideMax, quality }) {
+async function answer({ file, isJpeg, output, sideMax, quality }) {
     const canvas = (width, height) => new OffscreenCanvas(width, height).getContext("2d", { willReadFrequently: true });
     // To prevent fingerprinting, some browsers add invisible noise, which is harmless. Others replace every pixel.
     const isScrambled = () => {
@@ -46,7 +46,15 @@ async function answer({ file, output, sideMax, quality }) {
     };
     // The native program ignores colour profiles, and everybody should see the same colours.
     const options = { colorSpaceConversion: "none", premultiplyAlpha: output === "bitmap" ? "none" : "default" };
-    const bitmap = await createImageBitmap(file, options).catch(() => null);
+    // Firefox's `createImageBitmap` blocks the page even from a worker. Its `ImageDecoder` doesn't, but needs https.
+    // In Chromium, a photo would lose its orientation this way.
+    const decodePhoto = async () => {
+        const decoder = new ImageDecoder({ ...options, type: "image/jpeg", data: await file.arrayBuffer() });
+        const { image } = await decoder.decode().finally(() => decoder.close());
+        return createImageBitmap(image, options).finally(() => image.close());
+    };
+    const photo = isJpeg && navigator.userAgent.includes("Firefox/") && (await decodePhoto().catch(() => null));
+    const bitmap = photo || (await createImageBitmap(file, options).catch(() => null));
     if (!bitmap) return { error: "damaged" };
     const side = Math.max(bitmap.width, bitmap.height);
     if (output === "bitmap" && side <= sideMax) return { picture: bitmap };
