@@ -125,7 +125,7 @@ impl AssetReader for BlobReader {
         let not_found = || AssetReaderError::NotFound(path.to_owned());
         let id = path.file_stem().and_then(|name| name.to_str()?.parse().ok()).ok_or_else(not_found)?;
         let bytes = self.load(id).await.ok_or_else(not_found)?;
-        let side = imagesize::blob_size(&bytes).map_or(0, |size| size.width.max(size.height));
+        let side = longest_side(&bytes);
         if side > PICTURE_SIDE_MAX {
             let reason = format!("this picture has a side of {side} pixels, but the limit is {PICTURE_SIDE_MAX}");
             return Err(io::Error::other(reason).into());
@@ -143,5 +143,56 @@ impl AssetReader for BlobReader {
 
     async fn is_directory<'a>(&'a self, _: &'a Path) -> Result<bool, AssetReaderError> {
         Ok(false)
+    }
+}
+
+/// Returns the longer side of a picture in pixels, or zero if the file isn't one.
+fn longest_side(file: &[u8]) -> usize {
+    match file.strip_prefix(b"\xff\xd8") {
+        Some(segments) => longest_jpeg_side(segments),
+        None => imagesize::blob_size(file).map_or(0, |size| size.width.max(size.height)),
+    }
+}
+
+/// Decoders skip stray bytes between a JPEG file's segments. `imagesize` doesn't, so they could hide the size from it.
+fn longest_jpeg_side(mut rest: &[u8]) -> usize {
+    let number =
+        |bytes: &[u8], at: usize| bytes.iter().skip(at).take(2).fold(0, |sum, byte| sum << 8 | usize::from(*byte));
+    let (mut side, mut trusts_lengths) = (0, true);
+    while let Some(start) = rest.windows(2).position(|marker| matches!(marker, [0xff, 1..=0xfe])) {
+        let segment = &rest[start..];
+        match segment[1] {
+            // The pixels begin.
+            0xda if trusts_lengths => break,
+            // Decoders disagree about whether these markers have a length, so any later frame header may count.
+            ..0xc0 | 0xd0..=0xd9 => trusts_lengths = false,
+            // Tables.
+            0xc4 | 0xc8 | 0xcc => {}
+            0xc0..=0xcf => side = side.max(number(segment, 5)).max(number(segment, 7)),
+            _ => {}
+        }
+        let length = if trusts_lengths { number(segment, 2) } else { 0 };
+        rest = segment.get(2 + length..).unwrap_or_default();
+    }
+    side
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The header of a frame with 8,192 × 8 pixels.
+    const FRAME: &[u8] = b"\xff\xc0\0\x0b\x08\0\x08\x20\0\x01\x01\x11\0";
+
+    #[test]
+    fn stray_bytes_do_not_hide_the_size_of_a_photo() {
+        for stray in [&b""[..], b"\xff", b"junk", b"\xff\xd0", b"\xff\x01\xff\xda"] {
+            assert_eq!(longest_side(&[b"\xff\xd8", stray, FRAME].concat()), 8_192, "{stray:?}");
+        }
+    }
+
+    #[test]
+    fn the_contents_of_a_comment_are_not_a_size() {
+        assert_eq!(longest_side(&[b"\xff\xd8\xff\xfe\0\x0f", FRAME].concat()), 0);
     }
 }
