@@ -113,6 +113,11 @@ impl Plugin for WindowPlugin {
 impl WindowPlugin {
     /// Pictures with `board_only` must not depend on the screen.
     fn resolution(&self) -> WindowResolution {
+        // The usual size could exceed a phone's largest texture, even if only for the first frame.
+        #[cfg(target_arch = "wasm32")]
+        if let Some(size) = crate::page::canvas_size().filter(|_| !self.board_only) {
+            return size.into();
+        }
         let resolution = WindowResolution::new(SIZE_PX.0, SIZE_PX.1);
         if self.board_only { resolution.with_scale_factor_override(1.0) } else { resolution }
     }

@@ -137,17 +137,18 @@ test("a guest whose browser resists fingerprinting sees distant pictures, and sh
     const [signal, file] = [(await Host.start()).url.replace("http", "ws"), await scene([RED_WEBP, WIDE], 9000)];
     const native = Native.start(["--headless", "--signal", signal, "--data", await folder(), "--open", file]);
     await native.wait("the pictures", ({ elements }) => elements.picture === 2);
-    const browser = await firefox({
-        "privacy.fingerprintingProtection": true,
-        "privacy.fingerprintingProtection.overrides":
-            "+CanvasImageExtractionPrompt,+CanvasExtractionBeforeUserInputIsBlocked,+WebGLRenderCapability",
-    });
+    const browser = await firefox({ "privacy.resistFingerprinting": true });
     const board = await Board.open(browser, await native.link(), { ...PHONE, query: "&name=Ada" });
     for (const x of [210, 270]) await showsPixel(board, "a picture", [x, 340], isNear([255, 0, 0]));
     await choose(board.page, await scene([RED_WEBP, RED, null]));
     const { elements } = await board.wait("the scene", ({ elements }) => elements.ellipse === 1);
     await board.picture("a refused picture");
     assert.equal(elements.picture, 3, "only the picture that needs no conversion is added");
+    // This browser doubles every pixel, so this window is wider than its largest texture.
+    await board.page.setViewport({ width: 1200, height: 300 });
+    await settle(board.page);
+    await press(board.page, "ctrl+z");
+    await board.wait("an undo", ({ elements }) => elements.picture === 2);
 });
 
 test("a picture is stacked like a shape, and the page then sleeps", async () => {

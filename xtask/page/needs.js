@@ -1,5 +1,6 @@
 // Checks for the browser features that the app needs and says what to do if one is missing.
 
+const TEXTURE_PX_MAX = largestTexture();
 const OTHER = "Open this link in a current version of Chrome, Edge or Firefox, or on another device.";
 
 /** Returns the failure to show if the browser lacks a feature that the app can't run without, or `null` otherwise. */
@@ -17,7 +18,7 @@ export function lacking(title) {
             error: "WebAssembly is missing",
         };
     }
-    if (!hasWebGl2()) {
+    if (TEXTURE_PX_MAX === 0) {
         return {
             reason: "no-webgl",
             title: `${title} can't draw in this browser`,
@@ -43,14 +44,21 @@ export function canConnect() {
     }
 }
 
+/** Bevy stops if its canvas is larger than a texture can be. Browsers that resist fingerprinting allow only small ones. */
+export function limitCanvas(canvas) {
+    canvas.style.maxWidth = canvas.style.maxHeight = `${Math.floor((TEXTURE_PX_MAX - 1) / devicePixelRatio)}px`;
+    matchMedia(`(resolution: ${devicePixelRatio}dppx)`).addEventListener("change", () => limitCanvas(canvas), { once: true });
+}
+
 function hasWebAssembly() {
     return typeof WebAssembly === "object" && typeof WebAssembly.instantiateStreaming === "function";
 }
 
-/** Tries a separate canvas: the app's canvas must not have a context yet. */
-function hasWebGl2() {
+/** Returns zero without WebGL 2. Tries a separate canvas: the app's canvas must not have a context yet. */
+function largestTexture() {
     const context = document.createElement("canvas").getContext("webgl2");
+    const side = context?.getParameter(context.MAX_TEXTURE_SIZE) ?? 0;
     // Browsers limit the number of contexts, so this one is released.
     context?.getExtension("WEBGL_lose_context")?.loseContext();
-    return context !== null;
+    return side;
 }

@@ -11,6 +11,12 @@ const COVERED_FRAMES: u32 = 2;
 
 const NO_SPACE: &str = "this browser can't store the file";
 
+/// Returns the size that the page's layout gives the canvas, in CSS pixels.
+pub fn canvas_size() -> Option<UVec2> {
+    let canvas = document()?.get_element_by_id("board")?;
+    Some(IVec2::new(canvas.client_width(), canvas.client_height()).max(IVec2::ONE).as_uvec2())
+}
+
 /// Removes the cover once the board is visible.
 pub fn uncover(mut frames: Local<u32>) {
     *frames = frames.saturating_add(1);

@@ -33,7 +33,7 @@ use crate::{
     window::WindowPlugin,
 };
 pub use clipboard::copy;
-pub use document::{download, publish_picture};
+pub use document::{canvas_size, download, publish_picture};
 pub use name::has_stored_name;
 
 use address::Address;
