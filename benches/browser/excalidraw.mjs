@@ -17,6 +17,7 @@ const DRAWING = process.env.QUORUM_DRAWING;
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
 /** An even number, so that the view ends where it began. */
 const STEPS = 2 * Math.ceil((process.env.STEPS ?? 4) / 2);
+const ZOOMS = (process.env.ZOOMS ?? "0.1,1").split(",").map(Number);
 const NOTCH_PX = 60;
 const [X, Y] = [LARGE.width / 2, LARGE.height / 2];
 
@@ -71,12 +72,12 @@ export async function excalidraw(table, browsers) {
         const host = await Host.start();
         await table.measure("bare_page: a frame", async () => measureBarePage(await launch(), host), milliseconds);
         const apps = [await openBoard(await launch(), host, count), await openExcalidraw(await launch())];
-        for (const zoom of [0.1, 1]) {
+        for (const zoom of ZOOMS) {
             for (const { name, page } of apps) {
                 await zoomTo(page, zoom);
                 table.row(`${name}: picture at ${zoom * 100} %`, await new Board(page).picture(`${browser} ${name} ${zoom}`));
             }
-            for (const action of Object.keys(ACTIONS)) {
+            for (const action of process.env.ACTIONS?.split(",") ?? Object.keys(ACTIONS)) {
                 await compare(table, apps, action, zoom, `elements=${count} action=${action} zoom=${zoom}`);
                 assert.equal(await apps[1].page.$eval(".reset-zoom-button", (button) => button.textContent), `${zoom * 100}%`);
             }
@@ -90,7 +91,7 @@ export async function excalidraw(table, browsers) {
 
 /** Measures both apps in turns, and prints the medians and their ratios. */
 async function compare(table, apps, action, zoom, label) {
-    const steps = apps.map(() => []);
+    const [steps, finishTrace] = [apps.map(() => []), await trace(apps[0].page)];
     for (let round = 0; round < ROUNDS; round++) {
         for (const [index, app] of apps.entries()) steps[index].push(...(await measure(app, action, zoom)));
     }
@@ -103,6 +104,21 @@ async function compare(table, apps, action, zoom, label) {
     const most = (part) => Math.max(...frames.map((frame) => frame[part]));
     const { text } = milliseconds(frames.map((frame) => frame.ms));
     table.row(`${action}, whiteboard's frames`, `main thread ${text}, up to ${most("calls")} draw calls and ${most("triangles")} triangles`);
+    if (finishTrace) table.row(`${action}, main thread's processor time`, milliseconds(await finishTrace(frames)).text);
+}
+
+/**
+ * Returns a function that finds out how long the main thread has worked on each frame. That leaves out the time in which
+ * the software renderer had its core. Only Chromium tells.
+ */
+async function trace(page) {
+    if (!(await page.browser().version()).includes("Chrome")) return undefined;
+    await page.tracing.start({ categories: ["-*", "devtools.timeline"] });
+    return async (frames) => {
+        const { traceEvents } = JSON.parse(Buffer.from(await page.tracing.stop()));
+        const worked = new Map(traceEvents.map(({ args, tts }) => [args?.data?.message, tts / 1000]));
+        return frames.map(({ began }) => worked.get(`end ${began}`) - worked.get(`begin ${began}`));
+    };
 }
 
 async function measure(app, action, zoom) {
@@ -173,7 +189,8 @@ async function openBoard(browser, host, count) {
     await finishStep(board.page);
     const emptyMb = memoryMb(pid(board.page));
     Native.start([await board.link(), "--headless", "--data", await folder(), "--open", DRAWING]);
-    await board.wait("the drawing", ({ elements }) => Object.values(elements).reduce((sum, kind) => sum + kind, 0) === count);
+    const total = ({ elements }) => Object.values(elements).reduce((sum, kind) => sum + kind, 0);
+    for (let shown = 0; shown < count; ) shown = total(await board.wait("more elements", (status) => total(status) > shown));
     return { name: "whiteboard", page: board.page, emptyMb };
 }
 

@@ -66,8 +66,10 @@
     window.requestAnimationFrame = (draw) => request((time) => {
         const began = performance.now();
         [calls, triangles] = [0, 0];
+        console.timeStamp(`begin ${began}`);
         draw(time);
-        if (drawn.size > 0) step.frames.push({ ms: performance.now() - began, calls, triangles });
+        console.timeStamp(`end ${began}`);
+        if (drawn.size > 0) step.frames.push({ began, ms: performance.now() - began, calls, triangles });
     });
 
     /** Waits until the picture is complete. Returns what has happened since the last call. */

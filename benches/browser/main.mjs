@@ -16,7 +16,7 @@
 //
 // `QUORUM_PEER` is the executable that the fourth command prints. Arguments select parts (loading, commits, board,
 // excalidraw, idle, continuity) and browsers (chromium, firefox). The variables `RUNS`, `COUNT`, `STROKES`, `FRAMES`,
-// `STEPS`, `IDLE_SECONDS`, `ENTRIES`, `HIDDEN_SECONDS` and `ROUNDS` shorten a trial run.
+// `STEPS`, `ZOOMS`, `ACTIONS`, `IDLE_SECONDS`, `ENTRIES`, `HIDDEN_SECONDS` and `ROUNDS` shorten a trial run.
 
 import { readFileSync } from "node:fs";
 import { availableParallelism, loadavg } from "node:os";
