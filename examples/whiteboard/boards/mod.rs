@@ -12,20 +12,22 @@ pub use on_disk::last_opened;
 pub use store::{Here, list};
 
 use crate::{
-    board::{Board, Rgb, Stroke, Version},
+    board::{Board, Kind, Rgb, ShapeKind, Stroke, Version},
+    canvas::CanvasSystems,
     loading::Loading,
+    panels::Open,
     presence::People,
     tools::font_size,
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
 use serde::{Deserialize, Serialize};
-use std::time::Duration;
+use std::{borrow::Cow, time::Duration};
 use web_time::{Instant, SystemTime};
 
 /// The number of boards on the list.
 pub const BOARDS_MAX: usize = 24;
-/// How often the card of the open board is updated.
+/// How often the card of the open board is updated. Opening the list updates it, too.
 const INTERVAL: Duration = Duration::from_secs(10);
 /// The maximum number of names on a card.
 const NAMES_MAX: usize = 3;
@@ -34,6 +36,8 @@ const TITLE_LETTERS_MAX: usize = 60;
 /// A small picture shows this many of the latest strokes, with this many points each.
 const LINES_MAX: usize = 120;
 const POINTS_MAX: usize = 12;
+/// The number of a stroke's points among which those are chosen.
+const SAMPLES_MAX: usize = 64;
 
 /// A request to open another board.
 #[derive(Message, Clone, Debug)]
@@ -65,20 +69,22 @@ pub struct BoardsPlugin;
 
 impl Plugin for BoardsPlugin {
     fn build(&self, app: &mut App) {
-        app.add_message::<OpenBoard>().add_systems(Update, remember);
+        // The tools open the list before the canvas is drawn, and its panel reads the cards in the same frame.
+        app.add_message::<OpenBoard>().add_systems(Update, remember.after(CanvasSystems::Draw));
     }
 }
 
 fn remember(
     rooms: Query<&Room>,
     here: store::Here,
-    (board, people, loading): (Res<Board>, Res<People>, Res<Loading>),
+    (board, people, loading, open): (Res<Board>, Res<People>, Res<Loading>, Res<Open>),
     mut saved: Local<Option<(String, Version, Instant)>>,
 ) {
     let Some(room) = rooms.iter().next().filter(|_| loading.is_done()) else { return };
     let Some(place) = store::place(room, &here) else { return };
+    let interval = if open.is_changed() && *open == Open::Boards { Duration::ZERO } else { INTERVAL };
     let is_current = saved.as_ref().is_some_and(|(known, version, when)| {
-        *known == place && (*version == board.version() || when.elapsed() < INTERVAL)
+        *known == place && (*version == board.version() || when.elapsed() < interval)
     });
     // Nobody looks for an empty board.
     if is_current || board.is_empty() {
@@ -110,31 +116,39 @@ fn title(board: &Board) -> Option<String> {
     Some(largest.as_str().trim().lines().next()?.chars().take(TITLE_LETTERS_MAX).collect())
 }
 
-/// Returns the lines of everything but texts.
-fn lines(board: &Board) -> Vec<&Stroke> {
-    let drawn = board.shown().map(|(_, record)| &record.drawn).filter(|drawn| drawn.text.is_none());
-    drawn.map(|drawn| &*drawn.line).collect()
+/// Returns the lines of the latest elements, except for texts.
+fn lines(board: &Board) -> Vec<Cow<'_, Stroke>> {
+    let drawn = board.shown().map(|(_, record)| &record.drawn);
+    let drawn: Vec<_> = drawn.filter(|drawn| drawn.kind != Kind::Shape(ShapeKind::Text)).collect();
+    drawn[drawn.len().saturating_sub(LINES_MAX)..].iter().map(|drawn| drawn.turned_line()).collect()
 }
 
-/// Simplifies the latest strokes.
-fn small_picture(strokes: &[&Stroke]) -> Vec<Line> {
-    let strokes = &strokes[strokes.len().saturating_sub(LINES_MAX)..];
+/// Simplifies strokes.
+fn small_picture(strokes: &[Cow<'_, Stroke>]) -> Vec<Line> {
     let points = strokes.iter().flat_map(|stroke| stroke.points()).map(Vec2::from);
     let Some(area) = points.map(|point| Rect::from_corners(point, point)).reduce(|a, b| a.union(b)) else {
         return Vec::new();
     };
     let scale = 255.0 / area.size().max_element().max(1.0);
-    let small = |point: (f32, f32)| {
-        let point = (Vec2::from(point) - area.min) * scale;
+    let small = |point: Vec2| {
+        let point = (point - area.min) * scale;
         (point.x.round() as u8, point.y.round() as u8)
     };
-    let line = |stroke: &Stroke| {
-        let step = stroke.grid().len().div_ceil(POINTS_MAX - 1).max(1);
-        let last = stroke.points().last();
-        let points = stroke.points().step_by(step).chain(last).map(small).collect();
-        Line { color: stroke.color(), points }
-    };
+    let line =
+        |stroke: &Stroke| Line { color: stroke.color(), points: corners(stroke).into_iter().map(small).collect() };
     strokes.iter().map(|stroke| line(stroke)).collect()
+}
+
+/// Returns the points that matter most for a stroke's shape, with Visvalingam's algorithm.
+fn corners(stroke: &Stroke) -> Vec<Vec2> {
+    let step = stroke.grid().len().div_ceil(SAMPLES_MAX - 1).max(1);
+    let mut points: Vec<_> = stroke.points().step_by(step).chain(stroke.points().last()).map(Vec2::from).collect();
+    while points.len() > POINTS_MAX {
+        let areas = points.windows(3).map(|three| (three[0] - three[1]).perp_dot(three[2] - three[1]).abs());
+        let flattest = (1..).zip(areas).min_by(|a, b| a.1.total_cmp(&b.1));
+        points.remove(flattest.expect("there are more than two points").0);
+    }
+    points
 }
 
 impl Card {
@@ -178,7 +192,7 @@ mod tests {
         let long = (0..=500).map(|x| (x as f32 * 2.0 - 300.0, 0.0));
         let strokes = [Stroke::new([9, 0, 0], 2.0, long), Stroke::new([0, 9, 0], 2.0, [(0.0, 500.0)])];
         let strokes = strokes.map(Result::unwrap);
-        let lines = small_picture(&strokes.iter().collect::<Vec<_>>());
+        let lines = small_picture(&strokes.map(Cow::Owned));
         assert!(lines[0].points.len() <= POINTS_MAX + 1, "{}", lines[0].points.len());
         assert_eq!((lines[0].points[0], *lines[0].points.last().unwrap()), ((0, 0), (255, 0)));
         assert_eq!((lines[1].color, lines[1].points[0]), ([0, 9, 0], (77, 128)));
