@@ -50,6 +50,23 @@ export function limitCanvas(canvas) {
     matchMedia(`(resolution: ${devicePixelRatio}dppx)`).addEventListener("change", () => limitCanvas(canvas), { once: true });
 }
 
+/**
+ * Browsers that resist fingerprinting make up `devicePixelRatio`, but still measure elements in real pixels. Bevy uses
+ * both, so it would draw everything too large and away from the pointer. This makes the measurements fit the ratio.
+ */
+export function reconcilePixelSizes() {
+    const [entries, name] = [ResizeObserverEntry.prototype, "devicePixelContentBoxSize"];
+    const measure = Object.getOwnPropertyDescriptor(entries, name)?.get;
+    if (!measure) return;
+    Object.defineProperty(entries, name, {
+        get() {
+            const [measured, { width, height }] = [measure.call(this), this.contentRect];
+            const [inlineSize, blockSize] = [width, height].map((side) => Math.round(side * devicePixelRatio));
+            return Math.abs(measured[0].inlineSize - inlineSize) <= 1 ? measured : [{ inlineSize, blockSize }];
+        },
+    });
+}
+
 function hasWebAssembly() {
     return typeof WebAssembly === "object" && typeof WebAssembly.instantiateStreaming === "function";
 }

@@ -1,6 +1,6 @@
 // Loads the app, shows its progress, and hides the loading screen once the app has drawn.
 import { crash, fail, failLink, keep, show, watch } from "./failure.js";
-import { canConnect, lacking, limitCanvas } from "./needs.js";
+import { canConnect, lacking, limitCanvas, reconcilePixelSizes } from "./needs.js";
 
 /** The time after which the loading screen disappears even if the app hasn't called `ready`, in milliseconds. */
 const READY_TIMEOUT_MS = 30_000;
@@ -20,6 +20,7 @@ load();
 async function load() {
     const missing = lacking(page.title);
     if (missing) return show(missing);
+    reconcilePixelSizes();
     limitCanvas(document.getElementById("board"));
     if (!canConnect()) {
         notice("This browser can't connect to other people, because WebRTC is blocked. " +
