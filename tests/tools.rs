@@ -8,176 +8,8 @@ mod support;
 
 use image::RgbImage;
 use serde_json::{Value, json};
-use std::{
-    fs,
-    os::unix::fs::PermissionsExt,
-    process::Command,
-    thread,
-    time::{Duration, Instant},
-};
-use support::{Lab, TIMEOUT, VirtualScreen, Whiteboard, differences};
-
-/// The number of pixels in which a window may differ from the picture that it saves.
-const DIFFERENCES_MAX: usize = 10;
-
-/// A person at a window.
-struct Person<'a> {
-    screen: &'a VirtualScreen,
-    window: Whiteboard,
-}
-
-impl<'a> Person<'a> {
-    /// Opens a board in a window: a new one, or that of another person.
-    fn sit_down(screen: &'a VirtualScreen, lab: &Lab, host: Option<&Self>) -> Self {
-        let data = lab.path(if host.is_some() { "guest" } else { "window" });
-        let link = host.map(|host| host.window.invitation());
-        let mut arguments = vec!["--status-json", "--data", data.to_str().unwrap()];
-        arguments.extend(link.as_deref().map_or(["--listen", "127.0.0.1:0"].to_vec(), |link| vec![link]));
-        // A system without a session bus shows its dialog with this program, which chooses a file at once.
-        let programs = lab.path("programs");
-        let search_path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap());
-        let home = lab.path("");
-        let environment = [
-            ("HOME", home.to_str().unwrap()),
-            ("XDG_CONFIG_HOME", home.to_str().unwrap()),
-            ("USER", ""),
-            ("DISPLAY", screen.display()),
-            ("PATH", &search_path),
-            ("DBUS_SESSION_BUS_ADDRESS", "unix:path=/nonexistent"),
-        ];
-        let person = Self { screen, window: Whiteboard::start_in(environment, &arguments) };
-        person.window.invitation();
-        // Without a window manager, nothing else gives the window the focus.
-        person.act("search --sync --name Whiteboard windowfocus --sync");
-        thread::sleep(Duration::from_secs(3));
-        person
-    }
-
-    /// Sends real events to the display.
-    fn act(&self, actions: &str) {
-        let mut tool = Command::new("xdotool");
-        let status = tool.args(actions.split_whitespace()).env("DISPLAY", self.screen.display()).status();
-        assert!(status.unwrap().success(), "xdotool {actions}");
-    }
-
-    /// Presses at a point, moves to another one, and releases.
-    fn drag(&self, from: (i32, i32), to: (i32, i32)) {
-        self.drag_along(&[from, to]);
-    }
-
-    /// The same along several points. The window also sees some in between.
-    fn drag_along(&self, points: &[(i32, i32)]) {
-        self.hold_along(points);
-        self.follow("release");
-    }
-
-    /// The same without releasing.
-    fn hold_along(&self, points: &[(i32, i32)]) {
-        let moves = points.windows(2).flat_map(|ends| {
-            let between = |from: i32, to: i32, part: i32| from + (to - from) * part / 4;
-            let ((from_x, from_y), (to_x, to_y)) = (ends[0], ends[1]);
-            (1..=4).map(move |part| (between(from_x, to_x, part), between(from_y, to_y, part)))
-        });
-        let moves: String = moves.map(|(x, y)| format!("mousemove {x} {y} sleep 0.05 ")).collect();
-        let (x, y) = points[0];
-        // A slow window may see the last motion and the next keys in the same frame.
-        self.act(&format!("mousemove {x} {y} sleep 0.1 mousedown 1 {moves}sleep 0.2"));
-    }
-
-    fn click(&self, at: (i32, i32)) {
-        self.act(&format!("mousemove {} {} sleep 0.1 click 1", at.0, at.1));
-    }
-
-    fn press(&self, keys: &str) {
-        self.act(&format!("key {keys}"));
-    }
-
-    /// Follows an instruction from `support/tour.json`.
-    fn follow(&self, instruction: &str) {
-        let (verb, rest) = instruction.split_once(' ').unwrap_or((instruction, ""));
-        let numbers: Vec<i32> = rest.split(' ').flat_map(str::parse).collect();
-        let points: Vec<_> = numbers.as_chunks().0.iter().map(|&[x, y]| (x, y)).collect();
-        match verb {
-            "key" => self.press(rest),
-            "down" | "up" => self.act(&format!("key{verb} {rest}")),
-            // What a click changes appears in the next frame, and keys may need it.
-            "click" => self.act(&format!("mousemove {rest} sleep 0.1 click 1 sleep 0.5")),
-            "menu" => self.act(&format!("mousemove {rest} sleep 0.1 click 3 sleep 0.5")),
-            "double" => self.act(&format!("mousemove {rest} sleep 0.1 click --repeat 2 --delay 1 1")),
-            "drag" => self.drag_along(&points),
-            "hold" => self.hold_along(&points),
-            "release" => self.act("mouseup 1 sleep 0.2"),
-            "write" => {
-                thread::sleep(Duration::from_secs(2));
-                self.act(&format!("type --delay 60 {rest}"));
-                self.press("Escape");
-            }
-            _ => panic!("{instruction}"),
-        }
-    }
-
-    /// Waits until the screen meets a condition.
-    fn sees_on_screen(&self, what: &str, condition: impl Fn(&RgbImage) -> bool) {
-        if eventually(|| condition(&self.screen.picture()).then_some(())).is_none() {
-            let path = format!("{}/{what}.png", env!("CARGO_TARGET_TMPDIR"));
-            self.screen.picture().save(&path).unwrap();
-            panic!("waited for {what}; the screen is in {path}");
-        }
-    }
-
-    /// Drops the selection, saves a picture of the board, and waits until the window shows the same.
-    fn sees_what_is_saved(&self, lab: &Lab) {
-        self.act("mousemove 1200 700 key Escape ctrl+shift+e");
-        let file = lab.path("whiteboard.png");
-        let saved = eventually(|| image::open(&file).ok()).expect("the picture is saved").into_rgb8();
-        fs::remove_file(file).unwrap();
-        self.sees_on_screen("the saved picture", |screen| {
-            let count = differences(screen, &saved);
-            println!("{count} pixels differ");
-            count <= DIFFERENCES_MAX
-        });
-    }
-
-    /// Waits for a saved file, and removes it. `saves` lists its ending, a text, and how often it contains that text.
-    fn finds_saved(lab: &Lab, saves: &Value) {
-        let file = lab.path(&format!("whiteboard.{}", saves[0].as_str().unwrap()));
-        let count = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).matches(saves[1].as_str().unwrap()).count();
-        let found = || fs::read(&file).ok().map(count);
-        assert!(eventually(|| found().filter(|count| saves[2] == *count)).is_some(), "{saves}: {:?}", found());
-        fs::remove_file(&file).unwrap();
-    }
-
-    /// Closes the window. Returns the drawing.
-    fn leave(self, lab: &Lab) -> Value {
-        self.window.kill();
-        let (data, file) = (lab.path("window"), lab.path("board.excalidraw"));
-        let arguments = ["--headless", "--data", data.to_str().unwrap(), "--export", file.to_str().unwrap()];
-        assert_eq!(Whiteboard::start(&arguments).end().0, Some(0));
-        serde_json::from_slice(&fs::read(file).unwrap()).unwrap()
-    }
-
-    /// Waits until the board has exactly these elements. Returns its digest.
-    fn sees(&self, elements: &[(&str, usize)]) -> String {
-        let elements = elements.iter().map(|(kind, count)| ((*kind).to_owned(), *count)).collect();
-        self.window.wait(&format!("{elements:?}"), |status| status.elements == elements && status.pending == 0).digest
-    }
-
-    /// Waits until the board differs from the one with this digest.
-    fn sees_change(&self, before: &str) -> String {
-        self.window.wait("a change", |status| status.digest != before && status.pending == 0).digest
-    }
-}
-
-/// Asks until there is an answer. Returns `None` if that takes too long.
-fn eventually<T>(ask: impl Fn() -> Option<T>) -> Option<T> {
-    let deadline = Instant::now() + TIMEOUT;
-    loop {
-        match ask() {
-            None if Instant::now() < deadline => thread::sleep(Duration::from_millis(100)),
-            answer => return answer,
-        }
-    }
-}
+use std::{fs, os::unix::fs::PermissionsExt, process::Command, thread, time::Duration};
+use support::{Lab, Person, VirtualScreen, eventually};
 
 /// Returns what a saved drawing says about its elements: enough to notice when a tool does something else.
 fn summary(scene: &Value) -> Vec<Value> {
@@ -269,6 +101,10 @@ fn a_tour_of_all_tools_leaves_the_expected_drawing() {
             ada.sees_change(&digest);
             digest = ada.sees(&elements);
         }
+        for grey in step["greys"].as_array().into_iter().flatten() {
+            let (x, y, brightness) = serde_json::from_value(grey.clone()).unwrap();
+            ada.sees_pixel("a step of the tour", (x, y), [brightness; 3]);
+        }
         if step["picture"] == true {
             ada.sees_what_is_saved(&lab);
         }
@@ -303,19 +139,62 @@ fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
     ada.click((345, 500));
     let red = ada.sees_change(&black);
 
-    let choose_in_list = |click| ["click 39 39", "click 100 90", click].map(|action| ada.follow(action));
-    choose_in_list("click 405 412");
-    ada.sees(&[]);
-    choose_in_list("click 440 450");
+    ada.leave_for_list();
+    ada.follow("click 440 450");
     ada.window.wait("the first board", |status| status.digest == red);
 
     // A saved picture has the drawing inside.
     ada.press("ctrl+shift+e");
     let picture = lab.path("whiteboard.png");
     eventually(|| fs::read(&picture).ok().filter(|file| file.ends_with(b"IEND\xae\x42\x60\x82"))).unwrap();
-    fs::rename(picture, drawing).unwrap();
+    fs::rename(picture, &drawing).unwrap();
     ada.press("ctrl+o");
     ada.sees(&[("ellipse", 2), ("rectangle", 4)]);
+    ada.choose_in_menu(215);
+    let svg = || fs::read_to_string(lab.path("whiteboard.svg")).ok().filter(|file| file.contains("</svg>"));
+    fs::write(&drawing, eventually(svg).unwrap()).unwrap();
+    ada.press("ctrl+o");
+    ada.sees(&[("ellipse", 4), ("rectangle", 8)]);
+
+    fs::write(&drawing, include_str!("support/unsupported.excalidraw")).unwrap();
+    ada.press("ctrl+o");
+    ada.sees_ink("a long notice about what the board can't show", 300..400, 712);
+}
+
+/// `tests/browser/visitors.test.mjs` tells a similar story on a phone.
+#[test]
+fn a_guest_sees_a_distant_drawing_goes_on_alone_and_finds_the_board_again() {
+    let Some(screen) = screen() else { return };
+    let lab = Lab::new();
+    let file = lab.path("distant.excalidraw");
+    let shape = r##"{"type":"ellipse","x":9000,"y":9000,"width":90,"height":90,"backgroundColor":"#ff0000"}"##;
+    fs::write(&file, format!(r#"{{"type":"excalidraw","elements":[{shape}]}}"#)).unwrap();
+    let bob = lab.whiteboard("bob", &["--name", "Bob", "--signal", lab.url(), "--open", file.to_str().unwrap()]);
+    bob.wait("the drawing", |status| !status.elements.is_empty());
+    let ada = Person::start(&screen, &lab, &["--name", "Ada", &bob.invitation()]);
+    ada.sees_pixel("the distant drawing", (755, 400), [255, 0, 0]);
+    ada.sees_ink("a second avatar", 1064..1065, 39);
+    ada.window.wait("two voters", |status| status.voters.len() == 2);
+
+    bob.kill();
+    ada.sees_pixel("only one avatar", (1064, 39), [255; 3]);
+    ada.press("p");
+    ada.drag((600, 300), (700, 300));
+    // The length of "Saved on this device. 1 change waits for the others" decides where its green dot is.
+    ada.sees_pixel("that the stroke is saved here", (886, 761), [43, 138, 62]);
+    ada.sees_pixel("the stroke in full colour", (650, 300), [30; 3]);
+    let bob = lab.whiteboard("bob", &["--name", "Bob"]);
+    bob.wait("Ada's stroke", |status| status.strokes == 1);
+
+    for action in ["key n", "click 900 400", "write Brainstorming"] {
+        ada.follow(action);
+    }
+    ada.sees(&[("ellipse", 1), ("rectangle", 1), ("stroke", 1)]);
+    ada.leave_for_list();
+    ada.sees_ink("a title that is longer than \"With Bob\"", 425..445, 490);
+    ada.sees_ink("the note's corner in the small picture", 515..530, 455);
+    drop(ada);
+    Person::start(&screen, &lab, &[]).sees(&[("ellipse", 1), ("rectangle", 1), ("stroke", 1)]);
 }
 
 #[test]

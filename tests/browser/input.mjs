@@ -27,8 +27,9 @@ export async function press(page, keys, options) {
 }
 
 function keyName(key) {
-    const names = { ctrl: "Control", shift: "Shift", alt: "Alt", Up: "ArrowUp", Return: "Enter" };
-    const signs = { bracketleft: "BracketLeft", bracketright: "BracketRight", equal: "Equal", minus: "Minus", 0: "Digit0" };
+    if (["Up", "Down", "Left", "Right"].includes(key)) return `Arrow${key}`;
+    const names = { ctrl: "Control", shift: "Shift", alt: "Alt", Return: "Enter", slash: "Slash" };
+    const signs = { bracketleft: "BracketLeft", bracketright: "BracketRight", equal: "Equal", minus: "Minus", 0: "Digit0", 9: "Digit9" };
     return names[key] ?? signs[key] ?? (key.length === 1 ? `Key${key.toUpperCase()}` : key);
 }
 
@@ -62,11 +63,11 @@ async function paste(page) {
 }
 
 /** Adds a file with the browser's dialog. */
-export async function choose(page, file) {
+export async function choose(page, file, keys = "ctrl+o") {
     await page.focus("#board");
     const dialog = page.waitForFileChooser({ timeout: TIMEOUT_MS });
     // Browsers open the dialog only shortly after a key press, and a page's first frames are slow.
     await settle(page, 8);
-    await press(page, "ctrl+o");
+    await press(page, keys);
     await (await dialog).accept([file]);
 }

@@ -408,6 +408,9 @@ export function showsPixel(board, what, [x, y], matches) {
     return until(what, ask, async () => `the pixel is ${pixel} in ${await board.picture(what)}`);
 }
 
+/** Returns a function that matches pixels of about this colour. */
+export const isNear = (color) => (pixel) => pixel.every((value, channel) => Math.abs(value - color[channel]) <= 8);
+
 /** Reads a PNG file without a canvas, which the browser may scramble. PNG's filters don't change the first pixel. */
 function firstPixel(file) {
     const parts = [];

@@ -5,7 +5,7 @@ import { afterEach, test } from "node:test";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { choose, press } from "./input.mjs";
-import { Board, Host, Native, chromium, firefox, cleanUp, folder, settle, showsPixel, showsRed, until } from "./lab.mjs";
+import { Board, Host, Native, chromium, firefox, cleanUp, folder, isNear, settle, showsPixel, showsRed, until } from "./lab.mjs";
 
 afterEach(cleanUp);
 
@@ -26,7 +26,6 @@ const UPRIGHT = Buffer.from("ffe1002245786966000049492a0008000000010012010300010
 
 /** Medium tones, which change if a colour space is confused. */
 const [BROWN, BLUE] = [[180, 100, 40], [40, 100, 180]];
-const isNear = (color) => (pixel) => pixel.every((value, channel) => Math.abs(value - color[channel]) <= 8);
 
 /** High enough for a picture between the panels of a phone. */
 const PHONE = { viewport: { width: 480, height: 720 } };
@@ -139,15 +138,18 @@ test("a guest whose browser resists fingerprinting sees distant pictures, and sh
     await native.wait("the pictures", ({ elements }) => elements.picture === 2);
     const browser = await firefox({ "privacy.resistFingerprinting": true });
     const board = await Board.open(browser, await native.link(), { ...PHONE, query: "&name=Ada" });
+    // Screenshots would slow the page down while it joins.
+    await board.wait("the pictures' files", ({ blobs }) => blobs.held === 2);
     for (const x of [210, 270]) await showsPixel(board, "a picture", [x, 340], isNear([255, 0, 0]));
-    await choose(board.page, await scene([RED_WEBP, RED, null]));
+    // This browser sends no events for the Ctrl key.
+    await choose(board.page, await scene([RED_WEBP, RED, null]), "9");
     const { elements } = await board.wait("the scene", ({ elements }) => elements.ellipse === 1);
     await board.picture("a refused picture");
     assert.equal(elements.picture, 3, "only the picture that needs no conversion is added");
     // This browser doubles every pixel, so this window is wider than its largest texture.
     await board.page.setViewport({ width: 1200, height: 300 });
     await settle(board.page);
-    await press(board.page, "ctrl+z");
+    await board.page.mouse.click(289, 261);
     await board.wait("an undo", ({ elements }) => elements.picture === 2);
 });
 

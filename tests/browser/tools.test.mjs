@@ -5,7 +5,7 @@ import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { drag, follow, press } from "./input.mjs";
-import { Board, Host, Native, chromium, cleanUp, firefox, folder, settle, showsPixel, until } from "./lab.mjs";
+import { Board, Host, Native, chromium, cleanUp, firefox, folder, isNear, settle, showsPixel, until } from "./lab.mjs";
 import { differences } from "./likeness.mjs";
 
 after(cleanUp);
@@ -160,7 +160,7 @@ test("a tour of all tools leaves the same drawing as natively, and copies it as 
     const { page } = board;
     await page.focus("#board");
     let digest, elements;
-    for (const { what, do: instructions, elements: counts, same, saves, picture } of tour.steps) {
+    for (const { what, do: instructions, elements: counts, same, saves, greys = [], picture } of tour.steps) {
         elements = counts ?? elements;
         for (const instruction of instructions) await follow(page, instruction);
         if (saves) {
@@ -172,6 +172,7 @@ test("a tour of all tools leaves the same drawing as natively, and copies it as 
             await board.wait(what, (status) => status.digest !== digest && status.pending === 0);
             digest = (await sees(board, elements)).digest;
         }
+        for (const [x, y, grey] of greys) await showsPixel(board, what, [x, y], isNear([grey, grey, grey]));
         if (picture) await seesWhatIsSaved(board, downloads);
     }
     const file = join(await folder(), "board.excalidraw");

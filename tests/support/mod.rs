@@ -5,6 +5,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod likeness;
+mod person;
 mod program;
 mod rendezvous;
 mod strokes;
@@ -12,6 +13,7 @@ mod virtual_screen;
 mod whiteboard;
 
 pub use likeness::differences;
+pub use person::{Person, eventually};
 use program::program;
 pub use rendezvous::Rendezvous;
 pub use strokes::{StrokeFile, strokes};
