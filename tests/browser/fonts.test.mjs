@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { after, test } from "node:test";
+import { choose, follow } from "./input.mjs";
 import { Board, Host, Native, chromium, cleanUp, folder, settle, until } from "./lab.mjs";
 import { differences } from "./likeness.mjs";
 
@@ -30,6 +31,20 @@ async function sees(board, file) {
     let count;
     const isSame = async () => (count = await differences(board.page, saved)) <= DIFFERENCES_MAX;
     await until("the letters", isSame, async () => `${count} pixels differ in ${await board.picture("fonts")}`);
+}
+
+/** Saves the board as SVG. That file and the saved PNG contain the drawing, and look the same in a browser. */
+async function reopensPictures(board, downloads) {
+    const [png, svg] = ["png", "svg"].map((ending) => join(downloads, `whiteboard.${ending}`));
+    for (const instruction of ["click 39 39", "click 100 215"]) await follow(board.page, instruction);
+    const markup = await until(svg, () => readFile(svg, "utf8").then((text) => text.includes("</svg>") && text, () => false));
+    for (const [file, copies] of [[png, 2], [svg, 3]]) {
+        await choose(board.page, file);
+        await board.wait("the drawing", ({ elements }) => elements.text === 2 * copies && elements.rectangle === copies);
+    }
+    await board.page.goto("about:blank");
+    await board.page.setContent(`<body style="margin: 100px 300px">${markup}`);
+    await sees(board, png);
 }
 
 test("fonts are fetched when needed, and what was written or saved without them looks as it does natively", async () => {
@@ -74,4 +89,5 @@ test("fonts are fetched when needed, and what was written or saved without them 
     await sees(board, native);
     await sees(board, join(downloads, "whiteboard.png"));
     assert.deepEqual(requests, []);
+    await reopensPictures(board, downloads);
 });
