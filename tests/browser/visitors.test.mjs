@@ -1,0 +1,63 @@
+// People come and go, as seen on a phone.
+
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { choose, follow } from "./input.mjs";
+import { Board, Host, Native, agreed, chromium, cleanUp, folder, isNear, showsPixel } from "./lab.mjs";
+
+after(cleanUp);
+
+const PHONE = { viewport: { width: 390, height: 780 }, query: "&name=Ada" };
+const UNSUPPORTED = fileURLToPath(new URL("../support/unsupported.excalidraw", import.meta.url));
+
+const isInk = (pixel) => Math.min(...pixel) < 190;
+const [isWhite, isBorder] = [isNear([255, 255, 255]), isNear([230, 232, 238])];
+
+/** Waits for this many avatars in colour, with no grey one beside them. */
+async function showsAvatars(board, count) {
+    for (let slot = 0; slot <= count; slot++) {
+        await showsPixel(board, `${count} avatars`, [300 - 22 * slot, 34], slot < count ? isInk : isWhite);
+    }
+}
+
+test("a person goes on alone while five visitors are away, and is the same person in a second tab", async () => {
+    const [host, browser] = [await Host.start(), await chromium()];
+    const ada = await Board.open(browser, host.url, PHONE);
+    const does = async (...instructions) => {
+        for (const instruction of instructions) await follow(ada.page, instruction);
+    };
+    const [link, data] = [await ada.link(), await folder()];
+    const visit = (name) => Native.start(["--headless", "--name", name, "--data", `${data}/${name}`, link]);
+    const names = ["Bob", "Cy", "Di", "Eve", "Fay"];
+    const visitors = names.map(visit);
+    await ada.wait("six members", ({ voters, learners }) => voters.length >= 3 && voters.length + learners.length === 6);
+    await showsAvatars(ada, 6);
+
+    await Promise.all(visitors.map((visitor) => visitor.kill()));
+    await ada.wait("nobody else", ({ peers }) => peers.length === 0);
+    await showsAvatars(ada, 1);
+    await ada.page.focus("#board");
+    await does("key p", "drag 150 300 250 300");
+    // The panel is as wide as "Saved on this device. 1 change waits for the others".
+    await showsPixel(ada, "that the stroke is saved here", [335, 106], isBorder);
+    await showsPixel(ada, "a green dot", [37, 106], isNear([43, 138, 62]));
+    await showsPixel(ada, "the stroke in full colour", [200, 300], isNear([30, 30, 30]));
+    await does("click 300 44");
+    await showsPixel(ada, "the last absent person in the list", [44, 315], (pixel) => !isWhite(pixel) && !isInk(pixel));
+    await does("key Escape");
+    await agreed(1, ada, ...names.map(visit));
+
+    await does("key n", "click 200 340", "write Plan");
+    const { digest } = await ada.wait("a note", ({ elements, pending }) => elements.rectangle === 1 && pending === 0);
+    await does("click 300 44", "click 100 414");
+    await showsPixel(ada, "the note in the small picture", [87, 430], isInk);
+    assert.equal(await ada.page.evaluate(() => JSON.parse(localStorage["whiteboard-boards"])[0].title), "Plan");
+
+    const tab = await Board.open(browser, host.url, PHONE);
+    await tab.wait("the last board at the bare address", (status) => status.digest === digest && status.peers.length === 6);
+    await showsAvatars(tab, 6);
+
+    await choose(tab.page, UNSUPPORTED);
+    await showsPixel(tab, "a long notice about what the board can't show", [60, 589], isBorder);
+});
