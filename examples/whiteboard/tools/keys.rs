@@ -195,6 +195,7 @@ pub fn read_keys(
         if press.state.is_pressed()
             && (!is_typing || press.key_code == KeyCode::Escape)
             && let Some(command) = command_of(press, *modifiers)
+            && !(toolbox.only_watches && command.is_for_drawing())
         {
             commands.write(command);
         }
