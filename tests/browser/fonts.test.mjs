@@ -43,7 +43,8 @@ async function reopensPictures(board, downloads) {
         await board.wait("the drawing", ({ elements }) => elements.text === 2 * copies && elements.rectangle === copies);
     }
     await board.page.goto("about:blank");
-    await board.page.setContent(`<body style="margin: 100px 300px">${markup}`);
+    // Smooth edges would make thin lines paler than in the PNG file, which has twice the size.
+    await board.page.setContent(`<body style="margin: 100px 300px; shape-rendering: crispEdges">${markup}`);
     await sees(board, png);
 }
 

@@ -3,12 +3,12 @@
 import assert from "node:assert/strict";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { after, test } from "node:test";
+import { afterEach, test } from "node:test";
 import { drag, follow, press } from "./input.mjs";
 import { Board, Host, Native, chromium, cleanUp, firefox, folder, isNear, settle, showsPixel, until } from "./lab.mjs";
 import { differences } from "./likeness.mjs";
 
-after(cleanUp);
+afterEach(cleanUp);
 
 const tour = JSON.parse(await readFile(new URL("../support/tour.json", import.meta.url)));
 
