@@ -74,7 +74,7 @@ export async function excalidraw(table, browsers) {
         const apps = [await openBoard(await launch(), host, count), await openExcalidraw(await launch())];
         for (const zoom of ZOOMS) {
             for (const { name, page } of apps) {
-                await zoomTo(page, zoom);
+                await zoomTo(page, zoom, count);
                 table.row(`${name}: picture at ${zoom * 100} %`, await new Board(page).picture(`${browser} ${name} ${zoom}`));
             }
             for (const action of process.env.ACTIONS?.split(",") ?? Object.keys(ACTIONS)) {
@@ -163,9 +163,11 @@ async function measureBarePage(browser, host) {
     return steps.map((step) => step.visible);
 }
 
-/** Zooms out from the board's origin, where the drawing begins, or back in to the drawing's middle. */
-async function zoomTo(page, zoom) {
-    await page.mouse.move(1, 1);
+/** Zooms out so that the drawing covers the window's middle, or back in to that middle. */
+async function zoomTo(page, zoom, count) {
+    // The drawing begins at the board's origin, and 10,000 elements fill the window.
+    const margin = Math.max(0, 1 - Math.sqrt(count / 10_000));
+    await page.mouse.move(1 + Math.round(margin * X), 1 + Math.round(margin * Y));
     await finishStep(page);
     await withControl(page, async () => {
         if (zoom === 1) return page.keyboard.press("Digit0");
