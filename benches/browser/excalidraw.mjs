@@ -192,7 +192,7 @@ async function openBoard(browser, host, count) {
     const emptyMb = memoryMb(pid(board.page));
     Native.start([await board.link(), "--headless", "--data", await folder(), "--open", DRAWING]);
     const total = ({ elements }) => Object.values(elements).reduce((sum, kind) => sum + kind, 0);
-    for (let shown = 0; shown < count; ) shown = total(await board.wait("more elements", (status) => total(status) > shown));
+    for (let shown = 0; shown !== count; ) shown = total(await board.wait("more elements", (status) => total(status) > shown));
     return { name: "whiteboard", page: board.page, emptyMb };
 }
 
