@@ -7,7 +7,7 @@
     const copy = new OffscreenCanvas(WIDTH, HEIGHT).getContext("2d", { willReadFrequently: true });
     const [pictures, drawn] = [new WeakMap(), new Set()];
     const empty = () => ({ changes: [], frames: [], sent: 0 });
-    let [step, calls, triangles] = [empty(), 0, 0];
+    let [step, calls, triangles, isOnCanvas] = [empty(), 0, 0, true];
 
     function before({ prototype }, name, action) {
         const original = prototype[name];
@@ -49,9 +49,13 @@
     function count(context, corners, instances = 1) {
         calls += 1;
         triangles += (corners / 3) * instances;
-        lookSoon(context);
+        if (isOnCanvas) lookSoon(context);
     }
 
+    // A frame may draw only on textures. Reading the canvas would then return an empty picture.
+    before(WebGL2RenderingContext, "bindFramebuffer", (gl, target, buffer) => {
+        if (target !== gl.READ_FRAMEBUFFER) isOnCanvas = !buffer;
+    });
     for (const name of ["clearRect", "fillRect"]) before(CanvasRenderingContext2D, name, lookSoon);
     for (const kind of ["", "Instanced"]) {
         before(WebGL2RenderingContext, `drawArrays${kind}`, (gl, _mode, _first, corners, times) => count(gl, corners, times));
@@ -69,7 +73,7 @@
         console.timeStamp(`begin ${began}`);
         draw(time);
         console.timeStamp(`end ${began}`);
-        if (drawn.size > 0) step.frames.push({ began, ms: performance.now() - began, calls, triangles });
+        if (drawn.size > 0 || calls > 0) step.frames.push({ began, ms: performance.now() - began, calls, triangles });
     });
 
     /** Waits until the picture is complete. Returns what has happened since the last call. */

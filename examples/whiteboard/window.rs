@@ -20,8 +20,8 @@ use bevy::{
     winit::{EventLoopProxy, EventLoopProxyWrapper, UpdateMode, WinitSettings, WinitUserEvent},
 };
 use bevy_egui::{
-    EguiFullOutput, EguiInput, EguiPlugin, EguiPostUpdateSet, EguiPreUpdateSet,
-    egui::{Event, Modifiers, Shape},
+    EguiInput, EguiPlugin, EguiPreUpdateSet,
+    egui::{Event, Modifiers},
     input::EguiWantsInput,
 };
 use bevy_quorum::prelude::*;
@@ -75,6 +75,8 @@ impl Plugin for WindowPlugin {
         app.add_plugins(BlobAssetPlugin)
             .add_plugins(DefaultPlugins.set(windows).set(crate::log::quiet()))
             .insert_resource(WinitSettings { focused_mode: idle(), unfocused_mode: idle() })
+            // Nothing has a parent, so looking for unchanged hierarchies would only take time.
+            .insert_resource(StaticTransformOptimizations::Disabled)
             .init_resource::<Theme>()
             .insert_resource(ApplyBudget(APPLY_BUDGET))
             .add_plugins(CanvasPlugin {
@@ -97,10 +99,6 @@ impl Plugin for WindowPlugin {
                 .add_systems(
                     PreUpdate,
                     drop_needless_events.after(EguiPreUpdateSet::ProcessInput).before(EguiPreUpdateSet::BeginPass),
-                )
-                .add_systems(
-                    PostUpdate,
-                    drop_shadows.after(EguiPostUpdateSet::EndPass).before(EguiPostUpdateSet::ProcessOutput),
                 )
                 .add_systems(Update, (follow_window_theme, settle, files::request, files::download));
         }
@@ -178,17 +176,6 @@ fn drop_needless_events(mut inputs: Query<&mut EguiInput>, wants: Res<EguiWantsI
             Event::MouseWheel { .. } => wants.is_pointer_over_area(),
             _ => true,
         });
-    }
-}
-
-/// Leaves out the panels' shadows on machines that are too slow for smooth edges. egui draws a shadow beneath its whole
-/// panel, which doubles the panel's cost.
-fn drop_shadows(camera: Single<(&Msaa, &mut EguiFullOutput)>) {
-    let (msaa, mut output) = camera.into_inner();
-    for clipped in output.0.iter_mut().filter(|_| *msaa == Msaa::Off).flat_map(|output| &mut output.shapes) {
-        if let Shape::Vec(parts) = &mut clipped.shape {
-            parts.retain(|part| !matches!(part, Shape::Rect(rect) if rect.blur_width > 0.0));
-        }
     }
 }
 

@@ -178,14 +178,21 @@ test("a picture is stacked like a shape, and the page then sleeps", async () => 
 
     await page.evaluate(() => {
         const context = document.getElementById("board").getContext("webgl2");
-        const draw = context.drawArrays.bind(context);
-        context.drawArrays = (...values) => ((window.hasDrawn = true), draw(...values));
+        // Each frame ends with a fence, even if it draws nothing.
+        for (const name of ["fenceSync", "drawArrays"]) {
+            const original = context[name].bind(context);
+            context[name] = (...values) => (window.called.add(name), original(...values));
+        }
+        window.called = new Set();
     });
-    await page.keyboard.up("Control");
-    await until("a frame", () => page.evaluate(() => window.hasDrawn));
-    await until("the page to stop drawing", async () => {
-        await page.evaluate(() => (window.hasDrawn = false));
+    const callsDuring = async (action) => {
+        await page.evaluate(() => window.called.clear());
+        await action();
         await settle(page, 10);
-        return page.evaluate(() => !window.hasDrawn);
-    });
+        return page.evaluate(() => [...window.called].join());
+    };
+    await page.keyboard.up("Control");
+    assert.match(await callsDuring(() => page.mouse.wheel({ deltaY: 10 })), /drawArrays/);
+    await until("frames that draw nothing", async () => (await callsDuring(() => page.keyboard.press("Shift"))) === "fenceSync");
+    await until("the page to sleep", async () => (await callsDuring(() => {})) === "");
 });

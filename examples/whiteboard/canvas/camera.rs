@@ -2,12 +2,9 @@
 
 use super::cache::{Plan, Policy};
 use bevy::{
-    camera::{CameraMainTextureUsages, ScalingMode},
+    camera::ScalingMode,
     prelude::*,
-    render::{
-        render_resource::TextureUsages,
-        renderer::{RenderAdapterInfo, RenderDevice},
-    },
+    render::renderer::{RenderAdapterInfo, RenderDevice},
 };
 use wgpu_types::DeviceType;
 
@@ -54,7 +51,7 @@ impl View {
 }
 
 /// A [`View`] in whole screen pixels. Panning by whole pixels leaves the board's picture unchanged, so it can be reused.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Sight {
     /// The window, in screen pixels from the board's origin.
     pub window: IRect,
@@ -103,8 +100,7 @@ pub fn projection(scaling_mode: ScalingMode) -> Projection {
 }
 
 pub fn spawn_camera(mut commands: Commands) {
-    let usages = CameraMainTextureUsages::default().with(TextureUsages::COPY_DST);
-    commands.spawn((ViewCamera, Camera2d, Msaa::Sample4, usages, projection(ScalingMode::WindowSize)));
+    commands.spawn((ViewCamera, Camera2d, Msaa::Sample4, projection(ScalingMode::WindowSize)));
 }
 
 /// Points the camera at what this frame draws.

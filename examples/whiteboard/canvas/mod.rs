@@ -14,6 +14,7 @@ pub mod footprint;
 mod grid;
 pub mod hit;
 mod ink;
+mod layers;
 pub mod letters;
 pub mod line_style;
 mod paint;
@@ -50,9 +51,9 @@ pub enum CanvasSystems {
 
 impl Plugin for CanvasPlugin {
     fn build(&self, app: &mut App) {
-        app.add_plugins((ink::InkPlugin, footprint::track_damage, cache::copy_in_renderer))
+        app.add_plugins((ink::InkPlugin, footprint::track_damage, layers::report_missed_frames))
             .init_resource::<cache::Plan>()
-            .init_resource::<cache::Copies>()
+            .init_resource::<layers::Layers>()
             .init_resource::<View>()
             .init_resource::<Shown>()
             .init_resource::<Depths>()
@@ -69,7 +70,13 @@ impl Plugin for CanvasPlugin {
                     committed::draw_committed,
                     (uncommitted::draw_uncommitted, pictures::draw_pictures),
                     cache::plan_frame,
-                    (camera::aim, grid::follow_camera, cache::cull, cache::show_stretched, redraw_while_waiting),
+                    (
+                        camera::aim,
+                        grid::follow_camera,
+                        cache::cull,
+                        cache::redraw_while_stretched,
+                        redraw_while_waiting,
+                    ),
                 )
                     .chain()
                     .in_set(CanvasSystems::Draw),
@@ -80,7 +87,8 @@ impl Plugin for CanvasPlugin {
             app.add_systems(PostStartup, camera::save_time);
         }
         if !self.board_only {
-            app.add_systems(Startup, (grid::spawn_grid, camera::enable_cache))
+            app.add_plugins(layers::keep_layers)
+                .add_systems(Startup, (grid::spawn_grid, camera::enable_cache))
                 .add_systems(Update, grid::switch_grid.in_set(CanvasSystems::Draw).before(grid::lay_out_grid));
         }
     }

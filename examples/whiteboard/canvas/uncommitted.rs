@@ -59,7 +59,7 @@ pub fn draw_uncommitted(
 ) {
     let is_alone = rooms.iter().all(|room| room.status().peers.is_empty());
     let detail = Detail::of(view.zoom * window.scale_factor());
-    let mut looks = Looks { looks: Vec::new(), detail, new: 0 };
+    let mut looks = Looks { looks: Vec::new(), detail, fonts: fonts::loaded(), new: 0 };
     looks.add_shown(&shown, is_alone, &mut depths);
     looks.add_new(&board, &people, (&tip, &shape, &writing));
     let kept: BTreeSet<ElementId> = looks.looks.iter().map(|(id, _)| *id).collect();
@@ -96,6 +96,7 @@ pub fn draw_uncommitted(
 struct Looks {
     looks: Vec<(ElementId, Look)>,
     detail: Detail,
+    fonts: usize,
     /// The number of elements that aren't in the stack yet.
     new: usize,
 }
@@ -141,7 +142,7 @@ impl Looks {
     }
 
     fn add(&mut self, id: ElementId, drawn: board::Drawn, opacity: f32, depth: Depth) {
-        self.looks.push((id, Look { drawn, opacity, depth, detail: self.detail, fonts: fonts::loaded() }));
+        self.looks.push((id, Look { drawn, opacity, depth, detail: self.detail, fonts: self.fonts }));
     }
 }
 

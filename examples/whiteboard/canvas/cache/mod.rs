@@ -1,31 +1,30 @@
 //! Keeps the board's pixels between frames, so that a frame draws only what has changed or has come into sight.
 //!
 //! Only entities that touch those parts of the window are visible. The renderer stores the parts in the cache, and
-//! fills the rest of the window from it. A new zoom changes every pixel, so a crowded board is stretched until the zoom
+//! fills the window from it. A new zoom changes every pixel, so a crowded board is stretched until the zoom
 //! rests.
 //!
 //! The camera needn't look at what the window shows, because the cache covers whatever it has drawn. So it runs ahead
 //! while people pan, and they usually arrive at pixels that are ready.
 
-mod copies;
 mod tiles;
 
-pub use copies::{Copies, copy_in_renderer};
+pub use tiles::Block;
 
 use super::{
     View,
     camera::Sight,
     footprint::{Damage, Footprint},
+    layers::{Cached, Layers, Missed},
 };
 use crate::theme::Theme;
 use bevy::{
     asset::RenderAssetUsages,
-    image::{ImageAddressMode, ImageSampler, ImageSamplerDescriptor, ToExtents},
+    image::ToExtents,
     prelude::*,
     render::render_resource::{TextureDimension, TextureFormat, TextureUsages},
     window::{PrimaryWindow, RequestRedraw},
 };
-use copies::Missed;
 use std::{sync::atomic::Ordering, time::Duration};
 use tiles::Tiles;
 
@@ -36,7 +35,7 @@ const STRETCH_MAX: f32 = 2.0;
 /// How much of the window they have to cover. The rest stays empty while they are stretched.
 const COVERAGE_MIN: f32 = 0.6;
 
-/// When the cache is worth using. Without this resource, each frame draws everything in sight.
+/// When the cache is worth using. Without this resource, each change draws everything in sight.
 #[derive(Resource, Clone, Copy)]
 pub struct Policy {
     /// The number of triangles in sight from which pixels are cached.
@@ -61,7 +60,6 @@ pub struct Cache {
     sight: Sight,
     /// The direction of the last pan, until the pixels there have been drawn.
     heading: IVec2,
-    theme: Theme,
     /// The latest scale, and when it was chosen.
     zoomed: (f32, Duration),
 }
@@ -73,7 +71,7 @@ pub struct Plan {
     pub corner: Vec2,
     /// The areas to draw, in board pixels.
     areas: Vec<Rect>,
-    stretched: Option<(Sprite, Transform)>,
+    is_stretched: bool,
 }
 
 /// Decides which parts of the window are drawn, and which come from the cache.
@@ -83,34 +81,41 @@ pub fn plan_frame(
     (policy, missed): (Option<Res<Policy>>, Res<Missed>),
     footprints: Query<&Footprint>,
     (mut damage, mut images): (ResMut<Damage>, ResMut<Assets<Image>>),
-    (mut plan, mut copies): (ResMut<Plan>, ResMut<Copies>),
-    mut kept: Local<Option<Cache>>,
+    (mut plan, mut layers): (ResMut<Plan>, ResMut<Layers>),
+    (mut kept, mut last): (Local<Option<Cache>>, Local<Option<(Sight, Theme)>>),
 ) {
     let (sight, damage) = (Sight::of(*view, &window), std::mem::take(&mut damage.0));
     let (area, size) = (sight.area(), Tiles::texture_size(sight.window));
     let triangles: usize = footprints.iter().filter(|one| one.overlaps(area)).map(|one| one.triangles).sum();
-    (*plan, *copies) = (Plan { corner: area.min, ..default() }, default());
     let policy = policy.filter(|policy| triangles >= policy.keep_from && size.max_element() <= policy.texture_px_max);
-    kept.take_if(|cache| policy.is_none() || cache.tiles.size() != size.as_ivec2() || cache.theme != *theme);
-    let Some(policy) = policy else { return plan.areas.push(area) };
+    kept.take_if(|cache| policy.is_none() || cache.tiles.size() != size.as_ivec2());
+    // What the last frame showed, if its pixels are of any use.
+    let was_missed = missed.0.swap(false, Ordering::Relaxed);
+    let last = last.replace((sight, *theme)).filter(|last| !was_missed && last.1 == *theme).map(|last| last.0);
 
-    let cache = kept.get_or_insert_with(|| Cache {
-        texture: images.add(texture(size)),
-        tiles: Tiles::new(size),
-        sight,
-        heading: IVec2::ZERO,
-        theme: *theme,
-        zoomed: (sight.scale, time.elapsed()),
-    });
-    damage.into_iter().for_each(|area| cache.tiles.forget(cache.sight.pixels_around(area)));
-    if missed.0.swap(false, Ordering::Relaxed) {
-        cache.tiles.forget_all();
-    }
-    if cache.is_zooming(sight, time.elapsed()) && triangles >= policy.stretch_from && cache.can_stretch_to(sight) {
-        plan.stretched = Some(cache.sprite());
+    let store;
+    (*plan, store) = if let Some(policy) = policy {
+        let cache = kept.get_or_insert_with(|| Cache::new(images.add(texture(size)), sight, time.elapsed()));
+        damage.iter().for_each(|area| cache.tiles.forget(cache.sight.pixels_around(*area)));
+        if last.is_none() {
+            cache.tiles.forget_all();
+        }
+        let may_stretch = cache.is_zooming(sight, time.elapsed()) && last.is_some();
+        if may_stretch && triangles >= policy.stretch_from && cache.can_stretch_to(sight) {
+            (Plan { corner: area.min, areas: Vec::new(), is_stretched: true }, Vec::new())
+        } else {
+            cache.update(sight)
+        }
     } else {
-        (*plan, *copies) = cache.update(sight);
-    }
+        (Plan { corner: area.min, areas: vec![area], is_stretched: false }, Vec::new())
+    };
+
+    let cached = kept.as_ref().map(|cache| cache.show(sight));
+    let is_damaged = damage.iter().any(|area| !sight.pixels_around(*area).intersect(sight.window).is_empty());
+    let is_changed = is_damaged || last != Some(sight) || cached != layers.cached;
+    let draws_board = if cached.is_some() { !store.is_empty() } else { is_changed };
+    let draws_panels = last.is_none_or(|last| last.window.size() != sight.window.size());
+    *layers = Layers { window: window.physical_size(), draws_board, draws_panels, is_changed, store, cached };
 }
 
 /// Hides the entities that this frame doesn't need.
@@ -121,22 +126,19 @@ pub fn cull(plan: Res<Plan>, mut entities: Query<(&Footprint, &mut Visibility)>)
     }
 }
 
-/// Shows the stretched pixels, and keeps the window awake until they are replaced.
-pub fn show_stretched(
-    plan: Res<Plan>,
-    mut shown: Local<Option<Entity>>,
-    mut commands: Commands,
-    mut redraw: MessageWriter<RequestRedraw>,
-) {
-    if let Some(sprite) = &plan.stretched {
-        shown.get_or_insert_with(|| commands.spawn(sprite.clone()).id());
+/// Keeps the window awake until stretched pixels are replaced.
+pub fn redraw_while_stretched(plan: Res<Plan>, mut redraw: MessageWriter<RequestRedraw>) {
+    if plan.is_stretched {
         redraw.write(RequestRedraw);
-    } else if let Some(entity) = shown.take() {
-        commands.entity(entity).despawn();
     }
 }
 
 impl Cache {
+    fn new(texture: Handle<Image>, sight: Sight, now: Duration) -> Self {
+        let tiles = Tiles::new(Tiles::texture_size(sight.window));
+        Self { texture, tiles, sight, heading: IVec2::ZERO, zoomed: (sight.scale, now) }
+    }
+
     fn is_zooming(&mut self, sight: Sight, now: Duration) -> bool {
         if self.zoomed.0 != sight.scale {
             self.zoomed = (sight.scale, now);
@@ -149,17 +151,21 @@ impl Cache {
         sight.scale <= STRETCH_MAX * self.sight.scale && covered.element_product() >= COVERAGE_MIN
     }
 
-    /// Returns the pixels that were last drawn, at their place on the board.
-    fn sprite(&self) -> (Sprite, Transform) {
-        let (window, area) = (self.sight.window, self.sight.area());
-        let min = window.min.rem_euclid(self.tiles.size());
-        let rect = Some(IRect { min, max: min + window.size() }.as_rect());
-        let sprite = Sprite { image: self.texture.clone(), rect, custom_size: Some(area.size()), ..default() };
-        (sprite, Transform::from_xyz(area.center().x, -area.center().y, 0.5))
+    /// Returns where the texture has the pixels for a window. They are stretched if they were drawn at another scale.
+    fn show(&self, sight: Sight) -> Cached {
+        let size = self.tiles.size();
+        let origin = (self.sight.window.min.div_euclid(size) * size).as_dvec2();
+        let [shown, valid] = [sight, self.sight].map(|Sight { window, scale }| {
+            // An `f32` can't tell pixels apart that are far from the board's origin.
+            let stretch = f64::from(scale) / f64::from(self.sight.scale);
+            let place = |pixel: IVec2| (pixel.as_dvec2() / stretch - origin).as_vec2() / size.as_vec2();
+            Rect { min: place(window.min), max: place(window.max) }
+        });
+        Cached { texture: self.texture.id(), shown, valid }
     }
 
-    /// Returns what has to be drawn, and what to copy afterwards.
-    fn update(&mut self, sight: Sight) -> (Plan, Copies) {
+    /// Returns what has to be drawn, and what to store afterwards.
+    fn update(&mut self, sight: Sight) -> (Plan, Vec<Block>) {
         let (before, window) = (std::mem::replace(&mut self.sight, sight), sight.window);
         let is_moving = window != before.window;
         if before.scale != sight.scale {
@@ -173,25 +179,18 @@ impl Cache {
         if missing.is_empty() && !is_moving {
             self.heading = IVec2::ZERO;
         }
-        let copies = Copies {
-            texture: self.texture.id(),
-            window: window.size().as_uvec2(),
-            store: missing.iter().flat_map(|part| self.tiles.blocks(*part, camera)).collect(),
-            restore: self.tiles.blocks(window, window).collect(),
-        };
+        let store = missing.iter().flat_map(|part| self.tiles.blocks(*part, camera)).collect();
         let areas = missing.into_iter().map(|part| sight.area_of(part)).collect();
-        (Plan { corner: sight.area_of(camera).min, areas, stretched: None }, copies)
+        (Plan { corner: sight.area_of(camera).min, areas, is_stretched: false }, store)
     }
 }
 
 fn texture(size: UVec2) -> Image {
     let format = TextureFormat::Rgba8UnormSrgb;
     let mut image = Image::new_uninit(size.to_extents(), TextureDimension::D2, format, RenderAssetUsages::default());
-    // WebGL copies only from textures that it can draw on.
-    image.texture_descriptor.usage |= TextureUsages::COPY_SRC | TextureUsages::RENDER_ATTACHMENT;
-    let mut sampler = ImageSamplerDescriptor::nearest();
-    sampler.set_address_mode(ImageAddressMode::Repeat);
-    Image { sampler: ImageSampler::Descriptor(sampler), ..image }
+    // Otherwise, wgpu would clear it by uploading zeros.
+    image.texture_descriptor.usage |= TextureUsages::RENDER_ATTACHMENT;
+    image
 }
 
 #[cfg(test)]

@@ -24,7 +24,7 @@ impl Scene {
             .init_resource::<Assets<Image>>()
             .init_resource::<Missed>()
             .init_resource::<Plan>()
-            .init_resource::<Copies>()
+            .init_resource::<Layers>()
             .add_systems(Update, (plan_frame, cull).chain());
         app.world_mut().spawn((Window::default(), PrimaryWindow));
         let entities = [100.0, 140.0, 500.0, 1_300.0].map(|x| app.world_mut().spawn(footprint(x)).id());
@@ -36,11 +36,16 @@ impl Scene {
     fn drawn_after(&mut self, change: impl FnOnce(&mut World)) -> Vec<usize> {
         change(self.app.world_mut());
         self.app.update();
-        (0..4).filter(|nth| self.app.world().get(self.entities[*nth]) == Some(&Visibility::Inherited)).collect()
+        let is_visible = |nth: usize| self.app.world().get(self.entities[nth]) == Some(&Visibility::Inherited);
+        (0..4).filter(|nth| self.layers().draws_board && is_visible(*nth)).collect()
+    }
+
+    fn layers(&self) -> &Layers {
+        self.app.world().resource()
     }
 
     fn is_stretched(&self) -> bool {
-        self.app.world().resource::<Plan>().stretched.is_some()
+        self.layers().cached.is_some_and(|cached| cached.shown != cached.valid)
     }
 }
 
@@ -68,7 +73,9 @@ fn a_pause_in_panning_draws_what_comes_next() {
     let [.., last] = scene.entities;
     scene.app.world_mut().entity_mut(last).insert(footprint(1_450.0));
     assert!(scene.drawn_after(|world| world.resource_mut::<View>().corner.x = 60.0).is_empty());
+    assert!(scene.layers().is_changed);
     assert_eq!(scene.drawn_after(|_| {}), [3]);
+    assert!(!scene.layers().is_changed);
     assert!(scene.drawn_after(|world| world.resource_mut::<View>().corner.x = 250.0).is_empty());
 }
 
@@ -77,6 +84,7 @@ fn another_theme_or_a_missed_frame_redraws_everything() {
     let mut scene = Scene::new(false);
     assert_eq!(scene.drawn_after(|world| world.insert_resource(Theme::Dark)), [0, 1, 2]);
     assert_eq!(scene.drawn_after(|world| world.resource::<Missed>().0.store(true, Ordering::Relaxed)), [0, 1, 2]);
+    assert!(scene.layers().draws_panels);
 }
 
 #[test]
@@ -84,12 +92,31 @@ fn a_crowded_board_is_stretched_until_the_zoom_rests() {
     let mut scene = Scene::new(false);
     assert!(scene.drawn_after(|world| world.resource_mut::<View>().zoom = 1.1).is_empty() && scene.is_stretched());
     assert_eq!(scene.drawn_after(|world| world.resource_mut::<Time<Real>>().advance_by(ZOOM_REST)), [0, 1, 2]);
-    assert!(!scene.is_stretched());
+    assert!(!scene.is_stretched() && scene.layers().is_changed);
     assert_eq!(scene.drawn_after(|world| world.resource_mut::<View>().zoom = 0.5), [0, 1, 2, 3], "too far to stretch");
 }
 
 #[test]
 fn everything_is_drawn_if_that_is_cheap_or_the_window_is_too_large_to_cache() {
-    assert_eq!(Scene::new(true).drawn_after(|_| {}), [0, 1, 2]);
+    assert_eq!(Scene::new(true).drawn_after(|world| world.resource_mut::<View>().corner.x = 1.0), [0, 1, 2]);
     assert_eq!(Scene::new(false).drawn_after(|world| world.insert_resource(Policy::new(false, 1_500))), [0, 1, 2]);
+}
+
+#[test]
+fn a_change_out_of_sight_leaves_the_window_as_it_is() {
+    for has_graphics_card in [false, true] {
+        let mut scene = Scene::new(has_graphics_card);
+        let [first, .., last] = scene.entities;
+        assert!(scene.drawn_after(|world| _ = world.despawn(last)).is_empty());
+        assert!(!scene.layers().is_changed && !scene.layers().draws_panels);
+        assert!(scene.drawn_after(|world| _ = world.despawn(first)).contains(&1) && scene.layers().is_changed);
+    }
+}
+
+#[test]
+fn stretching_keeps_the_middle_of_the_zoom_in_place() {
+    let sight = |middle, scale| Sight { window: IRect::from_center_size(middle, IVec2::splat(512)), scale };
+    let middle = IVec2::new(100_000_001, -77);
+    let Cached { shown, valid, .. } = Cache::new(default(), sight(middle, 1.0), default()).show(sight(2 * middle, 2.0));
+    assert_eq!((shown.center(), 2.0 * shown.size()), (valid.center(), valid.size()));
 }

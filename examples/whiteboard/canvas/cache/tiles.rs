@@ -110,7 +110,7 @@ impl Tiles {
     }
 }
 
-/// A rectangle of pixels that is copied between the window and the cache.
+/// A rectangle of pixels that is copied from the window to the cache.
 #[derive(Clone, Copy, Debug)]
 pub struct Block {
     pub in_window: UVec2,
