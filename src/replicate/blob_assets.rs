@@ -148,10 +148,26 @@ impl AssetReader for BlobReader {
 
 /// Returns the longer side of a picture in pixels, or zero if the file isn't one.
 fn longest_side(file: &[u8]) -> usize {
-    match file.strip_prefix(b"\xff\xd8") {
-        Some(segments) => longest_jpeg_side(segments),
-        None => imagesize::blob_size(file).map_or(0, |size| size.width.max(size.height)),
+    if let Some(segments) = file.strip_prefix(b"\xff\xd8") {
+        return longest_jpeg_side(segments);
     }
+    let side = imagesize::blob_size(file).map_or(0, |size| size.width.max(size.height));
+    side.max(longest_gif_frame_side(file).unwrap_or(0))
+}
+
+/// A GIF's first frame is decoded completely, even if it is larger than the picture.
+fn longest_gif_frame_side(file: &[u8]) -> Option<usize> {
+    let flags = file.strip_prefix(b"GIF")?.get(7)?;
+    let palette_bytes = if flags & 0x80 == 0 { 0 } else { 6 << (flags & 7) };
+    let mut rest = file.get(13 + palette_bytes..)?;
+    while let [b'!', _, blocks @ ..] = rest {
+        rest = blocks;
+        while let length @ 1.. = *rest.split_off_first()? {
+            rest = rest.get(usize::from(length)..)?;
+        }
+    }
+    let (sides, _) = rest.strip_prefix(b",")?.get(4..8)?.as_chunks();
+    sides.iter().map(|side| u16::from_le_bytes(*side).into()).max()
 }
 
 /// Decoders skip stray bytes between a JPEG file's segments. `imagesize` doesn't, so they could hide the size from it.
@@ -189,6 +205,12 @@ mod tests {
         for stray in [&b""[..], b"\xff", b"junk", b"\xff\xd0", b"\xff\x01\xff\xda"] {
             assert_eq!(longest_side(&[b"\xff\xd8", stray, FRAME].concat()), 8_192, "{stray:?}");
         }
+    }
+
+    #[test]
+    fn a_small_gif_does_not_hide_a_large_frame() {
+        let (one_pixel, palette, comment) = (&b"GIF89a\x01\0\x01\0\x80\0\0"[..], b",,,,,,", b"!\xfe\x02,,\0");
+        assert_eq!(longest_side(&[one_pixel, palette, comment, b",\0\0\0\0\x08\0\0\x20\0"].concat()), 8_192);
     }
 
     #[test]
