@@ -1,7 +1,7 @@
 //! A node that has much to send fills the line, but not the queue in front of it.
 
-use crate::lab::{A, B, Lab, Setup, appended, at, heartbeat_reply, snapshot};
-use bevy_quorum::raft::{Config, LogIndex, MessageBody, Moment};
+use crate::lab::{A, B, Lab, Setup, appended, at, heartbeat, heartbeat_reply, snapshot};
+use bevy_quorum::raft::{Config, LogIndex, MessageBody, Moment, Serial};
 use std::{collections::VecDeque, time::Duration};
 
 const ROUND_TRIP: Duration = Duration::from_millis(50);
@@ -69,4 +69,27 @@ fn a_snapshot_is_sent_at_the_speed_of_the_line() {
         lab.respond(B, 3, MessageBody::Mismatch { hint: at(1, 1), sent: lab.now });
         receive_everything(lab, bytes_per_second);
     }
+}
+
+#[test]
+fn forwarding_speeds_up_until_a_loss_halves_the_window() {
+    let mut lab = Setup::three_voters().start();
+    lab.receive(A, 1, heartbeat(at(0, 0)));
+    for _ in 0..500 {
+        lab.node.propose(lab.now, vec![7; COMMAND_BYTES].into()).unwrap();
+    }
+    lab.drain();
+    let (mut appended, mut counts) = (0, Vec::new());
+    for round in 0..7 {
+        let sizes = lab.sent.drain(..).map(|(_, message)| match message.body {
+            MessageBody::Forward { commands, .. } => commands.len() as u64,
+            _ => 0,
+        });
+        let (count, gap): (u64, _) = (sizes.sum(), round == 5);
+        counts.push(count);
+        appended += if gap { 0 } else { count };
+        lab.receive(A, 1, MessageBody::Forwarded { appended: Serial(appended), gap, blocked: None, sent: lab.now });
+    }
+    let [first, .., lost, resent] = counts[..] else { unreachable!() };
+    assert!(lost > 3 * first && (lost / 3..lost * 2 / 3).contains(&resent), "{counts:?}");
 }
