@@ -12,7 +12,7 @@ use zune_jpeg::{
 /// Returns an upright JPEG or PNG file without metadata.
 pub(super) async fn convert(file: &[u8], header: &Header, side_max: u32) -> Result<Vec<u8>, PictureError> {
     let picture = match header.format {
-        ImageFormat::Jpeg => upright_photo(file)?.into(),
+        ImageFormat::Jpeg => upright_photo(file)?,
         ImageFormat::WebP => decode_webp(file)?,
         ImageFormat::Gif => decode_gif(file, header)?.into(),
         _ => image::load_from_memory(file).map_err(damaged)?,
@@ -54,28 +54,16 @@ fn scaled_down<P: Pixel<Subpixel = u8> + 'static>(
     imageops::thumbnail(&picture, scaled(picture.width()), scaled(picture.height()))
 }
 
-fn upright_photo(file: &[u8]) -> Result<RgbImage, PictureError> {
+fn upright_photo(file: &[u8]) -> Result<DynamicImage, PictureError> {
     let options = DecoderOptions::default().jpeg_set_out_colorspace(ColorSpace::RGB);
     let mut decoder = JpegDecoder::new_with_options(ZCursor::new(file), options);
     decoder.decode_headers().map_err(damaged)?;
     let orientation = decoder.exif().and_then(|exif| Orientation::from_exif_chunk(exif));
     let (pixels, (width, height)) = decode_smaller(&mut decoder)?;
     let picture = RgbImage::from_raw(width as u32, height as u32, pixels).ok_or_else(|| damaged("it is incomplete"))?;
-    Ok(turned(picture, orientation))
-}
-
-/// Turns a photo the way the camera was held.
-fn turned(photo: RgbImage, orientation: Option<Orientation>) -> RgbImage {
-    match orientation.unwrap_or(Orientation::NoTransforms) {
-        Orientation::NoTransforms => photo,
-        Orientation::Rotate90 => imageops::rotate90(&photo),
-        Orientation::Rotate180 => imageops::rotate180(&photo),
-        Orientation::Rotate270 => imageops::rotate270(&photo),
-        Orientation::FlipHorizontal => imageops::flip_horizontal(&photo),
-        Orientation::FlipVertical => imageops::flip_vertical(&photo),
-        Orientation::Rotate90FlipH => imageops::flip_horizontal(&imageops::rotate90(&photo)),
-        Orientation::Rotate270FlipH => imageops::flip_horizontal(&imageops::rotate270(&photo)),
-    }
+    let mut picture = DynamicImage::from(picture);
+    picture.apply_orientation(orientation.unwrap_or(Orientation::NoTransforms));
+    Ok(picture)
 }
 
 /// Decodes about as many pixels as a photo may have. That takes less time than scaling it down afterwards.
