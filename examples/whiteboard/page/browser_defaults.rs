@@ -2,7 +2,7 @@
 //!
 //! Everything else is left to the browser: reloading, developer tools, tabs and the address bar.
 
-use super::{document, events::listen};
+use super::{document, events::listen, text_field};
 use crate::tools::shortcut_letter;
 use web_sys::{Event, KeyboardEvent};
 
@@ -20,6 +20,9 @@ pub fn prevent() {
     for event in ["wheel", "contextmenu", "dragstart"] {
         listen(&canvas, event, |event: Event| event.prevent_default());
     }
+    // The browser would focus the canvas only when a tap ends, and so close the text field that the tap has opened.
+    listen(&canvas, "mousedown", |event: Event| event.prevent_default());
+    listen(&canvas, "pointerdown", |_: Event| text_field::focus_board());
     listen(&canvas, "keydown", |press: KeyboardEvent| {
         if is_used_by_board(&press) {
             press.prevent_default();

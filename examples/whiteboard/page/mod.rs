@@ -13,9 +13,11 @@ mod fonts;
 mod join;
 mod name;
 mod pen;
+mod screen_keyboard;
 mod script_api;
 mod settings;
 pub mod text_field;
+mod touchpad;
 pub mod writing;
 
 use crate::{
@@ -104,7 +106,10 @@ fn app(address: &Address, join: Join, settings: Settings, strokes: Vec<board::St
         app.insert_resource(secret);
     }
     if !address.board_only() {
-        app.add_plugins(file_drop::FileDropPlugin).add_systems(PostStartup, fonts::register);
+        app.add_plugins(file_drop::FileDropPlugin).add_systems(
+            PostStartup,
+            (fonts::register, screen_keyboard::listen_to_keyboard, touchpad::listen_to_pinches),
+        );
     }
     if address.status_json() {
         app.add_plugins(StatusPlugin)

@@ -10,6 +10,8 @@ use wasm_bindgen::{JsCast, JsValue, closure::Closure};
 use web_sys::{Document, HtmlElement, KeyboardEvent};
 
 const ID: &str = "text-field";
+/// The code of every key that an input method handles.
+const COMPOSING_KEY_CODE: u32 = 229;
 
 #[derive(Clone, Copy, PartialEq)]
 pub enum Lines {
@@ -43,7 +45,7 @@ pub fn place(rect: Rect, tokens: &Tokens) {
 
 /// Moves the field to where its text will be on the board, and gives it the same look. In a field with a width, the text
 /// is centred and broken into lines. `font` is written as in CSS.
-pub fn place_on_board(corner: Pos2, width: Option<f32>, font: &str, color: Color32) {
+pub fn place_on_board(corner: Pos2, width: Option<f32>, height_max: f32, font: &str, color: Color32) {
     let Some((field, canvas)) = field().zip(document::canvas()) else { return };
     let origin = canvas.get_bounding_client_rect();
     let (left, top) = (origin.left() + f64::from(corner.x), origin.top() + f64::from(corner.y));
@@ -56,7 +58,7 @@ pub fn place_on_board(corner: Pos2, width: Option<f32>, font: &str, color: Color
         ("height", "0".to_owned()),
         // At the window's edge, the text scrolls.
         ("max-width", width.map_or(format!("calc(100vw - {left}px)"), |_| "none".to_owned())),
-        ("max-height", format!("calc(100vh - {top}px)")),
+        ("max-height", format!("{height_max}px")),
         ("overflow", "hidden".to_owned()),
         ("border-radius", "0".to_owned()),
         ("font", font.to_owned()),
@@ -76,6 +78,11 @@ pub fn place_on_board(corner: Pos2, width: Option<f32>, font: &str, color: Color
         let _ = style.set_property("width", &format!("calc({}px + 1em)", field.scroll_width()));
     }
     let _ = style.set_property("height", &format!("{}px", field.scroll_height()));
+}
+
+/// Returns the height of the field's whole text.
+pub fn text_height() -> f32 {
+    field().map_or(0.0, |field| field.scroll_height() as f32)
 }
 
 pub fn set_text(text: &str) {
@@ -145,24 +152,26 @@ fn create(
     let done = Closure::<dyn Fn(KeyboardEvent)>::new(move |event: KeyboardEvent| {
         let ends_text = lines == Lines::One || event.ctrl_key() || event.meta_key();
         let is_done = event.key() == "Escape" || event.key() == "Enter" && ends_text;
-        // In an input method, Enter may only end a word.
-        if is_done && !event.is_composing() {
+        // In an input method, Enter may only end a word. Safari reports that key after the composition has ended.
+        if is_done && !event.is_composing() && event.key_code() != COMPOSING_KEY_CODE {
             focus_board();
         }
     });
-    let typed = Closure::<dyn Fn()>::new(move || {
+    let wake = Closure::<dyn Fn()>::new(move || {
         if let Some(waker) = &waker {
             waker.wake();
         }
     });
     // The closures live as long as the field.
     field.set_onkeydown(Some(done.into_js_value().unchecked_ref()));
-    field.set_oninput(Some(typed.into_js_value().unchecked_ref()));
+    let wake = wake.into_js_value();
+    field.set_oninput(Some(wake.unchecked_ref()));
+    field.set_onblur(Some(wake.unchecked_ref()));
     document.body().ok_or(JsValue::UNDEFINED)?.append_child(&field)?;
     Ok(())
 }
 
-fn focus_board() {
+pub fn focus_board() {
     if let Some(canvas) = document::canvas() {
         let _ = canvas.focus();
     }

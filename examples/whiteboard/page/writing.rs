@@ -1,16 +1,22 @@
 //! The browser's text field, in which this person writes exactly where the text will be on the board.
 
-use super::text_field::{self, Lines};
+use super::{
+    screen_keyboard::visible_rows,
+    text_field::{self, Lines},
+};
 use crate::{
     board::{Drafts, ElementId, TEXT_BYTES_MAX},
     canvas::{View, letters::Font},
-    panels::Notice,
+    panels::{Notice, free_area},
     theme::Theme,
     tools::{Tool, Toolbox, Writing, finish_writing},
 };
-use bevy::prelude::*;
+use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_egui::egui::pos2;
 use bevy_quorum::prelude::*;
+
+/// The space that remains above and below a text while a keyboard is on the screen.
+const MARGIN_PX: f32 = 16.0;
 
 /// The element whose text is in the field.
 #[derive(Resource, Default)]
@@ -23,6 +29,24 @@ pub fn read(open: Res<OpenField>, mut writing: ResMut<Writing>, mut notice: ResM
         && !draft.set_typed(typed, &mut notice)
     {
         text_field::set_text(&draft.typed);
+    }
+}
+
+/// Moves the board up while a keyboard on the screen would cover the text. Most browsers lay the keyboard over the page.
+/// Others shrink the page, and then the panels move up, too.
+pub fn keep_in_sight(
+    (writing, window): (Res<Writing>, Single<&Window, With<PrimaryWindow>>),
+    mut view: ResMut<View>,
+    mut full_height: Local<f32>,
+) {
+    *full_height = if writing.0.is_some() { full_height.max(window.height()) } else { window.height() };
+    let Some(draft) = &writing.0 else { return };
+    let Some(rows) = visible_rows().filter(|rows| rows.end - rows.start < *full_height - MARGIN_PX) else { return };
+    let (top, limit) = (view.to_screen(draft.field().0).y, free_area(window.size()).max.y.min(rows.end - MARGIN_PX));
+    // A text that is too tall scrolls in its field.
+    let distance = (top + text_field::text_height() - limit).min(top - rows.start - MARGIN_PX);
+    if distance >= 1.0 {
+        view.pan(Vec2::new(0.0, -distance));
     }
 }
 
@@ -39,13 +63,9 @@ pub fn show(
         text_field::close();
     }
     let Some(draft) = &mut writing.bypass_change_detection().0 else { return };
-    if open.is_none() {
-        // One more letter than fits, so that the draft notices and says so.
-        if !text_field::open(Lines::Many, "Text", &draft.typed, TEXT_BYTES_MAX + 1, waker.as_deref()) {
-            return;
-        }
-        *open = id;
-        text_field::focus();
+    // One more letter than fits, so that the draft notices and says so.
+    if open.is_none() && !text_field::open(Lines::Many, "Text", &draft.typed, TEXT_BYTES_MAX + 1, waker.as_deref()) {
+        return;
     }
     let (corner, width) = draft.field();
     let (corner, width) = (view.to_screen(corner), width.map(|width| width * view.zoom));
@@ -54,7 +74,12 @@ pub fn show(
     font.request(&draft.typed);
     let families: String = font.faces().iter().map(|face| format!("'{}', ", face.name())).collect();
     let font = format!("{font_px}px/1.25 {families}sans-serif");
-    text_field::place_on_board(pos2(corner.x, corner.y), width, &font, color);
+    let height_max = visible_rows().map_or(f32::MAX, |rows| (rows.end - corner.y).max(font_px));
+    text_field::place_on_board(pos2(corner.x, corner.y), width, height_max, &font, color);
+    // Phones scroll to a field when it gets the focus, so it has to be in its place.
+    if open.replace(draft.id).is_none() {
+        text_field::focus();
+    }
     if !text_field::has_focus() {
         finish_writing(&mut writing, &mut drafts, &rooms);
         toolbox.tool = Tool::Select;

@@ -18,7 +18,7 @@ pub fn show(mut contexts: EguiContexts, theme: Res<Theme>, file: Res<FileOverBoa
     let outline = Stroke::new(2.0, tokens.accent);
     painter.rect(window, 12.0, tokens.accent.gamma_multiply(0.08), outline, StrokeKind::Inside);
     let font = FontId::proportional(17.0);
-    let text = "Drop a picture or a file of strokes here";
+    let text = "Drop a picture or a drawing here";
     painter.text(window.center() - vec2(0.0, 80.0), Align2::CENTER_CENTER, text, font, tokens.accent);
     Ok(())
 }

@@ -31,6 +31,8 @@ mod share;
 mod status;
 mod status_text;
 mod toolbar;
+#[cfg(not(target_arch = "wasm32"))]
+mod typing;
 mod watching;
 mod way_back;
 mod welcome;
@@ -94,7 +96,10 @@ pub struct PanelsPlugin;
 impl Plugin for PanelsPlugin {
     fn build(&self, app: &mut App) {
         #[cfg(target_arch = "wasm32")]
-        app.init_resource::<writing::OpenField>().add_systems(PreUpdate, writing::read);
+        app.init_resource::<writing::OpenField>()
+            .add_systems(PreUpdate, (writing::read, writing::keep_in_sight).chain());
+        #[cfg(not(target_arch = "wasm32"))]
+        app.add_plugins(typing::TypingPlugin);
         app.init_resource::<Open>()
             .init_resource::<Hidden>()
             .init_resource::<notice::Notice>()

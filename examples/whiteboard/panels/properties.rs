@@ -111,6 +111,11 @@ impl Panel<'_, '_> {
             ui.horizontal(|ui| self.opacities(ui));
             if self.choices.parts.has_line_style {
                 ui.horizontal(|ui| self.line_styles(ui));
+            } else if self.choices.parts.has_text {
+                ui.horizontal(|ui| self.fonts(ui));
+            }
+            if self.choices.selected > 1 {
+                self.alignments(ui);
             }
         }
         if self.choices.selected > 0 {

@@ -7,7 +7,7 @@ use crate::{
     loading::Loading,
     presence::People,
     theme::Theme,
-    tools::{PenTip, Toolbox},
+    tools::{PenTip, Toolbox, Writing},
 };
 use bevy::prelude::*;
 use bevy_egui::{
@@ -21,7 +21,7 @@ use bevy_egui::{
 pub fn show(
     mut contexts: EguiContexts,
     (theme, board, shown, people, tip): (Res<Theme>, Res<Board>, Res<Shown>, Res<People>, Res<PenTip>),
-    (loading, toolbox): (Res<Loading>, Res<Toolbox>),
+    (loading, toolbox, writing): (Res<Loading>, Res<Toolbox>, Res<Writing>),
 ) -> Result {
     let is_empty =
         board.is_empty() && shown.preview.shown.is_empty() && tip.0.is_none() && people.live_strokes().next().is_none();
@@ -36,7 +36,7 @@ pub fn show(
         let color = tokens.weak_text.gamma_multiply(loading_opacity);
         text(&painter, window.center(), "Loading the board…", 17.0, color);
     }
-    let welcome_opacity = opacity("welcome", is_empty && loading.is_done());
+    let welcome_opacity = opacity("welcome", is_empty && loading.is_done() && writing.0.is_none());
     if welcome_opacity > 0.0 {
         let colors = [tokens.text, tokens.weak_text].map(|color| color.gamma_multiply(welcome_opacity));
         welcome(&painter, window, is_narrow, toolbox.only_watches, colors);

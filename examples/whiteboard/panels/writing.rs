@@ -18,7 +18,7 @@ use bevy::{
 };
 use bevy_egui::{
     EguiContexts,
-    egui::{Align, Area, EventFilter, FontFamily, FontId, Frame, Id, Key, Order, TextEdit, pos2},
+    egui::{Align, Area, EventFilter, FontFamily, FontId, Frame, Id, Key, Modifiers, Order, TextEdit, pos2},
 };
 use bevy_quorum::prelude::*;
 
@@ -62,8 +62,8 @@ pub fn show(
     // Otherwise, egui would take the focus away first, and the last letter would be lost if it arrives with Escape.
     let keys = EventFilter { escape: true, horizontal_arrows: true, vertical_arrows: true, tab: false };
     context.memory_mut(|memory| memory.set_focus_lock_filter(field.inner.id, keys));
-    let is_done = context
-        .input(|input| input.key_pressed(Key::Escape) || input.modifiers.command && input.key_pressed(Key::Enter));
+    let is_done =
+        context.input_mut(|input| input.key_pressed(Key::Escape) || input.consume_key(Modifiers::COMMAND, Key::Enter));
     if is_done {
         finish_writing(&mut writing, &mut drafts, &rooms);
         toolbox.tool = Tool::Select;

@@ -11,17 +11,28 @@ use bevy::{
         mouse::{MouseScrollUnit, MouseWheel},
     },
     prelude::*,
+    window::PrimaryWindow,
+};
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering},
 };
 
 /// The distance the board moves per notch of the wheel.
 const NOTCH_PX: f32 = 60.0;
 /// The zoom factor per notch of the wheel.
 const NOTCH_ZOOM: f32 = 1.12;
+/// How much faster than the wheel a touchpad's pinch zooms, so that the board follows the fingers.
+const PINCH_SPEED: f32 = 5.0;
+
+/// Whether the browser meant its latest wheel event as a zoom.
+#[derive(Resource, Default)]
+pub struct WheelZooms(pub Arc<AtomicBool>);
 
 pub fn pan_and_zoom(
     mut view: ResMut<View>,
-    pointer: Res<Pointer>,
-    keys: Res<ButtonInput<KeyCode>>,
+    (pointer, window): (Res<Pointer>, Single<&Window, With<PrimaryWindow>>),
+    (keys, wheel_zooms): (Res<ButtonInput<KeyCode>>, Res<WheelZooms>),
     mut wheel: MessageReader<MouseWheel>,
     mut pinches: MessageReader<PinchGesture>,
     mut last: Local<Option<Vec2>>,
@@ -43,8 +54,11 @@ pub fn pan_and_zoom(
         };
         if zooms {
             new_view.zoom_at(at, NOTCH_ZOOM.powf(notches.y.clamp(-8.0, 8.0)));
+        } else if wheel_zooms.0.load(Ordering::Relaxed) {
+            new_view.zoom_at(at, NOTCH_ZOOM.powf((notches.y * PINCH_SPEED / window.scale_factor()).clamp(-2.0, 2.0)));
         } else {
-            let direction = if sideways { notches.yx() } else { notches };
+            // Macs turn the wheel sideways themselves.
+            let direction = if sideways { Vec2::X * notches.element_sum() } else { notches };
             new_view.pan(direction * NOTCH_PX);
         }
     }

@@ -33,6 +33,8 @@ pub use edit::Direction;
 pub use first_view::Opened;
 pub use frame::{HANDLES, Handle, SelectionFrame};
 #[cfg(target_arch = "wasm32")]
+pub use hand::WheelZooms;
+#[cfg(target_arch = "wasm32")]
 pub use keys::shortcut_letter;
 pub use keys::{Command, SHORTCUTS};
 pub use laser::{Laser, Trail};
@@ -173,6 +175,7 @@ impl Plugin for ToolsPlugin {
         app.init_resource::<Toolbox>()
             .init_resource::<Pointer>()
             .init_resource::<pen_pressure::PenPressure>()
+            .init_resource::<hand::WheelZooms>()
             .init_resource::<PenTip>()
             .init_resource::<eraser::LastPosition>()
             .init_resource::<MenuPosition>()

@@ -24,7 +24,7 @@ use web_time::Instant;
 
 /// How far from an element or a handle a press still counts, on the screen.
 pub const REACH_PX: f32 = 7.0;
-/// How far from a handle a finger still counts.
+/// How far from a handle a finger still counts, and how far apart the taps of a double tap may be.
 const FINGER_REACH_PX: f32 = 22.0;
 /// How far the pointer moves on the screen before it drags something.
 const DRAG_MIN_PX: f32 = 4.0;
@@ -126,8 +126,9 @@ pub fn select(
     for motion in pointer.motions_of(Tool::Select) {
         has_dragged |= matches!(motion, Motion::Drag(_));
         if let Motion::Press(at) = motion {
+            let reach = if pointer.is_finger { FINGER_REACH_PX } else { DRAG_MIN_PX };
             let is_double = last_press.is_some_and(|(before, when, frames)| {
-                (when.elapsed() < DOUBLE_CLICK || frames <= DOUBLE_CLICK_FRAMES) && before.distance(at) < DRAG_MIN_PX
+                (when.elapsed() < DOUBLE_CLICK || frames <= DOUBLE_CLICK_FRAMES) && before.distance(at) < reach
             });
             *last_press = Some((at, Instant::now(), 0)).filter(|_| !is_double);
             if is_double {
