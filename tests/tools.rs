@@ -9,7 +9,7 @@ mod support;
 use image::RgbImage;
 use serde_json::{Value, json};
 use std::{fs, os::unix::fs::PermissionsExt, process::Command, thread, time::Duration};
-use support::{Lab, Person, VirtualScreen, eventually};
+use support::{DraggedFile, InputMethod, Lab, Person, VirtualScreen, eventually};
 
 /// Returns what a saved drawing says about its elements: enough to notice when a tool does something else.
 fn summary(scene: &Value) -> Vec<Value> {
@@ -92,18 +92,21 @@ fn a_tour_of_all_tools_leaves_the_expected_drawing() {
         if let Some(counts) = step["elements"].as_object() {
             elements = counts.iter().map(|(kind, count)| (kind.as_str(), count.as_u64().unwrap() as usize)).collect();
         }
+        for pixel in step["pixels"].as_array().into_iter().flatten() {
+            let (x, y, color): (_, _, Value) = serde_json::from_value(pixel.clone()).unwrap();
+            let color = if color.is_array() { color } else { json!([color, color, color]) };
+            ada.sees_pixel("a step of the tour", (x, y), serde_json::from_value(color).unwrap());
+        }
         if step["saves"].is_array() {
             Person::finds_saved(&lab, &step["saves"]);
         } else if step["same"] == true {
-            thread::sleep(Duration::from_secs(1));
+            if step["pixels"].is_null() {
+                thread::sleep(Duration::from_secs(1));
+            }
             assert_eq!(ada.sees(&elements), digest, "{step}");
         } else {
             ada.sees_change(&digest);
             digest = ada.sees(&elements);
-        }
-        for grey in step["greys"].as_array().into_iter().flatten() {
-            let (x, y, brightness) = serde_json::from_value(grey.clone()).unwrap();
-            ada.sees_pixel("a step of the tour", (x, y), [brightness; 3]);
         }
         if step["picture"] == true {
             ada.sees_what_is_saved(&lab);
@@ -124,8 +127,14 @@ fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
     fs::write(&dialog, format!("#!/bin/sh\necho '{}'\n", drawing.display())).unwrap();
     fs::set_permissions(&dialog, fs::Permissions::from_mode(0o755)).unwrap();
     let ada = Person::sit_down(&screen, &lab, None);
-    ada.press("ctrl+o");
+    for end_drag in [DraggedFile::leave, DraggedFile::release] {
+        let file = DraggedFile::hold(&screen, &drawing);
+        ada.sees_pixel("a frame around the board", (7, 400), [84, 80, 201]);
+        end_drag(file);
+        ada.sees_pixel("no more frame", (7, 400), [255; 3]);
+    }
     ada.sees(&[("ellipse", 1)]);
+    ada.sees_ink("the file's ellipse", 298..303, 530);
 
     ada.press("q");
     ada.press("r");
@@ -153,12 +162,39 @@ fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
     ada.choose_in_menu(215);
     let svg = || fs::read_to_string(lab.path("whiteboard.svg")).ok().filter(|file| file.contains("</svg>"));
     fs::write(&drawing, eventually(svg).unwrap()).unwrap();
-    ada.press("ctrl+o");
+    ada.press("9");
     ada.sees(&[("ellipse", 4), ("rectangle", 8)]);
 
     fs::write(&drawing, include_str!("support/unsupported.excalidraw")).unwrap();
     ada.press("ctrl+o");
     ada.sees_ink("a long notice about what the board can't show", 300..400, 712);
+}
+
+#[test]
+fn people_write_with_dead_keys_an_input_method_and_the_clipboard() {
+    let Some(screen) = screen() else { return };
+    let lab = Lab::new();
+    let Some(korean) = InputMethod::start(&screen, &lab) else { return eprintln!("skipped: this machine has no uim") };
+    let data = lab.path("window");
+    let arguments = ["--data", data.to_str().unwrap(), "--listen", "127.0.0.1:0"];
+    let ada = Person::start_in(&korean.environment(), &screen, &lab, &arguments);
+    ada.press("t");
+    ada.click((500, 300));
+    // The screen also shows the mouse, which looks like a caret.
+    ada.act("mousemove 900 500");
+    ada.sees_ink("the caret", 498..503, 300);
+    ada.press("c a f dead_acute e s space shift+space g k s space r m f");
+    ada.sees_on_screen("the unfinished syllable", |screen| (292..310).any(|y| screen.get_pixel(590, y)[1] < 150));
+    ada.press("period shift+space ctrl+a ctrl+x");
+    ada.sees_ink("that the text is copied", 615..665, 712);
+    ada.press("ctrl+v ctrl+v ctrl+Return");
+    ada.sees_on_screen("the selection tool", |screen| screen.get_pixel(457, 39).0 == [227, 226, 254]);
+    // Changes are stored in order, so the text is complete once this shape is there.
+    ada.follow("click 507 39");
+    ada.drag((500, 400), (600, 500));
+    ada.sees(&[("rectangle", 1), ("text", 1)]);
+    ada.sees_what_is_saved(&lab);
+    assert_eq!(ada.leave(&lab)["elements"][0]["text"], "cafés 한 글.cafés 한 글.");
 }
 
 /// `tests/browser/visitors.test.mjs` tells a similar story on a phone.

@@ -1,35 +1,41 @@
 // Dropping files on the board.
 
 import assert from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { after, test } from "node:test";
-import { Board, Host, chromium, strokes, cleanUp } from "./lab.mjs";
+import { press } from "./input.mjs";
+import { Board, Host, chromium, cleanUp, folder, isNear, showsPixel, strokes } from "./lab.mjs";
 
 after(cleanUp);
 
-/** Drops a text file on the board. Returns whether the page handled each event; if not, the browser opens the file. */
+const ELLIPSE = { type: "ellipse", x: 300, y: 200, width: 90, height: 90, backgroundColor: "#ff0000" };
+
+/** Drags a file with this text onto the board, as from a file manager, and drops it once the board shows its hint. */
 async function drop(board, text) {
-    return board.page.evaluate((text) => {
-        const dataTransfer = new DataTransfer();
-        dataTransfer.items.add(new File([text], "strokes.json", { type: "application/json" }));
-        const canvas = document.getElementById("board");
-        const isHandled = (type) => {
-            const event = new DragEvent(type, { dataTransfer, bubbles: true, cancelable: true });
-            return !canvas.dispatchEvent(event);
-        };
-        return ["dragover", "drop"].map(isHandled);
-    }, text);
+    const file = join(await folder(), "file");
+    await writeFile(file, text);
+    const session = await board.page.createCDPSession();
+    const data = { items: [], files: [file], dragOperationsMask: 1 };
+    const send = (type) => session.send("Input.dispatchDragEvent", { type, x: 400, y: 300, data });
+    await send("dragEnter");
+    await send("dragOver");
+    await showsPixel(board, "a frame around the board", [7, 300], isNear([84, 80, 201]));
+    await send("drop");
+    await showsPixel(board, "no more frame", [7, 300], isNear([255, 255, 255]));
 }
 
-test("a dropped stroke file is drawn and can be undone, and other files are ignored", async () => {
-    const host = await Host.start();
-    const board = await Board.open(await chromium(), host.url);
+test("dropped drawings are added and can be undone, and other files are ignored", async () => {
+    const [host, browser] = [await Host.start(), await chromium()];
+    const board = await Board.open(browser, host.url, { viewport: { width: 800, height: 420 } });
     await board.wait("a leader", (status) => status.role === "leader");
-    assert.deepEqual(await drop(board, "This is not a stroke file."), [true, true]);
-    assert.deepEqual(await drop(board, JSON.stringify(strokes(0, 30))), [true, true]);
+    const tabs = (await browser.pages()).length;
+    await drop(board, "This is not a drawing.");
+    await drop(board, JSON.stringify({ type: "excalidraw", elements: [ELLIPSE] }));
+    await showsPixel(board, "the file's ellipse", [345, 245], isNear([255, 0, 0]));
+    await drop(board, JSON.stringify(strokes(0, 30)));
     await board.wait("the file's strokes", (status) => status.strokes === 30 && status.pending === 0);
-    await board.page.focus("#board");
-    await board.page.keyboard.down("Control");
-    await board.page.keyboard.press("z");
-    await board.page.keyboard.up("Control");
-    await board.wait("an empty board", (status) => status.strokes === 0 && status.pending === 0);
+    await press(board.page, "ctrl+z");
+    await board.wait("no strokes", (status) => status.strokes === 0 && status.pending === 0);
+    assert.equal((await browser.pages()).length, tabs, "the browser opens none of the files itself");
 });

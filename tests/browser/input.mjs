@@ -28,8 +28,9 @@ export async function press(page, keys, options) {
 
 function keyName(key) {
     if (["Up", "Down", "Left", "Right"].includes(key)) return `Arrow${key}`;
-    const names = { ctrl: "Control", shift: "Shift", alt: "Alt", Return: "Enter", slash: "Slash" };
-    const signs = { bracketleft: "BracketLeft", bracketright: "BracketRight", equal: "Equal", minus: "Minus", 0: "Digit0", 9: "Digit9" };
+    if (/^\d$/.test(key)) return `Digit${key}`;
+    const names = { ctrl: "Control", shift: "Shift", alt: "Alt", Return: "Enter", BackSpace: "Backspace", slash: "Slash", space: "Space" };
+    const signs = { bracketleft: "BracketLeft", bracketright: "BracketRight", equal: "Equal", minus: "Minus", apostrophe: "Quote" };
     return names[key] ?? signs[key] ?? (key.length === 1 ? `Key${key.toUpperCase()}` : key);
 }
 
@@ -46,6 +47,16 @@ export async function follow(page, instruction) {
         drag: () => drag(page, ...points),
         double: () => page.mouse.click(...points[0], { count: 2 }),
         hold: () => hold(page, ...points),
+        middle: async () => {
+            await page.mouse.move(...points[0]);
+            await page.mouse.down({ button: "middle" });
+            await page.mouse.move(...points[1]);
+            await page.mouse.up({ button: "middle" });
+        },
+        wheel: async () => {
+            await page.mouse.move(...points[0]);
+            await page.mouse.wheel({ deltaY: 120 });
+        },
         release: () => page.mouse.up(),
         write: async () => {
             await page.waitForSelector("textarea#text-field");

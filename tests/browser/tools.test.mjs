@@ -148,6 +148,11 @@ test("a guest is asked for a name, and others see the guest drag and write", asy
     await ada.picture("somebody is writing");
     await does("key Escape");
     await showsPixel(ada, "that nobody is writing", [503, 372], (pixel) => !isInk(pixel));
+
+    // A pinch on a touchpad is a wheel with Ctrl, although no key is pressed.
+    await bob.page.mouse.move(500, 330);
+    await session.send("Input.dispatchMouseEvent", { type: "mouseWheel", x: 500, y: 330, deltaX: 0, deltaY: -12, modifiers: 2 });
+    await showsPixel(bob, "the shape at 112 %", [276, 330], isInk);
 });
 
 test("a tour of all tools leaves the same drawing as natively, and copies it as a picture", async () => {
@@ -160,9 +165,12 @@ test("a tour of all tools leaves the same drawing as natively, and copies it as 
     const { page } = board;
     await page.focus("#board");
     let digest, elements;
-    for (const { what, do: instructions, elements: counts, same, saves, greys = [], picture } of tour.steps) {
+    for (const { what, do: instructions, elements: counts, same, saves, pixels = [], picture } of tour.steps) {
         elements = counts ?? elements;
         for (const instruction of instructions) await follow(page, instruction);
+        for (const [x, y, color] of pixels) {
+            await showsPixel(board, what, [x, y], isNear(Array.isArray(color) ? color : [color, color, color]));
+        }
         if (saves) {
             await findsSaved(downloads, saves);
         } else if (same) {
@@ -172,7 +180,6 @@ test("a tour of all tools leaves the same drawing as natively, and copies it as 
             await board.wait(what, (status) => status.digest !== digest && status.pending === 0);
             digest = (await sees(board, elements)).digest;
         }
-        for (const [x, y, grey] of greys) await showsPixel(board, what, [x, y], isNear([grey, grey, grey]));
         if (picture) await seesWhatIsSaved(board, downloads);
     }
     const file = join(await folder(), "board.excalidraw");

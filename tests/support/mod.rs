@@ -4,6 +4,8 @@
 #![allow(dead_code, unused_imports)]
 #![allow(clippy::unwrap_used)]
 
+mod dragged_file;
+mod input_method;
 mod likeness;
 mod person;
 mod program;
@@ -12,6 +14,8 @@ mod strokes;
 mod virtual_screen;
 mod whiteboard;
 
+pub use dragged_file::DraggedFile;
+pub use input_method::InputMethod;
 pub use likeness::differences;
 pub use person::{Person, eventually};
 use program::program;

@@ -32,6 +32,11 @@ impl<'a> Person<'a> {
 
     /// Starts a window whose home is the lab's folder.
     pub fn start(screen: &'a VirtualScreen, lab: &Lab, arguments: &[&str]) -> Self {
+        Self::start_in(&[], screen, lab, arguments)
+    }
+
+    /// The same with more environment variables.
+    pub fn start_in(variables: &[(&str, &str)], screen: &'a VirtualScreen, lab: &Lab, arguments: &[&str]) -> Self {
         let arguments = [&["--status-json"], arguments].concat();
         // A system without a session bus shows its dialog with this program, which chooses a file at once.
         let programs = lab.path("programs");
@@ -46,6 +51,7 @@ impl<'a> Person<'a> {
             ("PATH", &search_path),
             ("DBUS_SESSION_BUS_ADDRESS", "unix:path=/nonexistent"),
         ];
+        let environment = environment.iter().chain(variables).copied();
         let person = Self { screen, window: Whiteboard::start_in(environment, &arguments) };
         person.window.invitation();
         // Without a window manager, nothing else gives the window the focus.
@@ -107,6 +113,12 @@ impl<'a> Person<'a> {
             "double" => self.act(&format!("mousemove {rest} sleep 0.1 click --repeat 2 --delay 1 1")),
             "drag" => self.drag_along(&points),
             "hold" => self.hold_along(&points),
+            "middle" => {
+                let [(from_x, from_y), (x, y)] = points[..] else { panic!("{instruction}") };
+                self.act(&format!("mousemove {from_x} {from_y} mousedown 2 mousemove {x} {y} mouseup 2"));
+            }
+            // The window counts the press and the release of a simulated wheel, so this is two notches down.
+            "wheel" => self.act(&format!("mousemove {rest} click 5")),
             "release" => self.act("mouseup 1 sleep 0.2"),
             "write" => {
                 thread::sleep(Duration::from_secs(2));
