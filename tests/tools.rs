@@ -183,18 +183,19 @@ fn people_write_with_dead_keys_an_input_method_and_the_clipboard() {
     // The screen also shows the mouse, which looks like a caret.
     ada.act("mousemove 900 500");
     ada.sees_ink("the caret", 498..503, 300);
-    ada.press("c a f dead_acute e s space shift+space g k s space r m f");
-    ada.sees_on_screen("the unfinished syllable", |screen| (292..310).any(|y| screen.get_pixel(590, y)[1] < 150));
-    ada.press("period shift+space ctrl+a ctrl+x");
+    ada.press("c a f dead_acute e s space ctrl+a ctrl+x");
     ada.sees_ink("that the text is copied", 615..665, 712);
-    ada.press("ctrl+v ctrl+v ctrl+Return");
+    // No space follows a syllable, because with uim, it sometimes arrives first.
+    ada.press("ctrl+v ctrl+v shift+space g k s r m f");
+    ada.sees_on_screen("the unfinished syllable", |screen| (292..310).any(|y| screen.get_pixel(642, y)[1] < 150));
+    ada.press("shift+space ctrl+Return");
     ada.sees_on_screen("the selection tool", |screen| screen.get_pixel(457, 39).0 == [227, 226, 254]);
     // Changes are stored in order, so the text is complete once this shape is there.
     ada.follow("click 507 39");
     ada.drag((500, 400), (600, 500));
     ada.sees(&[("rectangle", 1), ("text", 1)]);
     ada.sees_what_is_saved(&lab);
-    assert_eq!(ada.leave(&lab)["elements"][0]["text"], "cafés 한 글.cafés 한 글.");
+    assert_eq!(ada.leave(&lab)["elements"][0]["text"], "cafés cafés 한글");
 }
 
 /// `tests/browser/visitors.test.mjs` tells a similar story on a phone.

@@ -1,7 +1,7 @@
 //! Passes keys, input methods and the clipboard to egui's text fields. Pages use the browser's fields instead.
 //!
-//! bevy_egui reads keys, modifiers and input methods separately, which loses their order within a frame. The space that
-//! ends a Korean word would come before its last syllable, and a quick Ctrl A would type a letter.
+//! bevy_egui reads keys, modifiers and input methods separately, which loses their order within a frame. A letter from
+//! a dead key would come after the next ones, and a quick Ctrl A would type a letter.
 
 use super::Notice;
 use bevy::{
