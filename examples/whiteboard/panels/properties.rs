@@ -98,8 +98,7 @@ impl Panel<'_, '_> {
         ui.horizontal(|ui| {
             if self.choices.parts.has_line {
                 self.widths(ui);
-            }
-            if self.choices.parts.has_text {
+            } else if self.choices.parts.has_text {
                 self.text_sizes(ui);
             }
             self.more(ui, shows_all);
@@ -108,6 +107,10 @@ impl Panel<'_, '_> {
             self.fills(ui, FILLS.len() + 1);
         }
         if shows_all {
+            // Small phones have no space for both in one row.
+            if self.choices.parts.has_line && self.choices.parts.has_text {
+                ui.horizontal(|ui| self.text_sizes(ui));
+            }
             ui.horizontal(|ui| self.opacities(ui));
             if self.choices.parts.has_line_style {
                 ui.horizontal(|ui| self.line_styles(ui));
