@@ -38,6 +38,8 @@ mod headless;
 #[cfg(not(target_arch = "wasm32"))]
 mod measure;
 #[cfg(not(target_arch = "wasm32"))]
+mod name_file;
+#[cfg(not(target_arch = "wasm32"))]
 mod output;
 #[cfg(target_arch = "wasm32")]
 mod page;

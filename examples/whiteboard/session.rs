@@ -13,6 +13,7 @@ use crate::{
     files::ExportPlugin,
     folder::Folder,
     loading::StartOwnBoard,
+    name_file::keep_name,
     output::Output,
     pictures::{self, PictureQueue},
     presence::People,
@@ -45,7 +46,14 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
         app.add_plugins(StatusPlugin).add_systems(PostUpdate, print_status.after(StatusSystems));
     }
     match (&args.name, args.headless) {
-        (None, false) => _ = app.add_systems(Update, board::recall_my_name.before(board::introduce_myself)),
+        (None, false) => {
+            // With `--data`, the surrounding folder isn't ours.
+            if let Some(boards) = setup.continuation.folder.path().parent().filter(|_| args.data.is_none()) {
+                keep_name(app, boards);
+            }
+            let recall = board::recall_my_name.run_if(not(resource_exists::<board::WasAsked>));
+            app.add_systems(Update, recall.before(board::introduce_myself));
+        }
         // Nobody needs to know a server that only keeps the board.
         (None, true) => {}
         (Some(_), true) => _ = app.add_systems(Update, board::introduce_myself),

@@ -44,7 +44,7 @@ pub use permission::may_draw;
 pub use person::BrowserSecret;
 #[cfg(not(target_arch = "wasm32"))]
 pub use person::recall_my_name;
-pub use person::{BrowserId, Member, MyPerson, Myself, NAME_BYTES_MAX, Person, PersonName, introduce_myself};
+pub use person::{BrowserId, Member, MyPerson, Myself, NAME_BYTES_MAX, Person, PersonName, WasAsked, introduce_myself};
 pub use picture::{AddPicture, Picture};
 pub use pressure::Pressure;
 pub use preview::Preview;

@@ -105,6 +105,10 @@ impl Myself {
     }
 }
 
+/// Present if this device has stored an answer to the question for a name, even if that was "Guest".
+#[derive(Resource)]
+pub struct WasAsked;
+
 /// The person at this device.
 #[derive(SystemParam)]
 pub struct MyPerson<'w> {

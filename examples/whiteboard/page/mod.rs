@@ -36,7 +36,6 @@ use crate::{
 };
 pub use clipboard::copy;
 pub use document::{canvas_size, download, publish_picture};
-pub use name::has_stored_name;
 
 use address::Address;
 use bevy::prelude::*;
@@ -104,6 +103,9 @@ fn app(address: &Address, join: Join, settings: Settings, strokes: Vec<board::St
         .add_systems(Update, ((join::retry_without_store, continue_as_new).chain(), join::tell_what_is_stored));
     if let Some(secret) = name::browser_secret() {
         app.insert_resource(secret);
+    }
+    if name::stored().is_some() {
+        app.insert_resource(board::WasAsked);
     }
     if !address.board_only() {
         app.add_plugins(file_drop::FileDropPlugin).add_systems(

@@ -13,10 +13,6 @@ pub fn stored() -> Option<String> {
     storage()?.get_item(KEY).ok()?
 }
 
-pub fn has_stored_name() -> bool {
-    stored().is_some()
-}
-
 /// Stores a name that was entered in the app, but not one from the page's address.
 pub fn store(myself: Res<Myself>) {
     if myself.is_changed() && !myself.is_added() {

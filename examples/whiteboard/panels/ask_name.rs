@@ -6,7 +6,11 @@ use super::{
     name::NameField,
     widgets::{self, MARGIN_PX},
 };
-use crate::{board::Myself, theme::Theme, tools::Writing};
+use crate::{
+    board::{Myself, WasAsked},
+    theme::Theme,
+    tools::Writing,
+};
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
@@ -28,12 +32,12 @@ pub fn show(
     mut contexts: EguiContexts,
     (theme, open, writing): (Res<Theme>, Res<Open>, Res<Writing>),
     rooms: Query<&Room>,
-    mut myself: ResMut<Myself>,
+    (mut myself, was_asked): (ResMut<Myself>, Option<Res<WasAsked>>),
     (mut asking, mut name, waker): (Local<Asking>, Local<NameField>, Option<Res<AppWaker>>),
 ) -> Result {
     let has_company = rooms.iter().any(|room| !room.status().peers.is_empty());
     if *asking == Asking::NotYet && has_company {
-        *asking = if myself.has_name() || was_asked() { Asking::Over } else { Asking::Now };
+        *asking = if myself.has_name() || was_asked.is_some() { Asking::Over } else { Asking::Now };
     }
     let is_busy = *open != Open::Nothing || writing.0.is_some();
     if *asking != Asking::Now || !has_company || is_busy {
@@ -52,20 +56,10 @@ pub fn show(
             name.show(ui, tokens, &mut myself, waker.as_deref());
             if widgets::primary_button(ui, tokens, Icon::Check, "Done").clicked() {
                 *asking = Asking::Over;
-                // Pages store the name, so that they don't ask again.
+                // Stores the name, so that nobody is asked again.
                 myself.set_changed();
             }
         });
     });
     Ok(())
-}
-
-#[cfg(not(target_arch = "wasm32"))]
-fn was_asked() -> bool {
-    false
-}
-
-#[cfg(target_arch = "wasm32")]
-fn was_asked() -> bool {
-    crate::page::has_stored_name()
 }
