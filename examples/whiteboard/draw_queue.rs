@@ -1,7 +1,7 @@
 //! Adds the elements of files as if a person had drawn them.
 
 use crate::{
-    board::{ACTION_MAX, AddPicture, Change, Drafts, ElementId, Revise, Stroke, Ties},
+    board::{AddPicture, Change, Drafts, ElementId, Revise, Stroke, Ties},
     files::Item,
     pictures::{self, SceneQueue},
 };
@@ -21,6 +21,8 @@ pub struct DrawQueue {
     waiting: VecDeque<(Item, bool)>,
     /// Whether an element of the current step has been proposed.
     is_in_step: bool,
+    /// The latest value of [`Drafts::undos`].
+    undos: u64,
 }
 
 impl DrawQueue {
@@ -34,11 +36,16 @@ impl DrawQueue {
         self.files.push(items);
     }
 
-    /// If the elements don't fit into one step, each gets its own. That keeps the undo history small, which every command
-    /// encodes again.
     fn add_prepared(&mut self, items: Vec<Item>) {
-        let is_too_large = items.len() > ACTION_MAX;
-        self.waiting.extend(items.into_iter().enumerate().map(|(index, item)| (item, index == 0 || is_too_large)));
+        self.waiting.extend(items.into_iter().enumerate().map(|(index, item)| (item, index == 0)));
+    }
+
+    /// Drops the rest of a file whose beginning has been undone. Otherwise, the rest would join an earlier step.
+    fn drop_undone(&mut self, drafts: &Drafts) {
+        if std::mem::replace(&mut self.undos, drafts.undos()) != drafts.undos() {
+            let rest = self.waiting.iter().take_while(|(_, begins_step)| !begins_step).count();
+            self.waiting.drain(..rest);
+        }
     }
 
     pub fn len(&self) -> usize {
@@ -85,6 +92,7 @@ pub fn draw_next(
     while let Some(items) = queue.files.pop(&mut drafts, waker.as_deref()) {
         queue.add_prepared(items);
     }
+    queue.drop_undone(&drafts);
     let free = if is_backed_up(room) { 0 } else { PENDING_MAX.saturating_sub(room.status().pending) };
     let count = queue.waiting.len().min(free).min(ELEMENTS_PER_FRAME_MAX);
     // One picture a frame is enough, because hashing a large one takes some time.

@@ -25,6 +25,7 @@ pub struct Drafts {
     pub refusal: Option<String>,
     version: u64,
     latest: Option<Proposal>,
+    undos: u64,
 }
 
 struct Draft {
@@ -85,6 +86,7 @@ impl Drafts {
     /// Proposes undoing this person's latest action.
     pub fn undo(&mut self, room: &Room) -> Result<(), ProposeError> {
         self.wait(propose(room, &Undo)?, Action::Undo);
+        self.undos += 1;
         Ok(())
     }
 
@@ -111,6 +113,11 @@ impl Drafts {
     /// Returns this person's latest proposal, even if it has been committed.
     pub fn latest(&self) -> Option<Proposal> {
         self.latest
+    }
+
+    /// Returns how often this person has proposed to undo something.
+    pub fn undos(&self) -> u64 {
+        self.undos
     }
 
     /// Applies the drafts on top of the board.
@@ -142,7 +149,7 @@ impl Action {
             Self::Edit(edit) => {
                 let touched = edits::apply(&**edit, overlay, index);
                 if !touched.is_empty() {
-                    timeline.record(touched, index, edit.is_continued());
+                    timeline.record(touched, overlay, index, edit.is_continued());
                 }
                 return;
             }
@@ -153,7 +160,7 @@ impl Action {
             }
         };
         if let (id, true, continued) = added {
-            timeline.record(vec![edits::added(id, index)], index, continued);
+            timeline.record(vec![edits::added(id, index)], overlay, index, continued);
         }
     }
 }

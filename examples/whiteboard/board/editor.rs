@@ -9,6 +9,7 @@ use super::{
     Origin, Picture, Placement, Shape, Stroke, Style, Text, codec,
     edits::{self, Edit},
     element::{Aspect, Elements, Property},
+    pages::{PAGE_LENGTH, PAGES_MAX, Page, PageId, Pages},
     undo::{Timeline, Touch},
 };
 use bevy::{ecs::component::Mutable, prelude::*};
@@ -78,6 +79,7 @@ pub type BoardParams<'w, 's> = (
         Shared<'w, 's, &'static mut Binding>,
     ),
     (Lookup<'w, Artist>, Shared<'w, 's, &'static mut Timeline>),
+    (Lookup<'w, PageId>, Shared<'w, 's, &'static Page>),
     ResMut<'w, Totals>,
 );
 
@@ -102,6 +104,8 @@ struct SharedElements<'w, 's> {
     layers: Shared<'w, 's, &'static mut Layer>,
     texts: Shared<'w, 's, &'static mut Text>,
     bindings: Shared<'w, 's, &'static mut Binding>,
+    page_ids: Lookup<'w, PageId>,
+    pages: Shared<'w, 's, &'static Page>,
     totals: ResMut<'w, Totals>,
     /// Why the command has to be rejected.
     problem: Option<Reject>,
@@ -114,6 +118,7 @@ impl<'w, 's> Editor<'w, 's> {
             (ids, originals, fields),
             (marks, placements, styles, layers, texts, bindings),
             (people, timelines),
+            (page_ids, pages),
             totals,
         ) = board;
         let elements = SharedElements {
@@ -127,6 +132,8 @@ impl<'w, 's> Editor<'w, 's> {
             layers,
             texts,
             bindings,
+            page_ids,
+            pages,
             totals,
             problem: None,
         };
@@ -183,13 +190,15 @@ impl<'w, 's> Editor<'w, 's> {
                 elements.room.insert(entity, fields.clone());
             }
         }
-        elements.check()
+        self.make_space();
+        self.elements.check()
     }
 
     fn add(&mut self, id: ElementId, cost: u64, continued: bool, original: impl Bundle) -> Result<(), Reject> {
         if self.elements.ids.get(&id).is_some() {
             return Err(Reject::because("this is already on the board"));
         }
+        self.make_space();
         let totals = &mut self.elements.totals;
         (totals.shown, totals.cost) = (totals.shown + 1, totals.cost + cost);
         self.elements.check()?;
@@ -203,6 +212,7 @@ impl<'w, 's> Editor<'w, 's> {
         let touched = edits::apply(edit, &mut self.elements, self.index);
         self.elements.check()?;
         if !touched.is_empty() {
+            self.make_space();
             self.record(touched, edit.is_continued());
             return Ok(());
         }
@@ -224,7 +234,7 @@ impl<'w, 's> Editor<'w, 's> {
         self.elements.check()
     }
 
-    fn step(&mut self, step: fn(&mut Timeline, &mut dyn Elements, LogIndex) -> bool) -> Option<()> {
+    fn step(&mut self, step: fn(&mut Timeline, &mut dyn Pages, LogIndex) -> bool) -> Option<()> {
         let person = self.people.get(&Artist(self.author))?;
         let mut timeline = self.timelines.get_mut(person).ok()?;
         step(&mut timeline, &mut self.elements, self.index).then_some(())
@@ -234,17 +244,39 @@ impl<'w, 's> Editor<'w, 's> {
     fn record(&mut self, touched: Vec<Touch>, continued: bool) {
         let person = self.people.get(&Artist(self.author));
         if let Some(mut timeline) = person.and_then(|person| self.timelines.get_mut(person).ok()) {
-            let forgotten = timeline.record(touched, self.index, continued);
+            let forgotten = timeline.record(touched, &mut self.elements, self.index, continued);
             return self.elements.delete_unreachable(forgotten);
         }
         let mut timeline = Timeline::default();
-        timeline.record(touched, self.index, continued);
+        timeline.record(touched, &mut self.elements, self.index, continued);
         self.elements.room.spawn((Artist(self.author), timeline));
         if self.people.len() >= PEOPLE_MAX {
             let idle = self.timelines.iter().min_by_key(|(_, timeline)| timeline.last());
-            let Some((idle, touches)) = idle.map(|(id, timeline)| (id, timeline.touches())) else { return };
+            let Some((idle, _)) = idle else { return };
+            self.forget(idle);
             self.elements.room.despawn(idle);
-            self.elements.delete_unreachable(touches);
+        }
+    }
+
+    /// Drops histories with large actions while there are too many pages, or while erased elements fill the board. The
+    /// author's own history goes last.
+    fn make_space(&mut self) {
+        let erased = self.elements.ids.len().saturating_sub(self.elements.totals.shown as usize);
+        let mut pages = self.elements.page_ids.len();
+        while pages > PAGES_MAX || erased >= PAGE_LENGTH && self.elements.totals.bytes > BOARD_BYTES_MAX {
+            let author = self.people.get(&Artist(self.author));
+            let large = self.timelines.iter().filter(|(_, timeline)| timeline.count_pages() > 0);
+            let idle = large.min_by_key(|(person, timeline)| (Some(*person) == author, timeline.last()));
+            let Some((person, timeline)) = idle else { return };
+            pages -= timeline.count_pages();
+            self.forget(person);
+        }
+    }
+
+    fn forget(&mut self, person: SharedId) {
+        if let Ok(mut timeline) = self.timelines.get_mut(person) {
+            let forgotten = timeline.clear(&mut self.elements);
+            self.elements.delete_unreachable(forgotten);
         }
     }
 }
@@ -376,6 +408,22 @@ impl Elements for SharedElements<'_, '_> {
                 put(&mut self.bindings, &mut self.room, entity, binding);
             }
             Property::Text(content) => put(&mut self.texts, &mut self.room, entity, Text { content, writer }),
+        }
+    }
+}
+
+impl Pages for SharedElements<'_, '_> {
+    fn page(&self, id: PageId) -> &[Touch] {
+        self.page_ids.get(&id).and_then(|entity| self.pages.get(entity).ok()).map_or(&[], |page| &page.0)
+    }
+
+    fn add_page(&mut self, id: PageId, page: Page) {
+        self.room.spawn((id, page));
+    }
+
+    fn remove_page(&mut self, id: PageId) {
+        if let Some(entity) = self.page_ids.get(&id) {
+            self.room.despawn(entity);
         }
     }
 }

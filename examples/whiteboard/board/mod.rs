@@ -13,6 +13,7 @@ mod edits;
 mod element;
 mod file_fields;
 mod history;
+mod pages;
 pub mod path;
 mod permission;
 mod person;
@@ -55,7 +56,6 @@ pub use state::Board;
 pub use stroke::COORDINATE_MAX;
 pub use stroke::{Point, Rgb, STEPS_PER_PX, Stroke, StrokeError};
 pub use text::{Content, LINE_HEIGHT, TEXT_BYTES_MAX, Text};
-pub use undo::ACTION_MAX;
 pub use whispers::{Cursor, DRAGGED_PART_MAX, Dragged, LivePiece, LiveStroke, LiveText, PIECE_POINTS_MAX};
 
 use bevy::prelude::*;
@@ -84,6 +84,8 @@ impl Plugin for BoardPlugin {
             .replicate::<Mark>()
             .replicate::<history::Chapter>()
             .replicate::<Artist>()
+            .replicate::<pages::PageId>()
+            .replicate::<pages::Page>()
             .replicate::<Timeline>()
             .replicate::<person::Member>()
             .replicate::<Person>()

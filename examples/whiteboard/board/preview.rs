@@ -4,8 +4,9 @@ use super::{
     AddShape, AddStroke, Board, ElementId, Ink, Look, Mark, Placement, Shape, Style, Text,
     drawn::Origin,
     element::{Aspect, Elements, Property},
+    pages::{Page, PageId, Pages},
     record::{Parts, Record},
-    undo::Timeline,
+    undo::{Timeline, Touch},
 };
 use bevy_quorum::raft::{LogIndex, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,13 +27,14 @@ pub struct Preview {
 pub struct Overlay<'a> {
     board: &'a Board,
     changed: BTreeMap<ElementId, (Record, Instant)>,
+    pages: BTreeMap<PageId, Page>,
     /// When the present draft started waiting.
     since: Instant,
 }
 
 impl<'a> Overlay<'a> {
     pub fn new(board: &'a Board) -> Self {
-        Self { board, changed: BTreeMap::new(), since: Instant::now() }
+        Self { board, changed: BTreeMap::new(), pages: BTreeMap::new(), since: Instant::now() }
     }
 
     /// Begins to apply a draft that has been waiting since then.
@@ -82,6 +84,20 @@ impl<'a> Overlay<'a> {
         let hidden = self.changed.keys().copied().filter(is_on_board).collect();
         let shown = self.changed.into_iter().filter(|(_, (record, _))| record.is_shown()).collect();
         Preview { hidden, shown, can_undo, can_redo }
+    }
+}
+
+impl Pages for Overlay<'_> {
+    fn page(&self, id: PageId) -> &[Touch] {
+        self.pages.get(&id).or_else(|| self.board.page(id)).map_or(&[], |page| &page.0)
+    }
+
+    fn add_page(&mut self, id: PageId, page: Page) {
+        self.pages.insert(id, page);
+    }
+
+    fn remove_page(&mut self, id: PageId) {
+        self.pages.remove(&id);
     }
 }
 

@@ -4,6 +4,7 @@ use super::{
     Binding, ElementId, Layer, Mark, Placement, Style, Text,
     changes::{Changes, Version},
     editor::Artist,
+    pages::{Page, PageId},
     record::{Components, Parts, Rank, Record},
     undo::Timeline,
 };
@@ -20,6 +21,7 @@ pub struct Board {
     records: BTreeMap<ElementId, Record>,
     /// What each person can undo.
     timelines: BTreeMap<NodeId, Timeline>,
+    pages: BTreeMap<PageId, Page>,
     /// The shown strokes and shapes, from bottom to top.
     shown: BTreeSet<Rank>,
     /// The shown pictures, from bottom to top.
@@ -80,6 +82,10 @@ impl Board {
 
     pub fn timeline(&self, person: NodeId) -> Timeline {
         self.timelines.get(&person).cloned().unwrap_or_default()
+    }
+
+    pub(super) fn page(&self, id: PageId) -> Option<&Page> {
+        self.pages.get(&id)
     }
 
     /// Adds an element, or updates it.
@@ -163,10 +169,16 @@ impl Board {
 
 /// Builds the board again if this app's elements had differed from everybody else's. Then an entity may have become
 /// another element.
-fn rebuild(restored: On<StateRestored>, elements: Query<Components>, mut board: ResMut<Board>) {
+fn rebuild(
+    restored: On<StateRestored>,
+    elements: Query<Components>,
+    pages: Query<(&PageId, &Page)>,
+    mut board: ResMut<Board>,
+) {
     if !restored.differed.is_empty() {
         let Board { timelines, .. } = std::mem::take(&mut *board);
-        *board = Board { timelines, ..Board::default() };
+        let pages = pages.iter().map(|(id, page)| (*id, page.clone())).collect();
+        *board = Board { timelines, pages, ..Board::default() };
         elements.iter().filter_map(Parts::of).for_each(|parts| board.set(&parts));
     }
 }
@@ -191,6 +203,16 @@ pub(super) fn follow_entities(app: &mut App) {
         .add_observer(|removed: On<Remove, ElementId>, elements: Query<&ElementId>, mut board: ResMut<Board>| {
             if let Ok(id) = elements.get(removed.entity) {
                 board.delete(*id);
+            }
+        })
+        .add_observer(|set: On<Insert, Page>, pages: Query<(&PageId, &Page)>, mut board: ResMut<Board>| {
+            if let Ok((id, page)) = pages.get(set.entity) {
+                board.pages.insert(*id, page.clone());
+            }
+        })
+        .add_observer(|removed: On<Remove, PageId>, pages: Query<&PageId>, mut board: ResMut<Board>| {
+            if let Ok(id) = pages.get(removed.entity) {
+                board.pages.remove(id);
             }
         })
         .add_observer(|set: On<Insert, Timeline>, people: Query<(&Artist, &Timeline)>, mut board: ResMut<Board>| {

@@ -3,17 +3,17 @@
 
 #[path = "element_tests.rs"]
 mod elements;
+#[path = "large_action_tests.rs"]
+mod large_actions;
 
 use super::*;
 use crate::board::{
     AddPicture, AddShape, AddStroke, Area, BoardPlugin, Change, Content, Level, Look, LookChange, Member, Person,
     PersonName, Place, Redo, Restack, Revise, Rewrite, ShapeKind, StackPosition, Stroke, Ties, Undo, codec,
     editor::{ELEMENTS_MAX, PEOPLE_MAX, Totals},
-    edits,
-    element::{Aspect, Elements, Property},
     history::{Chapter, HISTORY_BYTES_MAX},
     person::{Introduce, NAMES_MAX},
-    undo::{ACTION_MAX, UNDO_MAX},
+    undo::UNDO_MAX,
 };
 use bevy_quorum::{
     playtest::Rehearsal,
@@ -33,7 +33,7 @@ impl Lab {
                 *totals = fill.value.0;
                 Ok(())
             };
-            app.add_plugins(BoardPlugin).add_command(fill);
+            app.add_plugins(BoardPlugin).add_command(fill).add_command(large_actions::fill_pages);
         }))
     }
 
@@ -180,31 +180,6 @@ fn pieces_of_one_action_are_undone_together() {
     assert!(lab.board().is_empty());
     lab.redo(ADA).unwrap();
     assert_eq!(lab.shown(), [1, 2]);
-}
-
-#[test]
-fn an_action_has_a_maximum_size() {
-    let mut timeline = Timeline::default();
-    for index in 0..ACTION_MAX as u64 + 5 {
-        timeline.record(vec![edits::added(ElementId(index), LogIndex(index))], LogIndex(index), true);
-    }
-    let mut board = Everything::default();
-    assert!(timeline.undo(&mut board, LogIndex(u64::MAX)) && board.0 == 5, "{}", board.0);
-    assert!(timeline.undo(&mut board, LogIndex(u64::MAX)) && board.0 == ACTION_MAX + 5);
-}
-
-/// A board on which every element was last changed by the command with its number. Counts the changes.
-#[derive(Default)]
-struct Everything(usize);
-
-impl Elements for Everything {
-    fn property(&self, id: ElementId, _: Aspect) -> Option<(Property, LogIndex)> {
-        Some((Property::Shown(true), LogIndex(id.0)))
-    }
-
-    fn set(&mut self, _: ElementId, _: Property, _: LogIndex) {
-        self.0 += 1;
-    }
 }
 
 #[test]

@@ -9,19 +9,23 @@
 use super::{
     ElementId,
     element::{Aspect, Elements, Property},
+    pages::{PAGE_LENGTH, Page, PageId, Pages},
 };
 use bevy::prelude::Component;
-use bevy_quorum::{prelude::Portable, raft::LogIndex};
+use bevy_quorum::{prelude::Portable, raft::LogIndex, wire};
 use serde::{Deserialize, Serialize};
 
 /// The number of recent actions that a person can undo.
 pub const UNDO_MAX: usize = 200;
-/// The maximum number of elements that one action can change. Beyond that, a new action begins.
-pub const ACTION_MAX: usize = 4_000;
+/// The maximum number of changes in one action, because all peers undo them within a frame. Beyond that, a new action
+/// begins. An element of a file takes up to three: it is added, grouped and locked.
+pub const ACTION_MAX: usize = 32_000;
 /// The maximum length of the texts in all these actions, in bytes.
 const TEXTS_MAX: usize = 64 * 1024;
 /// The maximum number of changes in all these actions.
 const TOUCHED_MAX: usize = 2 * ACTION_MAX;
+/// The maximum number of entries in all these actions.
+const ENTRIES_MAX: usize = 8_000;
 
 /// What an action changed about an element, and the command that did so.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,70 +59,136 @@ impl Touch {
     }
 }
 
-/// A list of actions, each with its changes. They are stored one after another, because a person's
-/// whole history is sent with each of their commands.
+/// A part of an action.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Entry {
+    Touch(Touch),
+    Page { id: PageId, text_bytes: u32 },
+}
+
+impl Entry {
+    fn is_page(&self) -> bool {
+        matches!(self, Self::Page { .. })
+    }
+
+    fn touches<'a>(&'a self, board: &'a dyn Pages) -> &'a [Touch] {
+        match self {
+            Self::Touch(touch) => std::slice::from_ref(touch),
+            Self::Page { id, .. } => board.page(*id),
+        }
+    }
+
+    fn text_bytes(&self) -> usize {
+        match self {
+            Self::Touch(Touch { before: Property::Text(Some(text)), .. }) => text.as_str().len(),
+            Self::Touch(_) => 0,
+            Self::Page { text_bytes, .. } => *text_bytes as usize,
+        }
+    }
+}
+
+fn count_touches(entries: &[Entry]) -> usize {
+    entries.iter().map(|entry| if entry.is_page() { PAGE_LENGTH } else { 1 }).sum()
+}
+
+fn text_bytes(entries: &[Entry]) -> usize {
+    entries.iter().map(Entry::text_bytes).sum()
+}
+
+/// Returns the changes of entries that leave a history, and removes their pages.
+fn unpack(entries: &[Entry], board: &mut dyn Pages) -> Vec<Touch> {
+    let mut touches = Vec::new();
+    for entry in entries {
+        touches.extend_from_slice(entry.touches(board));
+        if let Entry::Page { id, .. } = entry {
+            board.remove_page(*id);
+        }
+    }
+    touches
+}
+
+/// A list of actions, each with its pages and then its other changes. They are stored one after another, because each
+/// of a person's commands encodes and decodes the list.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Actions {
-    touches: Vec<Touch>,
-    /// The number of touches of each action.
+    entries: Vec<Entry>,
+    /// The number of entries of each action.
     lengths: Vec<u16>,
 }
 
 impl Actions {
-    fn push(&mut self, action: impl IntoIterator<Item = Touch>) {
-        let before = self.touches.len();
-        self.touches.extend(action);
-        let length = u16::try_from(self.touches.len() - before).expect("an action has a maximum size");
+    fn push(&mut self, action: impl IntoIterator<Item = Entry>) {
+        let before = self.entries.len();
+        self.entries.extend(action);
+        let length = u16::try_from(self.entries.len() - before).expect("an action has a maximum size");
         self.lengths.push(length);
     }
 
-    /// Adds changes to the latest action. A property that changes repeatedly keeps only its first value.
+    /// Adds changes to the latest action. A property that changes repeatedly keeps only its first value, unless that is
+    /// on a page.
     fn extend_last(&mut self, mut touches: Vec<Touch>) {
+        let start = self.entries.len() - self.last().len();
         let length = self.lengths.pop().unwrap_or(0);
-        let start = self.touches.len() - usize::from(length);
         touches.retain(|touch| {
             // The board needs every erasure, to know when nobody can bring the element back.
             if touch.before.aspect() == Aspect::Shown {
                 return true;
             }
-            let earlier = self.touches[start..].iter_mut().find(|earlier| earlier.is_continued_by(touch));
+            let earlier = self.entries[start..].iter_mut().find_map(|entry| match entry {
+                Entry::Touch(earlier) if earlier.is_continued_by(touch) => Some(earlier),
+                _ => None,
+            });
             earlier.map(|earlier| earlier.writer = touch.writer).is_none()
         });
-        self.push(touches);
+        self.push(touches.into_iter().map(Entry::Touch));
         *self.lengths.last_mut().expect("an action was just added") += length;
     }
 
-    fn pop(&mut self) -> Option<Vec<Touch>> {
-        let length = usize::from(self.lengths.pop()?);
-        Some(self.touches.split_off(self.touches.len() - length))
-    }
-
-    fn remove_first(&mut self) -> Vec<Touch> {
-        let length = if self.lengths.is_empty() { 0 } else { usize::from(self.lengths.remove(0)) };
-        self.touches.drain(..length).collect()
-    }
-
-    fn text_bytes(&self) -> usize {
-        let texts = self.touches.iter().map(|touch| match &touch.before {
-            Property::Text(Some(text)) => text.as_str().len(),
-            _ => 0,
+    /// Moves the changes of the latest action to as many pages as they fill.
+    fn fill_pages(&mut self, board: &mut dyn Pages, writer: LogIndex) {
+        let paged = self.last().partition_point(Entry::is_page);
+        if self.last().len() - paged < PAGE_LENGTH {
+            return;
+        }
+        let action = self.pop().unwrap_or_default();
+        let (full, rest) = action[paged..].as_chunks::<PAGE_LENGTH>();
+        let pages = full.iter().zip(0..).map(|(entries, number)| {
+            let (id, page) = (PageId(writer, number), Page(unpack(entries, board)));
+            board.add_page(id, page);
+            Entry::Page { id, text_bytes: text_bytes(entries) as u32 }
         });
-        texts.sum()
+        self.push(action[..paged].iter().cloned().chain(pages).chain(rest.iter().cloned()));
     }
 
-    fn last_length(&self) -> Option<usize> {
-        self.lengths.last().copied().map(usize::from)
+    fn pop(&mut self) -> Option<Vec<Entry>> {
+        let length = usize::from(self.lengths.pop()?);
+        Some(self.entries.split_off(self.entries.len() - length))
     }
 
-    fn iter(&self) -> impl Iterator<Item = &[Touch]> {
-        let mut rest = self.touches.as_slice();
-        self.lengths.iter().filter_map(move |length| rest.split_off(..usize::from(*length)))
+    fn remove_first(&mut self) -> Vec<Entry> {
+        let length = if self.lengths.is_empty() { 0 } else { usize::from(self.lengths.remove(0)) };
+        self.entries.drain(..length).collect()
+    }
+
+    fn last(&self) -> &[Entry] {
+        &self.entries[self.entries.len() - self.lengths.last().copied().map_or(0, usize::from)..]
+    }
+
+    fn is_too_large(&self) -> bool {
+        self.lengths.len() > UNDO_MAX
+            || self.entries.len() > ENTRIES_MAX
+            || count_touches(&self.entries) > TOUCHED_MAX
+            || text_bytes(&self.entries) > TEXTS_MAX
+    }
+
+    fn can_flip(&self, board: &dyn Pages) -> bool {
+        self.entries.iter().rev().flat_map(|entry| entry.touches(board)).any(|touch| touch.reverse(board).is_some())
     }
 }
 
 /// What one person can undo and redo.
 #[derive(Component, Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Portable)]
-#[portable(version = 1, migrate = begin_again)]
+#[portable(version = 2, migrate = Timeline::without_pages)]
 pub struct Timeline {
     done: Actions,
     undone: Actions,
@@ -126,30 +196,28 @@ pub struct Timeline {
     last: LogIndex,
 }
 
-/// Version 0 knew only strokes that were drawn or erased. Such a history isn't worth converting.
-fn begin_again(version: u16, _: &[u8]) -> Option<Timeline> {
-    (version == 0).then(Timeline::default)
-}
-
 impl Timeline {
     /// Records what the command at `writer` changed. If `continued`, it joins the previous action. Returns what can no
     /// longer be undone or redone.
-    pub fn record(&mut self, touches: Vec<Touch>, writer: LogIndex, continued: bool) -> Vec<Touch> {
+    pub fn record(
+        &mut self,
+        touches: Vec<Touch>,
+        board: &mut dyn Pages,
+        writer: LogIndex,
+        continued: bool,
+    ) -> Vec<Touch> {
         self.last = writer;
-        let mut forgotten = std::mem::take(&mut self.undone).touches;
-        let fits = |length: usize| length + touches.len() <= ACTION_MAX;
-        if continued && self.done.last_length().is_some_and(fits) {
+        let mut forgotten = std::mem::take(&mut self.undone).entries;
+        if continued && count_touches(self.done.last()) + touches.len() <= ACTION_MAX {
             self.done.extend_last(touches);
         } else {
-            self.done.push(touches);
+            self.done.push(touches.into_iter().map(Entry::Touch));
         }
-        while self.done.lengths.len() > UNDO_MAX
-            || self.done.touches.len() > TOUCHED_MAX
-            || self.done.text_bytes() > TEXTS_MAX
-        {
+        while self.done.is_too_large() {
             forgotten.extend(self.done.remove_first());
         }
-        forgotten
+        self.done.fill_pages(board, writer);
+        unpack(&forgotten, board)
     }
 
     /// Returns the person's last command.
@@ -157,48 +225,62 @@ impl Timeline {
         self.last
     }
 
-    /// Returns everything that could be undone or redone.
-    pub fn touches(&self) -> Vec<Touch> {
-        [&self.done.touches[..], &self.undone.touches].concat()
+    pub fn count_pages(&self) -> usize {
+        self.done.entries.iter().chain(&self.undone.entries).filter(|entry| entry.is_page()).count()
+    }
+
+    /// Forgets all actions, and returns their changes.
+    pub fn clear(&mut self, board: &mut dyn Pages) -> Vec<Touch> {
+        unpack(&[&mut self.done, &mut self.undone].map(|actions| std::mem::take(actions).entries).concat(), board)
     }
 
     /// Undoes the latest action that can be undone. Returns `false` if there is none.
-    pub fn undo(&mut self, elements: &mut dyn Elements, writer: LogIndex) -> bool {
+    pub fn undo(&mut self, board: &mut dyn Pages, writer: LogIndex) -> bool {
         self.last = writer;
-        flip_latest(&mut self.done, &mut self.undone, elements)
+        flip_latest(&mut self.done, &mut self.undone, board, writer)
     }
 
     /// Redoes the latest undone action. Returns `false` if there is none.
-    pub fn redo(&mut self, elements: &mut dyn Elements, writer: LogIndex) -> bool {
+    pub fn redo(&mut self, board: &mut dyn Pages, writer: LogIndex) -> bool {
         self.last = writer;
-        flip_latest(&mut self.undone, &mut self.done, elements)
+        flip_latest(&mut self.undone, &mut self.done, board, writer)
     }
 
-    pub fn can_undo(&self, elements: &dyn Elements) -> bool {
-        self.done.iter().any(|action| can_flip(action, elements))
+    pub fn can_undo(&self, board: &dyn Pages) -> bool {
+        self.done.can_flip(board)
     }
 
-    pub fn can_redo(&self, elements: &dyn Elements) -> bool {
-        self.undone.iter().any(|action| can_flip(action, elements))
+    pub fn can_redo(&self, board: &dyn Pages) -> bool {
+        self.undone.can_flip(board)
     }
-}
 
-fn can_flip(action: &[Touch], elements: &dyn Elements) -> bool {
-    action.iter().any(|touch| touch.reverse(elements).is_some())
+    fn without_pages(version: u16, bytes: &[u8]) -> Option<Self> {
+        // Version 0 knew only strokes that were drawn or erased. Such a history isn't worth converting.
+        if version == 0 {
+            return Some(Self::default());
+        }
+        let (done, undone, last) = wire::decode(bytes, bytes.len()).ok().filter(|_| version == 1)?;
+        let actions = |(touches, lengths): (Vec<Touch>, _)| Actions {
+            entries: touches.into_iter().map(Entry::Touch).collect(),
+            lengths,
+        };
+        Some(Self { done: actions(done), undone: actions(undone), last })
+    }
 }
 
 /// Takes back the latest action of which something is left to restore. Its reverse can be taken back, too.
-fn flip_latest(from: &mut Actions, to: &mut Actions, elements: &mut dyn Elements) -> bool {
+fn flip_latest(from: &mut Actions, to: &mut Actions, board: &mut dyn Pages, writer: LogIndex) -> bool {
     while let Some(action) = from.pop() {
         let mut flipped = Vec::new();
-        for touch in action {
-            if let Some(reverse) = touch.reverse(elements) {
-                elements.set(touch.id, touch.before.clone(), touch.before_writer);
-                flipped.push(reverse);
+        for touch in unpack(&action, board) {
+            if let Some(reverse) = touch.reverse(board) {
+                board.set(touch.id, touch.before, touch.before_writer);
+                flipped.push(Entry::Touch(reverse));
             }
         }
         if !flipped.is_empty() {
             to.push(flipped);
+            to.fill_pages(board, writer);
             return true;
         }
     }

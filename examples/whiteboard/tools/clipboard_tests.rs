@@ -3,7 +3,7 @@
 
 use super::*;
 use crate::{
-    board::{Area, Board, BoardPlugin, Drawn, ElementId, Look, ShapeKind},
+    board::{Area, Board, BoardPlugin, Change, Drawn, ElementId, Look, Place, Revise, ShapeKind},
     canvas::Shown,
     draw_queue::{DrawQueue, draw_next},
     tools::copies::Attachments,
@@ -41,6 +41,9 @@ impl Desk {
             self.0.run_for(Duration::from_millis(100));
         }
         self.0.run_for(Duration::from_secs(1));
+        while !self.world().resource::<Drafts>().is_empty() {
+            self.0.run_for(Duration::from_millis(100));
+        }
         let shown = Shown::default();
         let mut elements = shown.elements(self.world().resource());
         elements.sort_by_key(|(_, record)| record.level);
@@ -58,7 +61,13 @@ impl Desk {
     }
 
     fn undo(&mut self) -> Vec<&'static str> {
-        self.0.room(self.1).propose(&crate::board::Undo).unwrap();
+        self.propose(Drafts::undo)
+    }
+
+    fn propose(&mut self, propose: impl FnOnce(&mut Drafts, &Room) -> Result<(), ProposeError>) -> Vec<&'static str> {
+        self.world().resource_scope(|world, mut drafts: Mut<Drafts>| {
+            propose(&mut drafts, world.query::<&Room>().single(world).unwrap()).unwrap();
+        });
         self.stack()
     }
 
@@ -97,6 +106,38 @@ fn an_opened_file_keeps_its_order_and_is_one_undo_step() {
     assert_eq!((stack.len(), stack[2]), (213, "picture"));
     assert_eq!(desk.undo(), ["ellipse"]);
     assert!(desk.undo().is_empty(), "earlier steps can still be undone");
+}
+
+#[test]
+fn opening_moving_and_erasing_ten_thousand_elements_are_one_step_each() {
+    let mut desk = Desk::new();
+    let digest = |desk: &mut Desk| desk.world().resource::<Board>().digest();
+    let empty = digest(&mut desk);
+    assert_eq!(desk.open(vec![ellipse(); 10_000]).len(), 10_000);
+    let (opened, area) = (digest(&mut desk), Area { x: 80, ..ellipse().drawn.area });
+    let ids: Vec<_> = desk.world().resource::<Board>().shown().map(|(id, _)| id).collect();
+    desk.propose(|drafts, room| drafts.edit(room, Place::all(ids.iter().map(|id| (*id, area)))));
+    let moved = digest(&mut desk);
+    desk.propose(|drafts, room| drafts.edit(room, Revise::all(ids, Change::Erase)));
+    for expected in [moved, opened, empty] {
+        desk.undo();
+        assert_eq!(digest(&mut desk), expected);
+    }
+    for expected in [opened, moved, empty] {
+        desk.propose(Drafts::redo);
+        assert_eq!(digest(&mut desk), expected);
+    }
+}
+
+#[test]
+fn undo_stops_a_file_that_is_still_being_added() {
+    let mut desk = Desk::new();
+    desk.open(vec![ellipse()]);
+    desk.world().resource_mut::<DrawQueue>().add_file(vec![ellipse(); 1_000]);
+    while desk.world().resource::<Drafts>().is_empty() {
+        desk.world().run_system_once(draw_next).unwrap();
+    }
+    assert_eq!(desk.undo(), ["ellipse"]);
 }
 
 #[test]
