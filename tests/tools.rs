@@ -116,17 +116,33 @@ fn a_tour_of_all_tools_leaves_the_expected_drawing() {
     assert!(drawing == tour["drawing"], "the tour has left {drawing}");
 }
 
+/// Opens `diagram.excalidraw`, drags its right box down, and undoes both.
+fn move_a_box_of_a_diagram(ada: &Person) {
+    ada.press("ctrl+o");
+    let opened = ada.sees(&[("arrow", 4), ("rectangle", 2), ("text", 1)]);
+    ada.press("v");
+    ada.follow("hold 850 350 850 450");
+    ada.sees_ink("the new elbow of an arrow", 648..652, 350);
+    ada.follow("release");
+    ada.sees_change(&opened);
+    ada.sees_ink("the label on its arrow", 630..645, 372);
+    ada.press("ctrl+z ctrl+z");
+    ada.sees(&[]);
+}
+
 #[test]
 fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
     let Some(screen) = screen() else { return };
     let lab = Lab::new();
     let (drawing, dialog) = (lab.path("drawing.excalidraw"), lab.path("programs/zenity"));
     let ellipse = r##"{"type":"ellipse","x":300,"y":500,"width":90,"height":60,"strokeColor":"#e03131"}"##;
-    fs::write(&drawing, format!(r#"{{"type":"excalidraw","elements":[{ellipse}]}}"#)).unwrap();
     fs::create_dir(lab.path("programs")).unwrap();
     fs::write(&dialog, format!("#!/bin/sh\necho '{}'\n", drawing.display())).unwrap();
     fs::set_permissions(&dialog, fs::Permissions::from_mode(0o755)).unwrap();
     let ada = Person::sit_down(&screen, &lab, None);
+    fs::write(&drawing, include_str!("support/diagram.excalidraw")).unwrap();
+    move_a_box_of_a_diagram(&ada);
+    fs::write(&drawing, format!(r#"{{"type":"excalidraw","elements":[{ellipse}]}}"#)).unwrap();
     for end_drag in [DraggedFile::leave, DraggedFile::release] {
         let file = DraggedFile::hold(&screen, &drawing);
         ada.sees_pixel("a frame around the board", (7, 400), [84, 80, 201]);

@@ -43,8 +43,7 @@ const PLACE = ["x", "y", "width", "height", "angle", "points", "pressures"];
 
 /** Returns these fields of an element, with rounded numbers. By default, those that have to stay the same. */
 function fields(element, names) {
-    const isBent = element.type === "arrow" && element.points.length > 2;
-    const isKept = (name) => !CHANGING.includes(name) && (isBent || !PLACE.includes(name));
+    const isKept = (name) => !CHANGING.includes(name) && !PLACE.includes(name);
     const kept = (names ?? Object.keys(element).filter(isKept)).map((name) => [name, element[name] ?? null]);
     return JSON.parse(JSON.stringify(Object.fromEntries(kept)), (_, value) => (typeof value === "number" ? Math.round(value) : value));
 }
@@ -103,5 +102,10 @@ test("a file that the whiteboard opens and saves keeps every field", async () =>
         assert.ok(saved, `${element.type} ${element.id} is missing`);
         const expected = fields(element);
         assert.deepEqual(fields(saved, Object.keys(expected)), expected);
+        if (element.type === "arrow" && element.points.length > 2) {
+            // Saved points are relative to the first one, which Excalidraw's own needn't be.
+            const onBoard = ({ x, y, points }) => points.map((point) => [x + point[0], y + point[1]]);
+            assert.deepEqual(onBoard(saved), onBoard(element));
+        }
     }
 });

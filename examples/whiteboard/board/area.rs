@@ -104,6 +104,17 @@ impl Area {
         (corner, corner + Vec2::new(self.width as f32, self.height as f32) / STEPS_PER_PX)
     }
 
+    /// Returns both corners in pixels, after the area is turned. They are the ends of a line.
+    pub fn ends(self) -> [Vec2; 2] {
+        <[Vec2; 2]>::from(self.corners()).map(|corner| self.turn_point(corner))
+    }
+
+    /// Returns the area with the same turn and other [ends](Self::ends). Returns `None` if it isn't on the board.
+    pub fn with_ends(self, [from, to]: [Vec2; 2]) -> Option<Self> {
+        let turned = Self { turn: self.turn, ..Self::between(from, to)? };
+        Some(Self { turn: self.turn, ..Self::between(turned.turn_back(from), turned.turn_back(to))? })
+    }
+
     /// Converts to pixels, without the turn.
     pub fn px(self) -> Rect {
         let (from, to) = self.corners();
@@ -132,7 +143,7 @@ impl Area {
 }
 
 /// Moves a coordinate from one range to the same place in another one. Ranges have a start and a length.
-fn map(at: i32, (from, length): (i32, i32), (to, new_length): (i32, i32)) -> i32 {
+pub(super) fn map(at: i32, (from, length): (i32, i32), (to, new_length): (i32, i32)) -> i32 {
     let offset = i64::from(at) - i64::from(from);
     let offset = if length == new_length || length == 0 {
         offset

@@ -1,12 +1,12 @@
 //! The commands that add elements or take back actions, and the handlers of all commands.
 
 use super::{
-    AddPicture, Area, Content, ElementId, KeepFields, Look, ShapeKind, Stroke,
+    AddPicture, Area, Content, ElementId, KeepFields, Look, Route, ShapeKind, Stroke,
     editor::{BoardParams, Editor},
     edits::Edit,
 };
 use bevy::prelude::*;
-use bevy_quorum::prelude::*;
+use bevy_quorum::{prelude::*, wire};
 use serde::{Deserialize, Serialize};
 
 /// Draws a stroke on top of everything else.
@@ -39,7 +39,7 @@ impl AddStroke {
 
 /// Adds a shape or a text on top of everything else.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
-#[portable(name = "shape_add")]
+#[portable(name = "shape_add", version = 1, migrate = AddShape::without_route)]
 pub struct AddShape {
     pub id: ElementId,
     pub continued: bool,
@@ -48,6 +48,14 @@ pub struct AddShape {
     pub look: Look,
     /// What a text says, or what is written inside a shape.
     pub text: Option<Content>,
+    pub route: Option<Box<Route>>,
+}
+
+impl AddShape {
+    fn without_route(version: u16, bytes: &[u8]) -> Option<Self> {
+        let (id, continued, kind, area, look, text) = wire::decode(bytes, bytes.len()).ok().filter(|_| version == 0)?;
+        Some(Self { id, continued, kind, area, look, text, route: None })
+    }
 }
 
 /// Undoes the author's latest action that can be undone.

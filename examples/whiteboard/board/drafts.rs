@@ -48,7 +48,7 @@ impl Drafts {
     pub fn add(&mut self, room: &Room, id: ElementId, drawn: &Drawn, continued: bool) -> Result<(), ProposeError> {
         if let Kind::Shape(kind) = drawn.kind {
             let Drawn { area, look, ref text, .. } = *drawn;
-            let add = AddShape { id, continued, kind, area, look, text: text.clone() };
+            let add = AddShape { id, continued, kind, area, look, text: text.clone(), route: drawn.route.clone() };
             self.wait(propose(room, &add)?, Action::Shape(Arc::new(add)));
             return Ok(());
         }

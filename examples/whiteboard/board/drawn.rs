@@ -1,7 +1,7 @@
 //! What an element looks like, computed from its original and from what people changed about it.
 
 use super::{
-    Area, Content, Ink, Look, Picture, Pressure, Shape, ShapeKind, Stroke, StrokeError, codec,
+    Area, Content, Ink, Look, Picture, Pressure, Route, Shape, ShapeKind, Stroke, StrokeError, codec,
     cost::{COST_MAX, fill_cost, line_cost},
     stroke::{COORDINATE_MAX, Point, STEPS_PER_PX},
     text::LINE_HEIGHT,
@@ -89,6 +89,8 @@ pub struct Drawn {
     pub line: Arc<Stroke>,
     /// What a text says, what is written inside a shape, or the name of a frame.
     pub text: Option<Content>,
+    /// The bends and heads of an arrow, unless it is a plain one.
+    pub route: Option<Box<Route>>,
 }
 
 impl Drawn {
@@ -108,9 +110,9 @@ impl Drawn {
                 }
                 Ok(drawn)
             }
-            Origin::Shape(Shape { kind, .. }) => {
+            Origin::Shape(Shape { kind, route, .. }) => {
                 let (area, look) = area.zip(look).ok_or(StrokeError::Malformed("a shape without a place"))?;
-                Self::shape(*kind, area, look, text.cloned())
+                Self::shape(*kind, area, look, text.cloned())?.along(route.clone())
             }
             Origin::Picture(picture) => Self::picture(area.unwrap_or(picture.area), look.unwrap_or(Look::PICTURE)),
         }
@@ -121,17 +123,33 @@ impl Drawn {
             return Err(StrokeError::Malformed("a line with text, or a text without any"));
         }
         let look = Look { fill: look.fill.filter(|_| kind.is_closed()), ..look };
-        Ok(Self { kind: Kind::Shape(kind), area, look, line: Arc::new(kind.outline(area, &look)?), text })
+        Ok(Self { kind: Kind::Shape(kind), area, look, line: Arc::new(kind.outline(area, &look)?), text, route: None })
+    }
+
+    /// Returns the same arrow with a route, if there is one.
+    pub fn along(self, route: Option<Box<Route>>) -> Result<Self, StrokeError> {
+        let Some(route) = route else { return Ok(self) };
+        if self.kind != Kind::Shape(ShapeKind::Arrow) || !route.is_valid() {
+            return Err(StrokeError::Malformed("an invalid route, or a route without an arrow"));
+        }
+        Ok(Self { line: Arc::new(route.outline(self.area, &self.look)?), route: Some(route), ..self })
     }
 
     pub fn picture(area: Area, look: Look) -> Result<Self, StrokeError> {
-        Ok(Self { kind: Kind::Picture, area, look, line: Arc::new(frame(area)?), text: None })
+        Ok(Self { kind: Kind::Picture, area, look, line: Arc::new(frame(area)?), text: None, route: None })
     }
 
     /// Returns an opaque stroke that isn't on the board yet.
     pub fn stroke(line: Stroke) -> Self {
         let look = Look::plain(line.color(), line.width_steps());
-        Self { kind: Kind::Stroke, area: Area::around(line.grid()), look, line: Arc::new(line), text: None }
+        Self {
+            kind: Kind::Stroke,
+            area: Area::around(line.grid()),
+            look,
+            line: Arc::new(line),
+            text: None,
+            route: None,
+        }
     }
 
     /// Returns the same element with another opacity, in percent.
@@ -166,7 +184,10 @@ impl Drawn {
     pub fn placed(&self, area: Area) -> Result<Self, StrokeError> {
         let line = match self.kind {
             Kind::Stroke => self.line.moved(self.area, area)?,
-            Kind::Shape(kind) => kind.outline(area, &self.look)?,
+            Kind::Shape(kind) => match &self.route {
+                Some(route) => route.outline(area, &self.look)?,
+                None => kind.outline(area, &self.look)?,
+            },
             Kind::Picture => frame(area)?,
         };
         Ok(Self { area, line: Arc::new(line), ..self.clone() })
@@ -175,7 +196,7 @@ impl Drawn {
     /// Returns the same element with other colours or another width.
     pub fn styled(&self, look: Look) -> Result<Self, StrokeError> {
         match self.kind {
-            Kind::Shape(kind) => Self::shape(kind, self.area, look, self.text.clone()),
+            Kind::Shape(kind) => Self::shape(kind, self.area, look, self.text.clone())?.along(self.route.clone()),
             Kind::Stroke => Ok(Self { look, line: Arc::new(self.line.with_look(&look)?), ..self.clone() }),
             Kind::Picture => Ok(Self { look, ..self.clone() }),
         }
@@ -202,9 +223,14 @@ impl Drawn {
     /// Returns a rectangle around the element, with the width of its line and space for a frame's name.
     pub fn bounds(&self) -> Rect {
         let name = if self.is_frame() && self.text.is_some() { LINE_HEIGHT * self.look.text_px() } else { 0.0 };
-        // An arrow's head reaches beyond its area.
+        // An arrow's heads and bends reach beyond its area.
         let arrow = (self.kind == Kind::Shape(ShapeKind::Arrow)).then(|| self.points()).into_iter().flatten();
         arrow.fold(self.area.bounds(), |bounds, point| bounds.union_point(point)).inflate(self.line.reach() + name)
+    }
+
+    /// Returns where the label of an arrow belongs if the arrow has this area, in pixels.
+    pub fn middle_in(&self, area: Area) -> Vec2 {
+        self.route.as_ref().map_or(area.px().center(), |route| area.turn_point(route.middle_in(area).px().into()))
     }
 
     pub fn is_frame(&self) -> bool {
@@ -219,7 +245,7 @@ impl Drawn {
     /// Returns the same element with another text. Returns `None` if it can't say that.
     pub fn saying(&self, text: Option<Content>) -> Option<Self> {
         let Kind::Shape(kind) = self.kind else { return None };
-        Self::shape(kind, self.area, self.look, text).ok()
+        Self::shape(kind, self.area, self.look, text).ok()?.along(self.route.clone()).ok()
     }
 
     /// Returns whether the whole area belongs to the element, and not only its line.

@@ -154,9 +154,9 @@ impl<'w, 's> Editor<'w, 's> {
     /// Adds a shape on top.
     pub fn add_shape(&mut self, add: &AddShape) -> Result<(), Reject> {
         let (author, index) = (self.author, self.index);
-        let shape = Shape { author, index, kind: add.kind };
-        let is_valid = add.area.is_valid();
-        let drawn = is_valid.then(|| Drawn::shape(add.kind, add.area, add.look, add.text.clone()).ok()).flatten();
+        let shape = Shape { author, index, kind: add.kind, route: add.route.clone() };
+        let appearance = Appearance { area: Some(add.area), look: Some(add.look), text: add.text.as_ref() };
+        let drawn = add.area.is_valid().then(|| Drawn::new(Origin::Shape(&shape), appearance).ok()).flatten();
         let drawn = drawn.filter(Drawn::is_affordable).or_reject("the board can't show this shape")?;
         let cost = drawn.cost();
         let placement = Placement { area: add.area, writer: index };

@@ -1,7 +1,9 @@
 //! Tests of the commands that change elements. Many are about two people who change one element at once.
 
 use super::*;
+use crate::board::{Bends, Point, Route, Shape, route::ROUTE_POINTS_MAX};
 use crate::board::{FileFields, KeepFields, Picture, Placement};
+use bevy_quorum::wire;
 
 const LOOK: Look = Look::plain([1, 2, 3], 16);
 
@@ -12,7 +14,7 @@ fn area(x: i32, y: i32) -> Area {
 impl Lab {
     fn add_shape(&mut self, who: NodeId, id: u64) -> Result<(), String> {
         let (id, kind, area) = (ElementId(id), ShapeKind::Rectangle, area(0, 0));
-        self.play(who, &AddShape { id, continued: false, kind, area, look: LOOK, text: None })
+        self.play(who, &AddShape { id, continued: false, kind, area, look: LOOK, text: None, route: None })
     }
 
     fn place(&mut self, who: NodeId, id: u64, area: Area) -> Result<(), String> {
@@ -138,7 +140,15 @@ fn places_and_looks_that_nobody_can_draw_are_refused() {
     assert_eq!(lab.restyle(BOB, 2, LookChange::Width(u16::MAX)), refusal);
     let off = Area { x: edge, ..area(0, 0) };
     let look = LOOK;
-    let add = AddShape { id: ElementId(3), continued: false, kind: ShapeKind::Ellipse, area: off, look, text: None };
+    let add = AddShape {
+        id: ElementId(3),
+        continued: false,
+        kind: ShapeKind::Ellipse,
+        area: off,
+        look,
+        text: None,
+        route: None,
+    };
     assert_eq!(lab.play(BOB, &add), refused("the board can't show this shape"));
     assert_eq!(lab.board().digest(), before);
 }
@@ -163,7 +173,8 @@ fn the_later_of_two_texts_holds() {
     let mut lab = Lab::new();
     let (id, text) = (ElementId(1), |text| Content::tidied(text).unwrap());
     let look = LOOK;
-    let add = |text| AddShape { id, continued: false, kind: ShapeKind::Text, area: area(0, 0), look, text };
+    let add =
+        |text| AddShape { id, continued: false, kind: ShapeKind::Text, area: area(0, 0), look, text, route: None };
     assert_eq!(lab.play(ADA, &add(None)), refused("the board can't show this shape"));
     lab.play(ADA, &add(Some(text("Hello")))).unwrap();
     let rewrite = |new, x| Rewrite::new(id, Some(text(new)), area(x, 0));
@@ -257,4 +268,29 @@ fn writing_keeps_a_move_that_its_author_has_not_seen() {
         lab.play(ADA, &Rewrite { seen: Some(seen), ..grow.clone() }).unwrap();
         assert_eq!(lab.drawn(1).0, Area { height: 600, ..moved });
     }
+}
+
+#[test]
+fn malformed_routes_are_refused() {
+    let mut lab = Lab::new();
+    let mut add = |kind, x, count| {
+        let route =
+            Route { points: vec![Point { x, y: 0 }; count], bends: Bends::Curved, heads: [true; 2], gaps_px: [0; 2] };
+        let (id, route) = (ElementId::random(), Some(route.into()));
+        lab.play(ADA, &AddShape { id, continued: false, kind, area: area(0, 0), look: LOOK, text: None, route })
+    };
+    assert_eq!(add(ShapeKind::Arrow, 0, ROUTE_POINTS_MAX), Ok(()));
+    assert_eq!(add(ShapeKind::Ellipse, 0, 2), refused("the board can't show this shape"));
+    for (x, count) in [(0, 0), (0, 1), (0, ROUTE_POINTS_MAX + 1), (i32::MIN, 2)] {
+        assert_eq!(add(ShapeKind::Arrow, x, count), refused("the board can't show this shape"));
+    }
+}
+
+#[test]
+fn stored_shapes_without_routes_can_be_read() {
+    let (id, index, kind, area) = (ElementId(1), LogIndex(2), ShapeKind::Arrow, area(0, 0));
+    let shape = Shape::migrate(0, &wire::encode(&(ADA, index, kind)).unwrap());
+    assert_eq!(shape, Some(Shape { author: ADA, index, kind, route: None }));
+    let add = AddShape::migrate(0, &wire::encode(&(id, true, kind, area, LOOK, None::<Content>)).unwrap());
+    assert_eq!(add, Some(AddShape { id, continued: true, kind, area, look: LOOK, text: None, route: None }));
 }

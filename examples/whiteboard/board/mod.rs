@@ -22,6 +22,7 @@ mod pressure;
 mod preview;
 mod record;
 mod rice;
+mod route;
 mod shape;
 pub mod simplify;
 mod state;
@@ -50,7 +51,8 @@ pub use picture::{AddPicture, Picture};
 pub use pressure::Pressure;
 pub use preview::Preview;
 pub use record::{Rank, Record};
-pub use shape::{Shape, ShapeKind, bent_arrow, bent_line, double_arrow};
+pub use route::{Bends, GAP_MAX_PX, Route};
+pub use shape::{Shape, ShapeKind, shaft};
 pub use state::Board;
 #[cfg(test)]
 pub use stroke::COORDINATE_MAX;

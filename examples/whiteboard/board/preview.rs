@@ -50,7 +50,7 @@ impl<'a> Overlay<'a> {
 
     /// Returns `false` if the element exists already.
     pub fn add_shape(&mut self, add: &AddShape, author: NodeId, index: LogIndex) -> bool {
-        let shape = Shape { author, index, kind: add.kind };
+        let shape = Shape { author, index, kind: add.kind, route: add.route.clone() };
         self.add(add.id, Origin::Shape(&shape), Some(add), Some(add.look), index)
     }
 

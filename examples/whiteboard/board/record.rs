@@ -104,6 +104,9 @@ impl Record {
         if area.is_some() || look.is_some() {
             hasher.update(format!("{area:?} {look:?} {text:?}").as_bytes());
         }
+        if let Some(route) = &drawn.route {
+            hasher.update(format!("{route:?}").as_bytes());
+        }
         let ties = binding.map(|binding| binding.ties).unwrap_or_default();
         if ties != Ties::default() {
             hasher.update(format!("{ties:?}").as_bytes());

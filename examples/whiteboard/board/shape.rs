@@ -4,12 +4,13 @@
 //! outlines, too, so only integers are involved.
 
 use super::{
-    Area, Look, Stroke, StrokeError,
+    Area, Look, Route, Stroke, StrokeError,
     stroke::{COORDINATE_MAX, Point, STEPS_PER_PX},
 };
 use bevy::prelude::*;
-use bevy_quorum::{prelude::*, raft::LogIndex};
+use bevy_quorum::{prelude::*, raft::LogIndex, wire};
 use serde::{Deserialize, Serialize};
+use std::ops::RangeInclusive;
 
 /// The largest radius of a rectangle's corners, in grid steps.
 const CORNER_MAX: i32 = 32 * STEPS_PER_PX as i32;
@@ -21,13 +22,22 @@ const QUARTER: [i64; 13] = [16419, 16279, 15860, 15169, 14219, 13026, 11610, 999
 const RADIUS: i64 = 1 << 14;
 
 /// A shape, which never becomes another one. Its place and colours are in components of their own.
-#[derive(Component, Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Portable)]
+#[derive(Component, Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Portable)]
 #[component(immutable)]
+#[portable(version = 1, migrate = Shape::without_route)]
 pub struct Shape {
     pub author: NodeId,
     /// The log index of the command that added it.
     pub index: LogIndex,
     pub kind: ShapeKind,
+    pub route: Option<Box<Route>>,
+}
+
+impl Shape {
+    fn without_route(version: u16, bytes: &[u8]) -> Option<Self> {
+        let (author, index, kind) = wire::decode(bytes, bytes.len()).ok().filter(|_| version == 0)?;
+        Some(Self { author, index, kind, route: None })
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -63,24 +73,28 @@ impl ShapeKind {
     pub fn outline(self, area: Area, look: &Look) -> Result<Stroke, StrokeError> {
         let from = Point { x: area.x, y: area.y };
         let to = Point { x: area.x + area.width, y: area.y + area.height };
-        let mut points = match self {
+        let points = match self {
             Self::Rectangle => rectangle(area.upright(), look.has_sharp_corners),
             Self::Frame => rectangle(area.upright(), true),
             Self::Ellipse => ellipse(area.upright()),
             Self::Diamond => diamond(area.upright()),
             Self::Line => vec![from, to],
-            Self::Arrow => arrow(from, to, look.width),
+            Self::Arrow => with_head(vec![from, to], &[from, to], look.width),
             // This line isn't drawn.
             Self::Text => vec![from, to],
         };
-        for point in &mut points {
-            // A line can pass slightly outside an area at the edge of the board.
-            point.x = point.x.clamp(-COORDINATE_MAX, COORDINATE_MAX);
-            point.y = point.y.clamp(-COORDINATE_MAX, COORDINATE_MAX);
-        }
-        points.dedup();
-        Stroke::from_grid(look.color, look.width, points, Vec::new())
+        line_through(points, look)
     }
+}
+
+pub(super) fn line_through(mut points: Vec<Point>, look: &Look) -> Result<Stroke, StrokeError> {
+    for point in &mut points {
+        // A line can pass slightly outside an area at the edge of the board.
+        point.x = point.x.clamp(-COORDINATE_MAX, COORDINATE_MAX);
+        point.y = point.y.clamp(-COORDINATE_MAX, COORDINATE_MAX);
+    }
+    points.dedup();
+    Stroke::from_grid(look.color, look.width, points, Vec::new())
 }
 
 fn rectangle(Area { x, y, width, height, .. }: Area, has_sharp_corners: bool) -> Vec<Point> {
@@ -128,31 +142,29 @@ fn diamond(Area { x, y, width, height, .. }: Area) -> Vec<Point> {
     with_sharp_corners(start, &corners, start)
 }
 
-fn arrow(from: Point, tip: Point, width: u16) -> Vec<Point> {
-    let length = length(from, tip);
-    let [side, other] = arrow_head(from, tip, length, width);
-    with_sharp_corners(from, &[tip, side, tip], other)
-}
-
-/// Returns a line with sharp corners that ends as an arrow. It must have at least two points.
-pub fn bent_arrow(points: &[Point], width: u16) -> Vec<Point> {
-    let [from, .., before, tip] = *points else { return arrow(points[0], points[points.len() - 1], width) };
+/// Adds a head to the end of a line. Its size depends on the length of the arrow, which runs through `points`.
+pub(super) fn with_head(mut line: Vec<Point>, points: &[Point], width: u16) -> Vec<Point> {
+    let [.., before, tip] = line[..] else { return line };
     let whole = points.windows(2).map(|ends| length(ends[0], ends[1])).sum();
     let [side, other] = arrow_head(before, tip, whole, width);
-    with_sharp_corners(from, &[&points[1..], &[side, tip]].concat(), other)
+    line.truncate(line.len() - 2);
+    line.extend(with_sharp_corners(before, &[tip, side, tip], other));
+    line
 }
 
-/// Returns the same with a head at both ends.
-pub fn double_arrow(points: &[Point], width: u16) -> Vec<Point> {
-    let (start, tip) = (points[0], points[points.len() - 1]);
-    let whole = points.windows(2).map(|ends| length(ends[0], ends[1])).sum();
-    let [first, second] = arrow_head(points[1], start, whole, width);
-    let [side, other] = arrow_head(points[points.len() - 2], tip, whole, width);
-    with_sharp_corners(first, &[&[start, second], points, &[side, tip]].concat(), other)
+/// Returns which points of an arrow's line lie between its heads.
+pub fn shaft(line: &[Point]) -> RangeInclusive<usize> {
+    // A line passes the tip of a head twice, this many points from its end.
+    const INNER: usize = 8;
+    const OUTER: usize = 2;
+    let last = line.len() - 1;
+    let end = if last > INNER && line[last - INNER] == line[last - OUTER] { last - INNER } else { last };
+    let start = if end > INNER && line[INNER] == line[OUTER] { INNER } else { 0 };
+    start..=end
 }
 
 /// Returns a line with sharp corners. It must have at least two points.
-pub fn bent_line(points: &[Point]) -> Vec<Point> {
+pub(super) fn bent_line(points: &[Point]) -> Vec<Point> {
     with_sharp_corners(points[0], &points[1..points.len() - 1], points[points.len() - 1])
 }
 

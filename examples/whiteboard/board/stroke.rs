@@ -26,7 +26,7 @@ pub const ENCODED_BYTES_MAX: usize = bevy_quorum::raft::COMMAND_BYTES_MAX - 96;
 pub type Rgb = [u8; 3];
 
 /// A position on the board, in grid steps. `y` grows downwards.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Point {
     pub x: i32,
     pub y: i32,

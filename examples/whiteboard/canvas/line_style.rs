@@ -7,6 +7,7 @@ use super::{
 use crate::board::{
     DASHES_MAX, LineStyle, Look, Pressure, SKETCH_POINTS_MAX, ShapeKind, Stroke, path,
     path::{Curve, Segment},
+    shaft,
 };
 use bevy::math::Vec2;
 
@@ -19,8 +20,6 @@ const STRAY: f32 = 0.006;
 const STRAY_MAX_PX: f32 = 1.8;
 /// The number of straight pieces per curve in a hand-drawn line.
 const PIECES_PER_CURVE: u16 = 4;
-/// The number of the point at the tip of an arrow's line.
-const ARROW_TIP: usize = 2;
 /// The number of times that a hand-drawn line changes its direction.
 const WAVES: f32 = 14.0;
 
@@ -45,10 +44,11 @@ pub fn parts(kind: ShapeKind, line: &Stroke, look: &Look) -> Vec<Part> {
     let dashed = |points: &[(f32, f32)]| Part { points: points.to_vec(), dashes: pattern(points, look) };
     let parts = attempts.iter().flat_map(|points| match kind {
         ShapeKind::Arrow => {
-            // Its head isn't dashed, so that one sees where it points.
-            let (from, tip) = (points[0], line.points().nth(ARROW_TIP).unwrap_or(points[points.len() - 1]));
-            let head = line.points().skip(ARROW_TIP).collect();
-            vec![dashed(&[from, tip]), Part { points: head, dashes: None }]
+            // Its heads aren't dashed, so that one sees where it points.
+            let (shaft, points) = (shaft(line.grid()), line.points().collect::<Vec<_>>());
+            let heads = [&points[..=*shaft.start()], &points[*shaft.end()..]].into_iter().filter(|head| head.len() > 1);
+            let heads = heads.map(|head| Part { points: head.to_vec(), dashes: None });
+            [dashed(&points[shaft])].into_iter().chain(heads).collect()
         }
         _ => vec![dashed(points)],
     });

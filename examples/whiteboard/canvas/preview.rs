@@ -137,7 +137,8 @@ mod tests {
         let (id, kind, look) = (ElementId(1), ShapeKind::Text, Look::plain([0; 3], 16));
         let area = |width| Area::between(Vec2::ZERO, Vec2::new(width, 25.0)).unwrap();
         let mut rehearsal = Rehearsal::new(|app| _ = app.add_plugins(BoardPlugin));
-        let add = AddShape { id, continued: false, kind, area: area(20.0), look, text: Content::tidied("Hi") };
+        let add =
+            AddShape { id, continued: false, kind, area: area(20.0), look, text: Content::tidied("Hi"), route: None };
         rehearsal.play(NodeId(1), &add).unwrap();
         let mut app = App::new();
         app.insert_resource(rehearsal.app().world().resource::<Board>().clone())

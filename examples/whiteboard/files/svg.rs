@@ -28,7 +28,7 @@ pub fn write(items: &[Item]) -> String {
 }
 
 fn element(svg: &mut String, Item { drawn, picture, fields, .. }: &Item) {
-    let Drawn { kind, area, look, line, text } = drawn;
+    let Drawn { kind, area, look, line, text, .. } = drawn;
     let middle = area.px().center();
     let _ = match area.turn {
         0 => write!(svg, "<g"),

@@ -1,6 +1,6 @@
 //! Aligns elements with each other, or gives them equal distances.
 
-use crate::board::Area;
+use crate::board::{Area, Drawn};
 use bevy::math::{Rect, Vec2};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,13 +24,24 @@ pub enum Axis {
 }
 
 /// Returns an area as it appears in a mirror in the middle of the `frame`.
-pub fn mirrored(area: Area, frame: Rect, axis: Axis) -> Option<Area> {
+fn mirrored(area: Area, frame: Rect, axis: Axis) -> Option<Area> {
     let (from, to) = area.corners();
     let mirror = |point: Vec2| match axis {
         Axis::Across => Vec2::new(frame.min.x + frame.max.x - point.x, point.y),
         Axis::Down => Vec2::new(point.x, frame.min.y + frame.max.y - point.y),
     };
     Some(Area::between(mirror(from), mirror(to))?.turned_to(-area.angle()))
+}
+
+/// Returns the area of an element's mirror image. An arrow's detour keeps its side wherever the ends are, so it takes
+/// half a turn to get to the other side.
+pub fn flipped(drawn: &Drawn, frame: Rect, axis: Axis) -> Option<Area> {
+    let area = mirrored(drawn.area, frame, axis)?;
+    let has_detour = drawn.route.as_ref().is_some_and(|route| match axis {
+        Axis::Across => route.detours().x,
+        Axis::Down => route.detours().y,
+    });
+    if has_detour { area.turned_to(area.angle() + std::f32::consts::PI).with_ends(area.ends()) } else { Some(area) }
 }
 
 /// Returns how far each area has to move. All stay within the rectangle around them.

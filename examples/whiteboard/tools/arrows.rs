@@ -1,9 +1,10 @@
 //! Lines and arrows that touch a shape stay attached to it when it is moved or resized.
 //!
-//! Nothing stores which arrow belongs to which shape: an arrow is attached as long as it ends there.
+//! Nothing stores which arrow belongs to which shape: an arrow is attached as long as it ends there. Likewise, a text
+//! is the label of an arrow as long as it lies on the arrow's middle.
 
 use crate::{
-    board::{Area, Board, ElementId, Kind, Record},
+    board::{Area, Board, ElementId, Kind, Record, ShapeKind},
     canvas::{Shown, hit},
 };
 use bevy::prelude::*;
@@ -13,59 +14,97 @@ use std::collections::BTreeMap;
 const REACH_PX: f32 = 8.0;
 /// The same inside an empty shape.
 const DEPTH_PX: f32 = 32.0;
+/// The maximum number of times that a text is compared with an arrow, so that a crowded board can't freeze the window.
+const COMPARISONS_MAX: usize = 10_000_000;
 
-/// The lines and arrows that end at one of the elements that somebody is about to move.
+/// What follows the elements that somebody is about to move.
 #[derive(Clone, Debug, Default)]
-pub struct Attached(Vec<(ElementId, Area, [Option<ElementId>; 2])>);
+pub struct Attached {
+    /// Lines and arrows, each with its area and the moving shapes at its ends.
+    arrows: Vec<(ElementId, Area, [Option<ElementId>; 2])>,
+    /// The arrow of each label.
+    labels: BTreeMap<ElementId, ElementId>,
+}
 
 impl Attached {
     pub fn to(moving: &BTreeMap<ElementId, Area>, board: &Board, shown: &Shown) -> Self {
         let elements = shown.elements(board);
+        let mut labels = labels(&elements);
         let arrows =
             elements.iter().copied().filter(|(id, it)| is_line(it) && !it.ties.is_locked && !moving.contains_key(id));
-        let shapes: Vec<_> = elements.iter().copied().filter(|(_, record)| holds_arrows(record)).collect();
+        let shapes: Vec<_> =
+            elements.iter().copied().filter(|(id, it)| holds_arrows(it) && !labels.contains_key(id)).collect();
         let moving_shapes: Vec<_> = shapes.iter().copied().filter(|(id, _)| moving.contains_key(id)).collect();
-        let shape_at = |end: Vec2| {
+        let shape_at = |end: Vec2, gap_px: u8| {
+            let reach = REACH_PX + f32::from(gap_px);
             // Usually few shapes move, so this spares most arrows a search of the whole board.
-            holder(&moving_shapes, end)?;
-            holder(&shapes, end).filter(|id| moving.contains_key(id))
+            holder(&moving_shapes, end, reach)?;
+            holder(&shapes, end, reach).filter(|id| moving.contains_key(id))
         };
-        let attached = arrows.map(|(id, record)| {
-            let (from, to) = record.drawn.area.corners();
-            (id, record.drawn.area, [shape_at(from), shape_at(to)])
+        let arrows = arrows.map(|(id, Record { drawn, .. })| {
+            let (ends, gaps_px) = (drawn.area.ends(), drawn.route.as_ref().map_or([0; 2], |route| route.gaps_px));
+            (id, drawn.area, [0, 1].map(|end| shape_at(ends[end], gaps_px[end])))
         });
-        Self(attached.filter(|(.., ends)| ends.iter().any(Option::is_some)).collect())
+        labels.retain(|label, _| !moving.contains_key(label));
+        Self { arrows: arrows.filter(|(.., ends)| ends.iter().any(Option::is_some)).collect(), labels }
     }
 
-    /// Returns where the arrows lie after the elements have moved from `before` to `after`. Their other ends stay
-    /// where they are at `present`, because somebody else may have moved them.
+    /// Returns where the arrows and labels lie after the elements have moved from `before` to `after`. The arrows' other
+    /// ends stay where they are at `present`, because somebody else may have moved them.
     pub fn follow<'a>(
-        &'a self,
-        before: &'a BTreeMap<ElementId, Area>,
-        after: &'a BTreeMap<ElementId, Area>,
-        present: impl Fn(ElementId) -> Option<Area> + 'a,
-    ) -> impl Iterator<Item = (ElementId, Area)> + 'a {
-        self.0.iter().filter_map(move |(id, area, [from, to])| {
-            let moved = |end: Vec2, shape: &Option<ElementId>| {
-                let areas = shape.and_then(|shape| Some((before.get(&shape)?, after.get(&shape)?)));
-                areas.map(|(before, after)| place_in(end, *before, *after))
-            };
-            let (start, tip) = area.corners();
-            let (present_start, present_tip) = present(*id)?.corners();
-            Some((
-                *id,
-                Area::between(moved(start, from).unwrap_or(present_start), moved(tip, to).unwrap_or(present_tip))?,
-            ))
-        })
+        &self,
+        before: &BTreeMap<ElementId, Area>,
+        after: &BTreeMap<ElementId, Area>,
+        present: impl Fn(ElementId) -> Option<&'a Record>,
+    ) -> BTreeMap<ElementId, Area> {
+        let arrows = self.arrows.iter().filter_map(|(id, area, shapes)| {
+            let now = present(*id)?.drawn.area;
+            let ends = [0, 1].map(|end| {
+                let areas = shapes[end].and_then(|shape| before.get(&shape).zip(after.get(&shape)));
+                areas.map_or(now.ends()[end], |(before, after)| place_in(area.ends()[end], *before, *after))
+            });
+            Some((*id, now.with_ends(ends)?))
+        });
+        let arrows: BTreeMap<_, _> = arrows.collect();
+        let labels = self.labels.iter().filter_map(|(id, arrow)| {
+            let moved = *arrows.get(arrow).or(after.get(arrow))?;
+            let (label, arrow) = (present(*id)?.drawn.area, &present(*arrow)?.drawn);
+            Some((*id, label.moved_to(label.corners().0 + arrow.middle_in(moved) - arrow.middle_in(arrow.area))?))
+        });
+        labels.chain(arrows.clone()).collect()
     }
 }
 
+/// Returns the texts that are labels, each with the topmost arrow beneath it.
+fn labels(elements: &[(ElementId, &Record)]) -> BTreeMap<ElementId, ElementId> {
+    let arrows = elements.iter().filter(|(_, record)| is_line(record));
+    let mut arrows: Vec<_> = arrows.map(|&(id, it)| (it.drawn.middle_in(it.drawn.area), id, it)).collect();
+    arrows.sort_by(|one, other| one.0.x.total_cmp(&other.0.x));
+    let texts = elements.iter().filter(|(_, it)| it.drawn.kind == Kind::Shape(ShapeKind::Text) && !it.ties.is_locked);
+    let mut comparisons = 0;
+    let labels = texts.filter_map(|(id, text)| {
+        let bounds = text.drawn.area.bounds();
+        let [left, right] = [bounds.min.x, bounds.max.x].map(|x| arrows.partition_point(|(middle, ..)| middle.x < x));
+        let near = arrows[left..right].iter().take(COMPARISONS_MAX - comparisons);
+        comparisons += near.len();
+        let beneath = near.filter(|(middle, _, arrow)| {
+            // An arrow that ends in a text usually points at it.
+            let passes = || !arrow.drawn.area.ends().iter().any(|end| bounds.contains(*end));
+            bounds.contains(*middle)
+                && arrow.level < text.level
+                && (bounds.center().distance(*middle) < 1.0 || passes())
+        });
+        Some((*id, beneath.max_by_key(|(.., arrow)| arrow.level)?.1))
+    });
+    labels.collect()
+}
+
 /// Returns the topmost shape that the end of an arrow touches.
-fn holder(shapes: &[(ElementId, &Record)], end: Vec2) -> Option<ElementId> {
+fn holder(shapes: &[(ElementId, &Record)], end: Vec2, reach: f32) -> Option<ElementId> {
     shapes.iter().rev().find_map(|&(id, record)| {
         let (area, upright_end) = (record.drawn.area.px(), record.drawn.area.turn_back(end));
-        let reach = if area.contains(upright_end) { DEPTH_PX } else { REACH_PX };
-        area.inflate(REACH_PX).contains(upright_end).then(|| hit::topmost(&[(id, record)], end, reach))?
+        let radius = if area.contains(upright_end) { DEPTH_PX } else { reach };
+        area.inflate(reach).contains(upright_end).then(|| hit::topmost(&[(id, record)], end, radius))?
     })
 }
 
@@ -78,27 +117,12 @@ pub fn is_line(record: &Record) -> bool {
     matches!(record.drawn.kind, Kind::Shape(kind) if kind.is_line())
 }
 
-/// Moves a point with the area that it is attached to, also if that is turned.
+/// Moves a point with the area that it is attached to, also if that is turned. A gap between them keeps its size.
 fn place_in(point: Vec2, before: Area, after: Area) -> Vec2 {
     let ((from, to), (new_from, new_to)) = (before.corners(), after.corners());
     let size = to - from;
     let scale = Vec2::select(size.cmpeq(Vec2::ZERO), Vec2::ONE, (new_to - new_from) / size);
-    after.turn_point(new_from + (before.turn_back(point) - from) * scale)
-}
-
-#[cfg(test)]
-#[allow(clippy::unwrap_used)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_arrow_follows_the_shape_that_it_touches() {
-        let area = |x: f32, y: f32, width| Area::between(Vec2::new(x, y), Vec2::new(x + width, y + 50.0)).unwrap();
-        let (arrow, shape) = (ElementId(1), ElementId(2));
-        let attached = Attached(vec![(arrow, area(100.0, 25.0, 200.0), [Some(shape), None])]);
-        let before = BTreeMap::from([(shape, area(0.0, 0.0, 100.0))]);
-        let after = BTreeMap::from([(shape, area(10.0, 20.0, 200.0))]);
-        let (_, followed) = attached.follow(&before, &after, |_| Some(area(100.0, 25.0, 200.0))).next().unwrap();
-        assert_eq!(followed.corners(), (Vec2::new(210.0, 45.0), Vec2::new(300.0, 75.0)));
-    }
+    let point = before.turn_back(point);
+    let nearest = point.clamp(from.min(to), from.max(to));
+    after.turn_point(new_from + (nearest - from) * scale + (point - nearest) * scale.signum())
 }

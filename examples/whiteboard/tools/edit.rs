@@ -2,7 +2,7 @@
 
 use super::{
     Alignment, Axis, Command, Selection, Toolbox, Write, align,
-    arrows::Attached,
+    arrows::{Attached, is_line},
     clipboard::Clipboard,
     contents::{Locked, contents, with_contents},
     copies::{Attachments, Copies},
@@ -114,8 +114,12 @@ impl Edit<'_> {
         self.records().filter(|(_, record)| !record.ties.is_locked)
     }
 
+    fn record(&self, id: ElementId) -> Option<&Record> {
+        self.shown.settled(self.board, id)
+    }
+
     fn area(&self, id: &ElementId) -> Option<Area> {
-        Some(self.shown.settled(self.board, *id)?.drawn.area)
+        Some(self.record(*id)?.drawn.area)
     }
 
     /// Erases the selected elements, except for locked ones. Then, what was inside an erased frame is selected.
@@ -177,11 +181,12 @@ impl Edit<'_> {
         let inside = contents(self.selection.ids(), Locked::Excluded, self.board, self.shown).into_keys();
         let ids = self.unlocked().map(|(id, _)| id).chain(inside);
         let mut areas: Vec<_> =
-            ids.filter_map(|id| Some((id, align::mirrored(self.area(&id)?, frame, axis)?))).collect();
+            ids.filter_map(|id| Some((id, align::flipped(&self.record(id)?.drawn, frame, axis)?))).collect();
         // Arrows from elsewhere stay on their side of a shape. Otherwise, they would cross it.
-        let before = areas.iter().filter_map(|(id, _)| Some((*id, self.area(id)?.upright()))).collect();
-        let after = areas.iter().map(|(id, area)| (*id, area.upright())).collect();
-        areas.extend(Attached::to(&before, self.board, self.shown).follow(&before, &after, |id| self.area(&id)));
+        let upright = |id, area: Area| (id, if self.record(id).is_some_and(is_line) { area } else { area.upright() });
+        let before = areas.iter().filter_map(|(id, _)| Some(upright(*id, self.area(id)?))).collect();
+        let after = areas.iter().map(|(id, area)| upright(*id, *area)).collect();
+        areas.extend(Attached::to(&before, self.board, self.shown).follow(&before, &after, |id| self.record(id)));
         self.drafts.edit(self.room, Place::all(areas))
     }
 
@@ -195,7 +200,7 @@ impl Edit<'_> {
         let moved = before.iter().filter_map(|(id, area)| Some((*id, area.moved_to(area.corners().0 + all[id])?)));
         let moved: BTreeMap<_, _> = moved.collect();
         let attached = Attached::to(&before, self.board, self.shown);
-        let areas: Vec<_> = attached.follow(&before, &moved, |id| self.area(&id)).chain(moved.clone()).collect();
+        let areas = attached.follow(&before, &moved, |id| self.record(id)).into_iter().chain(moved);
         self.drafts.edit(self.room, Place::all(areas))
     }
 

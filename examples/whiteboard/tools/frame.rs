@@ -1,6 +1,6 @@
 //! The box around the selected elements, with the handles that stretch and turn them.
 
-use crate::board::{Area, Kind, Record, ShapeKind};
+use crate::board::{Area, Drawn, Kind, Record, ShapeKind};
 use bevy::math::{Rect, Rot2, Vec2};
 use std::f32::consts::{FRAC_PI_2, PI};
 
@@ -81,15 +81,12 @@ impl SelectionFrame {
 
     /// Returns where an element lies after the box has been turned by an angle. Frames stay as they are, because what is
     /// inside them doesn't turn.
-    pub fn turn(self, kind: Kind, area: Area, angle: f32) -> Option<Area> {
+    pub fn turn(self, drawn: &Drawn, area: Area, angle: f32) -> Option<Area> {
         let (middle, rotation) = (self.0.px().center(), Rot2::radians(angle));
         let turned = |point: Vec2| middle + rotation * (point - middle);
-        match kind {
+        match drawn.kind {
             Kind::Shape(ShapeKind::Frame) => None,
-            Kind::Shape(kind) if kind.is_line() => {
-                let (from, to) = area.corners();
-                Area::between(turned(from), turned(to))
-            }
+            Kind::Shape(kind) if kind.is_line() && drawn.route.is_none() => area.with_ends(area.ends().map(turned)),
             _ => {
                 let by = turned(area.px().center()) - area.px().center();
                 Some(area.moved_to(area.corners().0 + by)?.turned_to(area.angle() + angle))
@@ -161,9 +158,10 @@ mod tests {
         let frame = SelectionFrame(area((0.0, 0.0), (100.0, 100.0)));
         let quarter = frame.angle_to(Vec2::new(300.0, 55.0), true);
         assert!((quarter - FRAC_PI_2).abs() < 1e-5);
-        let turned = frame.turn(Kind::Stroke, area((0.0, 0.0), (20.0, 10.0)), quarter).unwrap();
+        let shape = |kind| Drawn::shape(kind, Area::default(), crate::board::Look::PICTURE, None).unwrap();
+        let turned = frame.turn(&shape(ShapeKind::Ellipse), area((0.0, 0.0), (20.0, 10.0)), quarter).unwrap();
         assert!(turned.px().center().distance(Vec2::new(95.0, 10.0)) < 0.1 && (turned.angle() - quarter).abs() < 1e-3);
-        let line = frame.turn(Kind::Shape(ShapeKind::Line), area((0.0, 50.0), (100.0, 50.0)), quarter).unwrap();
+        let line = frame.turn(&shape(ShapeKind::Line), area((0.0, 50.0), (100.0, 50.0)), quarter).unwrap();
         assert_eq!((line.corners(), line.turn), ((Vec2::new(50.0, 0.0), Vec2::new(50.0, 100.0)), 0));
     }
 }

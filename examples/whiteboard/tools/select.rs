@@ -273,12 +273,12 @@ impl Hands<'_> {
                 let selected = self.selection.ids().iter().filter_map(|id| self.shown.settled(self.board, *id));
                 let frame = SelectionFrame::around(selected).unwrap_or(frame);
                 self.changed(drag, |before, now| {
-                    frame.turn(now.drawn.kind, Area { turn: before.turn, ..now.drawn.area }, angle)
+                    frame.turn(&now.drawn, Area { turn: before.turn, ..now.drawn.area }, angle)
                 })
             }
         };
-        let arrows = drag.attached.follow(&drag.areas, &areas, |id| Some(self.present(id)?.drawn.area));
-        self.shown.dragging = arrows.chain(areas.clone()).collect();
+        let arrows = drag.attached.follow(&drag.areas, &areas, |id| self.present(id));
+        self.shown.dragging = arrows.into_iter().chain(areas.clone()).collect();
     }
 
     fn moved(&mut self, drag: &mut Drag, by: Vec2, zoom: f32, held: Held) -> BTreeMap<ElementId, Area> {

@@ -1,8 +1,8 @@
 //! The references between the elements of a saved file. The board stores none, so they follow from where things lie.
 
-use super::write::is_own_id;
+use super::write::{COPY, is_own_id};
 use crate::{
-    board::{Area, Kind, ShapeKind},
+    board::{Area, Drawn, Kind, ShapeKind},
     files::Item,
 };
 use bevy::math::Vec2;
@@ -16,15 +16,17 @@ const TOUCH_PX: f32 = 8.0;
 /// The maximum number of times that an arrow's end is compared with a shape, so that saving doesn't take long.
 const COMPARISONS_MAX: usize = 10_000_000;
 
-/// Binds the arrows that were drawn on the board to the topmost shapes that they touch. `first` is where each item's
-/// elements begin.
+/// Binds the arrows that were drawn or copied on the board to the topmost shapes that they touch. `first` is where each
+/// item's elements begin.
 pub fn bind_arrows(elements: &mut [Value], items: &[Item], first: &[usize]) {
     let places = || items.iter().map(|item| &item.drawn).zip(first.iter().copied());
     let mut ends = Vec::new();
     for (drawn, arrow) in places() {
-        if drawn.kind == Kind::Shape(ShapeKind::Arrow) && is_own_id(&elements[arrow]["id"]) {
-            let [from, to] = <[Vec2; 2]>::from(drawn.area.corners()).map(|end| drawn.area.turn_point(end));
-            let [from, to] = if points_backwards(&elements[arrow]) { [to, from] } else { [from, to] };
+        let id = &elements[arrow]["id"];
+        let is_new = is_own_id(id) || id.as_str().is_some_and(|id| id.starts_with(COPY));
+        if drawn.kind == Kind::Shape(ShapeKind::Arrow) && is_new {
+            let [from, to] = drawn.area.ends();
+            let [from, to] = if is_reversed(drawn, &elements[arrow]) { [to, from] } else { [from, to] };
             ends.extend([(from, to, arrow, "startBinding"), (to, from, arrow, "endBinding")]);
         }
     }
@@ -40,13 +42,18 @@ pub fn bind_arrows(elements: &mut [Value], items: &[Item], first: &[usize]) {
         // Excalidraw would pull an arrow that lies inside a shape to the shape's outline.
         if touches(area, end) && !touches(area, other_end) && elements[arrow][binding].is_null() {
             elements[arrow][binding] = json!({ "elementId": elements[shape]["id"], "focus": 0, "gap": 1 });
+            if elements[arrow]["elbowed"] == true {
+                let share = (area.turn_back(end) - area.px().min) / area.px().size().max(Vec2::ONE);
+                elements[arrow][binding]["fixedPoint"] = json!(share.to_array());
+            }
         }
     }
 }
 
-/// Returns whether an arrow has its only head at the start.
-pub fn points_backwards(arrow: &Value) -> bool {
-    !arrow["startArrowhead"].is_null() && arrow["endArrowhead"].is_null()
+/// Returns whether a plain arrow runs the other way in its file, where its only head is at the start.
+pub fn is_reversed(drawn: &Drawn, arrow: &Value) -> bool {
+    let is_plain = drawn.kind == Kind::Shape(ShapeKind::Arrow) && drawn.route.is_none();
+    is_plain && !arrow["startArrowhead"].is_null() && arrow["endArrowhead"].is_null()
 }
 
 /// Binds texts to the arrows that they labelled in their file, unless somebody has moved them apart.

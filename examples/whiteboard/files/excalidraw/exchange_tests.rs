@@ -30,7 +30,7 @@ fn shape() -> Value {
 fn arrow(start: Option<&str>, end: Option<&str>) -> Value {
     json!({
         "type": "arrow", "id": "arrow", "x": 100.0, "y": 50.0, "width": 200, "height": 0, "angle": 0,
-        "points": [[0, 0], [200.0, 0.0]], "startArrowhead": start, "endArrowhead": end,
+        "points": [[0.0, 0.0], [200.0, 0.0]], "startArrowhead": start, "endArrowhead": end,
     })
 }
 

@@ -317,7 +317,9 @@ mod tests {
 
     #[test]
     fn a_line_that_somebody_stretches_stays_a_stroke() {
-        let after = saved(&drawing()[2..], |item| {
+        let mut line = drawing().remove(2);
+        line["type"] = "line".into();
+        let after = saved(&[line], |item| {
             let (from, to) = item.drawn.area.corners();
             item.drawn = item.drawn.placed(crate::board::Area::between(from, to + 50.0).unwrap()).unwrap();
         });

@@ -3,8 +3,8 @@
 use super::{Difference, EVEN_WIDENING, KIND, PEN_SIZE, WIDENING, fields, widening, write::elements_of};
 use crate::{
     board::{
-        Area, Content, Drawn, Kind, LineStyle, Look, Point, Pressure, Rgb, STEPS_PER_PX, ShapeKind, Stroke, Ties,
-        bent_arrow, bent_line, double_arrow,
+        Area, Bends, Content, Drawn, GAP_MAX_PX, Kind, LineStyle, Look, Point, Pressure, Rgb, Route, STEPS_PER_PX,
+        ShapeKind, Stroke, Ties,
     },
     canvas::letters::Font,
     files::{Item, Scene},
@@ -12,15 +12,12 @@ use crate::{
     tools::{FRAME_TEXT_PX, steps},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
-use bevy::math::{
-    Rot2, Vec2,
-    cubic_splines::{CubicCardinalSpline, CubicGenerator},
-};
+use bevy::math::{Rot2, Vec2};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// The number of straight pieces between two points of a curved line.
-const CURVE_PIECES: usize = 8;
+/// An arrow that ends this close to its shape is attached to it even without a route.
+const SMALL_GAP_PX: u8 = 6;
 /// The numbers of Excalidraw's fonts that look written by hand.
 const HANDWRITING_FONTS: [u64; 3] = [5, 1, 8];
 /// The maximum number of pictures in a file, and their size in bytes. Any number of elements can refer to the same data.
@@ -57,6 +54,7 @@ pub fn read(file: &[u8]) -> Result<Scene, SceneError> {
         scene: Scene::default(),
         originals: Vec::new(),
         shapes: BTreeMap::new(),
+        arrows: BTreeMap::new(),
         groups: BTreeMap::new(),
         pictures: 0,
         pictures_bytes: 0,
@@ -83,6 +81,8 @@ struct Reader<'a> {
     originals: Vec<Vec<&'a Value>>,
     /// The shapes that can contain a text, by their ids in the file.
     shapes: BTreeMap<&'a str, usize>,
+    /// The middles of the arrows, by their ids in the file.
+    arrows: BTreeMap<&'a str, Vec2>,
     /// The groups, by their ids in the file.
     groups: BTreeMap<&'a str, u64>,
     pictures: usize,
@@ -101,7 +101,14 @@ impl<'a> Reader<'a> {
             self.originals[*index].push(element);
             return Some(());
         }
-        let (drawn, ties) = (drawn(kind, element)?, self.ties(element));
+        let (mut drawn, ties) = (drawn(kind, element)?, self.ties(element));
+        // Excalidraw draws a label in the middle of its arrow, wherever the file says that it is.
+        if let Some(middle) = element["containerId"].as_str().and_then(|id| self.arrows.get(id)) {
+            drawn = drawn.placed(drawn.area.moved_to(middle - drawn.area.px().half_size())?).ok()?;
+        }
+        if let Some(id) = element["id"].as_str().filter(|_| kind == "arrow" && drawn.kind != Kind::Stroke) {
+            self.arrows.insert(id, drawn.middle_in(drawn.area));
+        }
         let picture = if kind == "image" { Some(self.picture_file(element)?) } else { None };
         if let (Some(id), Kind::Shape(kind)) = (element["id"].as_str(), drawn.kind)
             && kind.is_closed()
@@ -189,39 +196,35 @@ fn placeholder(element: &Value) -> Option<Drawn> {
     Drawn::shape(ShapeKind::Rectangle, area, Look { line: LineStyle::Dashed, ..look(element, 1.0) }, None).ok()
 }
 
-/// Straight lines with at most one head are shapes. Others become strokes. `heads` are those at the start and the end.
+/// Arrows and straight lines are shapes. Bent lines, and arrows with too many bends, become strokes. `heads` are those at
+/// the start and the end.
 fn line(element: &Value, heads: [bool; 2]) -> Option<Drawn> {
-    let (look, mut points) = (look(element, 1.0), turned_points(element)?);
-    if heads == [true, false] {
-        points.reverse();
+    let (look, mut route) = (look(element, 1.0), route(element, heads)?);
+    let is_straight = route.points.len() == 2 && route.bends != Bends::Elbows;
+    if is_straight && heads != [true; 2] && route.gaps_px.iter().all(|gap| *gap <= SMALL_GAP_PX) {
+        if heads[0] {
+            route.points.reverse();
+        }
+        let kind = if heads.contains(&true) { ShapeKind::Arrow } else { ShapeKind::Line };
+        return Drawn::shape(kind, route.area(), look, None).ok();
     }
-    let has_head = heads.contains(&true);
-    if let [from, to] = points[..]
-        && heads != [true; 2]
-    {
-        let kind = if has_head { ShapeKind::Arrow } else { ShapeKind::Line };
-        return Drawn::shape(kind, Area::between(from, to)?, look, None).ok();
-    }
-    let is_curved = points.len() > 2 && !element["roundness"].is_null() && element["elbowed"] != true;
-    let points = if is_curved { curve(&points) } else { points };
-    let mut points = points.iter().map(|at| Point::nearest(at.x, at.y)).collect::<Option<Vec<_>>>()?;
-    points.dedup();
-    let points = match (points.len(), has_head) {
-        (0 | 1, _) => points,
-        _ if heads == [true; 2] => double_arrow(&points, look.width),
-        (_, true) => bent_arrow(&points, look.width),
-        (_, false) if is_curved => points,
-        (_, false) => bent_line(&points),
-    };
-    let points = points.into_iter().map(Point::px);
-    let stroke = Stroke::new(look.color, look.width_px(), points).ok()?;
-    Some(Drawn::stroke(stroke).with_opacity(look.opacity))
+    let stroke = Drawn::stroke(route.outline(route.area(), &look).ok()?).with_opacity(look.opacity);
+    let arrow = Drawn::shape(ShapeKind::Arrow, route.area(), look, None).ok()?.along(Some(route.into())).ok();
+    Some(arrow.filter(|arrow| element["type"] == "arrow" && arrow.is_affordable()).unwrap_or(stroke))
 }
 
-/// Returns points on a curve through these points.
-fn curve(points: &[Vec2]) -> Vec<Vec2> {
-    let curve = CubicCardinalSpline::new_catmull_rom(points.iter().copied()).to_curve();
-    curve.map_or(points.to_vec(), |curve| curve.iter_positions(points.len() * CURVE_PIECES).collect())
+fn route(element: &Value, heads: [bool; 2]) -> Option<Route> {
+    let mut points: Vec<_> =
+        turned_points(element)?.iter().map(|at| Point::nearest(at.x, at.y)).collect::<Option<_>>()?;
+    points.dedup();
+    points.resize(points.len().max(2), points[0]);
+    let bends = match element["elbowed"] == true {
+        true => Bends::Elbows,
+        false if points.len() > 2 && !element["roundness"].is_null() => Bends::Curved,
+        false => Bends::Sharp,
+    };
+    let gaps_px = ["startBinding", "endBinding"].map(|end| GAP_MAX_PX.min(number(&element[end], "gap", 0.0) as u8));
+    Some(Route { points, bends, heads, gaps_px })
 }
 
 fn stroke(element: &Value) -> Option<Drawn> {

@@ -2,7 +2,7 @@
 
 use super::{KIND, WIDENING, bindings, fields, pressure_of};
 use crate::{
-    board::{Area, Drawn, ElementId, Kind, LineStyle, Look, ShapeKind, Ties},
+    board::{Area, Bends, Drawn, ElementId, Kind, LineStyle, Look, Route, ShapeKind, Ties},
     canvas::{
         hit::{encloses, overlap},
         letters::{self, Font},
@@ -24,8 +24,11 @@ const HANDWRITING_FONT: u8 = 5;
 const BOX_WIDENING: [f32; 2] = [1.1, 1.5];
 /// Only this many frames contain anything in the file, so that saving a board full of frames doesn't take long.
 const FRAMES_MAX: usize = 1_000;
-/// How the ids that the board gives to elements and groups begin.
+/// A right angle as an [`Area::turn`].
+const QUARTER_TURN: u16 = 1 << 14;
+/// How the ids that the board gives to elements, copies and groups begin.
 const ELEMENT: &str = "element-";
+pub const COPY: &str = "copy-";
 pub const GROUP: &str = "group-";
 
 /// Returns the text that Excalidraw puts into the clipboard.
@@ -78,8 +81,11 @@ fn elements(items: &[Item]) -> (Vec<Value>, Map<String, Value>) {
         if let Some(kept) = &item.fields {
             fields::restore(&mut added, kept);
         }
-        if item.drawn.kind == Kind::Shape(ShapeKind::Arrow) && bindings::points_backwards(&added[0]) {
+        if bindings::is_reversed(&item.drawn, &added[0]) {
             reverse(&mut added[0], item.drawn.area);
+        }
+        if item.drawn.route.is_some() {
+            move_fixed_segments(&mut added[0]);
         }
         for element in &mut added {
             if let Some(Value::Object(kept)) = element.as_object_mut().and_then(|it| it.remove(fields::OF_FILE)) {
@@ -88,7 +94,7 @@ fn elements(items: &[Item]) -> (Vec<Value>, Map<String, Value>) {
             let id = element["id"].as_str().unwrap_or_default().to_owned();
             if !ids.insert(id) {
                 // Copies have the id of the original.
-                element["id"] = format!("copy-{:x}", ElementId::random().0).into();
+                element["id"] = format!("{COPY}{:x}", ElementId::random().0).into();
             }
         }
         if let [shape, text] = &mut added[..] {
@@ -113,7 +119,20 @@ fn reverse(arrow: &mut Value, area: Area) {
     let (from, tip) = area.corners();
     arrow["x"] = tip.x.into();
     arrow["y"] = tip.y.into();
-    arrow["points"] = json!([[0, 0], (from - tip).to_array()]);
+    arrow["points"] = json!([[0.0, 0.0], (from - tip).to_array()]);
+}
+
+/// Updates the segments of an elbow arrow that somebody placed by hand in Excalidraw. They repeat the arrow's points.
+fn move_fixed_segments(arrow: &mut Value) {
+    let Some(mut segments) = arrow["fixedSegments"].as_array().cloned() else { return };
+    for segment in &mut segments {
+        let index = segment["index"].as_u64().unwrap_or(0) as usize;
+        if index > 0 && arrow["points"][index].is_array() {
+            segment["start"] = arrow["points"][index - 1].clone();
+            segment["end"] = arrow["points"][index].clone();
+        }
+    }
+    arrow["fixedSegments"] = segments.into();
 }
 
 /// Says which elements belong to a frame: those inside it, and those that did in the file and still touch it. Excalidraw
@@ -187,12 +206,15 @@ fn text_fields(drawn: &Drawn, lines: &str, [across, down]: [&str; 2]) -> Value {
 
 /// Returns the fields that only this kind of element has.
 fn element(drawn: &Drawn) -> Value {
+    if let Some(route) = &drawn.route {
+        return routed_arrow(route, drawn.area);
+    }
     let size = drawn.area.corners().1 - drawn.area.corners().0;
     match drawn.kind {
         Kind::Shape(kind @ (ShapeKind::Line | ShapeKind::Arrow)) => {
             let head = (kind == ShapeKind::Arrow).then_some("arrow");
             json!({
-                "type": drawn.kind.name(), "points": [[0, 0], [size.x, size.y]], "startArrowhead": null,
+                "type": drawn.kind.name(), "points": [[0.0, 0.0], [size.x, size.y]], "startArrowhead": null,
                 "endArrowhead": head, "startBinding": null, "endBinding": null,
             })
         }
@@ -216,6 +238,21 @@ fn element(drawn: &Drawn) -> Value {
             })
         }
     }
+}
+
+/// The points are saved as they lie on the board, because Excalidraw would turn them about another centre.
+fn routed_arrow(route: &Route, area: Area) -> Value {
+    let [start, _] = area.ends();
+    let points = route.points_in(area).into_iter().map(|point| area.turn_point(point.px().into()) - start);
+    let size = points.clone().fold(Rect::default(), |all, point| all.union_point(point)).size();
+    let points: Vec<_> = points.map(|point| point.to_array()).collect();
+    let [start_head, end_head] = route.heads.map(|has_head| has_head.then_some("arrow"));
+    json!({
+        "type": "arrow", "x": start.x, "y": start.y, "width": size.x, "height": size.y, "angle": 0, "points": points,
+        "startArrowhead": start_head, "endArrowhead": end_head, "startBinding": null, "endBinding": null,
+        "roundness": (route.bends == Bends::Curved).then(|| json!({ "type": 2 })),
+        "elbowed": route.bends == Bends::Elbows && area.turn.is_multiple_of(QUARTER_TURN),
+    })
 }
 
 fn with_common_fields(element: Value, area: Area, look: Look, number: usize) -> Value {

@@ -1,6 +1,7 @@
 //! Tests of the tools. Simulated people send window events to apps that share a board, in virtual time.
 #![allow(clippy::unwrap_used)]
 
+mod diagrams;
 mod gestures;
 mod together;
 
