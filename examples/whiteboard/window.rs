@@ -2,7 +2,7 @@
 
 use crate::{
     boards::BoardsPlugin,
-    canvas::CanvasPlugin,
+    canvas::{CanvasPlugin, CanvasSystems},
     draw_queue,
     dropped_files::DroppedFilesPlugin,
     files,
@@ -100,7 +100,8 @@ impl Plugin for WindowPlugin {
                     PreUpdate,
                     drop_needless_events.after(EguiPreUpdateSet::ProcessInput).before(EguiPreUpdateSet::BeginPass),
                 )
-                .add_systems(Update, (follow_window_theme, settle, files::request, files::download));
+                .add_systems(Update, follow_window_theme.before(CanvasSystems::Draw))
+                .add_systems(Update, (settle, files::request, files::download));
         }
         if let Some(picture) = &self.picture {
             app.add_plugins(PicturePlugin { picture: picture.clone(), board_only: self.board_only });

@@ -11,7 +11,7 @@ use bevy::{
     window::{RequestRedraw, WindowOccluded},
 };
 use bevy_egui::{
-    EguiFullOutput, EguiPostUpdateSet,
+    EguiContext, EguiFullOutput, EguiPostUpdateSet,
     egui::{Shape, epaint::ClippedShape},
 };
 
@@ -76,11 +76,12 @@ struct Panels {
 
 /// Drops egui's shapes before they are tessellated, if the layer already shows them.
 fn skip_unchanged_panels(
-    mut output: Single<&mut EguiFullOutput>,
+    egui: Single<(&mut EguiContext, &mut EguiFullOutput)>,
     mut layers: ResMut<Layers>,
     mut shown: Local<Panels>,
     mut redraw: MessageWriter<RequestRedraw>,
 ) {
+    let (mut context, mut output) = egui.into_inner();
     let Some(output) = &mut output.0 else { return };
     let (scale, lacks_textures) = (output.pixels_per_point, !output.textures_delta.is_empty());
     layers.draws_panels |= shown.lacks_textures || shown.scale != scale || shown.shapes != output.shapes;
@@ -91,7 +92,8 @@ fn skip_unchanged_panels(
         output.shapes.clear();
     }
     (shown.scale, shown.lacks_textures) = (scale, lacks_textures);
-    if lacks_textures {
+    // Without shapes, bevy_egui ignores egui's requests for frames, which tooltips and the caret need.
+    if lacks_textures || context.get_mut().has_requested_repaint() {
         redraw.write(RequestRedraw);
     }
 }
