@@ -136,5 +136,5 @@ test("a tap opens the keyboard, the text stays above it, and a double tap opens 
     await settle(page, 8);
     await board.picture("all properties on a phone");
     await tap([123, 578]);
-    await showsPixel(board, "the note, centred on the square", [90, 180], isNear([255, 236, 153]));
+    await showsPixel(board, "the note, centred on the square", [90, 150], isNear([255, 236, 153]));
 });
