@@ -295,6 +295,34 @@ fn a_frame_moves_with_what_is_inside_it() {
 }
 
 #[test]
+fn a_window_that_hangs_carries_out_everything_in_order_afterwards() {
+    let Some(screen) = screen() else { return };
+    let lab = Lab::new();
+    let ada = Person::sit_down(&screen, &lab, None);
+    ada.window.stall(|| {
+        ada.click((507, 39));
+        ada.drag((400, 200), (500, 300));
+        ada.press("o");
+        ada.drag((600, 200), (700, 300));
+        ada.click((425, 200));
+        ada.press("ctrl+d Right Right");
+        ada.act("keydown alt");
+        ada.drag((437, 210), (437, 410));
+        ada.act("keyup alt");
+        ada.click((650, 200));
+        ada.press("Delete t");
+        ada.click((800, 500));
+        ada.press("r e d Escape l");
+        ada.drag((800, 200), (900, 300));
+    });
+    ada.sees(&[("line", 1), ("rectangle", 3), ("text", 1)]);
+    let drawing = ada.leave(&lab);
+    let corners = drawing["elements"].as_array().unwrap()[..3].iter().map(|it| (it["x"].as_f64(), it["y"].as_f64()));
+    assert!(corners.eq([(400.0, 200.0), (412.0, 210.0), (412.0, 410.0)].map(|(x, y)| (Some(x), Some(y)))), "{drawing}");
+    assert_eq!(drawing["elements"][3]["text"], "red");
+}
+
+#[test]
 fn a_copied_picture_can_be_pasted_and_people_who_only_look_around_change_nothing() {
     let Some(screen) = screen() else { return };
     let lab = Lab::new();

@@ -7,7 +7,7 @@ use crate::{
     panels::Notice,
     picture_file::is_picture,
     pictures::PictureQueue,
-    tools::{Opened, Toolbox, can_draw},
+    tools::{InputQueue, Opened, Toolbox, can_draw},
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::AppWaker;
@@ -76,13 +76,21 @@ impl Plugin for DroppedFilesPlugin {
             .add_systems(Update, forward.before(DroppedFilesSystems))
             .add_systems(Update, read_files.in_set(DroppedFilesSystems).run_if(resource_exists::<DrawQueue>));
         #[cfg(not(target_arch = "wasm32"))]
-        app.add_systems(Update, native::read_events.before(DroppedFilesSystems))
-            .add_systems(Update, (native::choose, crate::pictures::paste).run_if(can_draw));
+        {
+            use crate::tools::ToolSystems::{Act, Choose};
+            app.add_systems(Update, native::read_events.before(DroppedFilesSystems)).add_systems(
+                Update,
+                (native::choose, crate::pictures::paste).after(Choose).before(Act).run_if(can_draw),
+            );
+        }
     }
 }
 
-fn forward(inbox: Res<Inbox>, mut messages: MessageWriter<FileDrag>) {
-    messages.write_batch(inbox.events().drain(..));
+fn forward(inbox: Res<Inbox>, input: Option<Res<InputQueue>>, mut messages: MessageWriter<FileDrag>) {
+    // What a browser pastes must not overtake the keys that were pressed before.
+    if input.is_none_or(|input| input.is_empty()) {
+        messages.write_batch(inbox.events().drain(..));
+    }
 }
 
 fn read_files(

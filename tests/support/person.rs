@@ -107,7 +107,7 @@ impl<'a> Person<'a> {
         match verb {
             "key" => self.press(rest),
             "down" | "up" => self.act(&format!("key{verb} {rest}")),
-            // What a click changes appears in the next frame, and keys may need it.
+            // A panel that a click opens needs a few frames until people can use it.
             "click" => self.act(&format!("mousemove {rest} sleep 0.1 click 1 sleep 0.5")),
             "menu" => self.act(&format!("mousemove {rest} sleep 0.1 click 3 sleep 0.5")),
             "double" => self.act(&format!("mousemove {rest} sleep 0.1 click --repeat 2 --delay 1 1")),

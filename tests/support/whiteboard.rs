@@ -150,9 +150,21 @@ impl Whiteboard {
     /// Sends SIGTERM. Returns the exit code and the text from standard error.
     #[cfg(unix)]
     pub fn leave(mut self) -> (Option<i32>, String) {
-        let id = self.child.id().to_string();
-        assert!(Command::new("kill").args(["-TERM", &id]).status().unwrap().success());
+        self.signal("-TERM");
         self.end()
+    }
+
+    /// Stops the process while something happens, so that its next frame gets all of the input at once.
+    #[cfg(unix)]
+    pub fn stall(&self, meanwhile: impl FnOnce()) {
+        self.signal("-STOP");
+        meanwhile();
+        self.signal("-CONT");
+    }
+
+    #[cfg(unix)]
+    fn signal(&self, signal: &str) {
+        assert!(Command::new("kill").args([signal, &self.child.id().to_string()]).status().unwrap().success());
     }
 
     /// Waits until the process ends. Returns the exit code and the text from standard error.

@@ -11,11 +11,7 @@ use crate::{
     theme::Theme,
     tools::{Tool, Toolbox, Writing, finish_writing},
 };
-use bevy::{
-    input::{keyboard, touch::TouchPhase},
-    prelude::*,
-    window::WindowEvent,
-};
+use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
     egui::{Align, Area, EventFilter, FontFamily, FontId, Frame, Id, Key, Modifiers, Order, TextEdit, pos2},
@@ -31,9 +27,7 @@ pub fn show(
     (mut writing, mut drafts, mut toolbox): (ResMut<Writing>, ResMut<Drafts>, ResMut<Toolbox>),
     rooms: Query<&Room>,
     mut notice: ResMut<Notice>,
-    mut events: MessageReader<WindowEvent>,
 ) -> Result {
-    let first_letters = typed_at_once(events.read());
     let Some(draft) = &mut writing.bypass_change_detection().0 else { return Ok(()) };
     let context = contexts.ctx_mut()?;
     let (corner, width) = draft.field();
@@ -45,9 +39,6 @@ pub fn show(
     let font = FontId::new((draft.font_size * view.zoom).max(FONT_MIN_PX), family);
     let id = Id::new(("writing", draft.id.0));
     let mut typed = draft.typed.clone();
-    if !context.memory(|memory| memory.has_focus(id.with("field"))) && !context.input(|input| input.modifiers.command) {
-        typed += &first_letters;
-    }
     let area = Area::new(id).order(Order::Middle).fixed_pos(pos2(corner.x, corner.y)).constrain(false);
     let (color, width) = (theme.swatch(draft.look.color), width.map(|width| width * view.zoom));
     let field = area.show(context, |ui| {
@@ -65,6 +56,8 @@ pub fn show(
     let is_done =
         context.input_mut(|input| input.key_pressed(Key::Escape) || input.consume_key(Modifiers::COMMAND, Key::Enter));
     if is_done {
+        // The next frame may already bring a shortcut.
+        field.inner.surrender_focus();
         finish_writing(&mut writing, &mut drafts, &rooms);
         toolbox.tool = Tool::Select;
     }
@@ -80,41 +73,4 @@ fn text_edit(typed: &mut String, id: Id, width: Option<f32>) -> TextEdit<'_> {
         // One more than fits, so that the draft notices and says so.
         .char_limit(TEXT_BYTES_MAX + 1)
         .frame(Frame::NONE)
-}
-
-/// Returns what was typed in the same frame as the click or key press that started the text. Without this, fast typists
-/// would lose letters in slow frames. egui's own events don't tell whether a key came before a click or after it.
-fn typed_at_once<'a>(events: impl Iterator<Item = &'a WindowEvent>) -> String {
-    let mut typed = None;
-    for event in events {
-        match event {
-            WindowEvent::MouseButtonInput(button) if button.state.is_pressed() => typed = Some(String::new()),
-            WindowEvent::TouchInput(touch) if touch.phase == TouchPhase::Started => typed = Some(String::new()),
-            WindowEvent::KeyboardInput(key) if key.state.is_pressed() => match (&key.logical_key, &mut typed) {
-                (keyboard::Key::Enter, _) => typed = Some(String::new()),
-                (keyboard::Key::Character(letter), Some(typed)) => typed.push_str(letter),
-                (keyboard::Key::Space, Some(typed)) => typed.push(' '),
-                _ => {}
-            },
-            _ => {}
-        }
-    }
-    typed.unwrap_or_default()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use bevy::input::{ButtonState, keyboard::KeyboardInput, mouse::MouseButtonInput};
-
-    #[test]
-    fn the_key_that_chose_the_tool_is_not_part_of_the_text() {
-        let (state, window) = (ButtonState::Pressed, Entity::PLACEHOLDER);
-        let key = |key_code, letter: &str| {
-            let logical_key = keyboard::Key::Character(letter.into());
-            WindowEvent::from(KeyboardInput { key_code, logical_key, state, text: None, repeat: false, window })
-        };
-        let click = MouseButtonInput { button: MouseButton::Left, state, window }.into();
-        assert_eq!(typed_at_once([key(KeyCode::KeyT, "t"), click, key(KeyCode::KeyA, "a")].iter()), "a");
-    }
 }

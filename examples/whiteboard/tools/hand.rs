@@ -2,6 +2,7 @@
 
 use super::{
     Tool,
+    keys::Modifiers,
     pointer::{Motion, Pointer},
 };
 use crate::canvas::View;
@@ -45,8 +46,7 @@ pub fn pan_and_zoom(
         *last = Some(position);
     }
     let at = pointer.position.unwrap_or_default();
-    let zooms = keys.any_pressed([KeyCode::ControlLeft, KeyCode::ControlRight, KeyCode::SuperLeft]);
-    let sideways = keys.any_pressed([KeyCode::ShiftLeft, KeyCode::ShiftRight]);
+    let Modifiers { control: zooms, shift: sideways, .. } = Modifiers::of(&keys);
     for turn in wheel.read().filter(|_| !pointer.over_panel) {
         let notches = match turn.unit {
             MouseScrollUnit::Line => Vec2::new(turn.x, turn.y),

@@ -1,6 +1,6 @@
 //! Keyboard shortcuts, and the commands they share with the panels.
 
-use super::{Alignment, Axis, Direction, Motion, PenTip, Pointer, Selection, Tool, Toolbox, Writing, steps};
+use super::{Alignment, Axis, Direction, PenTip, Pointer, Selection, Tool, Toolbox, input_queue::Typing, steps};
 use crate::{
     board::{Drafts, LookChange},
     canvas::Shown,
@@ -9,10 +9,9 @@ use crate::{
     theme::Theme,
 };
 use bevy::{
-    input::keyboard::{Key, KeyboardFocusLost, KeyboardInput},
+    input::keyboard::{Key, KeyboardInput},
     prelude::*,
 };
-use bevy_egui::input::EguiWantsInput;
 use bevy_quorum::prelude::*;
 
 /// How far an arrow key moves the selection, without and with Shift, in board pixels.
@@ -152,24 +151,21 @@ pub const SHORTCUTS: [(&str, &str); 50] = [
     ("This list", "?"),
 ];
 
-/// The modifier keys held at each key press. Their state at the end of the frame isn't enough, because a quick shortcut
-/// may begin and end within a frame.
+/// The modifier keys that are held. The command key counts as Ctrl.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Modifiers {
-    control: bool,
-    shift: bool,
-    alt: bool,
+    pub control: bool,
+    pub shift: bool,
+    pub alt: bool,
 }
 
 impl Modifiers {
-    fn update(&mut self, key: KeyCode, pressed: bool) {
-        match key {
-            KeyCode::ControlLeft | KeyCode::ControlRight | KeyCode::SuperLeft | KeyCode::SuperRight => {
-                self.control = pressed;
-            }
-            KeyCode::ShiftLeft | KeyCode::ShiftRight => self.shift = pressed,
-            KeyCode::AltLeft | KeyCode::AltRight => self.alt = pressed,
-            _ => {}
+    pub fn of(keys: &ButtonInput<KeyCode>) -> Self {
+        use KeyCode as K;
+        Self {
+            control: keys.any_pressed([K::ControlLeft, K::ControlRight, K::SuperLeft, K::SuperRight]),
+            shift: keys.any_pressed([K::ShiftLeft, K::ShiftRight]),
+            alt: keys.any_pressed([K::AltLeft, K::AltRight]),
         }
     }
 }
@@ -177,31 +173,23 @@ impl Modifiers {
 /// Turns key presses into commands, unless the person is typing text.
 pub fn read_keys(
     mut presses: MessageReader<KeyboardInput>,
-    mut focus_losses: MessageReader<KeyboardFocusLost>,
     keys: Res<ButtonInput<KeyCode>>,
-    (wants, writing): (Res<EguiWantsInput>, Res<Writing>),
-    mut modifiers: Local<Modifiers>,
+    typing: Typing,
     mut toolbox: ResMut<Toolbox>,
     mut commands: MessageWriter<Command>,
 ) {
-    // The field for a new text appears a frame later.
-    let is_typing = wants.wants_keyboard_input() || writing.0.is_some();
-    let space_held = keys.pressed(KeyCode::Space) && !is_typing;
+    let space_held = keys.pressed(KeyCode::Space) && !typing.is_active();
     if toolbox.space_held != space_held {
         toolbox.space_held = space_held;
     }
     for press in presses.read() {
-        modifiers.update(press.key_code, press.state.is_pressed());
         if press.state.is_pressed()
-            && (!is_typing || press.key_code == KeyCode::Escape)
-            && let Some(command) = command_of(press, *modifiers)
+            && (!typing.is_active() || press.key_code == KeyCode::Escape)
+            && let Some(command) = command_of(press, Modifiers::of(&keys))
             && !(toolbox.only_watches && command.is_for_drawing())
         {
             commands.write(command);
         }
-    }
-    if focus_losses.read().next().is_some() {
-        *modifiers = Modifiers::default();
     }
 }
 
@@ -236,14 +224,6 @@ fn command_of(press: &KeyboardInput, modifiers: Modifiers) -> Option<Command> {
         () if control => with_control(&letter, press.key_code, shift),
         () => without_control(&letter, press.key_code, shift),
     }
-}
-
-/// Returns the tool that a key press selects.
-pub fn tool_of(press: &KeyboardInput, keys: &ButtonInput<KeyCode>) -> Option<Tool> {
-    use KeyCode as K;
-    let modifiers =
-        [K::ControlLeft, K::ControlRight, K::SuperLeft, K::SuperRight, K::AltLeft, K::ShiftLeft, K::ShiftRight];
-    Tool::of_key(&letter_of(press)).filter(|_| press.state.is_pressed() && !keys.any_pressed(modifiers))
 }
 
 fn with_control(letter: &str, key: KeyCode, shift: bool) -> Option<Command> {
@@ -351,7 +331,8 @@ pub fn run_commands(
             }
             Command::Toggle(dialog) => *open = if *open == dialog { Open::Nothing } else { dialog },
             Command::SelectAll => toolbox.tool = Tool::Select,
-            Command::Close if pointer.motions.iter().any(|(_, motion, _)| *motion == Motion::Cancel) => {}
+            // Escape only cancels the gesture. See `pointer::track`.
+            Command::Close if pointer.pressed.is_some() => {}
             Command::Close => {
                 if *open == Open::Nothing {
                     selection.replace([]);
@@ -407,14 +388,14 @@ mod tests {
 
     #[test]
     fn modifiers_apply_only_while_they_are_held() {
-        let mut modifiers = Modifiers::default();
-        modifiers.update(KeyCode::ControlLeft, true);
-        modifiers.update(KeyCode::ShiftLeft, true);
-        assert_eq!(type_letter("Z", KeyCode::KeyZ, modifiers), Some(Command::Redo));
-        modifiers.update(KeyCode::ShiftLeft, false);
-        assert_eq!(type_letter("z", KeyCode::KeyZ, modifiers), Some(Command::Undo));
-        modifiers.update(KeyCode::ControlLeft, false);
-        assert_eq!(type_letter("z", KeyCode::KeyZ, modifiers), None);
+        let mut keys = ButtonInput::default();
+        keys.press(KeyCode::ControlLeft);
+        keys.press(KeyCode::ShiftLeft);
+        assert_eq!(type_letter("Z", KeyCode::KeyZ, Modifiers::of(&keys)), Some(Command::Redo));
+        keys.release(KeyCode::ShiftLeft);
+        assert_eq!(type_letter("z", KeyCode::KeyZ, Modifiers::of(&keys)), Some(Command::Undo));
+        keys.release(KeyCode::ControlLeft);
+        assert_eq!(type_letter("z", KeyCode::KeyZ, Modifiers::of(&keys)), None);
     }
 
     #[test]

@@ -12,6 +12,7 @@ mod fingers;
 mod first_view;
 mod frame;
 mod hand;
+mod input_queue;
 mod keys;
 mod laser;
 mod menu;
@@ -34,6 +35,7 @@ pub use first_view::Opened;
 pub use frame::{HANDLES, Handle, SelectionFrame};
 #[cfg(target_arch = "wasm32")]
 pub use hand::WheelZooms;
+pub use input_queue::InputQueue;
 #[cfg(target_arch = "wasm32")]
 pub use keys::shortcut_letter;
 pub use keys::{Command, SHORTCUTS};
@@ -57,7 +59,7 @@ use crate::{
     canvas::CanvasSystems,
     theme::{PALETTE, WIDTHS},
 };
-use bevy::prelude::*;
+use bevy::{ecs::message::MessageUpdateSystems, prelude::*};
 use bevy_quorum::prelude::*;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -168,11 +170,20 @@ pub fn steps(px: f32) -> u16 {
     (px * STEPS_PER_PX).round() as u16
 }
 
+#[derive(SystemSet, Clone, Debug, PartialEq, Eq, Hash)]
+pub enum ToolSystems {
+    /// Turns keys into commands, and selects the tool.
+    Choose,
+    /// Changes the view, the selection and the board.
+    Act,
+}
+
 pub struct ToolsPlugin;
 
 impl Plugin for ToolsPlugin {
     fn build(&self, app: &mut App) {
         app.init_resource::<Toolbox>()
+            .init_resource::<InputQueue>()
             .init_resource::<Pointer>()
             .init_resource::<pen_pressure::PenPressure>()
             .init_resource::<hand::WheelZooms>()
@@ -189,14 +200,18 @@ impl Plugin for ToolsPlugin {
             .init_resource::<clipboard::Clipboard>()
             .add_observer(clipboard::add_picture)
             .add_message::<Command>()
+            .configure_sets(Update, (ToolSystems::Choose, ToolSystems::Act).chain().before(CanvasSystems::Draw))
+            .add_systems(First, input_queue::spread_over_frames.after(MessageUpdateSystems))
+            .add_systems(
+                Update,
+                (follow_permission, keys::read_keys, keys::run_commands).chain().in_set(ToolSystems::Choose),
+            )
             .add_systems(
                 Update,
                 (
-                    follow_permission,
-                    (pointer::track, keys::read_keys),
+                    pointer::track,
                     (menu::detect_long_press, selection::drop_erased),
-                    (keys::run_commands, zoom_to_fit::zoom, edit::edit_selection, clipboard::paste, hand::pan_and_zoom)
-                        .chain(),
+                    (zoom_to_fit::zoom, edit::edit_selection, clipboard::paste, hand::pan_and_zoom).chain(),
                     (
                         pen::draw,
                         new_shape::draw,
@@ -213,7 +228,7 @@ impl Plugin for ToolsPlugin {
                     pointer::show_cursor,
                 )
                     .chain()
-                    .before(CanvasSystems::Draw),
+                    .in_set(ToolSystems::Act),
             );
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{
     Selection, Tool, Toolbox,
+    keys::Modifiers,
     pointer::{Motion, Pointer},
     steps,
 };
@@ -44,7 +45,7 @@ pub fn draw(
     rooms: Query<&Room>,
     (pointer, view, keys): (Res<Pointer>, Res<View>, Res<ButtonInput<KeyCode>>),
 ) {
-    let is_regular = keys.any_pressed([KeyCode::ShiftLeft, KeyCode::ShiftRight]);
+    let is_regular = Modifiers::of(&keys).shift;
     for (tool, motion, _) in &pointer.motions {
         let Some(kind) = tool.shape() else { continue };
         match *motion {

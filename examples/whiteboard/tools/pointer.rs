@@ -3,7 +3,7 @@
 use super::{
     Tool, Toolbox,
     fingers::{Fingers, Touched},
-    keys,
+    input_queue::InputQueue,
     pen_pressure::PenPressure,
 };
 use crate::{board::Pressure, canvas::View};
@@ -11,7 +11,7 @@ use bevy::{
     prelude::*,
     window::{CursorIcon, PrimaryWindow, SystemCursorIcon, WindowEvent},
 };
-use bevy_egui::{EguiContexts, egui, input::EguiWantsInput};
+use bevy_egui::{EguiContexts, egui};
 
 /// The pointer and what it did this frame.
 #[derive(Resource)]
@@ -143,15 +143,13 @@ impl Pointer {
 /// Updates the pointer from the window's events.
 pub fn track(
     mut pointer: ResMut<Pointer>,
-    (toolbox, pen_pressure): (Res<Toolbox>, Res<PenPressure>),
-    (wants, keys): (Res<EguiWantsInput>, Res<ButtonInput<KeyCode>>),
+    (toolbox, pen_pressure, queue): (Res<Toolbox>, Res<PenPressure>, Res<InputQueue>),
     mut contexts: EguiContexts,
     mut events: MessageReader<WindowEvent>,
 ) -> Result {
     let context = contexts.ctx_mut()?;
     let on_panel = |position: Option<Vec2>| position.is_some_and(|position| is_panel(context, position));
-    // Within a slow frame, people may choose a tool and use it.
-    let mut tool = toolbox.active();
+    let tool = toolbox.active();
     pointer.begin_frame(&toolbox);
     for event in events.read() {
         match event {
@@ -173,9 +171,6 @@ pub fn track(
                     let on_panel = on_panel(pointer.position);
                     pointer.press(pressed, on_panel);
                 } else {
-                    if pointer.pressed.and_then(Tool::shape).is_some() && !toolbox.keeps_tool {
-                        tool = Tool::Select;
-                    }
                     pointer.release();
                 }
             }
@@ -185,9 +180,6 @@ pub fn track(
             WindowEvent::KeyboardInput(key) if key.key_code == KeyCode::Escape && key.state.is_pressed() => {
                 pointer.cancel()
             }
-            WindowEvent::KeyboardInput(press) if !wants.wants_keyboard_input() && !toolbox.only_watches => {
-                tool = keys::tool_of(press, &keys).unwrap_or(tool);
-            }
             WindowEvent::WindowFocused(focus) if !focus.focused => {
                 pointer.release();
                 pointer.fingers.forget();
@@ -195,7 +187,9 @@ pub fn track(
             _ => {}
         }
     }
-    pen_pressure.clear();
+    if queue.is_empty() {
+        pen_pressure.clear();
+    }
     pointer.over_panel = on_panel(pointer.position);
     Ok(())
 }

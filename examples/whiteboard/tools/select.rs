@@ -5,6 +5,7 @@ use super::{
     arrows::{Attached, is_line},
     contents::{Locked, with_contents},
     copies::{Attachments, Copies},
+    keys::Modifiers,
     new_shape::with_round_angle,
     pointer::{Motion, Pointer},
     selection::{enclosed, with_groups},
@@ -111,14 +112,9 @@ pub fn select(
     mut last_press: Local<Option<(Vec2, Instant, u8)>>,
     mut texts: MessageWriter<Write>,
 ) {
-    let is_inverted =
-        keys.any_pressed([KeyCode::ControlLeft, KeyCode::ControlRight, KeyCode::SuperLeft, KeyCode::SuperRight]);
+    let Modifiers { control, shift, alt } = Modifiers::of(&keys);
     let sight = Rect::from_corners(view.corner, view.to_board(window.size()));
-    let held = Held {
-        shift: keys.any_pressed([KeyCode::ShiftLeft, KeyCode::ShiftRight]),
-        alt: keys.any_pressed([KeyCode::AltLeft, KeyCode::AltRight]),
-        snaps_in: (toolbox.snaps != is_inverted).then_some(sight),
-    };
+    let held = Held { shift, alt, snaps_in: (toolbox.snaps != control).then_some(sight) };
     *last_press = last_press.map(|(at, when, frames)| (at, when, frames.saturating_add(1)));
     let mut has_dragged = false;
     let room = rooms.iter().next();

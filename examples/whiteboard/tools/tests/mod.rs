@@ -3,6 +3,7 @@
 
 mod diagrams;
 mod gestures;
+mod slow_frames;
 mod together;
 
 use super::Command;
@@ -163,8 +164,12 @@ impl Lab {
         self.send(MouseButtonInput { button: MouseButton::Left, state, window: WINDOW })
     }
 
+    fn point_at(&mut self, to: (i32, i32)) -> &mut Self {
+        self.send(CursorMoved { window: WINDOW, position: point(to), delta: None })
+    }
+
     fn move_to(&mut self, to: (i32, i32)) -> &mut Self {
-        self.send(CursorMoved { window: WINDOW, position: point(to), delta: None }).wait()
+        self.point_at(to).wait()
     }
 
     fn press(&mut self, at: (i32, i32)) -> &mut Self {
@@ -183,12 +188,17 @@ impl Lab {
         self.send(TouchInput { phase, position: point(at), window: WINDOW, force: None, id: 1 }).wait()
     }
 
-    /// Presses a key that has no letter, and keeps it down.
-    fn key(&mut self, key_code: KeyCode) -> &mut Self {
-        let (logical_key, state) = (Key::Dead(None), ButtonState::Pressed);
+    fn set_key(&mut self, key_code: KeyCode, state: ButtonState) -> &mut Self {
+        let letter = format!("{key_code:?}").strip_prefix("Key").map(str::to_lowercase);
+        let logical_key = letter.map_or(Key::Dead(None), |letter| Key::Character(letter.into()));
         let press = KeyboardInput { key_code, logical_key, state, text: None, repeat: false, window: WINDOW };
         self.world().write_message(press.clone());
-        self.send(press).wait()
+        self.send(press)
+    }
+
+    /// Presses a key, and keeps it down.
+    fn key(&mut self, key_code: KeyCode) -> &mut Self {
+        self.set_key(key_code, ButtonState::Pressed).wait()
     }
 
     /// Replaces what is in the text field.
