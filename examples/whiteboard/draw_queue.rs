@@ -19,8 +19,8 @@ pub struct DrawQueue {
     files: SceneQueue,
     /// Each element, and whether it begins an undo step.
     waiting: VecDeque<(Item, bool)>,
-    /// Whether an element of the current step has been proposed.
-    is_in_step: bool,
+    /// The latest proposal of the current step. If this person does something else in between, another step begins.
+    step: Option<Proposal>,
     /// The latest value of [`Drafts::undos`].
     undos: u64,
 }
@@ -31,7 +31,7 @@ impl DrawQueue {
         Self { waiting: strokes.into_iter().map(|stroke| (stroke.into(), true)).collect(), ..default() }
     }
 
-    /// Adds the elements of a file, from bottom to top, as one undo step.
+    /// Adds the elements of a file, from bottom to top, as one undo step unless this person does something else meanwhile.
     pub fn add_file(&mut self, items: Vec<Item>) {
         self.files.push(items);
     }
@@ -40,11 +40,13 @@ impl DrawQueue {
         self.waiting.extend(items.into_iter().enumerate().map(|(index, item)| (item, index == 0)));
     }
 
-    /// Drops the rest of a file whose beginning has been undone. Otherwise, the rest would join an earlier step.
-    fn drop_undone(&mut self, drafts: &Drafts) {
+    /// Drops the rest of a file whose beginning has been undone.
+    fn drop_undone(&mut self, drafts: &mut Drafts) {
         if std::mem::replace(&mut self.undos, drafts.undos()) != drafts.undos() {
             let rest = self.waiting.iter().take_while(|(_, begins_step)| !begins_step).count();
-            self.waiting.drain(..rest);
+            if self.waiting.drain(..rest).count() > 0 {
+                drafts.refusal = Some("The rest of the file wasn't added. Open it again to get everything.".to_owned());
+            }
         }
     }
 
@@ -59,16 +61,16 @@ impl DrawQueue {
     fn propose(&mut self, count: usize, room: &Room, drafts: &mut Drafts) -> Result<(), ProposeError> {
         let mut kept = Vec::new();
         for (Item { drawn, ties, fields, picture }, begins_step) in self.waiting.drain(..count) {
-            self.is_in_step &= !begins_step;
-            let (id, continued) = (ElementId::random(), self.is_in_step);
+            self.step.take_if(|step| begins_step || Some(*step) != drafts.latest());
+            let (id, continued) = (ElementId::random(), self.step.is_some());
             if let Some(file) = picture {
                 let Some(file) = pictures::share(file, room, drafts) else { continue };
                 drafts.add_picture(room, AddPicture { id, area: drawn.area, file, continued }, drawn.look.opacity)?;
             } else {
                 drafts.add(room, id, &drawn, continued)?;
             }
-            self.is_in_step = true;
             tie(id, ties, room, drafts)?;
+            self.step = drafts.latest();
             kept.extend(fields.map(|fields| (id, fields)));
         }
         drafts.keep_fields(room, kept)
@@ -92,7 +94,7 @@ pub fn draw_next(
     while let Some(items) = queue.files.pop(&mut drafts, waker.as_deref()) {
         queue.add_prepared(items);
     }
-    queue.drop_undone(&drafts);
+    queue.drop_undone(&mut drafts);
     let free = if is_backed_up(room) { 0 } else { PENDING_MAX.saturating_sub(room.status().pending) };
     let count = queue.waiting.len().min(free).min(ELEMENTS_PER_FRAME_MAX);
     // One picture a frame is enough, because hashing a large one takes some time.

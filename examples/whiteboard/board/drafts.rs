@@ -61,7 +61,7 @@ impl Drafts {
 
     /// Proposes a picture with an opacity in percent. It appears once the room has committed it.
     pub fn add_picture(&mut self, room: &Room, add: AddPicture, opacity: u8) -> Result<(), ProposeError> {
-        propose(room, &add)?;
+        self.latest = Some(propose(room, &add)?);
         let change = (opacity < 100).then_some(Change::Look(LookChange::Opacity(opacity)));
         self.edit(room, change.into_iter().flat_map(|change| Revise::also([add.id], change)))
     }

@@ -266,6 +266,7 @@ impl<'w, 's> Editor<'w, 's> {
         while pages > PAGES_MAX || erased >= PAGE_LENGTH && self.elements.totals.bytes > BOARD_BYTES_MAX {
             let author = self.people.get(&Artist(self.author));
             let large = self.timelines.iter().filter(|(_, timeline)| timeline.count_pages() > 0);
+            let large = large.filter(|(_, timeline)| pages > PAGES_MAX || timeline.keeps_erased(&self.elements));
             let idle = large.min_by_key(|(person, timeline)| (Some(*person) == author, timeline.last()));
             let Some((person, timeline)) = idle else { return };
             pages -= timeline.count_pages();

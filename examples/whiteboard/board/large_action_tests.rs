@@ -76,6 +76,16 @@ fn erasing_everything_makes_space_on_a_full_board() {
 }
 
 #[test]
+fn a_full_board_keeps_the_histories_that_would_free_no_space() {
+    let mut lab = Lab::with_file(PAGE_LENGTH as u64);
+    lab.draw(ADA, 300).unwrap();
+    Revise::all((0..PAGE_LENGTH as u64).map(ElementId), Change::Erase).for_each(|part| lab.play(BOB, &part).unwrap());
+    lab.play(BOB, &Fill(Totals { shown: 1, bytes: BOARD_BYTES_MAX, cost: 0 })).unwrap();
+    lab.draw(BOB, 301).unwrap();
+    assert_eq!((lab.undo(ADA), lab.shown()), (Ok(()), vec![301]));
+}
+
+#[test]
 fn a_stored_history_without_pages_is_kept() {
     let done = (vec![edits::added(ElementId(0), LogIndex(1))], vec![1_u16]);
     let stored = wire::encode(&(done, (&[0_u8; 0][..], &[0_u16; 0][..]), LogIndex(1))).unwrap();

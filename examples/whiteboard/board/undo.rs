@@ -229,6 +229,12 @@ impl Timeline {
         self.done.entries.iter().chain(&self.undone.entries).filter(|entry| entry.is_page()).count()
     }
 
+    /// Returns whether this person can bring back an erased element, which the board has to keep for that.
+    pub fn keeps_erased(&self, board: &dyn Pages) -> bool {
+        let mut touches = self.done.entries.iter().chain(&self.undone.entries).flat_map(|entry| entry.touches(board));
+        touches.any(|touch| touch.before == Property::Shown(true) && touch.reverse(board).is_some())
+    }
+
     /// Forgets all actions, and returns their changes.
     pub fn clear(&mut self, board: &mut dyn Pages) -> Vec<Touch> {
         unpack(&[&mut self.done, &mut self.undone].map(|actions| std::mem::take(actions).entries).concat(), board)

@@ -138,6 +138,19 @@ fn undo_stops_a_file_that_is_still_being_added() {
         desk.world().run_system_once(draw_next).unwrap();
     }
     assert_eq!(desk.undo(), ["ellipse"]);
+    assert!(desk.world().resource::<Drafts>().refusal.as_ref().is_some_and(|text| text.contains("rest of the file")));
+}
+
+#[test]
+fn what_somebody_draws_while_a_file_is_being_added_is_a_step_of_its_own() {
+    let mut desk = Desk::new();
+    desk.world().resource_mut::<DrawQueue>().add_file(vec![ellipse(); 300]);
+    while desk.world().resource::<Drafts>().is_empty() {
+        desk.world().run_system_once(draw_next).unwrap();
+    }
+    let line = Drawn::shape(ShapeKind::Line, ellipse().drawn.area, ellipse().drawn.look, None).unwrap();
+    assert_eq!(desk.propose(|drafts, room| drafts.add(room, ElementId(1), &line, false)).len(), 301);
+    assert_eq!(desk.undo().last(), Some(&"line"));
 }
 
 #[test]
