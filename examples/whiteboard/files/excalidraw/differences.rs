@@ -1,6 +1,6 @@
 //! Finds what looks different on the board than in Excalidraw, so that people aren't left to discover it.
 
-use super::read::{color, is_transparent};
+use super::read::{color, is_handwriting, is_transparent};
 use crate::{
     board::{Drawn, Kind, Look, ShapeKind, TEXT_BYTES_MAX},
     canvas::letters::Font,
@@ -20,7 +20,8 @@ pub enum Difference {
     Arrowhead,
     ArrowLabel,
     LabelColor,
-    LabelAlignment,
+    LabelFont,
+    TextAlignment,
     Color,
     Background,
 }
@@ -39,7 +40,8 @@ impl Difference {
             Self::Arrowhead => "special arrowheads",
             Self::ArrowLabel => "gaps in arrows behind their labels",
             Self::LabelColor => "the colour of labels",
-            Self::LabelAlignment => "the alignment of labels",
+            Self::LabelFont => "the font of labels",
+            Self::TextAlignment => "the alignment of texts",
             Self::Color => "some colours",
             Self::Background => "the background colour",
         }
@@ -68,17 +70,19 @@ impl Difference {
             (Self::Dashes, is_stroke && kind != "freedraw" && differs(&element["strokeStyle"], "solid")),
             (Self::Arrowhead, kind == "arrow" && has_special_head),
             (Self::ArrowLabel, kind == "arrow" && super::bindings::has_label(&element["boundElements"])),
+            (Self::TextAlignment, text.contains('\n') && differs(&element["textAlign"], "left")),
             (Self::Color, ["strokeColor", "backgroundColor"].iter().any(|name| is_special_color(&element[name]))),
         ])
         .chain(Self::of_text(text, &drawn.look))
     }
 
-    /// The same for the text inside a shape, which the board centres and draws in the shape's colour.
+    /// The same for the text inside a shape, which the board centres and draws in the shape's colour and style.
     pub(super) fn of_label(label: &Value, shape: &Drawn) -> impl Iterator<Item = Self> {
         let text = label["originalText"].as_str().or(label["text"].as_str()).unwrap_or_default();
         let is_aligned = differs(&label["textAlign"], "center") || differs(&label["verticalAlign"], "middle");
         let has_own_color = color(&label["strokeColor"]).is_some_and(|color| color != shape.look.color);
-        found([(Self::LabelColor, has_own_color), (Self::LabelAlignment, is_aligned)])
+        let has_own_font = is_handwriting(label) != shape.look.is_sketchy;
+        found([(Self::LabelColor, has_own_color), (Self::LabelFont, has_own_font), (Self::TextAlignment, is_aligned)])
             .chain(Self::of_text(text, &shape.look))
     }
 

@@ -75,7 +75,9 @@ fn differences_are_reported() {
         (with(polygon(), "strokeStyle", "dashed"), Difference::Dashes),
         (arrow(None, Some("diamond")), Difference::Arrowhead),
         (with(label("box"), "strokeColor", "#f00"), Difference::LabelColor),
-        (with(label("box"), "textAlign", "left"), Difference::LabelAlignment),
+        (with(label("box"), "textAlign", "left"), Difference::TextAlignment),
+        (with(with(label("nothing"), "text", "a\nb"), "textAlign", "center"), Difference::TextAlignment),
+        (with(label("box"), "fontFamily", 6), Difference::LabelFont),
         (with(label("box"), "text", "long ".repeat(500)), Difference::LongText),
         (with(label("nothing"), "text", "தமிழ்"), Difference::Letters),
     ] {

@@ -299,7 +299,7 @@ fn look(element: &Value, widening: f32) -> Look {
         _ => LineStyle::Solid,
     };
     let is_sketchy = match element["type"].as_str() {
-        Some("text") => HANDWRITING_FONTS.contains(&element["fontFamily"].as_u64().unwrap_or(HANDWRITING_FONTS[0])),
+        Some("text") => is_handwriting(element),
         _ => number(element, "roughness", 1.0) > 0.0,
     };
     let fill = color_of("backgroundColor");
@@ -312,6 +312,10 @@ fn look(element: &Value, widening: f32) -> Look {
         has_sharp_corners: element["type"] == "rectangle" && element["roundness"].is_null(),
         ..Look::plain(color_of("strokeColor").unwrap_or(fallback), width)
     }
+}
+
+pub fn is_handwriting(text: &Value) -> bool {
+    text["fontFamily"].as_u64().is_none_or(|font| HANDWRITING_FONTS.contains(&font))
 }
 
 pub fn is_transparent(color: &Value) -> bool {
