@@ -202,7 +202,8 @@ async function openExcalidraw(browser) {
     const convert = ["--headless", "--data", data, "--open", DRAWING, "--export", saved];
     await promisify(execFile)(process.env.QUORUM_WHITEBOARD, convert);
     const { serve } = await import("../../tests/excalidraw/site.mjs");
-    const { server, url } = await serve(fileURLToPath(new URL("excalidraw.js", import.meta.url)), { "/drawing": readFileSync(saved) });
+    const script = fileURLToPath(new URL("../../tests/excalidraw/editor.js", import.meta.url));
+    const { server, url } = await serve(script, { "/drawing": readFileSync(saved) });
     onCleanUp(async () => server.close());
     const page = await open(browser, url);
     await page.waitForSelector(".reset-zoom-button");

@@ -93,4 +93,13 @@ async function ink(png, columns, rows) {
     return pixelsOf(image, [left, top, right - left, bottom - top], columns, rows);
 }
 
-window.excalidraw = { draw, open, ink };
+/** Returns how the browser shows an SVG file, at twice its size. */
+async function render(svg) {
+    const image = Object.assign(new Image(), { src: `data:image/svg+xml;base64,${svg}` });
+    await image.decode();
+    const canvas = new OffscreenCanvas(2 * image.width, 2 * image.height);
+    canvas.getContext("2d").drawImage(image, 0, 0, canvas.width, canvas.height);
+    return toBase64(await (await canvas.convertToBlob()).arrayBuffer());
+}
+
+window.excalidraw = { draw, open, ink, render };

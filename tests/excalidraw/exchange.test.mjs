@@ -1,8 +1,6 @@
 // Drawings made by Excalidraw open on the whiteboard, and the other way round.
 //
-// Run it with `QUORUM_WHITEBOARD` as the path to a built whiteboard:
-//
-//     npm ci --prefix tests/excalidraw && node --test tests/excalidraw
+// `.ci/release` runs the tests in this folder.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -78,6 +76,8 @@ test("drawings are the same in Excalidraw and on the whiteboard", async () => {
     writeFileSync(image, Buffer.from(withScene, "base64"));
     await assertAlike(convert(drawing, "png"), picture, "a drawing from Excalidraw");
     await assertAlike(convert(image, "png"), picture, "a drawing inside an image from Excalidraw");
+    const svg = await page.evaluate((file) => window.excalidraw.render(file), convert(drawing, "svg"));
+    await assertAlike(svg, picture, "the same drawing as SVG");
     for (const [ending, type] of [["excalidraw", "application/json"], ["png", "image/png"], ["svg", "image/svg+xml"]]) {
         const saved = convert(drawing, ending);
         const open = (...args) => window.excalidraw.open(...args);

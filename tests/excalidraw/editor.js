@@ -6,4 +6,5 @@ import { createElement } from "react";
 import { createRoot } from "react-dom/client";
 
 const initialData = fetch("/drawing").then((drawing) => drawing.json());
-createRoot(document.getElementById("root")).render(createElement(Excalidraw, { initialData, handleKeyboardGlobally: true }));
+const properties = { initialData, handleKeyboardGlobally: true, excalidrawAPI: (editor) => (window.editor = editor) };
+createRoot(document.getElementById("root")).render(createElement(Excalidraw, properties));
