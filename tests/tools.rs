@@ -361,13 +361,18 @@ fn a_shape_that_somebody_deletes_during_a_drag_stays_deleted_and_can_return() {
     ada.drag((400, 200), (600, 300));
     let drawn = ada.sees(&[("rectangle", 1)]);
     bob.sees(&[("rectangle", 1)]);
-    ada.act("mousemove 500 200 sleep 0.1 mousedown 1 mousemove 520 260 sleep 0.1 mousemove 540 320");
+    ada.act("mousemove 460 200 sleep 0.1 mousedown 1 mousemove 480 260 sleep 0.1 mousemove 500 320");
     let is_ink = |screen: &RgbImage, y| screen.get_pixel(480, y)[0] < 100;
     bob.sees_on_screen("the drag", |screen| is_ink(screen, 320) && !is_ink(screen, 200));
     bob.press("ctrl+a");
     bob.press("Delete");
     ada.sees(&[]);
-    ada.act("mousemove 560 380 sleep 0.1 mouseup 1");
+    ada.act("mousemove 520 380 sleep 0.1 mouseup 1");
+    ada.sees_pixel("the offer to bring it back", (600, 166), [84, 80, 201]);
+    ada.follow("click 640 176");
+    bob.sees_ink("the shape where the drag ended", 500..501, 380);
+    ada.press("ctrl+z");
+    ada.sees(&[]);
     ada.press("o");
     ada.drag((700, 400), (780, 480));
     ada.sees(&[("ellipse", 1)]);
@@ -375,6 +380,18 @@ fn a_shape_that_somebody_deletes_during_a_drag_stays_deleted_and_can_return() {
     ada.sees(&[]);
     bob.press("ctrl+z");
     assert_eq!(ada.sees(&[("rectangle", 1)]), drawn, "it returns to where it was before the drag");
+
+    ada.press("k");
+    ada.act("mousemove 400 600 mousedown 1");
+    for person in [&ada, &bob] {
+        person.sees_on_screen("the laser's trail", |screen| {
+            // The trail fades quickly.
+            ada.act("mousemove 700 600 sleep 0.1 mousemove 400 600");
+            screen.get_pixel(550, 600).0.iter().any(|channel| *channel < 150)
+        });
+    }
+    ada.follow("release");
+    bob.sees_pixel("that the trail has faded", (550, 600), [255; 3]);
 
     let is_asked = |screen: &RgbImage| screen.get_pixel(1006, 156)[0] < 150;
     ada.sees_on_screen("the question for a name", is_asked);

@@ -7,7 +7,7 @@ use crate::{
     panels::Notice,
     picture_file::is_picture,
     pictures::PictureQueue,
-    tools::{InputQueue, Opened, Toolbox, can_draw},
+    tools::{InputQueue, Opened, ToolSystems, Toolbox, can_draw},
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::AppWaker;
@@ -73,22 +73,22 @@ impl Plugin for DroppedFilesPlugin {
         app.init_resource::<FileOverBoard>()
             .insert_resource(Inbox { waker, ..Inbox::default() })
             .add_message::<FileDrag>()
-            .add_systems(Update, forward.before(DroppedFilesSystems))
+            .add_systems(Update, forward.before(DroppedFilesSystems).before(ToolSystems::Act))
             .add_systems(Update, read_files.in_set(DroppedFilesSystems).run_if(resource_exists::<DrawQueue>));
         #[cfg(not(target_arch = "wasm32"))]
-        {
-            use crate::tools::ToolSystems::{Act, Choose};
-            app.add_systems(Update, native::read_events.before(DroppedFilesSystems)).add_systems(
-                Update,
-                (native::choose, crate::pictures::paste).after(Choose).before(Act).run_if(can_draw),
-            );
-        }
+        app.add_systems(Update, native::read_events.before(DroppedFilesSystems)).add_systems(
+            Update,
+            (native::choose, crate::pictures::paste)
+                .after(ToolSystems::Choose)
+                .before(ToolSystems::Act)
+                .run_if(can_draw),
+        );
     }
 }
 
 fn forward(inbox: Res<Inbox>, input: Option<Res<InputQueue>>, mut messages: MessageWriter<FileDrag>) {
     // What a browser pastes must not overtake the keys that were pressed before.
-    if input.is_none_or(|input| input.is_empty()) {
+    if input.is_none_or(|input| !input.holds_paste_key()) {
         messages.write_batch(inbox.events().drain(..));
     }
 }

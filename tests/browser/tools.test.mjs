@@ -153,6 +153,15 @@ test("a guest is asked for a name, and others see the guest drag and write", asy
     await bob.page.mouse.move(500, 330);
     await session.send("Input.dispatchMouseEvent", { type: "mouseWheel", x: 500, y: 330, deltaX: 0, deltaY: -12, modifiers: 2 });
     await showsPixel(bob, "the shape at 112 %", [276, 330], isInk);
+
+    await does("hold 276 320 276 220");
+    await ada.page.focus("#board");
+    for (const keys of ["ctrl+a", "Delete"]) await press(ada.page, keys);
+    await sees(bob, {});
+    await does("release");
+    await showsPixel(bob, "the offer to bring the shape back", [360, 166], isNear([84, 80, 201]));
+    await does("click 400 176");
+    await sees(ada, { rectangle: 1 });
 });
 
 test("a tour of all tools leaves the same drawing as natively, and copies it as a picture", async () => {

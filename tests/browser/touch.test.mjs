@@ -10,9 +10,9 @@ const PHONE = { viewport: { width: 390, height: 780, hasTouch: true, isMobile: t
 const SELECTED = [227, 226, 254];
 
 /** Opens an empty board on a phone. Returns it with ways to touch it and to type. */
-async function openOnPhone() {
+async function openOnPhone(size = {}) {
     const host = await Host.start();
-    const board = await Board.open(await chromium(), host.url, PHONE);
+    const board = await Board.open(await chromium(), host.url, { viewport: { ...PHONE.viewport, ...size } });
     await board.wait("a leader", (status) => status.role === "leader");
     await settle(board.page, 8);
     const session = await board.page.createCDPSession();
@@ -58,6 +58,39 @@ test("one finger draws and opens menus, and pinching leaves no stroke", async ()
     await tap([327, 736]);
     await tap([250, 638]);
     await until("the dark theme", async () => (await colors(board.page)).light < 50_000);
+});
+
+test("a phone that is held sideways reaches every property, undo and the lasso", async () => {
+    const { board, fingers, tap } = await openOnPhone({ width: 844, height: 390 });
+    const swipe = async (from, ...points) => {
+        await Promise.all([fingers("touchStart", from), fingers("touchMove", points.shift())]);
+        for (const point of points) {
+            await settle(board.page);
+            await fingers("touchMove", point);
+        }
+        await settle(board.page, 8);
+        await fingers("touchEnd");
+        await settle(board.page, 8);
+    };
+    const has = (count) => board.wait(`${count} rectangles`, ({ elements }) => (elements.rectangle ?? 0) === count);
+    await tap([88, 346]);
+    await swipe([250, 120], [350, 220]);
+    await has(1);
+    await tap([704, 250]);
+    // All properties don't fit, so the button that deletes appears only after scrolling.
+    await swipe([800, 200], [800, 180], [800, 100], [800, 10]);
+    await board.picture("a phone that is held sideways");
+    await tap([800, 346]);
+    await has(0);
+    await tap([88, 44]);
+    await has(1);
+
+    await tap([450, 280]);
+    await tap([308, 346]);
+    await tap([100, 262]);
+    await swipe([220, 100], [400, 100], [400, 250], [220, 250]);
+    await tap([800, 346]);
+    await has(0);
 });
 
 /** Types a word as Android's keyboard does: every key has the code 229, and the word is corrected when it ends. */

@@ -1,12 +1,12 @@
 // People come and go, as seen on a phone.
 
 import assert from "node:assert/strict";
-import { after, test } from "node:test";
+import { afterEach, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { choose, follow } from "./input.mjs";
-import { Board, Host, Native, agreed, chromium, cleanUp, folder, isNear, showsPixel } from "./lab.mjs";
+import { Board, Host, Native, agreed, chromium, cleanUp, folder, isNear, settle, showsPixel, until } from "./lab.mjs";
 
-after(cleanUp);
+afterEach(cleanUp);
 
 const PHONE = { viewport: { width: 390, height: 780 }, query: "&name=Ada" };
 const UNSUPPORTED = fileURLToPath(new URL("../support/unsupported.excalidraw", import.meta.url));
@@ -60,4 +60,25 @@ test("a person goes on alone while five visitors are away, and is the same perso
 
     await choose(tab.page, UNSUPPORTED);
     await showsPixel(tab, "a long notice about what the board can't show", [60, 589], isBorder);
+});
+
+test("the bare address opens the last board, and lists all boards if there are several", async () => {
+    const host = await Host.start();
+    const board = await Board.open(await chromium(), host.url, PHONE);
+    const cards = () => board.page.evaluate(() => JSON.parse(localStorage["whiteboard-boards"] ?? "[]").length);
+    const digests = [];
+    for (const count of [1, 2]) {
+        await board.wait("an empty board", ({ role, strokes }) => role === "leader" && strokes === 0);
+        await settle(board.page, 8);
+        await board.drawLine(200 * count);
+        digests.push((await board.wait("a stroke", ({ strokes, pending }) => strokes === 1 && pending === 0)).digest);
+        await until(`${count} cards`, async () => (await cards()) === count);
+        if (count === 1) await board.page.evaluate(() => (sessionStorage["whiteboard-new"] = "yes"));
+        await board.go(host.url);
+    }
+    await board.wait("the last board", ({ digest }) => digest === digests[1]);
+    await showsPixel(board, "the list, which dims the board", [5, 5], isNear([228, 228, 228]));
+    await board.picture("the list at the bare address");
+    await Promise.all([board.page.waitForNavigation(), board.page.mouse.click(120, 560)]);
+    await board.wait("the first board", ({ digest }) => digest === digests[0]);
 });

@@ -60,8 +60,16 @@ fn is_on_inside(drawn: &Drawn, at: Vec2) -> bool {
     if drawn.is_frame() {
         return layout(drawn).is_some_and(|name| name.contains(at));
     }
-    let is_inside = || surrounds(&pieces(&drawn.line).iter().map(|dab| dab.center.into()).collect::<Vec<_>>(), at);
-    (drawn.look.fill.is_some() || drawn.text.is_some()) && is_inside()
+    (drawn.look.fill.is_some() || drawn.text.is_some()) && outline_surrounds(drawn, at)
+}
+
+/// Returns whether a point on the board lies inside a shape, even if that is empty.
+pub fn is_inside(drawn: &Drawn, at: Vec2) -> bool {
+    outline_surrounds(drawn, drawn.area.turn_back(at))
+}
+
+fn outline_surrounds(drawn: &Drawn, upright: Vec2) -> bool {
+    surrounds(&pieces(&drawn.line).iter().map(|dab| dab.center.into()).collect::<Vec<_>>(), upright)
 }
 
 /// Returns whether a closed path surrounds a point.

@@ -31,6 +31,8 @@ pub struct Join {
     /// Without an invitation, the page opens a new board. That happens if this browser knows no board yet, or if the
     /// person wants a new one.
     invitation: Option<Invitation>,
+    /// Whether the address names no board, and there are several to choose from.
+    pub lists_boards: bool,
     /// Why the board isn't stored in this browser, if it isn't.
     not_stored: Option<&'static str>,
 }
@@ -38,8 +40,10 @@ pub struct Join {
 impl Join {
     pub fn of(address: &Address) -> Result<Self, String> {
         let parse = |link: String| link.parse::<Invitation>().map_err(|error| explain(&error));
-        let invitation = address.invitation().map(parse).transpose()?.or_else(boards::last_opened);
-        Ok(Self { invitation, not_stored: None })
+        let linked = address.invitation().map(parse).transpose()?;
+        let last = if linked.is_none() { boards::last_opened() } else { None };
+        let lists_boards = last.is_some() && boards::list(&()).len() > 1;
+        Ok(Self { invitation: linked.or(last), lists_boards, not_stored: None })
     }
 
     pub fn room(&self, settings: &Settings) -> Room {

@@ -29,6 +29,7 @@ use crate::{
     files::SavePlugin,
     loading::StartOwnBoard,
     majority::{ContinueAsNew, MajorityPlugin},
+    panels::Open,
     pictures::{self, PictureQueue},
     screenshot::Picture,
     status_json::{StatusChange, StatusPlugin, StatusSystems},
@@ -80,6 +81,9 @@ async fn open() -> Result<(), String> {
 fn app(address: &Address, join: Join, settings: Settings, strokes: Vec<board::Stroke>) -> App {
     let picture = address.picture().map(|after| Picture { after });
     let mut app = App::new();
+    if join.lists_boards {
+        app.insert_resource(Open::Boards);
+    }
     app.insert_resource(Myself::called(address.name().or_else(name::stored).as_deref()))
         .insert_resource(join)
         .insert_resource(settings)

@@ -24,8 +24,8 @@ pub fn open(lines: Lines, label: &str, text: &str, length_max: usize, waker: Opt
     document::document().is_some_and(|page| create(&page, lines, label, text, length_max, waker.cloned()).is_ok())
 }
 
-/// Moves the field to a position on the canvas.
-pub fn place(rect: Rect, tokens: &Tokens) {
+/// Moves the field to a position on the canvas, and hides the part that has scrolled out of `visible`.
+pub fn place(rect: Rect, visible: Rect, tokens: &Tokens) {
     let Some((field, canvas)) = field().zip(document::canvas()) else { return };
     let corner = canvas.get_bounding_client_rect();
     let px = |value: f64| format!("{value}px");
@@ -35,6 +35,7 @@ pub fn place(rect: Rect, tokens: &Tokens) {
         ("top", px(corner.top() + f64::from(rect.top()))),
         ("width", px(f64::from(rect.width()))),
         ("height", px(f64::from(rect.height()))),
+        ("clip-path", format!("inset({}px -4px {}px)", visible.top() - rect.top(), rect.bottom() - visible.bottom())),
         ("color", css(tokens.text)),
         ("background", css(tokens.hover)),
         ("border", format!("1px solid {}", css(tokens.border))),

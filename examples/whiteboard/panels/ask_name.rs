@@ -45,9 +45,9 @@ pub fn show(
         return Ok(());
     }
     let (context, tokens) = (contexts.ctx_mut()?, theme.tokens());
-    // On a phone, the status line is in the second row.
-    let rows = if widgets::is_narrow(context) { 2.0 } else { 1.0 };
-    let top = MARGIN_PX + rows * widgets::row_px(context.content_rect().width());
+    // On an upright phone, the status line fills the second row.
+    let rows = if widgets::Screen::of(context) == widgets::Screen::Phone { 2.0 } else { 1.0 };
+    let top = MARGIN_PX + rows * widgets::row_px(context);
     let area = widgets::area("ask name", Align2::RIGHT_TOP, vec2(-MARGIN_PX, top));
     area.show(context, |ui| {
         widgets::frame(tokens).inner_margin(Margin::same(12)).show(ui, |ui| {

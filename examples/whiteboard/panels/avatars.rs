@@ -45,11 +45,11 @@ pub fn show(
     let tokens = theme.tokens();
     let people = here(participants.list());
     let context = contexts.ctx_mut()?;
-    let is_narrow = widgets::is_narrow(context);
+    let is_phone = widgets::is_phone(context);
     widgets::panel(context, tokens, PANEL, Align2::RIGHT_TOP, |ui| {
         ui.horizontal(|ui| {
             ui.spacing_mut().item_spacing.x = GAP_PX;
-            let slots = slots(ui.ctx().content_rect().width(), people.len());
+            let slots = slots(ui.ctx().content_rect().width(), is_phone, people.len());
             let clicked = match slots {
                 Slots::Beside(slots) => row(ui, tokens, &people, slots),
                 Slots::Overlapping(slots) => stack(ui, tokens, &people, slots),
@@ -62,10 +62,10 @@ pub fn show(
                 Theme::Dark => Face { icon: Icon::Sun, label: "Light", keys: "Alt Shift D" },
             };
             // On a phone, the list of people has this button.
-            if !is_narrow && widgets::icon_button(ui, tokens, switch_theme, ButtonState::Enabled) {
+            if !is_phone && widgets::icon_button(ui, tokens, switch_theme, ButtonState::Enabled) {
                 commands.write(Command::SwitchTheme);
             }
-            let share = widgets::primary_button(ui, tokens, Icon::Share, if is_narrow { "" } else { "Share" });
+            let share = widgets::primary_button(ui, tokens, Icon::Share, if is_phone { "" } else { "Share" });
             widgets::tooltip(tokens, &share, "Invite other people", "Ctrl I");
             if share.clicked() {
                 commands.write(Command::Toggle(Open::Share));
@@ -102,8 +102,7 @@ enum Slots {
 }
 
 /// Returns how many avatars fit next to everything else in a window of this width.
-fn slots(width_px: f32, people: usize) -> Slots {
-    let is_phone = widgets::is_phone_width(width_px);
+fn slots(width_px: f32, is_phone: bool, people: usize) -> Slots {
     let free = width_px - if is_phone { PHONE_PX } else { WIDE_PX };
     let beside = (free / (AVATAR_PX + GAP_PX)) as usize;
     if !is_phone && beside >= people.min(AVATARS_MAX + 1) {
@@ -129,7 +128,7 @@ fn row(ui: &mut Ui, tokens: &Tokens, people: &[Participant], slots: usize) -> Op
 
 /// Returns the size of an avatar as a button.
 fn slot(ui: &Ui) -> Vec2 {
-    vec2(AVATAR_PX, widgets::button_px(ui.ctx().content_rect().width()))
+    vec2(AVATAR_PX, widgets::button_px(ui.ctx()))
 }
 
 fn avatar(ui: &mut Ui, tokens: &Tokens, person: &Participant) -> Response {
@@ -191,15 +190,16 @@ mod tests {
 
     #[test]
     fn avatars_fit_next_to_everything_else() {
-        assert_eq!(slots(390.0, 9), Slots::Overlapping(6));
-        assert_eq!(slots(1280.0, 9), Slots::Beside(7));
+        assert_eq!(slots(390.0, true, 9), Slots::Overlapping(6));
+        assert_eq!(slots(1280.0, false, 9), Slots::Beside(7));
         for width in [360.0, 390.0, 430.0, 690.0, 768.0, 820.0, 1024.0, 1280.0] {
+            let is_phone = widgets::Screen::of_size(width, 800.0) != widgets::Screen::Desktop;
             for people in 1..9 {
-                let avatars = match slots(width, people) {
+                let avatars = match slots(width, is_phone, people) {
                     Slots::Beside(slots) => people.min(slots) as f32 * (AVATAR_PX + GAP_PX),
                     Slots::Overlapping(slots) => people.min(slots) as f32 * (AVATAR_PX - OVERLAP_PX) + OVERLAP_PX,
                 };
-                let others = if widgets::is_phone_width(width) { PHONE_PX } else { WIDE_PX };
+                let others = if is_phone { PHONE_PX } else { WIDE_PX };
                 assert!(others + avatars <= width, "{people} avatars take {avatars} px of {width}");
             }
         }

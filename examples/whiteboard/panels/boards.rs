@@ -1,4 +1,4 @@
-//! The list of this person's boards. The menu opens it, and on phones the list of people.
+//! The list of this person's boards. The menu opens it, and on phones the list of people. So does a page without a link.
 
 use super::{Open, icons::Icon, widgets};
 use crate::{
@@ -10,7 +10,7 @@ use crate::{
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
-    egui::{Color32, FontId, Rect, ScrollArea, Sense, Stroke, StrokeKind, Ui, pos2, text::LayoutJob, vec2},
+    egui::{Color32, FontId, Rect, Sense, Stroke, StrokeKind, Ui, pos2, text::LayoutJob, vec2},
 };
 
 /// The size of a card.
@@ -34,20 +34,17 @@ pub fn show(
     }
     let cards = cards.get_or_insert_with(|| boards::list(&here));
     let width = COLUMNS_MAX * (CARD_PX.0 + GAP_PX);
-    let height = context.content_rect().height() * 0.6;
     let (mut chosen, mut starts_new) = (None, false);
     let stays = widgets::dialog(context, tokens, "Your boards", width, |ui| {
         starts_new = widgets::primary_button(ui, tokens, Icon::Plus, "New board").clicked();
         ui.add_space(GAP_PX);
-        ScrollArea::vertical().max_height(height).min_scrolled_height(height).show(ui, |ui| {
-            ui.spacing_mut().item_spacing = vec2(GAP_PX, GAP_PX);
-            ui.horizontal_wrapped(|ui| {
-                for card in cards.iter() {
-                    if show_card(ui, *theme, card) {
-                        chosen = Some(card.place.clone());
-                    }
+        ui.spacing_mut().item_spacing = vec2(GAP_PX, GAP_PX);
+        ui.horizontal_wrapped(|ui| {
+            for card in cards.iter() {
+                if show_card(ui, *theme, card) {
+                    chosen = Some(card.place.clone());
                 }
-            });
+            }
         });
     });
     if let Some(place) = &chosen {

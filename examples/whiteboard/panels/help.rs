@@ -8,7 +8,7 @@ use crate::{
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
-    egui::{Align, Layout, RichText, ScrollArea, Ui},
+    egui::{Align, Layout, RichText, Ui},
 };
 
 const COLUMN_PX: f32 = 330.0;
@@ -27,20 +27,16 @@ pub fn show(
     let tokens = theme.tokens();
     let context = contexts.ctx_mut()?;
     let columns = ((context.content_rect().width() / COLUMN_PX) as usize).clamp(1, 3);
-    let height = context.content_rect().height() - 140.0;
     let stays = widgets::dialog(context, tokens, "Keyboard shortcuts", columns as f32 * COLUMN_PX, |ui| {
-        let area = ScrollArea::vertical().max_height(height).min_scrolled_height(height);
-        area.auto_shrink([false, true]).show(ui, |ui| {
-            ui.horizontal_top(|ui| {
-                ui.spacing_mut().item_spacing.x = GAP_PX;
-                let width = (ui.available_width() - BAR_PX + GAP_PX) / columns as f32 - GAP_PX;
-                for shortcuts in SHORTCUTS.chunks(SHORTCUTS.len().div_ceil(columns)) {
-                    ui.vertical(|ui| {
-                        ui.set_width(width);
-                        list(ui, tokens, shortcuts);
-                    });
-                }
-            });
+        ui.horizontal_top(|ui| {
+            ui.spacing_mut().item_spacing.x = GAP_PX;
+            let width = (ui.available_width() - BAR_PX + GAP_PX) / columns as f32 - GAP_PX;
+            for shortcuts in SHORTCUTS.chunks(SHORTCUTS.len().div_ceil(columns)) {
+                ui.vertical(|ui| {
+                    ui.set_width(width);
+                    list(ui, tokens, shortcuts);
+                });
+            }
         });
     });
     if !stays {

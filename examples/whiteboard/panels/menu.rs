@@ -3,17 +3,17 @@
 use super::{
     Open,
     icons::Icon,
-    widgets::{self, ButtonState, Face},
+    widgets::{self, ButtonState, Face, Screen},
 };
 use crate::{
     files::Format,
     theme::{Theme, Tokens},
-    tools::{Command, Direction, MenuPosition, Selection, Tool},
+    tools::{Axis, Command, Direction, MenuPosition, Selection, Tool},
 };
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
-    egui::{Align, Align2, Area, Id, Layout, Order, RichText, ScrollArea, Ui, pos2, vec2},
+    egui::{Align, Align2, Area, Id, Layout, Order, RichText, Ui, UiBuilder, pos2, vec2},
 };
 
 const WIDTH_PX: f32 = 200.0;
@@ -35,6 +35,8 @@ const SELECTED: Groups = &[
         (Command::Restack(Direction::Bottom), "Send to back", "Ctrl Shift ["),
     ],
     &[
+        (Command::Flip(Axis::Across), "Mirror left to right", "Shift H"),
+        (Command::Flip(Axis::Down), "Mirror top to bottom", "Shift V"),
         (Command::Group, "Group", "Ctrl G"),
         (Command::Ungroup, "Ungroup", "Ctrl Shift G"),
         (Command::Lock, "Lock or unlock", "Ctrl Shift L"),
@@ -52,6 +54,7 @@ const BOARD: Groups = &[
         (Command::ChooseFile, "Add a picture or file", "Ctrl O"),
         (Command::Paste, "Paste", "Ctrl V"),
         (Command::Take(Tool::Frame), "Draw a frame", "F"),
+        (Command::Take(Tool::Laser), "Laser pointer", "K"),
         (Command::SelectAll, "Select everything", "Ctrl A"),
     ],
     &[
@@ -72,6 +75,7 @@ const MAIN: Groups = &[
         (Command::Save(Format::Svg), "Save as SVG", ""),
     ],
     &[
+        (Command::SwitchLasso, "Select with a lasso", "Alt drag"),
         (Command::SwitchSnapping, "Snap to elements", "Alt S"),
         (Command::SwitchReadOnly, "Only look around", "Alt R"),
         (Command::SwitchTheme, "Light or dark", "Alt Shift D"),
@@ -86,7 +90,7 @@ pub fn show_button(
     mut commands: MessageWriter<Command>,
 ) -> Result {
     let context = contexts.ctx_mut()?;
-    if widgets::is_narrow(context) {
+    if widgets::is_phone(context) {
         return Ok(());
     }
     widgets::panel(context, theme.tokens(), "menu button", Align2::LEFT_TOP, |ui| {
@@ -118,18 +122,21 @@ pub fn show(
     let context = contexts.ctx_mut()?;
     let window = context.content_rect();
     let area = Area::new(Id::new("menu")).order(Order::Foreground);
-    let beside_button = vec2(widgets::MARGIN_PX, widgets::MARGIN_PX + widgets::row_px(window.width()));
+    let beside_button = vec2(widgets::MARGIN_PX, widgets::MARGIN_PX + widgets::row_px(context));
+    let edge = match Screen::of(context) {
+        Screen::Desktop => Align2::LEFT_TOP,
+        Screen::Phone => Align2::RIGHT_BOTTOM,
+        Screen::Sideways => Align2::LEFT_BOTTOM,
+    };
     let area = match *open {
-        Open::MainMenu if widgets::is_narrow(context) => area.anchor(Align2::RIGHT_BOTTOM, -beside_button),
-        Open::MainMenu => area.anchor(Align2::LEFT_TOP, beside_button),
+        Open::MainMenu => area.anchor(edge, -edge.to_sign() * beside_button),
         _ => area.fixed_pos(pos2(position.0.x, position.0.y)),
     };
     let height = window.height() - beside_button.y - widgets::FRAME_PX;
     let chosen = area.constrain(true).show(context, |ui| {
         widgets::frame(tokens).show(ui, |ui| {
             ui.set_width(WIDTH_PX);
-            let list = ScrollArea::vertical().max_height(height).min_scrolled_height(height);
-            list.show(ui, |ui| entries(ui, tokens, groups)).inner
+            widgets::scrolling(ui, height, |ui| entries(ui, tokens, groups))
         })
     });
     if let Some(command) = chosen.inner.inner {
@@ -140,7 +147,10 @@ pub fn show(
 }
 
 fn entries(ui: &mut Ui, tokens: &Tokens, groups: Groups) -> Option<Command> {
-    let mut chosen = None;
+    let (mut chosen, has_keyboard) = (None, !widgets::is_phone(ui.ctx()));
+    if !has_keyboard {
+        ui.spacing_mut().item_spacing.y = 0.0;
+    }
     for (index, group) in groups.iter().enumerate() {
         if index > 0 {
             let rect = ui.available_rect_before_wrap();
@@ -149,10 +159,12 @@ fn entries(ui: &mut Ui, tokens: &Tokens, groups: Groups) -> Option<Command> {
         }
         for (command, label, keys) in *group {
             let entry = widgets::menu_item(ui, tokens, label);
-            let keys = RichText::new(*keys).size(11.5).color(tokens.weak_text);
-            ui.scope_builder(bevy_egui::egui::UiBuilder::new().max_rect(entry.rect.shrink(8.0)), |ui| {
-                ui.with_layout(Layout::right_to_left(Align::Center), |ui| ui.label(keys));
-            });
+            if has_keyboard {
+                let keys = RichText::new(*keys).size(11.5).color(tokens.weak_text);
+                ui.scope_builder(UiBuilder::new().max_rect(entry.rect.shrink(8.0)), |ui| {
+                    ui.with_layout(Layout::right_to_left(Align::Center), |ui| ui.label(keys));
+                });
+            }
             if entry.clicked() {
                 chosen = Some(*command);
             }

@@ -3,6 +3,7 @@
 mod ask_name;
 mod avatars;
 mod boards;
+mod bring_back;
 mod choices;
 mod confirm;
 mod continue_board;
@@ -56,6 +57,7 @@ use crate::{
 use bevy::prelude::*;
 use bevy_egui::{EguiContext, EguiContexts, EguiPreUpdateSet, EguiPrimaryContextPass, egui};
 use bevy_quorum::raft::NodeId;
+use widgets::Screen;
 
 /// The open dialog. There is never more than one.
 #[derive(Resource, Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -119,7 +121,7 @@ impl Plugin for PanelsPlugin {
                     (menu::show_button, toolbar::show, watching::show, properties::show, zoom_undo::show)
                         .run_if(are_shown),
                     (avatars::show, status::show).run_if(are_shown),
-                    numbers::show,
+                    (numbers::show, bring_back::show),
                     (way_back::show, drop_hint::show, join_notice::update, new_links::update, notice::show),
                     // Closes its text field before another panel opens one.
                     (ask_name::show, writing::show).chain(),
@@ -146,11 +148,12 @@ fn are_shown(hidden: Res<Hidden>) -> bool {
 
 /// Returns the part of the window that no panel covers.
 pub fn free_area(window: Vec2) -> Rect {
-    let row = widgets::row_px(window.x);
-    let (top_left, bottom_right) = if widgets::is_phone_width(window.x) {
-        (Vec2::new(0.0, 2.0 * row), Vec2::new(0.0, 2.8 * row))
-    } else {
-        (Vec2::new(properties::WIDTH_PX, row), Vec2::new(0.0, row))
+    let screen = Screen::of_size(window.x, window.y);
+    let row = screen.row_px();
+    let (top_left, bottom_right) = match screen {
+        Screen::Desktop => (Vec2::new(properties::WIDTH_PX, row), Vec2::new(0.0, row)),
+        Screen::Phone => (Vec2::new(0.0, 2.0 * row), Vec2::new(0.0, 2.8 * row)),
+        Screen::Sideways => (Vec2::new(0.0, row), Vec2::new(properties::SIDEWAYS_WIDTH_PX, row)),
     };
     let margin = Vec2::splat(widgets::MARGIN_PX);
     let corner = top_left + margin;

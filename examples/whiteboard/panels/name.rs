@@ -18,7 +18,7 @@ impl NameField {
     pub fn show(&mut self, ui: &mut Ui, tokens: &Tokens, myself: &mut ResMut<Myself>, waker: Option<&AppWaker>) {
         ui.horizontal(|ui| {
             ui.spacing_mut().item_spacing.x = 10.0;
-            ui.set_min_height(widgets::button_px(ui.ctx().content_rect().width()));
+            ui.set_min_height(widgets::button_px(ui.ctx()));
             ui.label(RichText::new("Your name").color(tokens.weak_text));
             let known = if myself.has_name() { myself.0.as_str() } else { "" };
             let typed = self.0.show(ui, tokens, known, waker);
@@ -86,12 +86,15 @@ mod field {
 
     impl Field {
         pub fn show(&mut self, ui: &mut Ui, tokens: &Tokens, name: &str, waker: Option<&AppWaker>) -> Option<String> {
-            let size = vec2(ui.available_width(), widgets::button_px(ui.ctx().content_rect().width()));
+            let size = vec2(ui.available_width(), widgets::button_px(ui.ctx()));
             let (rect, _) = ui.allocate_exact_size(size, Sense::hover());
             if !self.shown {
                 self.shown = text_field::open(Lines::One, "Your name", name, NAME_BYTES_MAX, waker);
             }
-            text_field::place(rect, tokens);
+            if text_field::has_focus() && !ui.clip_rect().contains_rect(rect) {
+                ui.scroll_to_rect(rect, None);
+            }
+            text_field::place(rect, ui.clip_rect(), tokens);
             text_field::text()
         }
 

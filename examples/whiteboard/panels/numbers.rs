@@ -29,7 +29,7 @@ pub fn show(
     }
     let (context, tokens) = (contexts.ctx_mut()?, theme.tokens());
     let all: Vec<Rect> = everything(&board, &shown).collect();
-    let offset = vec2(-widgets::MARGIN_PX, widgets::MARGIN_PX + widgets::row_px(context.content_rect().width()));
+    let offset = vec2(-widgets::MARGIN_PX, widgets::MARGIN_PX + widgets::row_px(context));
     widgets::area("numbers", Align2::RIGHT_TOP, offset).show(context, |ui| {
         widgets::frame(tokens).inner_margin(10).show(ui, |ui| {
             ui.set_width(WIDTH_PX);

@@ -15,7 +15,7 @@ use crate::{
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
-    egui::{Align2, Color32, FontId, Order, ScrollArea, Sense, Ui, text::LayoutJob, vec2},
+    egui::{Align2, Color32, FontId, Order, Sense, Ui, text::LayoutJob, vec2},
 };
 use bevy_quorum::{prelude::*, raft::NodeId};
 
@@ -35,13 +35,13 @@ pub fn show(
     let (tokens, people) = (theme.tokens(), participants.list());
     let context = contexts.ctx_mut()?;
     let window = context.content_rect().size();
-    // On a phone, the panel covers the status line completely.
-    let width = if widgets::is_narrow(context) {
+    // On an upright phone, the panel covers the status line completely.
+    let width = if widgets::Screen::of(context) == widgets::Screen::Phone {
         window.x - 2.0 * widgets::MARGIN_PX - widgets::FRAME_WIDTH_PX
     } else {
         WIDTH_PX
     };
-    let row = widgets::row_px(window.x);
+    let row = widgets::row_px(context);
     let height = window.y - 3.0 * row;
     let offset = vec2(-widgets::MARGIN_PX, widgets::MARGIN_PX + row);
     let area = widgets::area("people", Align2::RIGHT_TOP, offset).order(Order::Foreground);
@@ -51,13 +51,7 @@ pub fn show(
             ui.spacing_mut().item_spacing.y = 0.0;
             match *open {
                 Open::Person(node) => card(ui, tokens, &people, node),
-                _ => {
-                    ScrollArea::vertical()
-                        .max_height(height)
-                        .min_scrolled_height(height)
-                        .show(ui, |ui| list(ui, *theme, &people))
-                        .inner
-                }
+                _ => widgets::scrolling(ui, height, |ui| list(ui, *theme, &people)),
             }
         })
     });
@@ -90,10 +84,10 @@ fn list(ui: &mut Ui, theme: Theme, people: &[Participant]) -> Option<Choice> {
     }
     // Wide windows have buttons for these at the top.
     let switch = if theme == Theme::Light { "Switch to dark colours" } else { "Switch to light colours" };
-    if widgets::is_narrow(ui.ctx()) && widgets::menu_item(ui, tokens, switch).clicked() {
+    if widgets::is_phone(ui.ctx()) && widgets::menu_item(ui, tokens, switch).clicked() {
         choice = Some(Choice::Run(Command::SwitchTheme));
     }
-    if widgets::is_narrow(ui.ctx()) && widgets::menu_item(ui, tokens, "Your boards…").clicked() {
+    if widgets::is_phone(ui.ctx()) && widgets::menu_item(ui, tokens, "Your boards…").clicked() {
         choice = Some(Choice::Run(Command::Toggle(Open::Boards)));
     }
     choice

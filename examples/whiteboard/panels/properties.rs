@@ -1,11 +1,11 @@
-//! Left, or above the tools on a phone: the look of what this person draws or has selected.
+//! Left, or next to the tools on a phone: the look of what this person draws or has selected.
 
 use super::{
     Open,
     choices::Choices,
     icons::Icon,
     toolbar,
-    widgets::{self, ButtonState, Face},
+    widgets::{self, ButtonState, Face, Screen},
 };
 use crate::{
     board::{Board, LineStyle, LookChange, Rgb},
@@ -23,6 +23,8 @@ use bevy_egui::{
 const SWATCH_PX: f32 = 28.0;
 /// The approximate width of the panel in a wide window.
 pub const WIDTH_PX: f32 = 230.0;
+/// The same on a phone that is held sideways.
+pub const SIDEWAYS_WIDTH_PX: f32 = 300.0;
 /// The buttons for selected elements.
 const ACTIONS: [(Command, Face); 6] = [
     (Command::Restack(Direction::Bottom), Face { icon: Icon::Bottom, label: "Send to back", keys: "Ctrl Shift [" }),
@@ -59,18 +61,26 @@ pub fn show(
     let context = contexts.ctx_mut()?;
     let panel = &mut Panel { theme: *theme, tool: toolbox.tool, choices, commands: &mut commands };
     let shows_all = *open == Open::Palette;
-    if widgets::is_narrow(context) {
-        widgets::panel_in_row(context, theme.tokens(), "properties", Align2::CENTER_BOTTOM, 1, |ui| {
-            panel.rows(ui, shows_all)
+    let screen = Screen::of(context);
+    // The rows of other panels between this one and its edge. There is always one more at the opposite edge.
+    let (edge, rows) = match screen {
+        Screen::Desktop => (Align2::LEFT_TOP, 1.0),
+        Screen::Phone => (Align2::CENTER_BOTTOM, 1.0),
+        Screen::Sideways => (Align2::RIGHT_BOTTOM, 0.0),
+    };
+    let frame = widgets::frame(theme.tokens());
+    let frame = if screen == Screen::Desktop { frame.inner_margin(9) } else { frame };
+    let others = 2.0 * widgets::MARGIN_PX + (rows + 1.0) * screen.row_px();
+    let height = context.content_rect().height() - others - frame.total_margin().sum().y;
+    let inward = -edge.to_sign() * vec2(widgets::MARGIN_PX, widgets::MARGIN_PX + rows * screen.row_px());
+    widgets::area("properties", edge, inward).show(context, |ui| {
+        frame.show(ui, |ui| {
+            widgets::scrolling(ui, height, |ui| match screen {
+                Screen::Desktop => panel.sections(ui, shows_all),
+                Screen::Phone | Screen::Sideways => panel.rows(ui, shows_all),
+            });
         });
-    } else {
-        let below_tools =
-            vec2(widgets::MARGIN_PX, widgets::MARGIN_PX + widgets::row_px(context.content_rect().width()));
-        let area = widgets::area("properties", Align2::LEFT_TOP, below_tools);
-        area.show(context, |ui| {
-            widgets::frame(theme.tokens()).inner_margin(9).show(ui, |ui| panel.sections(ui, shows_all));
-        });
-    }
+    });
     Ok(())
 }
 
@@ -323,7 +333,7 @@ impl Panel<'_, '_> {
 
 /// Returns the size of a button with this height, or a larger one for fingers.
 fn target(ui: &Ui, height: f32) -> Vec2 {
-    if widgets::is_narrow(ui.ctx()) { Vec2::splat(widgets::TOUCH_PX) } else { vec2(SWATCH_PX, height) }
+    if widgets::is_phone(ui.ctx()) { Vec2::splat(widgets::TOUCH_PX) } else { vec2(SWATCH_PX, height) }
 }
 
 fn heading(ui: &mut Ui, tokens: &Tokens, text: &str) {

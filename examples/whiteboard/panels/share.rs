@@ -113,7 +113,7 @@ impl Links {
 }
 
 fn link_row(ui: &mut Ui, tokens: &Tokens, link: &str, notice: &mut Notice) {
-    let size = vec2(ui.available_width(), widgets::button_px(ui.ctx().content_rect().width()));
+    let size = vec2(ui.available_width(), widgets::button_px(ui.ctx()));
     ui.allocate_ui_with_layout(size, Layout::right_to_left(Align::Center), |ui| {
         ui.spacing_mut().item_spacing.x = 8.0;
         let copy = widgets::primary_button(ui, tokens, Icon::Copy, "Copy");

@@ -1,4 +1,4 @@
-//! Bottom right, or below the top row on a phone: the status line, which opens diagnostics when clicked, a suggestion
+//! Bottom right, or at the top on a phone: the status line, which opens diagnostics when clicked, a suggestion
 //! when the board is stuck, and the help button.
 
 use super::{
@@ -7,7 +7,7 @@ use super::{
     notice::Notice,
     participants::display_name,
     status_text::{self, Mood, Waiting},
-    widgets::{self, ButtonState, Face},
+    widgets::{self, ButtonState, Face, Screen},
 };
 use crate::{
     board::{Board, Drafts},
@@ -30,6 +30,9 @@ use std::time::Duration;
 const DOT_PX: f32 = 36.0;
 /// The width of the panel with the zoom buttons, with a gap.
 const ZOOM_BUTTONS_PX: f32 = 280.0;
+/// The widths of the panels on both sides, on a phone that is held sideways.
+const UNDO_BUTTONS_PX: f32 = 3.0 * widgets::TOUCH_PX + widgets::FRAME_WIDTH_PX + widgets::PANEL_GAP_PX;
+const PEOPLE_PX: f32 = 234.0;
 /// Longer values in the details get their own lines.
 const VALUE_CHARS_MAX: usize = 30;
 
@@ -66,18 +69,20 @@ pub fn show(
     let changes = facts.drafts.waiting_longer_than(PENDING_GRACE);
     let waiting = Waiting { changes, stored_in: *facts.stored_in };
     let (mood, text) = status_text::describe(state, room.status(), &facts.loading, waiting);
-    let is_narrow = widgets::is_narrow(context);
-    let (edge, row) = if is_narrow { (Align2::LEFT_TOP, 1) } else { (Align2::RIGHT_BOTTOM, 0) };
-    let row_px = widgets::row_px(context.content_rect().width());
-    let height = widgets::panel_in_row(context, tokens, "status", edge, row, |ui| {
-        if let Some(clicked) = panel(ui, tokens, (mood, &text), facts.suggestion(), is_narrow) {
+    let is_phone = widgets::is_phone(context);
+    let (edge, place) = match Screen::of(context) {
+        Screen::Desktop => (Align2::RIGHT_BOTTOM, vec2(0.0, 0.0)),
+        Screen::Phone => (Align2::LEFT_TOP, vec2(0.0, widgets::row_px(context))),
+        Screen::Sideways => (Align2::LEFT_TOP, vec2(UNDO_BUTTONS_PX, 0.0)),
+    };
+    let height = widgets::panel_at(context, tokens, "status", edge, place, |ui| {
+        if let Some(clicked) = panel(ui, tokens, (mood, &text), facts.suggestion(), is_phone) {
             commands.write(Command::Toggle(clicked));
         }
         ui.min_rect().height()
     });
     if *open == Open::Status {
-        let inward = widgets::MARGIN_PX + f32::from(row) * row_px + height + widgets::FRAME_PX;
-        let offset = -edge.to_sign() * vec2(widgets::MARGIN_PX, inward);
+        let offset = place - edge.to_sign() * vec2(widgets::MARGIN_PX, widgets::MARGIN_PX + height + widgets::FRAME_PX);
         widgets::area("status details", edge, offset).show(context, |ui| {
             widgets::frame(tokens).inner_margin(Margin::same(14)).show(ui, |ui| {
                 ui.set_width(270.0);
@@ -99,7 +104,7 @@ fn panel(
     tokens: &Tokens,
     (mood, text): (Mood, &str),
     suggestion: Option<(&str, Open)>,
-    is_narrow: bool,
+    is_phone: bool,
 ) -> Option<Open> {
     let mut clicked = None;
     let suggestion_button = |ui: &mut Ui| {
@@ -107,36 +112,39 @@ fn panel(
         widgets::secondary_button(ui, tokens, label).clicked().then_some(dialog)
     };
     // The panel grows away from the edge of the window, so the text doesn't move.
-    if !is_narrow {
+    if !is_phone {
         clicked = suggestion_button(ui);
     }
     ui.horizontal(|ui| {
-        let width = text_width(ui.ctx(), is_narrow);
+        let width = text_width(ui.ctx());
         if status_line(ui, tokens, mood, text, width).clicked() {
             clicked = Some(Open::Status);
         }
         let help = Face { icon: Icon::Help, label: "Keyboard shortcuts", keys: "?" };
-        if !is_narrow && widgets::icon_button(ui, tokens, help, ButtonState::Enabled) {
+        if !is_phone && widgets::icon_button(ui, tokens, help, ButtonState::Enabled) {
             clicked = Some(Open::Help);
         }
     });
-    if is_narrow {
+    if is_phone {
         clicked = clicked.or(suggestion_button(ui));
     }
     clicked
 }
 
-/// Returns the width at which the text wraps, so that the panel doesn't cover the zoom buttons.
-fn text_width(context: &Context, is_narrow: bool) -> f32 {
-    let reserved = if is_narrow { 0.0 } else { ZOOM_BUTTONS_PX + widgets::BUTTON_PX + widgets::FRAME_PX };
+/// Returns the width at which the text wraps, so that the panel doesn't cover others in its row.
+fn text_width(context: &Context) -> f32 {
+    let reserved = match Screen::of(context) {
+        Screen::Desktop => ZOOM_BUTTONS_PX + widgets::BUTTON_PX + widgets::FRAME_PX,
+        Screen::Phone => 0.0,
+        Screen::Sideways => UNDO_BUTTONS_PX + PEOPLE_PX,
+    };
     context.content_rect().width() - 2.0 * widgets::MARGIN_PX - widgets::FRAME_WIDTH_PX - DOT_PX - reserved
 }
 
 fn status_line(ui: &mut Ui, tokens: &Tokens, mood: Mood, text: &str, width: f32) -> Response {
     let font = FontId::proportional(widgets::TEXT_PX);
     let text = ui.painter().layout(text.to_owned(), font, tokens.text, width);
-    let size =
-        vec2(text.size().x + DOT_PX, (text.size().y + 14.0).max(widgets::button_px(ui.ctx().content_rect().width())));
+    let size = vec2(text.size().x + DOT_PX, (text.size().y + 14.0).max(widgets::button_px(ui.ctx())));
     let (rect, response) = ui.allocate_exact_size(size, Sense::click());
     let fill = if response.hovered() { tokens.hover } else { Color32::TRANSPARENT };
     ui.painter().rect_filled(rect.shrink(1.0), 7.0, fill);

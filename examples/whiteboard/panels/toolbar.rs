@@ -1,10 +1,10 @@
-//! Top centre, or bottom centre on a phone: the tools.
+//! Top centre, or at the bottom on a phone: the tools.
 
 use super::{
     Open, avatars,
     icons::Icon,
     menu,
-    widgets::{self, ButtonState, Face},
+    widgets::{self, ButtonState, Face, Screen},
 };
 use crate::{
     board::ShapeKind,
@@ -69,13 +69,16 @@ pub fn show(
 ) -> Result {
     let tokens = theme.tokens();
     let context = contexts.ctx_mut()?;
-    let is_narrow = widgets::is_narrow(context);
-    let (edge, left) =
-        if is_narrow { (Align2::CENTER_BOTTOM, 0.0) } else { (Align2::CENTER_TOP, space_for_people(context)) };
+    let is_phone = widgets::is_phone(context);
+    let (edge, left) = match Screen::of(context) {
+        Screen::Desktop => (Align2::CENTER_TOP, space_for_people(context)),
+        Screen::Phone => (Align2::CENTER_BOTTOM, 0.0),
+        Screen::Sideways => (Align2::LEFT_BOTTOM, 0.0),
+    };
     widgets::panel_at(context, tokens, "toolbar", edge, vec2(-left, 0.0), |ui| {
         ui.horizontal(|ui| {
-            ui.spacing_mut().item_spacing.x = if is_narrow { 0.0 } else { GAP_PX };
-            for (tool, face) in TOOLS.into_iter().filter(|(tool, _)| !is_narrow || is_on_phones(*tool, &toolbox)) {
+            ui.spacing_mut().item_spacing.x = if is_phone { 0.0 } else { GAP_PX };
+            for (tool, face) in TOOLS.into_iter().filter(|(tool, _)| !is_phone || is_on_phones(*tool, &toolbox)) {
                 let state = match tool {
                     _ if toolbox.active() == tool => ButtonState::Selected,
                     _ => ButtonState::enabled_if(!toolbox.only_watches),
@@ -84,7 +87,7 @@ pub fn show(
                     commands.write(Command::Take(tool));
                 }
             }
-            if is_narrow {
+            if is_phone {
                 menu::button(ui, tokens, *open, &mut commands);
             }
         });

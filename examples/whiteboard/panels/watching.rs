@@ -27,7 +27,7 @@ pub fn show(
         return Ok(());
     }
     let context = contexts.ctx_mut()?;
-    let edge = if widgets::is_narrow(context) { Align2::CENTER_BOTTOM } else { Align2::CENTER_TOP };
+    let edge = if widgets::is_phone(context) { Align2::CENTER_BOTTOM } else { Align2::CENTER_TOP };
     let width = context.content_rect().width() - 2.0 * (widgets::MARGIN_PX + widgets::FRAME_PX);
     widgets::panel_in_row(context, theme.tokens(), "watching", edge, 1, |ui| {
         Frame::new().inner_margin(Margin::symmetric(PADDING_PX, 2)).show(ui, |ui| {
@@ -37,7 +37,7 @@ pub fn show(
                 return;
             }
             ui.horizontal(|ui| {
-                ui.set_min_height(widgets::button_px(ui.ctx().content_rect().width()));
+                ui.set_min_height(widgets::button_px(ui.ctx()));
                 ui.spacing_mut().item_spacing.x = 12.0;
                 ui.label(IS_READ_ONLY);
                 let draw = widgets::secondary_button(ui, theme.tokens(), "Draw again");

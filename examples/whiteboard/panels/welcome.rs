@@ -26,7 +26,7 @@ pub fn show(
     let is_empty =
         board.is_empty() && shown.preview.shown.is_empty() && tip.0.is_none() && people.live_strokes().next().is_none();
     let context = contexts.ctx_mut()?;
-    let is_narrow = widgets::is_narrow(context);
+    let is_phone = widgets::is_phone(context);
     let window = context.content_rect();
     let painter = context.layer_painter(LayerId::new(Order::Background, Id::new("welcome")));
     let tokens = theme.tokens();
@@ -39,7 +39,7 @@ pub fn show(
     let welcome_opacity = opacity("welcome", is_empty && loading.is_done() && writing.0.is_none());
     if welcome_opacity > 0.0 {
         let colors = [tokens.text, tokens.weak_text].map(|color| color.gamma_multiply(welcome_opacity));
-        welcome(&painter, window, is_narrow, toolbox.only_watches, colors);
+        welcome(&painter, window, is_phone, toolbox.only_watches, colors);
     }
     Ok(())
 }
@@ -48,9 +48,9 @@ fn text(painter: &Painter, at: Pos2, text: &str, size: f32, color: Color32) {
     painter.text(at, Align2::CENTER_CENTER, text, FontId::proportional(size), color);
 }
 
-fn welcome(painter: &Painter, window: Rect, is_narrow: bool, only_watches: bool, [strong, weak]: [Color32; 2]) {
+fn welcome(painter: &Painter, window: Rect, is_phone: bool, only_watches: bool, [strong, weak]: [Color32; 2]) {
     let center = window.center();
-    let size = if is_narrow { 12.5 } else { 14.5 };
+    let size = if is_phone { 12.5 } else { 14.5 };
     text(painter, center - vec2(0.0, 34.0), "Whiteboard", 34.0, strong);
     let purpose = match only_watches {
         true => "Nobody has drawn anything yet. You will see it here.",
@@ -58,7 +58,7 @@ fn welcome(painter: &Painter, window: Rect, is_narrow: bool, only_watches: bool,
     };
     text(painter, center + vec2(0.0, 6.0), purpose, size, weak);
     text(painter, center + vec2(0.0, 30.0), "The board is stored on your devices, not on a server.", size, weak);
-    if is_narrow || only_watches {
+    if is_phone || only_watches {
         return;
     }
     let tools = pos2(center.x, window.top() + 68.0);

@@ -4,12 +4,12 @@ use super::icons::{self, Icon};
 use crate::theme::Tokens;
 use bevy_egui::egui::{
     self, Align2, Area, Color32, Context, CornerRadius, FontFamily, FontId, Frame, Galley, Id, Margin, Order, Response,
-    RichText, Sense, Shadow, Stroke, StrokeKind, TextStyle, Ui, Vec2,
+    RichText, ScrollArea, Sense, Shadow, Stroke, StrokeKind, TextStyle, Ui, Vec2,
     epaint::FontColorTransferFunction,
     text::{LayoutJob, TextWrapping},
     vec2,
 };
-use std::sync::Arc;
+use std::{ops::Range, sync::Arc};
 
 /// The width and height of a button for a mouse.
 pub const BUTTON_PX: f32 = 34.0;
@@ -25,26 +25,61 @@ pub const FRAME_PX: f32 = 18.0;
 pub const PANEL_GAP_PX: f32 = 8.0;
 /// The width that a panel adds to its content.
 pub const FRAME_WIDTH_PX: f32 = 12.0;
+/// The height of a dialog's title and margins, and of the space above and below it.
+const AROUND_DIALOG_PX: f32 = 140.0;
 
-/// Narrower windows are treated as phones: the tools are within reach of a thumb, and fewer panels are shown.
+/// Narrower windows are treated as phones.
 const PHONE_WIDTH_PX: f32 = 750.0;
+/// So are windows of these widths that are shorter than this.
+const SIDEWAYS_WIDTHS_PX: Range<f32> = 660.0..1000.0;
+const SIDEWAYS_HEIGHT_PX: f32 = 480.0;
 
-pub fn is_narrow(context: &Context) -> bool {
-    is_phone_width(context.content_rect().width())
+/// How the panels are arranged. It depends only on the size of the window.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Screen {
+    Desktop,
+    /// The buttons are larger, the tools are within reach of a thumb, and fewer panels are shown.
+    Phone,
+    /// The same on a phone that is held sideways, where the properties are beside the tools.
+    Sideways,
 }
 
-pub fn is_phone_width(width_px: f32) -> bool {
-    width_px < PHONE_WIDTH_PX
+impl Screen {
+    pub fn of(context: &Context) -> Self {
+        Self::of_size(context.content_rect().width(), context.content_rect().height())
+    }
+
+    pub fn of_size(width_px: f32, height_px: f32) -> Self {
+        if SIDEWAYS_WIDTHS_PX.contains(&width_px) && height_px < SIDEWAYS_HEIGHT_PX {
+            Self::Sideways
+        } else if width_px < PHONE_WIDTH_PX {
+            Self::Phone
+        } else {
+            Self::Desktop
+        }
+    }
+
+    /// Returns the width and height of a button.
+    fn button_px(self) -> f32 {
+        if self == Self::Desktop { BUTTON_PX } else { TOUCH_PX }
+    }
+
+    /// Returns the height of a panel with one row of buttons, plus the distance to the next panel.
+    pub fn row_px(self) -> f32 {
+        self.button_px() + FRAME_PX
+    }
 }
 
-/// Returns the width and height of a button in a window of this width.
-pub fn button_px(window_width: f32) -> f32 {
-    if is_phone_width(window_width) { TOUCH_PX } else { BUTTON_PX }
+pub fn is_phone(context: &Context) -> bool {
+    Screen::of(context) != Screen::Desktop
 }
 
-/// Returns the height of a panel with one row of buttons, plus the distance to the next panel.
-pub fn row_px(window_width: f32) -> f32 {
-    button_px(window_width) + FRAME_PX
+pub fn button_px(context: &Context) -> f32 {
+    Screen::of(context).button_px()
+}
+
+pub fn row_px(context: &Context) -> f32 {
+    Screen::of(context).row_px()
 }
 
 /// Gives egui's own widgets the colours of the theme.
@@ -102,7 +137,7 @@ pub fn panel_in_row<R>(
     row: u8,
     add: impl FnOnce(&mut Ui) -> R,
 ) -> R {
-    let inward = -edge.to_sign() * vec2(0.0, f32::from(row) * row_px(context.content_rect().width()));
+    let inward = -edge.to_sign() * vec2(0.0, f32::from(row) * row_px(context));
     panel_at(context, tokens, id, edge, inward, add)
 }
 
@@ -124,9 +159,14 @@ pub fn area(id: &str, edge: Align2, offset: Vec2) -> Area {
     Area::new(Id::new(id)).order(Order::Middle).anchor(edge, offset).fade_in(false)
 }
 
+/// Shows contents that scroll if they are taller than this.
+pub fn scrolling<R>(ui: &mut Ui, height: f32, add: impl FnOnce(&mut Ui) -> R) -> R {
+    ScrollArea::vertical().max_height(height).min_scrolled_height(height).show(ui, add).inner
+}
+
 /// Returns the height of buttons in this window.
 fn height(ui: &Ui) -> f32 {
-    button_px(ui.ctx().content_rect().width())
+    button_px(ui.ctx())
 }
 
 /// What a button shows, and what its tooltip says.
@@ -277,7 +317,10 @@ pub fn dialog(context: &Context, tokens: &Tokens, title: &str, width: f32, add: 
                 ui.with_layout(right, |ui| icon_button(ui, tokens, face, ButtonState::Enabled)).inner
             });
             ui.add_space(6.0);
-            add(ui);
+            scrolling(ui, window.height() - AROUND_DIALOG_PX, |ui| {
+                ui.set_min_width(width);
+                add(ui);
+            });
             clicked.inner
         })
     });

@@ -50,7 +50,7 @@ pub fn show(
     });
     draft.set_typed(typed, &mut notice);
     field.inner.request_focus();
-    // Otherwise, egui would take the focus away first, and the last letter would be lost if it arrives with Escape.
+    // Otherwise, these keys would take the focus away.
     let keys = EventFilter { escape: true, horizontal_arrows: true, vertical_arrows: true, tab: false };
     context.memory_mut(|memory| memory.set_focus_lock_filter(field.inner.id, keys));
     let is_done =

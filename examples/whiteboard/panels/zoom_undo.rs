@@ -23,19 +23,19 @@ pub fn show(
 ) -> Result {
     let tokens = theme.tokens();
     let context = contexts.ctx_mut()?;
-    let is_narrow = widgets::is_narrow(context);
-    let edge = if is_narrow { Align2::LEFT_TOP } else { Align2::LEFT_BOTTOM };
+    let is_phone = widgets::is_phone(context);
+    let edge = if is_phone { Align2::LEFT_TOP } else { Align2::LEFT_BOTTOM };
     widgets::panel(context, tokens, "zoom", edge, |ui| {
         ui.horizontal(|ui| {
             ui.spacing_mut().item_spacing.x = 0.0;
-            if !is_narrow {
+            if !is_phone {
                 zoom_buttons(ui, tokens, *view, &mut commands);
             }
             let fit = Face { icon: Icon::Fit, label: "Show everything", keys: "Shift 1" };
             if widgets::icon_button(ui, tokens, fit, ButtonState::Enabled) {
                 commands.write(Command::ZoomToFit);
             }
-            if !is_narrow {
+            if !is_phone {
                 divider(ui, tokens);
             }
             let enabled_if = |possible| ButtonState::enabled_if(possible && !toolbox.only_watches);

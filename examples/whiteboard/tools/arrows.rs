@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 /// How far from a shape an arrow may end and still be attached to it, in board pixels.
 const REACH_PX: f32 = 8.0;
-/// The same inside an empty shape.
+/// The same inside an empty shape, unless the arrow comes from outside.
 const DEPTH_PX: f32 = 32.0;
 /// The maximum number of times that a text is compared with an arrow, so that a crowded board can't freeze the window.
 const COMPARISONS_MAX: usize = 10_000_000;
@@ -35,15 +35,15 @@ impl Attached {
         let shapes: Vec<_> =
             elements.iter().copied().filter(|(id, it)| holds_arrows(it) && !labels.contains_key(id)).collect();
         let moving_shapes: Vec<_> = shapes.iter().copied().filter(|(id, _)| moving.contains_key(id)).collect();
-        let shape_at = |end: Vec2, gap_px: u8| {
+        let shape_at = |ends: [Vec2; 2], gap_px: u8| {
             let reach = REACH_PX + f32::from(gap_px);
             // Usually few shapes move, so this spares most arrows a search of the whole board.
-            holder(&moving_shapes, end, reach)?;
-            holder(&shapes, end, reach).filter(|id| moving.contains_key(id))
+            holder(&moving_shapes, ends, reach)?;
+            holder(&shapes, ends, reach).filter(|id| moving.contains_key(id))
         };
         let arrows = arrows.map(|(id, Record { drawn, .. })| {
             let (ends, gaps_px) = (drawn.area.ends(), drawn.route.as_ref().map_or([0; 2], |route| route.gaps_px));
-            (id, drawn.area, [0, 1].map(|end| shape_at(ends[end], gaps_px[end])))
+            (id, drawn.area, [0, 1].map(|end| shape_at([ends[end], ends[1 - end]], gaps_px[end])))
         });
         labels.retain(|label, _| !moving.contains_key(label));
         Self { arrows: arrows.filter(|(.., ends)| ends.iter().any(Option::is_some)).collect(), labels }
@@ -99,13 +99,18 @@ fn labels(elements: &[(ElementId, &Record)]) -> BTreeMap<ElementId, ElementId> {
     labels.collect()
 }
 
-/// Returns the topmost shape that the end of an arrow touches.
-fn holder(shapes: &[(ElementId, &Record)], end: Vec2, reach: f32) -> Option<ElementId> {
-    shapes.iter().rev().find_map(|&(id, record)| {
-        let (area, upright_end) = (record.drawn.area.px(), record.drawn.area.turn_back(end));
-        let radius = if area.contains(upright_end) { DEPTH_PX } else { reach };
-        area.inflate(reach).contains(upright_end).then(|| hit::topmost(&[(id, record)], end, radius))?
-    })
+/// Returns the topmost shape that the end of an arrow touches, or a smaller one that the arrow leads into.
+fn holder(shapes: &[(ElementId, &Record)], [end, other_end]: [Vec2; 2], reach: f32) -> Option<ElementId> {
+    let is_near = |area: Area, point| area.px().inflate(reach).contains(area.turn_back(point));
+    let near = || shapes.iter().rev().copied().filter(|(_, record)| is_near(record.drawn.area, end));
+    let touched = near().find(|&(id, record)| {
+        let radius = if record.drawn.area.px().contains(record.drawn.area.turn_back(end)) { DEPTH_PX } else { reach };
+        hit::topmost(&[(id, record)], end, radius).is_some()
+    });
+    let is_covered = |record: &Record| touched.is_some_and(|(_, above)| above.level > record.level);
+    let entered = near().filter(|(_, it)| !is_covered(it) && !is_near(it.drawn.area, other_end));
+    let candidates = touched.into_iter().chain(entered.filter(|(_, it)| hit::is_inside(&it.drawn, end)));
+    candidates.min_by_key(|(_, it)| it.drawn.area.px().size().element_product() as u64).map(|(id, _)| id)
 }
 
 /// An arrow that ends in a frame is attached to what is there, and not to the frame.

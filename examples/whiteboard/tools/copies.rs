@@ -5,14 +5,14 @@ use super::{
     contents::{Locked, with_contents},
 };
 use crate::{
-    board::{AddPicture, Board, Change, Drafts, ElementId, FileFields, Kind, Revise},
+    board::{AddPicture, Board, Change, Drafts, ElementId, FileFields, Kind, Record, Revise},
     canvas::Shown,
     files::Item,
     pictures,
 };
 use bevy::prelude::*;
 use bevy_quorum::{blobs::BlobId, prelude::*};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What belongs to an element without being drawn: the file of a picture, and what only an Excalidraw file needs.
 pub type Attachments = (&'static ElementId, Option<&'static Blob>, Option<&'static FileFields>);
@@ -49,10 +49,15 @@ impl Copies {
     /// Copies the selected elements, and what is inside selected frames.
     pub fn of(selection: &Selection, board: &Board, shown: &Shown, attachments: &Query<Attachments>) -> Self {
         let ids = with_contents(selection.ids(), Locked::Included, board, shown);
-        let elements = shown.elements(board).into_iter().filter(|(id, _)| ids.contains(id));
+        Self::of_elements(shown.elements(board).into_iter().filter(|(id, _)| ids.contains(id)).collect(), attachments)
+    }
+
+    /// Copies elements that are ordered from bottom to top.
+    pub fn of_elements(elements: Vec<(ElementId, &Record)>, attachments: &Query<Attachments>) -> Self {
+        let ids: BTreeSet<_> = elements.iter().map(|(id, _)| *id).collect();
         let attached = attachments.iter().filter(|(id, ..)| ids.contains(id));
         let attached: BTreeMap<_, _> = attached.map(|(id, file, fields)| (*id, (file, fields))).collect();
-        let copied = elements.map(|(id, record)| {
+        let copied = elements.into_iter().map(|(id, record)| {
             let (file, fields) = attached.get(&id).copied().unwrap_or_default();
             let item = Item { drawn: record.drawn.clone(), ties: record.ties, fields: fields.cloned(), picture: None };
             Copied { item, file: file.filter(|_| record.is_picture()).cloned() }

@@ -2,9 +2,10 @@
 //!
 //! Systems run in a fixed order, and see the modifier keys as they are at the end of the frame. If a slow frame brought
 //! a click and Delete together, the board would erase what was selected before the click. So a frame gets at most one
-//! click or shortcut, and the remaining events wait for the next one. Motions and typed text don't take extra frames.
+//! click or shortcut, and the remaining events wait for the next one. Pointer movements and typed text don't take extra
+//! frames.
 
-use super::Writing;
+use super::{Command, Writing, keys::letter_of};
 use bevy::{
     ecs::{message::MessageCursor, system::SystemParam},
     input::{
@@ -20,17 +21,30 @@ use std::collections::VecDeque;
 
 /// The window's events that wait for a later frame.
 #[derive(Resource, Default)]
-pub struct InputQueue(VecDeque<WindowEvent>);
+pub struct InputQueue {
+    events: VecDeque<WindowEvent>,
+    /// The commands that the tools haven't seen yet. They come from clicks on panels.
+    commands: MessageCursor<Command>,
+}
 
 impl InputQueue {
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.events.is_empty()
+    }
+
+    /// Returns whether the key that pastes is still waiting. A browser reports what it pastes separately.
+    pub fn holds_paste_key(&self) -> bool {
+        let pastes = |key: &KeyboardInput| key.state.is_pressed() && letter_of(key) == "v";
+        self.events.iter().any(|event| matches!(event, WindowEvent::KeyboardInput(key) if pastes(key)))
     }
 
     /// Removes and returns the events of the next frame.
     fn next_frame(&mut self, is_typing: bool) -> Vec<WindowEvent> {
         let (mut events, mut needs_modifiers) = (Vec::new(), false);
-        while let Some(event) = self.0.pop_front_if(|event| !(needs_modifiers && changes_keys(event))) {
+        while let Some(event) = self.events.pop_front_if(|event| {
+            // egui ends the typing at the start of a frame with Escape, and would lose the letters before it.
+            !(needs_modifiers && changes_keys(event) || is_typing && !events.is_empty() && is_escape(event))
+        }) {
             needs_modifiers |= depends_on_modifiers(&event);
             let is_last = completes_action(&event, is_typing);
             events.push(event);
@@ -40,6 +54,10 @@ impl InputQueue {
         }
         events
     }
+}
+
+fn is_escape(event: &WindowEvent) -> bool {
+    matches!(event, WindowEvent::KeyboardInput(key) if key.key_code == KeyCode::Escape && key.state.is_pressed())
 }
 
 fn changes_keys(event: &WindowEvent) -> bool {
@@ -67,7 +85,7 @@ fn completes_action(event: &WindowEvent, is_typing: bool) -> bool {
     }
 }
 
-/// Tells whether keys are meant for a text field.
+/// Reports whether keys are meant for a text field.
 #[derive(SystemParam)]
 pub struct Typing<'w> {
     wants: Res<'w, EguiWantsInput>,
@@ -116,11 +134,11 @@ pub fn spread_over_frames(
     mut queue: ResMut<InputQueue>,
     (mut window_events, mut cursor): (ResMut<Messages<WindowEvent>>, Local<MessageCursor<WindowEvent>>),
     mut messages: InputMessages,
-    typing: Typing,
+    (typing, commands): (Typing, Res<Messages<Command>>),
     mut redraw: MessageWriter<RequestRedraw>,
 ) {
-    queue.0.extend(cursor.read(&window_events).cloned());
-    let events = queue.next_frame(typing.is_active());
+    queue.events.extend(cursor.read(&window_events).cloned());
+    let events = if queue.commands.is_empty(&commands) { queue.next_frame(typing.is_active()) } else { Vec::new() };
     messages.replace(&events);
     window_events.clear();
     window_events.write_batch(events);
@@ -128,6 +146,11 @@ pub fn spread_over_frames(
     if !queue.is_empty() {
         redraw.write(RequestRedraw);
     }
+}
+
+/// Notes which commands the tools carry out in this frame. A later one gets the next frame to itself.
+pub fn note_commands(mut queue: ResMut<InputQueue>, commands: Res<Messages<Command>>) {
+    queue.commands.clear(&commands);
 }
 
 #[cfg(test)]
@@ -150,7 +173,7 @@ mod tests {
 
     /// Returns the number of events in each frame.
     fn frames(events: impl IntoIterator<Item = WindowEvent>, is_typing: bool) -> Vec<usize> {
-        let mut queue = InputQueue(events.into_iter().collect());
+        let mut queue = InputQueue { events: events.into_iter().collect(), ..default() };
         std::iter::from_fn(|| (!queue.is_empty()).then(|| queue.next_frame(is_typing).len())).collect()
     }
 
@@ -164,7 +187,7 @@ mod tests {
     fn typed_letters_share_a_frame_and_shortcuts_do_not() {
         let codes = [KeyCode::KeyA, KeyCode::KeyB, KeyCode::Escape];
         let keys = || codes.into_iter().flat_map(|code| [key(code, Pressed, false), key(code, Released, false)]);
-        assert_eq!(frames(keys(), true), [5, 1]);
+        assert_eq!(frames(keys(), true), [4, 1, 1]);
         assert_eq!(frames(keys(), false), [1, 2, 2, 1]);
     }
 

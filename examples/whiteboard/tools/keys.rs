@@ -76,6 +76,10 @@ pub enum Command {
     SwitchNumbers,
     /// Makes dragged elements snap to others, or stops that.
     SwitchSnapping,
+    /// Makes a drag on the empty board draw a lasso instead of a box, or stops that.
+    SwitchLasso,
+    /// Adds again what somebody else deleted while this person was dragging it.
+    BringBack,
     /// Opens a dialog, or closes it if it is open.
     Toggle(Open),
     /// Abandons what the pointer is doing, closes the open dialog, or drops the selection.
@@ -199,7 +203,7 @@ pub fn shortcut_letter(typed: &str, code: &str) -> String {
     code.strip_prefix("Key").filter(|_| !typed.is_ascii()).unwrap_or(typed).to_lowercase()
 }
 
-fn letter_of(press: &KeyboardInput) -> String {
+pub fn letter_of(press: &KeyboardInput) -> String {
     match &press.logical_key {
         Key::Character(typed) => shortcut_letter(typed, &format!("{:?}", press.key_code)),
         _ => String::new(),
@@ -300,6 +304,9 @@ pub fn run_commands(
 ) {
     let only_watches = toolbox.only_watches;
     for command in requests.read().filter(|command| !only_watches || !command.is_for_drawing()) {
+        if let Some(text) = switch(*command, toolbox.reborrow()) {
+            notice.show(text);
+        }
         match *command {
             Command::Take(Tool::Dropper) => {
                 let before = std::mem::replace(&mut toolbox.tool, Tool::Dropper);
@@ -321,16 +328,8 @@ pub fn run_commands(
                 toolbox.is_read_only = !toolbox.is_read_only;
                 selection.replace([]);
             }
-            Command::KeepTool => {
-                toolbox.keeps_tool = !toolbox.keeps_tool;
-                notice.show(if toolbox.keeps_tool { "The tool stays the same" } else { "A new shape is selected" });
-            }
-            Command::SwitchSnapping => {
-                toolbox.snaps = !toolbox.snaps;
-                notice.show(if toolbox.snaps { "Elements snap to each other" } else { "Elements don't snap any more" });
-            }
             Command::Toggle(dialog) => *open = if *open == dialog { Open::Nothing } else { dialog },
-            Command::SelectAll => toolbox.tool = Tool::Select,
+            Command::SelectAll | Command::SwitchLasso => toolbox.tool = Tool::Select,
             // Escape only cancels the gesture. See `pointer::track`.
             Command::Close if pointer.pressed.is_some() => {}
             Command::Close => {
@@ -347,6 +346,22 @@ pub fn run_commands(
             _ => {}
         }
     }
+}
+
+/// Switches a setting that no button shows. Returns what to tell the person, or `None` for other commands.
+fn switch(command: Command, mut toolbox: Mut<Toolbox>) -> Option<&'static str> {
+    let (setting, [off, on]) = match command {
+        Command::KeepTool => (&mut toolbox.keeps_tool, ["A new shape is selected", "The tool stays the same"]),
+        Command::SwitchSnapping => {
+            (&mut toolbox.snaps, ["Elements don't snap any more", "Elements snap to each other"])
+        }
+        Command::SwitchLasso => {
+            (&mut toolbox.has_lasso, ["Drag a box to select", "Draw around what you want to select"])
+        }
+        _ => return None,
+    };
+    *setting = !*setting;
+    Some(if *setting { on } else { off })
 }
 
 fn undo_or_redo(

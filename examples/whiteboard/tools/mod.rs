@@ -15,6 +15,7 @@ mod hand;
 mod input_queue;
 mod keys;
 mod laser;
+mod lost;
 mod menu;
 mod new_shape;
 mod pen;
@@ -40,6 +41,7 @@ pub use input_queue::InputQueue;
 pub use keys::shortcut_letter;
 pub use keys::{Command, SHORTCUTS};
 pub use laser::{Laser, Trail};
+pub use lost::Lost;
 pub use menu::MenuPosition;
 pub use new_shape::{FRAME_TEXT_PX, NewShape};
 pub use pen::PenTip;
@@ -129,6 +131,8 @@ pub struct Toolbox {
     pub keeps_tool: bool,
     /// Whether dragged elements snap to others.
     pub snaps: bool,
+    /// Whether people select by drawing around elements. Alt does the opposite.
+    pub has_lasso: bool,
     /// Selects the hand while the space bar is held.
     pub space_held: bool,
     /// This person doesn't want to change anything, not even by accident.
@@ -146,6 +150,7 @@ impl Default for Toolbox {
             previous: Tool::Pen,
             keeps_tool: false,
             snaps: false,
+            has_lasso: false,
             space_held: false,
             is_read_only: false,
             only_watches: false,
@@ -193,6 +198,7 @@ impl Plugin for ToolsPlugin {
             .init_resource::<Opened>()
             .init_resource::<NewShape>()
             .init_resource::<Selection>()
+            .init_resource::<Lost>()
             .init_resource::<laser::Laser>()
             .init_resource::<Writing>()
             .add_message::<Write>()
@@ -204,7 +210,9 @@ impl Plugin for ToolsPlugin {
             .add_systems(First, input_queue::spread_over_frames.after(MessageUpdateSystems))
             .add_systems(
                 Update,
-                (follow_permission, keys::read_keys, keys::run_commands).chain().in_set(ToolSystems::Choose),
+                (follow_permission, keys::read_keys, keys::run_commands, input_queue::note_commands)
+                    .chain()
+                    .in_set(ToolSystems::Choose),
             )
             .add_systems(
                 Update,
@@ -218,6 +226,7 @@ impl Plugin for ToolsPlugin {
                         eraser::erase,
                         laser::point,
                         dropper::take_color,
+                        lost::bring_back,
                         select::select,
                         text::keep_up,
                         text::write,

@@ -1,7 +1,7 @@
 //! The selection tool: selects elements, moves and turns them, and changes their size.
 
 use super::{
-    HANDLES, Handle, Selection, SelectionFrame, Tool, Toolbox, Write,
+    HANDLES, Handle, Lost, Selection, SelectionFrame, Tool, Toolbox, Write,
     arrows::{Attached, is_line},
     contents::{Locked, with_contents},
     copies::{Attachments, Copies},
@@ -12,7 +12,7 @@ use super::{
     snap::Targets,
 };
 use crate::{
-    board::{Area, Board, Drafts, ElementId, Place, Record},
+    board::{Area, Board, Drafts, ElementId, Kind, Place, Record, ShapeKind},
     canvas::{Shown, View, hit},
 };
 use bevy::{prelude::*, window::PrimaryWindow};
@@ -62,6 +62,8 @@ pub struct Drag {
     targets: Option<Targets>,
     /// The pointer's latest position and the keys held then, once it has begun to drag.
     latest: Option<(Vec2, Held)>,
+    /// This person's latest proposal before the drag.
+    proposal: Option<Proposal>,
 }
 
 /// What a drag does to its elements.
@@ -89,6 +91,7 @@ enum Click {
 struct Held {
     shift: bool,
     alt: bool,
+    has_lasso: bool,
     /// The visible part of the board, if elements snap to each other.
     snaps_in: Option<Rect>,
 }
@@ -99,11 +102,12 @@ struct Hands<'a> {
     shown: &'a mut Shown,
     selection: &'a mut Selection,
     drafts: &'a mut Drafts,
+    lost: &'a mut Lost,
     room: Option<&'a Room>,
 }
 
 pub fn select(
-    mut gesture: ResMut<Gesture>,
+    (mut gesture, mut lost): (ResMut<Gesture>, ResMut<Lost>),
     (mut shown, mut selection, mut drafts): (ResMut<Shown>, ResMut<Selection>, ResMut<Drafts>),
     (pointer, view, board, toolbox): (Res<Pointer>, Res<View>, Res<Board>, Res<Toolbox>),
     keys: Res<ButtonInput<KeyCode>>,
@@ -114,15 +118,25 @@ pub fn select(
 ) {
     let Modifiers { control, shift, alt } = Modifiers::of(&keys);
     let sight = Rect::from_corners(view.corner, view.to_board(window.size()));
-    let held = Held { shift, alt, snaps_in: (toolbox.snaps != control).then_some(sight) };
+    let held =
+        Held { shift, alt, has_lasso: toolbox.has_lasso != alt, snaps_in: (toolbox.snaps != control).then_some(sight) };
     *last_press = last_press.map(|(at, when, frames)| (at, when, frames.saturating_add(1)));
     let mut has_dragged = false;
     let room = rooms.iter().next();
-    let hands = &mut Hands { board: &board, shown: &mut shown, selection: &mut selection, drafts: &mut drafts, room };
+    let hands = &mut Hands {
+        board: &board,
+        shown: &mut shown,
+        selection: &mut selection,
+        drafts: &mut drafts,
+        lost: &mut lost,
+        room,
+    };
     for motion in pointer.motions_of(Tool::Select) {
         has_dragged |= matches!(motion, Motion::Drag(_));
+        let reach = if pointer.is_finger { FINGER_REACH_PX } else { DRAG_MIN_PX };
+        // A drag isn't the first half of a double click.
+        last_press.take_if(|(at, ..)| matches!(motion, Motion::Drag(to) if at.distance(to) >= reach));
         if let Motion::Press(at) = motion {
-            let reach = if pointer.is_finger { FINGER_REACH_PX } else { DRAG_MIN_PX };
             let is_double = last_press.is_some_and(|(before, when, frames)| {
                 (when.elapsed() < DOUBLE_CLICK || frames <= DOUBLE_CLICK_FRAMES) && before.distance(at) < reach
             });
@@ -211,7 +225,7 @@ impl Hands<'_> {
                     self.selection.replace([]);
                 }
                 self.selection.lasso = vec![at];
-                return Gesture::Lasso { is_rectangle: !held.alt, before: self.selection.ids().clone() };
+                return Gesture::Lasso { is_rectangle: !held.has_lasso, before: self.selection.ids().clone() };
             }
         };
         let ids = with_contents(self.selection.ids(), Locked::Excluded, self.board, self.shown);
@@ -229,7 +243,7 @@ impl Hands<'_> {
             Grip::Move { copies: true, .. } => Attached::default(),
             _ => Attached::to(&areas, self.board, self.shown),
         };
-        Gesture::Drag(Drag { grip, from, areas, attached, targets: None, latest: None })
+        Gesture::Drag(Drag { grip, from, areas, attached, targets: None, latest: None, proposal: self.drafts.latest() })
     }
 
     fn drag(&mut self, gesture: &mut Gesture, to: Vec2, zoom: f32, held: Held) {
@@ -297,8 +311,12 @@ impl Hands<'_> {
         held: Held,
     ) -> BTreeMap<ElementId, Area> {
         let is_single = drag.areas.len() == 1;
-        // Stretching a turned element along the sides of a box around several would distort it.
-        let keeps_proportions = held.shift || !is_single && drag.areas.values().any(|area| area.turn != 0);
+        let has = |kind| drag.areas.keys().filter_map(|id| self.present(*id)).any(|record| record.drawn.kind == kind);
+        // Stretching would distort letters, and a turned element in a box around several.
+        let would_distort =
+            has(Kind::Shape(ShapeKind::Text)) || !is_single && drag.areas.values().any(|area| area.turn != 0);
+        // As in Excalidraw, Shift does the opposite for pictures.
+        let keeps_proportions = would_distort || held.shift != has(Kind::Picture);
         let grabbed = frame.at(handle, 0.0);
         let corner = Rect::from_center_size(grabbed + by, Vec2::ZERO);
         let corner = Some(corner).filter(|_| !keeps_proportions && frame.is_upright());
@@ -347,6 +365,10 @@ impl Hands<'_> {
         self.show(&mut drag, zoom);
         self.selection.guides.clear();
         let areas = std::mem::take(&mut self.shown.dragging);
+        // People can also delete the elements themselves while they drag.
+        if drag.latest.is_some() && drag.proposal == self.drafts.latest() {
+            *self.lost = Lost::among(drag.areas.into_keys(), self.board, self.shown);
+        }
         match drag.grip {
             Grip::Move { click: Some(click), .. } if drag.latest.is_none() => self.click(click),
             Grip::Move { copies: true, .. } if !areas.is_empty() => self.add_copies(files),

@@ -6,12 +6,63 @@ use TouchPhase::{Canceled, Ended, Moved, Started};
 #[test]
 fn arrows_follow_only_the_shapes_that_they_touch() {
     let (mut lab, _) = Lab::with_box();
-    let ends = [[500, 120, 290, 120], [500, 150, 200, 150], [500, 180, 300, 180]];
+    let ends = [[500, 120, 290, 120], [150, 150, 250, 150], [500, 180, 300, 180]];
     let [touching, inside, locked] = ends.map(|ends| lab.add(ShapeKind::Arrow, ends));
     lab.revise(locked, Change::Lock(true)).drag(ON_BOX, (150, 110));
     lab.run(Command::Take(Tool::Pen)).drag((500, 20), (500, 300));
     lab.run(Command::Take(Tool::Select)).drag((500, 50), (600, 50));
     assert_eq!([touching, inside, locked].map(|id| lab.area(id)), [[500, 120, 290, 130], ends[1], ends[2]].map(area));
+}
+
+#[test]
+fn an_arrow_from_outside_follows_the_smallest_empty_shape_that_it_leads_into() {
+    let (mut lab, _) = Lab::with_box();
+    lab.add(ShapeKind::Rectangle, [20, 20, 600, 600]);
+    lab.add(ShapeKind::Ellipse, [700, 100, 1100, 500]);
+    let [into_box, beside_ellipse] =
+        [[900, 20, 200, 150], [650, 20, 705, 105]].map(|ends| lab.add(ShapeKind::Arrow, ends));
+    assert_eq!(lab.drag((20, 400), (30, 400)).area(into_box), area([900, 20, 200, 150]));
+    assert_eq!(lab.select(&[]).drag((150, 200), (150, 220)).area(into_box), area([900, 20, 200, 170]));
+    assert_eq!(lab.drag((900, 500), (900, 520)).area(beside_ellipse), area([650, 20, 705, 105]));
+}
+
+#[test]
+fn an_arrow_follows_an_empty_shape_on_a_filled_one() {
+    let (mut lab, _) = Lab::with_box();
+    let background = lab.add(ShapeKind::Rectangle, [400, 50, 1000, 500]);
+    lab.revise(background, Change::Look(LookChange::Fill(Some([9; 3]))))
+        .add(ShapeKind::Rectangle, [500, 100, 700, 300]);
+    let arrow = lab.add(ShapeKind::Arrow, [900, 200, 600, 200]);
+    assert_eq!(lab.drag((550, 100), (550, 120)).area(arrow), area([900, 200, 600, 220]));
+}
+
+#[test]
+fn a_handle_never_distorts_a_text() {
+    let (mut lab, shape) = Lab::with_box();
+    let text = lab.add(ShapeKind::Text, [400, 100, 500, 200]);
+    assert_eq!(lab.select(&[text]).drag((500, 200), (600, 210)).area(text), area([400, 100, 600, 300]));
+    assert_eq!(lab.select(&[shape, text]).drag((600, 300), (1100, 310)).area(text), area([700, 100, 1100, 500]));
+}
+
+#[test]
+fn a_picture_keeps_its_proportions_unless_shift_is_held() {
+    let ((mut lab, _), id) = (Lab::with_box(), ElementId(1));
+    let file = Blob::of(b"a picture", "png").unwrap();
+    let add = board::AddPicture { id, area: area([400, 100, 500, 200]), file, continued: false };
+    lab.propose(|drafts, room| drafts.add_picture(room, add, 100)).wait().select(&[id]);
+    assert_eq!(lab.drag((500, 200), (600, 210)).area(id), area([400, 100, 600, 300]));
+    assert_eq!(lab.key(KeyCode::ShiftLeft).drag((600, 300), (700, 310)).area(id), area([400, 100, 700, 310]));
+}
+
+#[test]
+fn a_finger_selects_with_a_lasso_once_it_is_switched_on() {
+    let (mut lab, id) = Lab::with_box();
+    let circle = |lab: &mut Lab| {
+        lab.touch(Started, (50, 50)).touch(Moved, (400, 50)).touch(Moved, (400, 300)).touch(Moved, (50, 300));
+        lab.touch(Ended, (50, 300)).wait().wait().get::<Selection>().ids().contains(&id)
+    };
+    assert!(!circle(&mut lab));
+    assert!(circle(lab.run(Command::SwitchLasso)));
 }
 
 #[test]

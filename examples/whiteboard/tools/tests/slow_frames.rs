@@ -39,6 +39,13 @@ fn delete_erases_what_was_clicked_just_before() {
 }
 
 #[test]
+fn a_button_acts_on_the_selection_that_the_next_key_drops() {
+    let (mut lab, id) = Lab::with_box();
+    lab.select(&[id]).world().write_message(Command::Delete);
+    assert_eq!(lab.tap(KeyCode::Escape).areas(), []);
+}
+
+#[test]
 fn a_duplicate_follows_every_arrow_key() {
     let (mut lab, _) = Lab::with_box();
     lab.click(ON_BOX).holding(KeyCode::ControlLeft, |lab| lab.tap(KeyCode::KeyD));

@@ -20,6 +20,26 @@ fn a_shape_that_is_deleted_while_it_is_pressed_moved_resized_or_turned_stays_del
     }
 }
 
+#[test]
+fn a_shape_that_is_deleted_during_a_drag_can_be_brought_back_until_the_next_press() {
+    let (mut lab, id) = Lab::with_box();
+    let lose = |lab: &mut Lab| {
+        lab.ada().select(&[]).press(ON_BOX).move_to((150, 300)).bob().revise(id, Change::Erase).ada().release();
+        assert!(!lab.get::<Lost>().is_empty());
+    };
+    lose(&mut lab);
+    assert!(lab.bob().run(Command::Undo).ada().get::<Lost>().is_empty(), "it is back already");
+    lose(&mut lab);
+    assert_eq!(lab.press((900, 600)).release().run(Command::BringBack).count(), 0);
+    lose(lab.bob().run(Command::Undo));
+    assert_eq!(lab.run(Command::SwitchReadOnly).run(Command::BringBack).run(Command::SwitchReadOnly).count(), 0);
+    lab.bob().run(Command::Undo).ada().press(ON_BOX).move_to((150, 300)).run(Command::Delete).release();
+    assert!(lab.get::<Lost>().is_empty(), "she has deleted it herself");
+    lose(lab.run(Command::Undo));
+    let copy = *lab.run(Command::BringBack).run(Command::BringBack).get::<Selection>().ids().first().unwrap();
+    assert_eq!((lab.bob().count(), lab.area(copy)), (1, area([100, 300, 300, 400])));
+}
+
 /// #10165.
 #[test]
 fn a_shape_can_be_dropped_into_a_frame_that_was_just_deleted() {
