@@ -299,6 +299,7 @@ fn a_window_that_hangs_carries_out_everything_in_order_afterwards() {
     let Some(screen) = screen() else { return };
     let lab = Lab::new();
     let ada = Person::sit_down(&screen, &lab, None);
+    ada.sees_pixel("the toolbar", (685, 39), [227, 226, 254]);
     ada.window.stall(|| {
         ada.click((507, 39));
         ada.drag((400, 200), (500, 300));
