@@ -45,8 +45,9 @@ pub fn show(
     if !search.is_lost || !loading.is_done() {
         return Ok(());
     }
-    let edge = Align2::CENTER_BOTTOM;
-    widgets::area("way back", edge, vec2(0.0, free.max.y - window.y)).show(context, |ui| {
+    // On a phone that is held sideways, the properties reach the middle of the window.
+    let left = (window.x / 2.0 - free.center().x).max(0.0);
+    widgets::area("way back", Align2::CENTER_BOTTOM, vec2(-left, free.max.y - window.y)).show(context, |ui| {
         widgets::frame(theme.tokens()).show(ui, |ui| {
             if widgets::primary_button(ui, theme.tokens(), Icon::Fit, "Back to the drawing").clicked() {
                 commands.write(Command::ZoomToFit);
