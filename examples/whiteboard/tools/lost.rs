@@ -31,7 +31,8 @@ impl Lost {
     }
 }
 
-/// Adds copies, as far away as the elements had been moved. The originals stay deleted, because only the person who deleted them can undo that.
+/// Adds copies where the elements had been moved to. The originals stay deleted, because only the person who deleted
+/// them can undo that.
 pub fn bring_back(
     mut commands: MessageReader<Command>,
     (mut lost, mut drafts, mut selection): (ResMut<Lost>, ResMut<Drafts>, ResMut<Selection>),
