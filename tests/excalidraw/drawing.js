@@ -7,6 +7,8 @@ const FONT = 6;
 const PLAIN = { roughness: 0, strokeWidth: 2 };
 const FILLED = { ...PLAIN, fillStyle: "solid" };
 const STROKE = Array.from({ length: 60 }, (_, index) => [index * 3.4, 30 + 30 * Math.sin(index / 5)]);
+/** A quarter of what is left is green, and the rest is blue. */
+const CROP = { x: 24, y: 16, width: 32, height: 24, naturalWidth: 64, naturalHeight: 64 };
 
 const FILES = { photo: { id: "photo", mimeType: "image/png", dataURL: photo(), created: 1 } };
 
@@ -36,6 +38,13 @@ function drawing() {
         { type: "arrow", x: 260, y: 430, width: 160, height: 0, startArrowhead: "arrow", endArrowhead: null, strokeWidth: 4, roughness: 0 },
         { type: "arrow", x: 260, y: 550, width: 160, height: 0, startArrowhead: "arrow", strokeColor: "#1971c2", ...PLAIN },
         { type: "line", x: 460, y: 430, width: 100, height: 120, points: [[0, 0], [100, 30], [40, 120], [0, 0]], ...PLAIN },
+        { type: "arrow", y: 600, width: 250, height: 100, points: [[0, 0], [250, 0], [250, 100], [0, 100]], roundness: { type: 2 }, ...PLAIN },
+        { type: "arrow", x: 320, y: 600, width: 240, height: 110, points: [[0, 0], [120, 0], [120, 110], [240, 110]], elbowed: true, ...PLAIN },
+        { type: "image", x: 620, width: 160, height: 120, fileId: "photo", status: "saved", crop: CROP },
+        { type: "image", x: 620, y: 150, width: 160, height: 100, fileId: "photo", status: "saved", scale: [-1, 1] },
+        { type: "text", x: 610, y: 330, text: "Rotated text", fontSize: 28, angle: 1, fontFamily: FONT, ...PLAIN },
+        { type: "diamond", id: "framed", x: 630, y: 530, width: 140, height: 140, roundness: { type: 2 }, ...PLAIN },
+        { type: "frame", x: 600, y: 490, width: 200, height: 250, name: "A plan", children: ["framed"] },
     ].map((element) => ({ x: 0, y: 0, ...element })));
     const pen = { type: "freedraw", id: "pen", x: 350, y: 320, width: 200, height: 60, angle: 0.2, points: STROKE };
     const pressures = { pressures: [], simulatePressure: false };
@@ -64,33 +73,55 @@ async function draw() {
     return { file, picture: await picture(elements, FILES), withScene: await picture(elements, FILES, true) };
 }
 
-/** Opens a file. Returns its elements' types and their picture. */
+/** Opens a file. Returns its elements and their picture. */
 async function open(file, name, type) {
     const { elements, files } = await loadFromBlob(new File([fromBase64(file)], name, { type }), null, null);
-    return { types: elements.map(({ type }) => type), picture: await picture(elements, files) };
+    return { elements, picture: await picture(elements, files) };
+}
+
+/** Returns the channels of a part of an image, scaled to this size. */
+function channelsOf(image, [x, y, width, height], columns, rows) {
+    const canvas = new OffscreenCanvas(columns, rows).getContext("2d", { willReadFrequently: true });
+    canvas.imageSmoothingQuality = "high";
+    canvas.drawImage(image, x, y, width, height, 0, 0, columns, rows);
+    return canvas.getImageData(0, 0, columns, rows).data;
 }
 
 /** Returns how much ink each pixel has, and by how much each channel exceeds the next one, which tells colours apart. */
-function pixelsOf(image, [x, y, width, height], columns, rows) {
-    const canvas = new OffscreenCanvas(columns, rows).getContext("2d");
-    canvas.imageSmoothingQuality = "high";
-    canvas.drawImage(image, x, y, width, height, 0, 0, columns, rows);
-    const { data } = canvas.getImageData(0, 0, columns, rows);
-    return Array.from({ length: columns * rows }, (_, index) => {
+function tonesOf(data) {
+    return Array.from({ length: data.length / 4 }, (_, index) => {
         const [red, green, blue] = [0, 1, 2].map((channel) => data[4 * index + channel] / 255);
         return { ink: 1 - Math.min(red, green, blue), red: red - green, green: green - blue, blue: blue - red };
     });
 }
 
+/** Returns the indices of the pixels that aren't almost white. */
+function inkedPixels(image) {
+    const [data, inked] = [channelsOf(image, [0, 0, image.width, image.height], image.width, image.height), []];
+    for (let at = 0; at < data.length; at += 4) {
+        if (Math.min(data[at], data[at + 1], data[at + 2]) < 0.9 * 255) inked.push(at / 4);
+    }
+    return inked;
+}
+
+/** Returns a picture in which all ink is black, so that pale lines, such as those of frames, count too. */
+function silhouette({ width, height }, inked) {
+    const pixels = new ImageData(width, height);
+    pixels.data.fill(255);
+    for (const index of inked) pixels.data.fill(0, 4 * index, 4 * index + 3);
+    return createImageBitmap(pixels);
+}
+
 /** Returns the ink and the colour in each square of a picture without its margins. */
 async function ink(png, columns, rows) {
     const image = await createImageBitmap(new Blob([fromBase64(png)]));
-    const pixels = pixelsOf(image, [0, 0, image.width, image.height], image.width, image.height);
-    const inked = pixels.flatMap(({ ink }, index) => (ink > 0.1 ? [index] : []));
+    const inked = inkedPixels(image);
     const bounds = (positions) => positions.reduce(([low, high], at) => [Math.min(low, at), Math.max(high, at + 1)], [Infinity, 0]);
     const [left, right] = bounds(inked.map((index) => index % image.width));
     const [top, bottom] = bounds(inked.map((index) => Math.floor(index / image.width)));
-    return pixelsOf(image, [left, top, right - left, bottom - top], columns, rows);
+    const squaresOf = (image) => tonesOf(channelsOf(image, [left, top, right - left, bottom - top], columns, rows));
+    const black = squaresOf(await silhouette(image, inked));
+    return squaresOf(image).map((square, index) => ({ ...square, silhouette: black[index].ink }));
 }
 
 /** Returns how the browser shows an SVG file, at twice its size. */
