@@ -1,10 +1,11 @@
-// Pen pressure is drawn and stored.
+// The pen and the laser pointer: what people see while they use them, and what is stored.
 
 import assert from "node:assert/strict";
-import { after, test } from "node:test";
-import { Board, Host, chromium, cleanUp } from "./lab.mjs";
+import { afterEach, test } from "node:test";
+import { follow } from "./input.mjs";
+import { Board, Host, chromium, cleanUp, firefox, isNear, showsPixel, until } from "./lab.mjs";
 
-after(cleanUp);
+afterEach(cleanUp);
 
 /** No panel covers the strokes in a window of this size. */
 const VIEWPORT = { width: 800, height: 600 };
@@ -61,3 +62,32 @@ test("pen pressure widens the line, and a mouse's line is even", async () => {
     const [before, now] = [[light, middle, hard], await thickness(board, columns, [122, 150])];
     assert.ok(now.every((pixels, at) => Math.abs(pixels - before[at]) < 1), `${before} and then ${now} pixels`);
 });
+
+for (const launch of [chromium, firefox]) {
+    test(`a stroke is visible below the panels while it is drawn, and the laser's trail fades, in ${launch.name}`, async () => {
+        const board = await Board.open(await launch(), (await Host.start()).url, { viewport: VIEWPORT });
+        await board.wait("a leader", (status) => status.role === "leader");
+        const does = async (...instructions) => {
+            for (const instruction of instructions) await follow(board.page, instruction);
+        };
+        const [red, white] = [isNear([224, 49, 49]), isNear([255, 255, 255])];
+        await board.page.focus("#board");
+        await does("click 72 111", "hold 500 85 120 85");
+        await showsPixel(board, "the stroke under the pen", [350, 85], red);
+        await showsPixel(board, "the panel above the stroke", [150, 85], white);
+        await does("key Escape", "release");
+        await showsPixel(board, "that the stroke is abandoned", [350, 85], white);
+        await does("drag 500 85 120 85");
+        await board.wait("the stroke", (status) => status.strokes === 1 && status.pending === 0);
+        await showsPixel(board, "the finished stroke", [350, 85], red);
+
+        await does("key k", "hold 300 470 500 470");
+        let x = 300;
+        await until("the laser's trail", async () => {
+            await board.page.mouse.move((x = 800 - x), 470);
+            return (await thickness(board, [410], [462, 478]))[0] > 0.3;
+        });
+        await does("release");
+        await showsPixel(board, "that the trail has faded", [410, 470], white);
+    });
+}

@@ -1,6 +1,9 @@
 //! Which part of the infinite board the window shows.
 
-use super::cache::{Plan, Policy};
+use super::{
+    cache::{Plan, Policy},
+    layers::PenLayer,
+};
 use bevy::{
     camera::ScalingMode,
     prelude::*,
@@ -122,6 +125,9 @@ pub fn save_time(adapter: Res<RenderAdapterInfo>, mut camera: Single<&mut Msaa, 
 pub fn enable_cache(adapter: Res<RenderAdapterInfo>, device: Res<RenderDevice>, mut commands: Commands) {
     let has_graphics_card = adapter.device_type != DeviceType::Cpu;
     commands.insert_resource(Policy::new(has_graphics_card, device.limits().max_texture_dimension_2d));
+    if cfg!(target_arch = "wasm32") && !has_graphics_card {
+        commands.insert_resource(PenLayer);
+    }
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use super::{
     detail::Detail,
     footprint::Footprint,
     ink::{InkMesh, Inks},
+    layers::PenLayer,
     paint::paint,
 };
 use crate::{
@@ -53,7 +54,7 @@ pub fn draw_uncommitted(
     mut meshes: ResMut<Assets<Mesh>>,
     (board, shown, people): (Res<Board>, Res<Shown>, Res<People>),
     (tip, shape, writing): (Res<PenTip>, Res<NewShape>, Res<Writing>),
-    (view, inks): (Res<View>, Res<Inks>),
+    (view, inks, pen_layer): (Res<View>, Res<Inks>, Option<Res<PenLayer>>),
     rooms: Query<&Room>,
     window: Single<&Window, With<PrimaryWindow>>,
 ) {
@@ -61,7 +62,8 @@ pub fn draw_uncommitted(
     let detail = Detail::of(view.zoom * window.scale_factor());
     let mut looks = Looks { looks: Vec::new(), detail, fonts: fonts::loaded(), new: 0 };
     looks.add_shown(&shown, is_alone, &mut depths);
-    looks.add_new(&board, &people, (&tip, &shape, &writing));
+    let tip = if pen_layer.is_some() { &PenTip(None) } else { &*tip };
+    looks.add_new(&board, &people, (tip, &shape, &writing));
     let kept: BTreeSet<ElementId> = looks.looks.iter().map(|(id, _)| *id).collect();
     uncommitted.0.retain(|id, drawn| {
         let keep = kept.contains(id);

@@ -115,7 +115,8 @@ pub fn plan_frame(
     let is_changed = is_damaged || last != Some(sight) || cached != layers.cached;
     let draws_board = if cached.is_some() { !store.is_empty() } else { is_changed };
     let draws_panels = last.is_none_or(|last| last.window.size() != sight.window.size());
-    *layers = Layers { window: window.physical_size(), draws_board, draws_panels, is_changed, store, cached };
+    *layers =
+        Layers { window: window.physical_size(), draws_board, draws_panels, is_changed, store, cached, ..*layers };
 }
 
 /// Hides the entities that this frame doesn't need.

@@ -29,10 +29,18 @@ fn vertex(@builtin(vertex_index) index: u32) -> Corner {
     return Corner(vec4(2.0 * at.x - 1.0, 1.0 - 2.0 * at.y, 0.0, 1.0), at, in_board, in_valid, placement.background.rgb);
 }
 
-@fragment
-fn fragment(corner: Corner) -> @location(0) vec4<f32> {
+fn below(corner: Corner) -> vec3<f32> {
     let is_valid = step(max(abs(corner.in_valid.x), abs(corner.in_valid.y)), 1.0);
-    let below = mix(corner.background, textureSample(board, nearest, corner.in_board).rgb, is_valid);
+    return mix(corner.background, textureSample(board, nearest, corner.in_board).rgb, is_valid);
+}
+
+@fragment
+fn board_only(corner: Corner) -> @location(0) vec4<f32> {
+    return vec4(below(corner), 1.0);
+}
+
+@fragment
+fn with_panels(corner: Corner) -> @location(0) vec4<f32> {
     let above = textureSample(panels, nearest, corner.in_panels);
-    return vec4(above.rgb + (1.0 - above.a) * below, 1.0);
+    return vec4(above.rgb + (1.0 - above.a) * below(corner), 1.0);
 }

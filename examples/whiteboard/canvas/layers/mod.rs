@@ -1,5 +1,7 @@
 //! The window has two layers, the board and the panels. Each keeps its pixels, and is drawn only when it changes.
 
+#[cfg(target_arch = "wasm32")]
+mod pen;
 mod renderer;
 
 pub use renderer::{Missed, report_missed_frames};
@@ -12,7 +14,7 @@ use bevy::{
 };
 use bevy_egui::{
     EguiContext, EguiFullOutput, EguiPostUpdateSet,
-    egui::{Shape, epaint::ClippedShape},
+    egui::{self, Shape, epaint::ClippedShape},
 };
 
 /// What the renderer does in this frame.
@@ -27,7 +29,13 @@ pub struct Layers {
     pub store: Vec<Block>,
     /// Without this, the window shows the board as the camera last drew it.
     pub cached: Option<Cached>,
+    /// A part of the window in which the panels' layer is empty.
+    pub uncovered: URect,
 }
+
+/// Exists if the stroke under this person's pen has a layer of its own.
+#[derive(Resource)]
+pub struct PenLayer;
 
 /// The board's pixels in the cache. Areas are in texture coordinates, which wrap around.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -47,6 +55,8 @@ pub fn keep_layers(app: &mut App) {
             PostUpdate,
             show_again.run_if(on_message::<WindowOccluded>.or_eager(any_with_component::<Screenshot>)),
         );
+    #[cfg(target_arch = "wasm32")]
+    app.add_systems(Update, pen::paint_pen.run_if(resource_exists::<PenLayer>).in_set(super::CanvasSystems::Draw));
 }
 
 /// A browser may have dropped the picture of a hidden tab, and a screenshot starts empty.
@@ -87,6 +97,7 @@ fn skip_unchanged_panels(
     layers.draws_panels |= shown.lacks_textures || shown.scale != scale || shown.shapes != output.shapes;
     if layers.draws_panels {
         layers.is_changed = true;
+        layers.uncovered = uncovered(&output.shapes, scale, layers.window);
         shown.shapes.clone_from(&output.shapes);
     } else {
         output.shapes.clear();
@@ -95,5 +106,53 @@ fn skip_unchanged_panels(
     // Without shapes, bevy_egui ignores egui's requests for frames, which tooltips and the caret need.
     if lacks_textures || context.get_mut().has_requested_repaint() {
         redraw.write(RequestRedraw);
+    }
+}
+
+/// Returns a large rectangle of pixels that no shape touches. Each shape cuts off the side at which least is lost.
+fn uncovered(shapes: &[ClippedShape], scale: f32, window: UVec2) -> URect {
+    let window = URect { min: UVec2::ZERO, max: window };
+    shapes.iter().fold(window, |free, ClippedShape { clip_rect, shape }| {
+        // egui blurs edges by up to a pixel.
+        let area = (shape.visual_bounding_rect().intersect(*clip_rect) * scale).expand(2.0);
+        let [min, max] = [area.min, area.max].map(|egui::Pos2 { x, y }| Vec2::new(x, y).as_uvec2());
+        if !area.is_positive() || free.intersect(URect { min, max }).is_empty() {
+            return free;
+        }
+        beside(free, URect { min, max }).into_iter().max_by_key(|part| part.size().element_product()).unwrap_or(free)
+    })
+}
+
+/// Returns the parts of an area to the left and right of another one, and above and below it. They overlap at the corners.
+fn beside(area: URect, other: URect) -> [URect; 4] {
+    let [min, max] = [other.min, other.max].map(|corner| corner.clamp(area.min, area.max));
+    [
+        URect { max: area.max.with_x(min.x), ..area },
+        URect { min: area.min.with_x(max.x), ..area },
+        URect { max: area.max.with_y(min.y), ..area },
+        URect { min: area.min.with_y(max.y), ..area },
+    ]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_middle_of_the_window_is_uncovered_unless_a_dialog_dims_it() {
+        let uncovered = |panels: &[[f32; 4]]| {
+            let shapes = panels.iter().map(|&[left, top, right, bottom]| ClippedShape {
+                clip_rect: egui::Rect::EVERYTHING,
+                shape: Shape::rect_filled(
+                    egui::Rect::from_x_y_ranges(left..=right, top..=bottom),
+                    0,
+                    egui::Color32::RED,
+                ),
+            });
+            uncovered(&shapes.collect::<Vec<_>>(), 2.0, UVec2::new(2000, 1000))
+        };
+        let panels = [[300.0, 10.0, 700.0, 50.0], [-5.0, 60.0, 100.0, 300.0], [800.0, 450.0, 1200.0, 490.0]];
+        assert_eq!(uncovered(&panels), URect::new(202, 102, 2000, 898));
+        assert!(uncovered(&[[0.0, 0.0, 1000.0, 500.0]]).is_empty());
     }
 }

@@ -3,7 +3,7 @@
 //! Bevy's cameras have two textures, which are meant for post-processing. Here, one holds the board and the other the
 //! panels. A single pass combines them in the window, in place of the one in which Bevy would copy the first.
 
-use super::{Block, Cached, Layers};
+use super::{Block, Cached, Layers, beside};
 use crate::window;
 use bevy::{
     camera::CameraOutputMode,
@@ -29,6 +29,8 @@ use std::sync::{
 };
 
 const WHOLE_TEXTURE: Rect = Rect { min: Vec2::ZERO, max: Vec2::ONE };
+/// `board_only` skips the panels' texture, which costs a software renderer a quarter of a frame.
+const ENTRY_POINTS: [&str; 2] = ["board_only", "with_panels"];
 
 /// Whether the renderer has failed to draw a frame completely, for example because the window was minimised.
 #[derive(Resource, Clone, Default)]
@@ -69,7 +71,7 @@ pub fn combine_in_renderer(app: &mut App) {
     if let Some(renderer) = app.get_sub_app_mut(RenderApp) {
         renderer
             .add_systems(RenderStartup, set_up)
-            .add_systems(Render, choose_pipeline.in_set(RenderSystems::Prepare))
+            .add_systems(Render, choose_pipelines.in_set(RenderSystems::Prepare))
             .configure_sets(Core2d, Core2dSystems::MainPass.run_if(|layers: Res<Layers>| layers.draws_board))
             .add_systems(Core2d, switch_to_panels.after(Core2dSystems::MainPass).before(egui_pass))
             .add_systems(Core2d, combine.after(egui_pass).before(upscaling));
@@ -83,8 +85,8 @@ struct Combiner {
     sampler: Sampler,
     /// The shader's `Placement`.
     placement: UniformBuffer<[Vec4; 3]>,
-    /// It depends on the window's format.
-    pipeline: Option<(TextureFormat, CachedRenderPipelineId)>,
+    /// One for each of the [`ENTRY_POINTS`]. They depend on the window's format.
+    pipelines: Option<(TextureFormat, [CachedRenderPipelineId; 2])>,
 }
 
 impl Combiner {
@@ -95,21 +97,23 @@ impl Combiner {
         let layout = BindGroupLayoutDescriptor::new("layers", &entries);
         let [address_mode_u, address_mode_v] = [AddressMode::Repeat; 2];
         let sampler = device.create_sampler(&SamplerDescriptor { address_mode_u, address_mode_v, ..default() });
-        Self { layout, shader, sampler, placement: default(), pipeline: None }
+        Self { layout, shader, sampler, placement: default(), pipelines: None }
     }
 }
 
-fn choose_pipeline(target: Single<&ViewTarget>, mut combiner: ResMut<Combiner>, pipelines: Res<PipelineCache>) {
+fn choose_pipelines(target: Single<&ViewTarget>, mut combiner: ResMut<Combiner>, pipelines: Res<PipelineCache>) {
     let Some(format) = target.out_texture_view_format() else { return };
-    if combiner.pipeline.is_none_or(|(before, _)| before != format) {
-        let targets = vec![Some(format.into())];
-        let pipeline = pipelines.queue_render_pipeline(RenderPipelineDescriptor {
-            layout: vec![combiner.layout.clone()],
-            vertex: VertexState { shader: combiner.shader.clone(), ..default() },
-            fragment: Some(FragmentState { shader: combiner.shader.clone(), targets, ..default() }),
-            ..default()
+    if combiner.pipelines.is_none_or(|(before, _)| before != format) {
+        let queued = ENTRY_POINTS.map(|name| {
+            let (shader, targets) = (combiner.shader.clone(), vec![Some(format.into())]);
+            pipelines.queue_render_pipeline(RenderPipelineDescriptor {
+                layout: vec![combiner.layout.clone()],
+                vertex: VertexState { shader: shader.clone(), ..default() },
+                fragment: Some(FragmentState { shader, targets, entry_point: Some(name.into()), ..default() }),
+                ..default()
+            })
         });
-        combiner.pipeline = Some((format, pipeline));
+        combiner.pipelines = Some((format, queued));
     }
 }
 
@@ -170,11 +174,19 @@ fn combine(
     let group = context.render_device().create_bind_group(None, &layout, &entries);
 
     let Some(window) = target.out_texture_color_attachment(Some(background.to_linear())) else { return };
+    let whole = URect::new(0, 0, window.view.texture().width(), window.view.texture().height());
     let pass = RenderPassDescriptor { color_attachments: &[Some(window)], ..default() };
     let mut pass = context.command_encoder().begin_render_pass(&pass);
-    if let Some(pipeline) = combiner.pipeline.and_then(|(_, id)| pipelines.get_render_pipeline(id)) {
+    let Some((_, [board_only, with_panels])) = combiner.pipelines else { return };
+    pass.set_bind_group(0, &group, &[]);
+    let free = whole.intersect(layers.uncovered);
+    let [left, right, above, below] = beside(whole, free);
+    let between = URect { min: free.min.with_y(0), max: free.max.with_y(whole.max.y) };
+    let covered = [left, right, above.intersect(between), below.intersect(between)].map(|part| (with_panels, part));
+    for (pipeline, part) in covered.into_iter().chain([(board_only, free)]).filter(|(_, part)| !part.is_empty()) {
+        let Some(pipeline) = pipelines.get_render_pipeline(pipeline) else { continue };
         pass.set_pipeline(pipeline);
-        pass.set_bind_group(0, &group, &[]);
+        pass.set_scissor_rect(part.min.x, part.min.y, part.width(), part.height());
         pass.draw(0..3, 0..1);
     }
 }
