@@ -9,7 +9,7 @@ mod support;
 use image::RgbImage;
 use serde_json::{Value, json};
 use std::{fs, os::unix::fs::PermissionsExt, process::Command, thread, time::Duration};
-use support::{DraggedFile, InputMethod, Lab, Person, VirtualScreen, eventually};
+use support::{DraggedFile, InputMethod, Lab, Person, VirtualScreen, Whiteboard, eventually};
 
 /// Returns what a saved drawing says about its elements: enough to notice when a tool does something else.
 fn summary(scene: &Value) -> Vec<Value> {
@@ -114,6 +114,20 @@ fn a_tour_of_all_tools_leaves_the_expected_drawing() {
     }
     let drawing = json!(summary(&ada.leave(&lab)));
     assert!(drawing == tour["drawing"], "the tour has left {drawing}");
+}
+
+#[test]
+fn a_window_opens_a_file_exports_it_and_closes() {
+    let Some(screen) = screen() else { return };
+    let lab = Lab::new();
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/support/diagram.excalidraw");
+    let [data, saved] = ["window", "saved.excalidraw"].map(|name| lab.path(name).display().to_string());
+    let arguments = ["--data", &data, "--listen", "127.0.0.1:0", "--open", file, "--export", &saved];
+    assert_eq!(Whiteboard::start_on(Some(screen.display()), &arguments).end().0, Some(0));
+    let [before, after] = [file, &saved].map(|file| serde_json::from_slice::<Value>(&fs::read(file).unwrap()).unwrap());
+    let ids =
+        |scene: &Value| scene["elements"].as_array().unwrap().iter().map(|it| it["id"].clone()).collect::<Vec<_>>();
+    assert_eq!(ids(&after), ids(&before));
 }
 
 /// Opens `diagram.excalidraw`, drags its right box down, and undoes both.

@@ -87,16 +87,23 @@ pub const PALETTE: [(Rgb, &str); 15] = [
     ([0xfc, 0xc4, 0x19], "Yellow"),
     ([0x84, 0x64, 0x4c], "Brown"),
 ];
-/// The colours inside shapes.
-pub const FILLS: [(Rgb, &str); 5] = [
+/// The colours inside shapes. The quick ones come first.
+pub const FILLS: [(Rgb, &str); 11] = [
     ([0xff, 0xc9, 0xc9], "Light red"),
     ([0xb2, 0xf2, 0xbb], "Light green"),
     ([0xa5, 0xd8, 0xff], "Light blue"),
     ([0xff, 0xec, 0x99], "Light yellow"),
     ([0xe9, 0xec, 0xef], "Light grey"),
+    ([0xff, 0xd8, 0xa8], "Light orange"),
+    ([0xfc, 0xc2, 0xd7], "Light pink"),
+    ([0xd0, 0xbf, 0xff], "Light violet"),
+    ([0x99, 0xe9, 0xf2], "Light cyan"),
+    ([0xea, 0xdd, 0xd7], "Light brown"),
+    ([0xd8, 0xf5, 0xa2], "Light lime"),
 ];
 /// The number of colours that are always visible.
 pub const QUICK_COLORS: usize = 5;
+pub const QUICK_FILLS: usize = 5;
 /// Pen widths, in board pixels.
 pub const WIDTHS: [(f32, &str); 3] = [(2.0, "Thin"), (4.0, "Medium"), (8.0, "Bold")];
 /// How opaque an element can be, in percent.

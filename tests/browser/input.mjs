@@ -58,9 +58,12 @@ export async function follow(page, instruction) {
             await page.mouse.wheel({ deltaY: 120 });
         },
         release: () => page.mouse.up(),
-        write: async () => {
+        type: async () => {
             await page.waitForSelector("textarea#text-field");
             await page.keyboard.type(words.join(" "));
+        },
+        write: async () => {
+            await actions.type();
             await page.keyboard.press("Escape");
         },
     };

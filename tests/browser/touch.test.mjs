@@ -168,6 +168,7 @@ test("a tap opens the keyboard, the text stays above it, and a double tap opens 
     await page.keyboard.press("s");
     await settle(page, 8);
     await board.picture("all properties on a phone");
-    await tap([123, 578]);
+    await tap([123, 600]);
+    await page.keyboard.press("s");
     await showsPixel(board, "the note, centred on the square", [90, 150], isNear([255, 236, 153]));
 });

@@ -120,9 +120,12 @@ impl<'a> Person<'a> {
             // The window counts the press and the release of a simulated wheel, so this is two notches down.
             "wheel" => self.act(&format!("mousemove {rest} click 5")),
             "release" => self.act("mouseup 1 sleep 0.2"),
-            "write" => {
+            "type" => {
                 thread::sleep(Duration::from_secs(2));
                 self.act(&format!("type --delay 60 {rest}"));
+            }
+            "write" => {
+                self.follow(&format!("type {rest}"));
                 self.press("Escape");
             }
             _ => panic!("{instruction}"),

@@ -3,8 +3,9 @@
 
 use super::{
     AddPicture, AddShape, AddStroke, Board, Change, Drawn, ElementId, FileFields, KeepFields, Kind, LookChange, Redo,
-    Revise, Undo,
+    Revise, Rewrite, Undo,
     edits::{self, Edit},
+    kept_texts::KeptTexts,
     permission::propose,
     preview::{Overlay, Preview},
     undo::Timeline,
@@ -23,6 +24,7 @@ pub struct Drafts {
     waiting: BTreeMap<Proposal, Draft>,
     /// The reason for the most recent failure, for the interface to take and show.
     pub refusal: Option<String>,
+    pub texts: KeptTexts,
     version: u64,
     latest: Option<Proposal>,
     undos: u64,
@@ -177,8 +179,10 @@ pub(super) fn forget_settled(settled: On<Settled>, mut drafts: ResMut<Drafts>) {
         Outcome::Unknown => {
             drafts.refusal = Some("you were away for a long time, and some of your changes may be lost".into())
         }
+        Outcome::NotAccepted(reason) => drafts.refusal = Some(reason.to_string()),
         _ => {}
     }
+    drafts.texts.settle(settled.proposal, matches!(settled.outcome, Outcome::Committed(_)));
 }
 
 pub(super) fn restore_stroke(restored: On<Restored<AddStroke>>, mut drafts: ResMut<Drafts>) {
@@ -191,6 +195,11 @@ pub(super) fn restore_shape(restored: On<Restored<AddShape>>, mut drafts: ResMut
 
 pub(super) fn restore_edit<T: Edit + Portable>(restored: On<Restored<T>>, mut drafts: ResMut<Drafts>) {
     drafts.wait(restored.proposal, Action::Edit(restored.value.clone()));
+}
+
+pub(super) fn restore_rewrite(restored: On<Restored<Rewrite>>, mut drafts: ResMut<Drafts>) {
+    drafts.wait(restored.proposal, Action::Edit(restored.value.clone()));
+    drafts.texts.keep(restored.value.id, restored.value.text.clone(), Some(restored.proposal));
 }
 
 pub(super) fn restore_undo(restored: On<Restored<Undo>>, mut drafts: ResMut<Drafts>) {

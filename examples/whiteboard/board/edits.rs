@@ -142,6 +142,42 @@ impl Edit for Place {
     }
 }
 
+/// Moves one end of lines or arrows. The other end stays where it is, because somebody else may have moved it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
+pub struct PlaceEnd {
+    pub end: End,
+    /// The areas as the author sees them afterwards.
+    pub areas: Areas,
+    pub continued: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum End {
+    Start,
+    Tip,
+}
+
+impl End {
+    /// Returns `line` with this end taken from another line. Returns `None` if one of them is turned, because handlers
+    /// can't compute where its ends are.
+    pub fn copy(self, from: Area, line: Area) -> Option<Area> {
+        let (start, tip) = if self == Self::Start { (from, line) } else { (line, from) };
+        let (width, height) = (tip.x + tip.width - start.x, tip.y + tip.height - start.y);
+        (from.turn == 0 && line.turn == 0).then_some(Area { width, height, ..start })
+    }
+}
+
+impl Edit for PlaceEnd {
+    fn changes(&self, elements: &dyn Elements, _: LogIndex) -> Vec<(ElementId, Property)> {
+        let merged = |id, area| self.end.copy(area, elements.area(id)?);
+        self.areas.0.iter().map(|&(id, area)| (id, Property::Area(merged(id, area).unwrap_or(area)))).collect()
+    }
+
+    fn is_continued(&self) -> bool {
+        self.continued
+    }
+}
+
 /// Changes what a text or a shape says. The author has measured the text, so the area changes, too.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
 #[portable(version = 1, migrate = Rewrite::with_fixed_area)]

@@ -1,7 +1,7 @@
 //! Tests of the commands that change elements. Many are about two people who change one element at once.
 
 use super::*;
-use crate::board::{Bends, Point, Route, Shape, route::ROUTE_POINTS_MAX};
+use crate::board::{Bends, COORDINATE_MAX, End, PlaceEnd, Point, Route, Shape, route::ROUTE_POINTS_MAX};
 use crate::board::{FileFields, KeepFields, Picture, Placement};
 use bevy_quorum::wire;
 
@@ -45,6 +45,23 @@ fn moving_and_recolouring_one_shape_at_once_both_hold() {
     assert_eq!(lab.drawn(1), (area(80, 0), Look { color: [9; 3], ..LOOK }));
     lab.undo(ADA).unwrap();
     assert_eq!(lab.drawn(1), (area(0, 0), Look { color: [9; 3], ..LOOK }), "Bob's colour stays");
+}
+
+#[test]
+fn moving_one_end_keeps_the_other_unless_an_area_is_turned() {
+    let mut lab = Lab::new();
+    lab.add_shape(ADA, 1).unwrap();
+    let mut place_end = |end, area| {
+        let Place { areas, continued } = Place::all([(ElementId(1), area)]).next().unwrap();
+        lab.play(BOB, &PlaceEnd { end, areas, continued }).map(|()| lab.drawn(1).0)
+    };
+    assert_eq!(place_end(End::Start, area(80, 8)), Ok(Area { width: 720, height: 392, ..area(80, 8) }));
+    assert_eq!(place_end(End::Tip, area(-900, 0)), Ok(Area { width: -180, height: 392, ..area(80, 8) }));
+    for (end, x) in [(End::Start, -COORDINATE_MAX), (End::Tip, COORDINATE_MAX - 800)] {
+        assert!(place_end(end, area(x, 0)).ok().is_none_or(Area::is_valid));
+    }
+    let turned = Area { turn: 9, ..area(0, 0) };
+    assert_eq!([place_end(End::Tip, turned), place_end(End::Tip, area(8, 8))], [Ok(turned), Ok(area(8, 8))]);
 }
 
 #[test]

@@ -13,6 +13,7 @@ mod edits;
 mod element;
 mod file_fields;
 mod history;
+mod kept_texts;
 mod pages;
 pub mod path;
 mod permission;
@@ -38,7 +39,7 @@ pub use cost::{DASHES_MAX, SKETCH_POINTS_MAX};
 pub use drafts::Drafts;
 pub use drawn::{Appearance, Drawn, Kind};
 pub use editor::Ink;
-pub use edits::{Change, LookChange, Place, Restack, Revise, Rewrite, StackPosition};
+pub use edits::{Change, End, LookChange, Place, PlaceEnd, Restack, Revise, Rewrite, StackPosition};
 pub use element::{Binding, ElementId, Layer, Level, LineStyle, Look, Mark, Placement, Style, Ties};
 pub use file_fields::{FIELDS_BYTES_MAX, FileFields, KeepFields};
 pub use permission::may_draw;
@@ -97,6 +98,7 @@ impl Plugin for BoardPlugin {
             .add_command(commands::add_picture)
             .add_command(commands::edit::<Revise>)
             .add_command(commands::edit::<Place>)
+            .add_command(commands::edit::<PlaceEnd>)
             .add_command(commands::edit::<Restack>)
             .add_command(commands::edit::<Rewrite>)
             .add_command(commands::keep_fields)
@@ -116,8 +118,9 @@ impl Plugin for BoardPlugin {
             .add_observer(drafts::restore_shape)
             .add_observer(drafts::restore_edit::<Revise>)
             .add_observer(drafts::restore_edit::<Place>)
+            .add_observer(drafts::restore_edit::<PlaceEnd>)
             .add_observer(drafts::restore_edit::<Restack>)
-            .add_observer(drafts::restore_edit::<Rewrite>)
+            .add_observer(drafts::restore_rewrite)
             .add_observer(drafts::restore_undo)
             .add_observer(drafts::restore_redo);
     }

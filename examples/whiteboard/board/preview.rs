@@ -21,6 +21,8 @@ pub struct Preview {
     pub shown: BTreeMap<ElementId, (Record, Instant)>,
     pub can_undo: bool,
     pub can_redo: bool,
+    /// Whether undo would skip this person's latest action.
+    pub undo_skips: bool,
 }
 
 /// The board with drafts applied on top.
@@ -80,10 +82,11 @@ impl<'a> Overlay<'a> {
 
     pub fn finish(self, timeline: &Timeline) -> Preview {
         let (can_undo, can_redo) = (timeline.can_undo(&self), timeline.can_redo(&self));
+        let undo_skips = can_undo && timeline.undo_skips(&self);
         let is_on_board = |id: &ElementId| self.board.get(*id).is_some_and(Record::is_shown);
         let hidden = self.changed.keys().copied().filter(is_on_board).collect();
         let shown = self.changed.into_iter().filter(|(_, (record, _))| record.is_shown()).collect();
-        Preview { hidden, shown, can_undo, can_redo }
+        Preview { hidden, shown, can_undo, can_redo, undo_skips }
     }
 }
 

@@ -3,8 +3,8 @@
 //!
 //! An action lists the properties that it changed, each with its previous value and the command that changed it. Undo
 //! restores a value only if that command was the last to change the property. Afterwards, the property counts as changed
-//! by the command before that, so that earlier actions can be undone, too. Redo follows the same rule. Undo skips actions of which nothing is left to restore. Undo and redo are ordinary
-//! commands: they never rewrite the log.
+//! by the command before that, so that earlier actions can be undone, too. Redo follows the same rule. Undo skips actions
+//! of which nothing is left to restore. Undo and redo are ordinary commands: they never rewrite the log.
 
 use super::{
     ElementId,
@@ -95,6 +95,10 @@ fn text_bytes(entries: &[Entry]) -> usize {
     entries.iter().map(Entry::text_bytes).sum()
 }
 
+fn can_flip(entries: &[Entry], board: &dyn Pages) -> bool {
+    entries.iter().rev().flat_map(|entry| entry.touches(board)).any(|touch| touch.reverse(board).is_some())
+}
+
 /// Returns the changes of entries that leave a history, and removes their pages.
 fn unpack(entries: &[Entry], board: &mut dyn Pages) -> Vec<Touch> {
     let mut touches = Vec::new();
@@ -180,10 +184,6 @@ impl Actions {
             || count_touches(&self.entries) > TOUCHED_MAX
             || text_bytes(&self.entries) > TEXTS_MAX
     }
-
-    fn can_flip(&self, board: &dyn Pages) -> bool {
-        self.entries.iter().rev().flat_map(|entry| entry.touches(board)).any(|touch| touch.reverse(board).is_some())
-    }
 }
 
 /// What one person can undo and redo.
@@ -253,11 +253,16 @@ impl Timeline {
     }
 
     pub fn can_undo(&self, board: &dyn Pages) -> bool {
-        self.done.can_flip(board)
+        can_flip(&self.done.entries, board)
+    }
+
+    /// Returns whether others have replaced all of the latest action, so that undo goes on to an earlier one.
+    pub fn undo_skips(&self, board: &dyn Pages) -> bool {
+        !can_flip(self.done.last(), board)
     }
 
     pub fn can_redo(&self, board: &dyn Pages) -> bool {
-        self.undone.can_flip(board)
+        can_flip(&self.undone.entries, board)
     }
 
     fn without_pages(version: u16, bytes: &[u8]) -> Option<Self> {

@@ -17,7 +17,6 @@ pub fn touched<'a>(
     radius: f32,
 ) -> Vec<ElementId> {
     let way = Rect::from_corners(from, to).inflate(radius);
-    let can_erase = |record: &Record| !record.is_picture() && !record.ties.is_locked;
     let near = elements.into_iter().filter(|(_, record)| can_erase(record) && overlap(record.drawn.bounds(), way));
     let is_touched = |record: &Record| {
         let [from, to] = [from, to].map(|at| record.drawn.area.turn_back(at));
@@ -27,6 +26,17 @@ pub fn touched<'a>(
         }
     };
     near.filter(|(_, record)| is_touched(record)).map(|(id, _)| id).collect()
+}
+
+/// Returns the note or filled shape whose inside is visible at a point, if the eraser may erase it.
+pub fn erasable_beneath<'a>(elements: impl Iterator<Item = (ElementId, &'a Record)>, at: Vec2) -> Option<ElementId> {
+    let here = elements.filter(|&(id, record)| topmost(&[(id, record)], at, 0.0).is_some());
+    here.max_by_key(|(id, record)| (record.level, *id)).filter(|(_, record)| can_erase(record)).map(|(id, _)| id)
+}
+
+/// Pictures stay, because people draw on them.
+fn can_erase(record: &Record) -> bool {
+    !record.is_picture() && !record.ties.is_locked
 }
 
 /// Returns whether two rectangles have a point in common. Unlike `Rect::intersect`, this includes empty rectangles.
@@ -70,6 +80,16 @@ pub fn is_inside(drawn: &Drawn, at: Vec2) -> bool {
 
 fn outline_surrounds(drawn: &Drawn, upright: Vec2) -> bool {
     surrounds(&pieces(&drawn.line).iter().map(|dab| dab.center.into()).collect::<Vec<_>>(), upright)
+}
+
+/// Returns a path around a shape, a text or a picture on the board. It ends where it begins.
+pub fn outline(drawn: &Drawn) -> Vec<Vec2> {
+    let Rect { min, max } = drawn.area.px();
+    let upright = match drawn.is_solid() {
+        true => vec![min, min.with_x(max.x), max, max.with_x(min.x), min],
+        false => pieces(&drawn.line).iter().map(|dab| dab.center.into()).collect(),
+    };
+    upright.into_iter().map(|point| drawn.area.turn_point(point)).collect()
 }
 
 /// Returns whether a closed path surrounds a point.

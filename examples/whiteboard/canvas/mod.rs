@@ -26,9 +26,7 @@ mod uncommitted;
 
 pub use camera::{View, ZOOM_RANGE, projection};
 pub use paint::{Layer, triangles};
-pub use preview::Shown;
-#[cfg(all(test, feature = "playtest"))]
-pub use preview::update_shown;
+pub use preview::{Shown, update_shown};
 pub use tessellation::Triangles;
 pub use uncommitted::PENDING_GRACE;
 
@@ -66,7 +64,7 @@ impl Plugin for CanvasPlugin {
                 (
                     (paint_background, ink::follow_theme),
                     grid::lay_out_grid,
-                    preview::update_shown,
+                    update_shown,
                     committed::draw_committed,
                     (uncommitted::draw_uncommitted, pictures::draw_pictures),
                     cache::plan_frame,

@@ -75,11 +75,12 @@ fn visible_width(width: f32, tolerance: f32) -> f32 {
 
 /// Lays out what an element says, before its area is turned.
 pub fn layout(Drawn { kind, area, look, text, .. }: &Drawn) -> Option<Layout<'_>> {
-    let text = text.as_ref()?.as_str();
-    Some(match kind {
-        Kind::Shape(ShapeKind::Text) => Font::of(look).inside(text, area.px()),
-        Kind::Shape(ShapeKind::Frame) => Font::of(look).above(text, look.text_px(), area.px()),
-        _ => Font::of(look).centered(text, look.text_px(), area.px()),
+    let (text, font, size, area) = (text.as_ref()?.as_str(), Font::of(look), look.text_px(), area.px());
+    Some(match *kind {
+        Kind::Shape(ShapeKind::Text) => font.inside(text, area),
+        Kind::Shape(ShapeKind::Frame) => font.above(text, size, area),
+        Kind::Shape(kind) => font.centered(text, size, area.center(), font.label_width(text, size, kind, area)),
+        Kind::Stroke | Kind::Picture => return None,
     })
 }
 

@@ -22,7 +22,7 @@ pub fn prevent() {
     }
     // The browser would focus the canvas only when a tap ends, and so close the text field that the tap has opened.
     listen(&canvas, "mousedown", |event: Event| event.prevent_default());
-    listen(&canvas, "pointerdown", |_: Event| text_field::focus_board());
+    listen(&canvas, "pointerdown", text_field::leave_on_press);
     listen(&canvas, "keydown", |press: KeyboardEvent| {
         if is_used_by_board(&press) {
             press.prevent_default();

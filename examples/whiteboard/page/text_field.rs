@@ -1,17 +1,23 @@
-//! A browser text field with one or more lines, placed over the canvas. It supports input methods, phone keyboards, and everything else that
-//! people expect. The board doesn't see the keys typed in it.
+//! A browser text field with one or more lines, placed over the canvas. It supports input methods, phone keyboards, and
+//! everything else that people expect. The board doesn't see the keys typed in it.
 
 use super::document;
 use crate::theme::Tokens;
 use bevy_egui::egui::{Color32, Pos2, Rect};
 use bevy_quorum::prelude::AppWaker;
 use js_sys::Reflect;
+use std::cell::Cell;
 use wasm_bindgen::{JsCast, JsValue, closure::Closure};
-use web_sys::{Document, HtmlElement, KeyboardEvent};
+use web_sys::{Document, HtmlElement, KeyboardEvent, PointerEvent};
 
 const ID: &str = "text-field";
 /// The code of every key that an input method handles.
 const COMPOSING_KEY_CODE: u32 = 229;
+
+thread_local! {
+    /// The part of the canvas that people can press without leaving the field.
+    static KEEPS_FOCUS: Cell<Option<Rect>> = const { Cell::new(None) };
+}
 
 #[derive(Clone, Copy, PartialEq)]
 pub enum Lines {
@@ -112,6 +118,7 @@ pub fn focus() {
 
 /// Removes the field and returns the focus to the board.
 pub fn close() {
+    keep_focus_over(None);
     if let Some(field) = field() {
         field.remove();
         focus_board();
@@ -172,7 +179,20 @@ fn create(
     Ok(())
 }
 
-pub fn focus_board() {
+/// Lets people press on a part of the canvas without leaving the field, until it is closed.
+pub fn keep_focus_over(part: Option<Rect>) {
+    KEEPS_FOCUS.set(part);
+}
+
+/// Moves the focus to the canvas after a press on it.
+pub fn leave_on_press(press: PointerEvent) {
+    let at = Pos2::new(press.offset_x() as f32, press.offset_y() as f32);
+    if !KEEPS_FOCUS.get().is_some_and(|part| part.contains(at)) {
+        focus_board();
+    }
+}
+
+fn focus_board() {
     if let Some(canvas) = document::canvas() {
         let _ = canvas.focus();
     }

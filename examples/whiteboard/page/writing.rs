@@ -5,14 +5,14 @@ use super::{
     text_field::{self, Lines},
 };
 use crate::{
-    board::{Drafts, ElementId, TEXT_BYTES_MAX},
+    board::{ElementId, TEXT_BYTES_MAX},
     canvas::{View, letters::Font},
-    panels::{Notice, free_area},
+    panels::{Notice, free_bottom, properties_area},
     theme::Theme,
-    tools::{Tool, Toolbox, Writing, finish_writing},
+    tools::{Writer, Writing},
 };
 use bevy::{prelude::*, window::PrimaryWindow};
-use bevy_egui::egui::pos2;
+use bevy_egui::{EguiContexts, egui::pos2};
 use bevy_quorum::prelude::*;
 
 /// The space that remains above and below a text while a keyboard is on the screen.
@@ -37,12 +37,13 @@ pub fn read(open: Res<OpenField>, mut writing: ResMut<Writing>, mut notice: ResM
 pub fn keep_in_sight(
     (writing, window): (Res<Writing>, Single<&Window, With<PrimaryWindow>>),
     mut view: ResMut<View>,
+    mut contexts: EguiContexts,
     mut full_height: Local<f32>,
 ) {
     *full_height = if writing.0.is_some() { full_height.max(window.height()) } else { window.height() };
-    let Some(draft) = &writing.0 else { return };
+    let (Some(draft), Ok(context)) = (&writing.0, contexts.ctx_mut()) else { return };
     let Some(rows) = visible_rows().filter(|rows| rows.end - rows.start < *full_height - MARGIN_PX) else { return };
-    let (top, limit) = (view.to_screen(draft.field().0).y, free_area(window.size()).max.y.min(rows.end - MARGIN_PX));
+    let (top, limit) = (view.to_screen(draft.field().0).y, free_bottom(context).min(rows.end - MARGIN_PX));
     // A text that is too tall scrolls in its field.
     let distance = (top + text_field::text_height() - limit).min(top - rows.start - MARGIN_PX);
     if distance >= 1.0 {
@@ -52,21 +53,22 @@ pub fn keep_in_sight(
 
 pub fn show(
     (theme, view): (Res<Theme>, Res<View>),
-    (mut writing, mut drafts, mut toolbox): (ResMut<Writing>, ResMut<Drafts>, ResMut<Toolbox>),
-    rooms: Query<&Room>,
+    mut writer: Writer,
+    mut contexts: EguiContexts,
     waker: Option<Res<AppWaker>>,
     mut open: ResMut<OpenField>,
 ) {
     let open = &mut open.0;
-    let id = writing.0.as_ref().map(|draft| draft.id);
+    let id = writer.draft().map(|draft| draft.id);
     if *open != id && open.take().is_some() {
         text_field::close();
     }
-    let Some(draft) = &mut writing.bypass_change_detection().0 else { return };
+    let Some(draft) = writer.draft() else { return };
     // One more letter than fits, so that the draft notices and says so.
     if open.is_none() && !text_field::open(Lines::Many, "Text", &draft.typed, TEXT_BYTES_MAX + 1, waker.as_deref()) {
         return;
     }
+    text_field::keep_focus_over(contexts.ctx_mut().ok().and_then(|context| properties_area(context)));
     let (corner, width) = draft.field();
     let (corner, width) = (view.to_screen(corner), width.map(|width| width * view.zoom));
     let (font_px, color) = (draft.font_size * view.zoom, theme.swatch(draft.look.color));
@@ -81,7 +83,6 @@ pub fn show(
         text_field::focus();
     }
     if !text_field::has_focus() {
-        finish_writing(&mut writing, &mut drafts, &rooms);
-        toolbox.tool = Tool::Select;
+        writer.finish();
     }
 }

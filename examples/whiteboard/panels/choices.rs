@@ -2,7 +2,7 @@
 
 use crate::{
     board::{Kind, LineStyle, Look, Record, Rgb, STEPS_PER_PX, ShapeKind},
-    tools::{Tool, Toolbox, font_size},
+    tools::{Draft, Tool, Toolbox, font_size},
 };
 
 /// Each choice is `None` if the selected elements differ.
@@ -65,6 +65,12 @@ impl Choices {
             Tool::Frame | Tool::Select | Tool::Eraser | Tool::Hand | Tool::Laser | Tool::Dropper => return None,
         };
         Some(Self::of(toolbox.look, toolbox.text_size(), parts))
+    }
+
+    /// Returns the look of the text that this person is writing.
+    pub fn of_draft(draft: &Draft) -> Self {
+        let has_inside = draft.kind().is_closed();
+        Self::of(draft.look, draft.font_size, Parts { has_inside, ..Parts::TEXT })
     }
 
     /// Returns what the selected elements have in common, or `None` if nothing is selected.

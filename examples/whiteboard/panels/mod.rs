@@ -1,5 +1,6 @@
 //! The panels that float over the board, with one file per panel.
 
+mod arrow_targets;
 mod ask_name;
 mod avatars;
 mod boards;
@@ -45,6 +46,7 @@ mod zoom_undo;
 #[cfg(target_arch = "wasm32")]
 pub use notice::Clip;
 pub use notice::Notice;
+pub use properties::properties_area;
 #[cfg(target_arch = "wasm32")]
 pub use status_text::uninvited;
 
@@ -116,7 +118,7 @@ impl Plugin for PanelsPlugin {
                 EguiPrimaryContextPass,
                 (
                     (apply_theme, close_when_drawing, switch_panels),
-                    (selection::show, cursors::show).chain(),
+                    (arrow_targets::show, selection::show, cursors::show).chain(),
                     welcome::show.run_if(are_shown),
                     (menu::show_button, toolbar::show, watching::show, properties::show, zoom_undo::show)
                         .run_if(are_shown),
@@ -158,6 +160,14 @@ pub fn free_area(window: Vec2) -> Rect {
     let margin = Vec2::splat(widgets::MARGIN_PX);
     let corner = top_left + margin;
     Rect::from_corners(corner, (window - bottom_right - margin).max(corner + Vec2::ONE))
+}
+
+/// Returns where the [`free_area`] ends at the moment. On a phone, the properties can be much taller than usual.
+pub fn free_bottom(context: &egui::Context) -> f32 {
+    let window = context.content_rect();
+    let free = free_area(Vec2::new(window.width(), window.height()));
+    let properties = properties_area(context).filter(|_| Screen::of(context) == Screen::Phone);
+    properties.map_or(free.max.y, |area| (area.top() - widgets::PANEL_GAP_PX).min(free.max.y))
 }
 
 /// Floating panels without a backdrop close when the person continues drawing.

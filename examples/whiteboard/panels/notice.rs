@@ -19,12 +19,17 @@ const TIME_MIN: Duration = Duration::from_millis(2600);
 /// How long people need to read each letter of a longer message.
 const TIME_PER_LETTER: Duration = Duration::from_millis(80);
 
+const RESCUED: &str = "Your text couldn't stay on the board. It is in your clipboard";
+
 /// The message being shown, if any.
 #[derive(Resource, Default)]
 pub struct Notice {
     text: Option<(String, Instant)>,
     /// Something for the clipboard, and the message to show once it is copied.
     to_copy: Option<(Clip, &'static str)>,
+    /// A lost text that is being copied, and whether that has failed. It is then copied again after the next click,
+    /// because browsers refuse to copy while nobody uses the page.
+    rescued: Option<(String, bool)>,
 }
 
 /// Something that people can copy.
@@ -44,7 +49,7 @@ impl Notice {
         self.text.as_ref().map(|(text, _)| text.as_str())
     }
 
-    #[cfg(all(test, feature = "playtest"))]
+    #[cfg(test)]
     pub fn is_copying(&self, text: &str) -> bool {
         matches!(&self.to_copy, Some((Clip::Text(copied), _)) if copied == text)
     }
@@ -52,6 +57,29 @@ impl Notice {
     /// Copies `text` to the clipboard, then shows `message`.
     pub fn copy(&mut self, text: &str, message: &'static str) {
         self.to_copy = Some((Clip::Text(text.to_owned()), message));
+    }
+
+    /// Copies a text that the board hasn't kept.
+    pub fn rescue(&mut self, text: String) {
+        self.copy(&text, RESCUED);
+        self.rescued = Some((text, false));
+    }
+
+    fn report_copy(&mut self, result: Result<&'static str, String>) {
+        match (result, self.rescued.take()) {
+            (Ok(message), _) => self.show(message),
+            (Err(reason), None) => self.show(format!("Can't copy: {reason}")),
+            (Err(_), Some((text, _))) => {
+                self.rescued = Some((text, true));
+                self.show("Your text couldn't stay on the board. Click anywhere to copy it");
+            }
+        }
+    }
+
+    fn retry_rescue(&mut self) {
+        if let Some((text, _)) = self.rescued.take_if(|(_, has_failed)| *has_failed) {
+            self.copy(&text, RESCUED);
+        }
     }
 
     /// Copies a PNG file to the clipboard, so that people can paste it into other programs, then shows `message`.
@@ -68,23 +96,26 @@ pub fn show(
     mut clipboard: Local<Clipboard>,
     waker: Option<Res<AppWaker>>,
 ) -> Result {
-    if let Some((clip, message)) = notice.to_copy.take() {
-        clipboard.set(clip, message, waker.as_deref());
-    }
-    if let Some(result) = clipboard.result() {
-        notice.show(result.map_or_else(|reason| format!("Can't copy: {reason}"), str::to_owned));
-    }
     if drafts.refusal.is_some()
         && let Some(reason) = drafts.refusal.take()
     {
         notice.show(capitalised(&reason));
+    }
+    let context = contexts.ctx_mut()?;
+    if context.input(|input| input.pointer.any_released()) {
+        notice.retry_rescue();
+    }
+    if let Some((clip, message)) = notice.to_copy.take() {
+        clipboard.set(clip, message, waker.as_deref());
+    }
+    if let Some(result) = clipboard.result() {
+        notice.report_copy(result);
     }
     let Some((text, since)) = &notice.text else { return Ok(()) };
     if since.elapsed() > TIME_MIN.max(TIME_PER_LETTER * text.len() as u32) {
         notice.text = None;
         return Ok(());
     }
-    let context = contexts.ctx_mut()?;
     let tokens = theme.tokens();
     let window = context.content_rect();
     let from_bottom = window.height() - free_area(Vec2::new(window.width(), window.height())).max.y;
@@ -159,5 +190,22 @@ impl Clipboard {
 
     fn result(&mut self) -> Option<Result<&'static str, String>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lost_text_that_cannot_be_copied_gets_a_second_try() {
+        let mut notice = Notice::default();
+        notice.rescue("An idea".to_owned());
+        for is_retried in [true, false] {
+            notice.to_copy = None;
+            notice.report_copy(Err("the page has no focus".to_owned()));
+            notice.retry_rescue();
+            assert_eq!(notice.is_copying("An idea"), is_retried);
+        }
     }
 }

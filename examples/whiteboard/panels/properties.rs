@@ -11,15 +11,18 @@ use crate::{
     board::{Board, LineStyle, LookChange, Rgb},
     canvas::Shown,
     fonts::HANDWRITING,
-    theme::{FILLS, OPACITIES, PALETTE, QUICK_COLORS, Theme, Tokens, WIDTHS},
-    tools::{Alignment, Command, Direction, Selection, TEXT_SIZES, Tool, Toolbox, steps},
+    theme::{FILLS, OPACITIES, PALETTE, QUICK_COLORS, QUICK_FILLS, Theme, Tokens, WIDTHS},
+    tools::{Alignment, Command, Direction, Selection, TEXT_SIZES, Tool, Toolbox, Writing, steps},
 };
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
-    egui::{Align2, Color32, FontFamily, FontId, Grid, Painter, Rect, RichText, Sense, Stroke, Ui, Vec2, vec2},
+    egui::{
+        Align2, Color32, Context, FontFamily, FontId, Grid, Painter, Rect, RichText, Sense, Stroke, Ui, Vec2, vec2,
+    },
 };
 
+const ID: &str = "properties";
 const SWATCH_PX: f32 = 28.0;
 /// The approximate width of the panel in a wide window.
 pub const WIDTH_PX: f32 = 230.0;
@@ -51,12 +54,15 @@ const LINES: [(LineStyle, &str); 3] =
 pub fn show(
     mut contexts: EguiContexts,
     (theme, toolbox, open, selection): (Res<Theme>, Res<Toolbox>, Res<Open>, Res<Selection>),
-    (board, shown): (Res<Board>, Res<Shown>),
+    (board, shown, writing): (Res<Board>, Res<Shown>, Res<Writing>),
     mut commands: MessageWriter<Command>,
 ) -> Result {
     let selected = selection.ids().iter().filter_map(|id| shown.get(&board, *id));
-    let choices =
-        if toolbox.tool == Tool::Select { Choices::of_selected(selected) } else { Choices::of_tool(&toolbox) };
+    let choices = match &writing.0 {
+        Some(draft) => Some(Choices::of_draft(draft)),
+        None if toolbox.tool == Tool::Select => Choices::of_selected(selected),
+        None => Choices::of_tool(&toolbox),
+    };
     let Some(choices) = choices.filter(|_| !toolbox.only_watches) else { return Ok(()) };
     let context = contexts.ctx_mut()?;
     let panel = &mut Panel { theme: *theme, tool: toolbox.tool, choices, commands: &mut commands };
@@ -70,10 +76,11 @@ pub fn show(
     };
     let frame = widgets::frame(theme.tokens());
     let frame = if screen == Screen::Desktop { frame.inner_margin(9) } else { frame };
-    let others = 2.0 * widgets::MARGIN_PX + (rows + 1.0) * screen.row_px();
+    let status_rows = if screen == Screen::Phone && shows_all { 1.0 } else { 0.0 };
+    let others = 2.0 * widgets::MARGIN_PX + (rows + 1.0 + status_rows) * screen.row_px();
     let height = context.content_rect().height() - others - frame.total_margin().sum().y;
     let inward = -edge.to_sign() * vec2(widgets::MARGIN_PX, widgets::MARGIN_PX + rows * screen.row_px());
-    widgets::area("properties", edge, inward).show(context, |ui| {
+    widgets::area(ID, edge, inward).show(context, |ui| {
         frame.show(ui, |ui| {
             widgets::scrolling(ui, height, |ui| match screen {
                 Screen::Desktop => panel.sections(ui, shows_all),
@@ -82,6 +89,12 @@ pub fn show(
         });
     });
     Ok(())
+}
+
+/// Returns where the panel is, if it is shown.
+pub fn properties_area(context: &Context) -> Option<Rect> {
+    let layer = widgets::area(ID, Align2::LEFT_TOP, Vec2::ZERO).layer();
+    context.memory(|memory| memory.area_rect(layer.id).filter(|_| memory.areas().is_visible(&layer)))
 }
 
 struct Panel<'a, 'w> {
@@ -114,7 +127,7 @@ impl Panel<'_, '_> {
             self.more(ui, shows_all);
         });
         if self.choices.parts.has_inside {
-            self.fills(ui, FILLS.len() + 1);
+            self.fills(ui, shows_all);
         }
         if shows_all {
             // Small phones have no space for both in one row.
@@ -147,7 +160,7 @@ impl Panel<'_, '_> {
         let parts = self.choices.parts;
         if parts.has_inside {
             heading(ui, tokens, "Fill");
-            self.fills(ui, FILLS.len() + 1);
+            self.fills(ui, shows_all);
         }
         if parts.has_line {
             heading(ui, tokens, "Width");
@@ -201,9 +214,10 @@ impl Panel<'_, '_> {
         });
     }
 
-    fn fills(&mut self, ui: &mut Ui, columns: usize) {
-        Grid::new(("fills", columns)).min_col_width(SWATCH_PX).spacing(Vec2::splat(4.0)).show(ui, |ui| {
-            let fills = FILLS.iter().map(|(color, name)| (Some(*color), *name));
+    fn fills(&mut self, ui: &mut Ui, shows_all: bool) {
+        let (columns, count) = (QUICK_FILLS + 1, if shows_all { FILLS.len() } else { QUICK_FILLS });
+        Grid::new("fills").min_col_width(SWATCH_PX).spacing(Vec2::splat(4.0)).show(ui, |ui| {
+            let fills = FILLS[..count].iter().map(|(color, name)| (Some(*color), *name));
             for (index, (fill, name)) in [(None, "No fill")].into_iter().chain(fills).enumerate() {
                 let color = fill.map_or(self.theme.tokens().panel, |color| self.theme.fill_swatch(color));
                 if swatch(ui, self.theme.tokens(), color, self.choices.fill == Some(fill), name) {

@@ -5,7 +5,7 @@
 
 use crate::{
     board::LINE_HEIGHT,
-    canvas::letters::{Font, Layout, PADDING_PX, is_right_to_left},
+    canvas::letters::{Font, Layout, is_right_to_left},
     tools::Draft,
 };
 use bevy::math::{FloatOrd, Rect, Vec2};
@@ -76,7 +76,7 @@ impl ShapedField {
     fn layout<'a>(&self, text: &'a str, corner: Vec2) -> Layout<'a> {
         let area = Rect::from_corners(corner, corner + self.size(text));
         match self.width {
-            Some(_) => self.font.centered(text, self.font_px, area.inflate(PADDING_PX)),
+            Some(width) => self.font.centered(text, self.font_px, area.center(), width),
             None => self.font.inside(text, area),
         }
     }

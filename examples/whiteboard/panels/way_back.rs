@@ -1,6 +1,6 @@
 //! A button that leads back to the drawing. It appears when nothing that anybody has drawn is in sight.
 
-use super::{free_area, icons::Icon, widgets};
+use super::{free_area, free_bottom, icons::Icon, widgets};
 use crate::{
     board::{Board, Drafts, Version},
     canvas::{Shown, View},
@@ -47,13 +47,16 @@ pub fn show(
     }
     // On a phone that is held sideways, the properties reach the middle of the window.
     let left = (window.x / 2.0 - free.center().x).max(0.0);
-    widgets::area("way back", Align2::CENTER_BOTTOM, vec2(-left, free.max.y - window.y)).show(context, |ui| {
-        widgets::frame(theme.tokens()).show(ui, |ui| {
-            if widgets::primary_button(ui, theme.tokens(), Icon::Fit, "Back to the drawing").clicked() {
-                commands.write(Command::ZoomToFit);
-            }
-        });
-    });
+    widgets::area("way back", Align2::CENTER_BOTTOM, vec2(-left, free_bottom(context) - window.y)).show(
+        context,
+        |ui| {
+            widgets::frame(theme.tokens()).show(ui, |ui| {
+                if widgets::primary_button(ui, theme.tokens(), Icon::Fit, "Back to the drawing").clicked() {
+                    commands.write(Command::ZoomToFit);
+                }
+            });
+        },
+    );
     Ok(())
 }
 

@@ -2,21 +2,20 @@
 
 use super::{Notice, shaped_field::ShapedField};
 use crate::{
-    board::{Drafts, TEXT_BYTES_MAX},
+    board::TEXT_BYTES_MAX,
     canvas::{
         View,
         letters::{Font, needs_shaping},
     },
     fonts::HANDWRITING,
     theme::Theme,
-    tools::{Tool, Toolbox, Writing, finish_writing},
+    tools::Writer,
 };
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
     egui::{Align, Area, EventFilter, FontFamily, FontId, Frame, Id, Key, Modifiers, Order, TextEdit, pos2},
 };
-use bevy_quorum::prelude::*;
 
 /// The smallest font on the screen, so that people can see what they write when the board is far away.
 const FONT_MIN_PX: f32 = 9.0;
@@ -24,11 +23,10 @@ const FONT_MIN_PX: f32 = 9.0;
 pub fn show(
     mut contexts: EguiContexts,
     (theme, view): (Res<Theme>, Res<View>),
-    (mut writing, mut drafts, mut toolbox): (ResMut<Writing>, ResMut<Drafts>, ResMut<Toolbox>),
-    rooms: Query<&Room>,
+    mut writer: Writer,
     mut notice: ResMut<Notice>,
 ) -> Result {
-    let Some(draft) = &mut writing.bypass_change_detection().0 else { return Ok(()) };
+    let Some(draft) = writer.draft() else { return Ok(()) };
     let context = contexts.ctx_mut()?;
     let (corner, width) = draft.field();
     let corner = view.to_screen(corner);
@@ -58,8 +56,7 @@ pub fn show(
     if is_done {
         // The next frame may already bring a shortcut.
         field.inner.surrender_focus();
-        finish_writing(&mut writing, &mut drafts, &rooms);
-        toolbox.tool = Tool::Select;
+        writer.finish();
     }
     Ok(())
 }

@@ -4,18 +4,22 @@
 //! is the label of an arrow as long as it lies on the arrow's middle.
 
 use crate::{
-    board::{Area, Board, ElementId, Kind, Record, ShapeKind},
+    board::{Area, Board, Drafts, ElementId, End, Kind, Place, PlaceEnd, Record, ShapeKind},
     canvas::{Shown, hit},
 };
 use bevy::prelude::*;
-use std::collections::BTreeMap;
+use bevy_quorum::prelude::*;
+use std::{cell::Cell, collections::BTreeMap};
 
 /// How far from a shape an arrow may end and still be attached to it, in board pixels.
 const REACH_PX: f32 = 8.0;
 /// The same inside an empty shape, unless the arrow comes from outside.
 const DEPTH_PX: f32 = 32.0;
-/// The maximum number of times that a text is compared with an arrow, so that a crowded board can't freeze the window.
-const COMPARISONS_MAX: usize = 10_000_000;
+/// The maximum number of times that a text or a shape is compared with an arrow, so that a crowded board can't freeze the
+/// window. Beyond that, the remaining arrows and labels stay where they are.
+const COMPARISONS_MAX: usize = 20_000_000;
+/// The number of comparisons that take as long as following the outline of a shape.
+const OUTLINE_COMPARISONS: usize = 500;
 
 /// What follows the elements that somebody is about to move.
 #[derive(Clone, Debug, Default)]
@@ -35,11 +39,16 @@ impl Attached {
         let shapes: Vec<_> =
             elements.iter().copied().filter(|(id, it)| holds_arrows(it) && !labels.contains_key(id)).collect();
         let moving_shapes: Vec<_> = shapes.iter().copied().filter(|(id, _)| moving.contains_key(id)).collect();
+        let around = moving_shapes.iter().fold(Rect::EMPTY, |all, (_, it)| all.union(it.drawn.area.bounds()));
+        let budget = Budget::new();
         let shape_at = |ends: [Vec2; 2], gap_px: u8| {
             let reach = REACH_PX + f32::from(gap_px);
             // Usually few shapes move, so this spares most arrows a search of the whole board.
-            holder(&moving_shapes, ends, reach)?;
-            holder(&shapes, ends, reach).filter(|id| moving.contains_key(id))
+            if !around.inflate(2.0 * reach).contains(ends[0]) {
+                return None;
+            }
+            holder(&moving_shapes, ends, reach, &budget)?;
+            holder(&shapes, ends, reach, &budget).filter(|id| moving.contains_key(id))
         };
         let arrows = arrows.map(|(id, Record { drawn, .. })| {
             let (ends, gaps_px) = (drawn.area.ends(), drawn.route.as_ref().map_or([0; 2], |route| route.gaps_px));
@@ -75,18 +84,69 @@ impl Attached {
     }
 }
 
+/// Returns the shapes that the ends of a line would be attached to.
+pub fn holders<'a>(line: Area, board: &'a Board, shown: &'a Shown) -> impl Iterator<Item = &'a Record> {
+    let [start, tip] = line.ends();
+    let is_near =
+        |record: &Record| [start, tip].iter().any(|end| record.drawn.bounds().inflate(2.0 * REACH_PX).contains(*end));
+    let mut shapes: Vec<_> = shown.unsorted(board).filter(|(_, it)| holds_arrows(it) && is_near(it)).collect();
+    shapes.sort_by_key(|(id, record)| (record.level, *id));
+    let found = [[start, tip], [tip, start]].map(|ends| holder(&shapes, ends, REACH_PX, &Budget::new()));
+    shapes.into_iter().filter(move |(id, _)| found.contains(&Some(*id))).map(|(_, record)| record)
+}
+
+/// Proposes new areas as one action. If `continued`, that is the previous one.
+pub fn propose_places<'a>(
+    areas: impl IntoIterator<Item = (ElementId, Area)>,
+    present: impl Fn(ElementId) -> Option<&'a Record>,
+    mut continued: bool,
+    drafts: &mut Drafts,
+    room: &Room,
+) -> Result<(), ProposeError> {
+    let mut by_end: BTreeMap<Option<End>, Vec<_>> = BTreeMap::new();
+    for (id, area) in areas {
+        let Some(record) = present(id).filter(|record| record.drawn.area != area) else { continue };
+        let is_all = |end: &End| is_line(record) && end.copy(area, record.drawn.area) == Some(area);
+        by_end.entry([End::Start, End::Tip].into_iter().find(is_all)).or_default().push((id, area));
+    }
+    for (end, areas) in by_end {
+        for Place { areas, .. } in Place::all(areas) {
+            match end {
+                Some(end) => drafts.edit(room, [PlaceEnd { end, areas, continued }])?,
+                None => drafts.edit(room, [Place { areas, continued }])?,
+            }
+            continued = true;
+        }
+    }
+    Ok(())
+}
+
+/// The number of comparisons that a search has left.
+struct Budget(Cell<usize>);
+
+impl Budget {
+    fn new() -> Self {
+        Self(Cell::new(COMPARISONS_MAX))
+    }
+
+    /// Returns `false` once the budget is used up.
+    fn spend(&self, comparisons: usize) -> bool {
+        self.0.set(self.0.get().saturating_sub(comparisons));
+        self.0.get() > 0
+    }
+}
+
 /// Returns the texts that are labels, each with the topmost arrow beneath it.
 fn labels(elements: &[(ElementId, &Record)]) -> BTreeMap<ElementId, ElementId> {
     let arrows = elements.iter().filter(|(_, record)| is_line(record));
     let mut arrows: Vec<_> = arrows.map(|&(id, it)| (it.drawn.middle_in(it.drawn.area), id, it)).collect();
     arrows.sort_by(|one, other| one.0.x.total_cmp(&other.0.x));
     let texts = elements.iter().filter(|(_, it)| it.drawn.kind == Kind::Shape(ShapeKind::Text) && !it.ties.is_locked);
-    let mut comparisons = 0;
+    let budget = Budget::new();
     let labels = texts.filter_map(|(id, text)| {
         let bounds = text.drawn.area.bounds();
         let [left, right] = [bounds.min.x, bounds.max.x].map(|x| arrows.partition_point(|(middle, ..)| middle.x < x));
-        let near = arrows[left..right].iter().take(COMPARISONS_MAX - comparisons);
-        comparisons += near.len();
+        let near = arrows[left..right].iter().take_while(|_| budget.spend(1));
         let beneath = near.filter(|(middle, _, arrow)| {
             // An arrow that ends in a text usually points at it.
             let passes = || !arrow.drawn.area.ends().iter().any(|end| bounds.contains(*end));
@@ -100,9 +160,17 @@ fn labels(elements: &[(ElementId, &Record)]) -> BTreeMap<ElementId, ElementId> {
 }
 
 /// Returns the topmost shape that the end of an arrow touches, or a smaller one that the arrow leads into.
-fn holder(shapes: &[(ElementId, &Record)], [end, other_end]: [Vec2; 2], reach: f32) -> Option<ElementId> {
+fn holder(
+    shapes: &[(ElementId, &Record)],
+    [end, other_end]: [Vec2; 2],
+    reach: f32,
+    budget: &Budget,
+) -> Option<ElementId> {
     let is_near = |area: Area, point| area.px().inflate(reach).contains(area.turn_back(point));
-    let near = || shapes.iter().rev().copied().filter(|(_, record)| is_near(record.drawn.area, end));
+    let near = || {
+        let all = shapes.iter().rev().copied().take_while(|_| budget.spend(1));
+        all.filter(|(_, record)| is_near(record.drawn.area, end)).take_while(|_| budget.spend(OUTLINE_COMPARISONS))
+    };
     let touched = near().find(|&(id, record)| {
         let radius = if record.drawn.area.px().contains(record.drawn.area.turn_back(end)) { DEPTH_PX } else { reach };
         hit::topmost(&[(id, record)], end, radius).is_some()

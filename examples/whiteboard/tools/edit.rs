@@ -2,17 +2,16 @@
 
 use super::{
     Alignment, Axis, Command, Selection, Toolbox, Write, align,
-    arrows::{Attached, is_line},
+    arrows::{Attached, is_line, propose_places},
     clipboard::Clipboard,
     contents::{Locked, contents, with_contents},
     copies::{Attachments, Copies},
     font_size, steps,
+    text::fit::{self, Growth, Label},
 };
 use crate::{
-    board::{
-        Area, Board, Change, Drafts, Drawn, ElementId, LookChange, Place, Rank, Record, Restack, Revise, StackPosition,
-    },
-    canvas::{Shown, hit, letters::Font},
+    board::{Area, Board, Change, Drafts, Drawn, ElementId, LookChange, Rank, Record, Restack, Revise, StackPosition},
+    canvas::{Shown, hit},
     panels::Notice,
 };
 use bevy::prelude::*;
@@ -49,6 +48,7 @@ pub fn edit_selection(
     (rooms, files): (Query<&Room>, Query<Attachments>),
     mut notice: ResMut<Notice>,
     mut texts: MessageWriter<Write>,
+    mut last_nudge: Local<Option<Proposal>>,
 ) {
     let Some(room) = rooms.iter().next().filter(|_| !toolbox.only_watches) else { return commands.clear() };
     for command in commands.read() {
@@ -82,7 +82,8 @@ pub fn edit_selection(
                 edit.selection.replace(with_contents(edit.selection.ids(), Locked::Excluded, &board, &shown));
                 edit.erase()
             }
-            Command::Nudge(by) => edit.nudge(by),
+            Command::Nudge(by) => edit.nudge(by, None).map(|proposal| *last_nudge = proposal),
+            Command::KeepNudging(by) => edit.nudge(by, *last_nudge).map(|proposal| *last_nudge = proposal),
             Command::Group if edit.selection.ids().len() > 1 => {
                 edit.revise(Change::Group(Some(ElementId::random().0)), false)
             }
@@ -155,9 +156,11 @@ impl Edit<'_> {
         self.drafts.edit(self.room, revise.map(|it| Revise { continued: it.continued || continued, ..it }))
     }
 
-    fn nudge(&mut self, by: Vec2) -> Result<(), ProposeError> {
-        let offsets = self.unlocked().map(|(id, _)| (id, by)).collect();
-        self.move_all(&offsets)
+    /// Continues the action of an earlier proposal if nothing has followed it. Returns the last proposal of the nudge.
+    fn nudge(&mut self, by: Vec2, earlier: Option<Proposal>) -> Result<Option<Proposal>, ProposeError> {
+        let (offsets, before) = (self.unlocked().map(|(id, _)| (id, by)).collect(), self.drafts.latest());
+        self.move_all(&offsets, earlier.is_some() && earlier == before)?;
+        Ok(self.drafts.latest().filter(|latest| Some(*latest) != before))
     }
 
     /// Aligns the selected elements. Those of a group stay together.
@@ -173,7 +176,7 @@ impl Edit<'_> {
         let bounds: Vec<_> = groups.values().filter_map(bounds).collect();
         let offsets = groups.values().zip(align::offsets(&bounds, alignment));
         let offsets = offsets.flat_map(|(ids, by)| ids.iter().map(move |id| (*id, by))).collect();
-        self.move_all(&offsets)
+        self.move_all(&offsets, false)
     }
 
     fn flip(&mut self, axis: Axis) -> Result<(), ProposeError> {
@@ -187,28 +190,39 @@ impl Edit<'_> {
         let before = areas.iter().filter_map(|(id, _)| Some(upright(*id, self.area(id)?))).collect();
         let after = areas.iter().map(|(id, area)| upright(*id, *area)).collect();
         areas.extend(Attached::to(&before, self.board, self.shown).follow(&before, &after, |id| self.record(id)));
-        self.drafts.edit(self.room, Place::all(areas))
+        self.place(areas, false)
     }
 
     /// Moves elements by these distances, with what is inside frames, and with the arrows that are attached to them.
-    fn move_all(&mut self, offsets: &BTreeMap<ElementId, Vec2>) -> Result<(), ProposeError> {
+    fn move_all(&mut self, offsets: &BTreeMap<ElementId, Vec2>, continued: bool) -> Result<(), ProposeError> {
         let moving = offsets.keys().copied().collect();
         let inside = contents(&moving, Locked::Excluded, self.board, self.shown).into_iter();
         let all: BTreeMap<_, _> =
             inside.map(|(id, frame)| (id, offsets[&frame])).chain(offsets.iter().map(|(id, by)| (*id, *by))).collect();
         let before: BTreeMap<_, _> = all.keys().filter_map(|id| Some((*id, self.area(id)?))).collect();
         let moved = before.iter().filter_map(|(id, area)| Some((*id, area.moved_to(area.corners().0 + all[id])?)));
-        let moved: BTreeMap<_, _> = moved.collect();
-        let attached = Attached::to(&before, self.board, self.shown);
-        let areas = attached.follow(&before, &moved, |id| self.record(id)).into_iter().chain(moved);
-        self.drafts.edit(self.room, Place::all(areas))
+        self.place_with_arrows(&before, moved.collect(), continued)
+    }
+
+    fn place_with_arrows(
+        &mut self,
+        before: &BTreeMap<ElementId, Area>,
+        after: BTreeMap<ElementId, Area>,
+        continued: bool,
+    ) -> Result<(), ProposeError> {
+        let arrows = Attached::to(before, self.board, self.shown).follow(before, &after, |id| self.record(id));
+        self.place(arrows.into_iter().chain(after).collect(), continued)
+    }
+
+    fn place(&mut self, areas: Vec<(ElementId, Area)>, continued: bool) -> Result<(), ProposeError> {
+        propose_places(areas, |id| self.shown.settled(self.board, id), continued, self.drafts, self.room)
     }
 
     /// Changes how the selected elements look. Texts have another size in another font.
     fn restyle(&mut self, change: LookChange) -> Result<(), ProposeError> {
         let resized = match change {
             LookChange::Sketchy(_) => self.fit_texts(font_size, change),
-            _ => Vec::new(),
+            _ => BTreeMap::new(),
         };
         self.restyle_and_place(change, resized)
     }
@@ -220,20 +234,24 @@ impl Edit<'_> {
     }
 
     /// Changes looks and areas as one action.
-    fn restyle_and_place(&mut self, change: LookChange, areas: Vec<(ElementId, Area)>) -> Result<(), ProposeError> {
+    fn restyle_and_place(&mut self, change: LookChange, areas: BTreeMap<ElementId, Area>) -> Result<(), ProposeError> {
         let is_continued = !areas.is_empty();
-        self.drafts.edit(self.room, Place::all(areas))?;
+        if is_continued {
+            let before = areas.keys().filter_map(|id| Some((*id, self.area(id)?))).collect();
+            self.place_with_arrows(&before, areas, false)?;
+        }
         self.revise(Change::Look(change), is_continued)
     }
 
-    /// Returns the areas of the selected texts after a change of their looks.
-    fn fit_texts(&self, size: impl Fn(&Drawn) -> Option<f32>, change: LookChange) -> Vec<(ElementId, Area)> {
-        let texts = self.unlocked().filter(|(_, record)| record.drawn.is_solid());
-        let resized = texts.filter_map(|(id, Record { drawn, .. })| {
-            let font = Font::of(&change.apply(drawn.look));
-            let (from, _) = drawn.area.corners();
-            let area = Area::between(from, from + font.measure(drawn.text.as_ref()?.as_str()) * size(drawn)?)?;
-            let area = Area { turn: drawn.area.turn, ..area };
+    /// Returns the new areas that the selected texts and labelled shapes need after a change of their looks.
+    fn fit_texts(&self, size: impl Fn(&Drawn) -> Option<f32>, change: LookChange) -> BTreeMap<ElementId, Area> {
+        let resized = self.unlocked().filter_map(|(id, Record { drawn, .. })| {
+            let look = change.apply(drawn.look);
+            let area = match Label::of(drawn) {
+                Some(label) => fit::around_label(drawn.area, Label { look, ..label }, Growth::Down),
+                None if drawn.is_frame() => return None,
+                None => fit::around_text(drawn.area, drawn.text.as_ref()?.as_str(), &look, size(drawn)?)?,
+            };
             (area != drawn.area).then_some((id, area))
         });
         resized.collect()

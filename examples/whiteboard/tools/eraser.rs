@@ -1,11 +1,12 @@
-//! The eraser removes every stroke and shape that it touches between press and release.
+//! The eraser removes every stroke and shape that it touches between press and release. The inside of a note or
+//! a filled shape counts only if nothing else is touched, so that people can erase what they drew on it.
 
 use super::{
     Tool,
     pointer::{Motion, Pointer},
 };
 use crate::{
-    board::{Board, Change, Drafts, Revise},
+    board::{Board, Change, Drafts, ElementId, Revise},
     canvas::{Shown, View, hit},
 };
 use bevy::prelude::*;
@@ -14,13 +15,17 @@ use bevy_quorum::prelude::*;
 /// The eraser's radius on the screen.
 const RADIUS_PX: f32 = 6.0;
 
-/// The eraser's last position on the board.
 #[derive(Resource, Default)]
-pub struct LastPosition(Option<Vec2>);
+pub struct Eraser {
+    /// The last position on the board.
+    last: Vec2,
+    /// The shape that is marked only because the eraser is inside it.
+    beneath: Option<ElementId>,
+}
 
 /// Marks what the eraser touches and erases them on release.
 pub fn erase(
-    mut last: ResMut<LastPosition>,
+    mut eraser: ResMut<Eraser>,
     mut shown: ResMut<Shown>,
     mut drafts: ResMut<Drafts>,
     rooms: Query<&Room>,
@@ -32,20 +37,28 @@ pub fn erase(
             continue;
         };
         let to = view.to_board(position);
-        let from = last.0.filter(|_| !matches!(motion, Motion::Press(_))).unwrap_or(to);
-        mark(&mut shown, &board, from, to, RADIUS_PX / view.zoom);
-        last.0 = Some(to);
+        if matches!(motion, Motion::Press(_)) {
+            *eraser = Eraser { last: to, beneath: None };
+        }
+        eraser.mark(&mut shown, &board, to, RADIUS_PX / view.zoom);
         if matches!(motion, Motion::Release(_)) {
             erase_marked(&mut shown, &mut drafts, &rooms);
         }
     }
 }
 
-fn mark(shown: &mut Shown, board: &Board, from: Vec2, to: Vec2, radius: f32) {
-    let committed = board.shown().filter(|(id, _)| shown.shows(*id));
-    let pending = shown.preview.shown.iter().map(|(id, (record, _))| (*id, record));
-    let touched = hit::touched(committed.chain(pending), from, to, radius);
-    shown.erasing.extend(touched);
+impl Eraser {
+    fn mark(&mut self, shown: &mut Shown, board: &Board, to: Vec2, radius: f32) {
+        let touched = hit::touched(shown.unsorted(board), std::mem::replace(&mut self.last, to), to, radius);
+        if let Some(beneath) = self.beneath.take_if(|_| !touched.is_empty()) {
+            shown.erasing.remove(&beneath);
+        }
+        shown.erasing.extend(touched);
+        if shown.erasing.is_empty() {
+            self.beneath = hit::erasable_beneath(shown.unsorted(board), to);
+            shown.erasing.extend(self.beneath);
+        }
+    }
 }
 
 fn erase_marked(shown: &mut Shown, drafts: &mut Drafts, rooms: &Query<&Room>) {

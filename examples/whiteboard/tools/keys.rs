@@ -49,6 +49,8 @@ pub enum Command {
     CopyPicture,
     /// Moves the selected elements by a distance in board pixels.
     Nudge(Vec2),
+    /// Continues a nudge while the key repeats. One undo takes back the whole movement.
+    KeepNudging(Vec2),
     Restack(Direction),
     Align(Alignment),
     /// Mirrors the selected elements from left to right, or from top to bottom.
@@ -102,12 +104,13 @@ impl Command {
 }
 
 /// The shortcuts in the help dialog.
-pub const SHORTCUTS: [(&str, &str); 50] = [
+pub const SHORTCUTS: [(&str, &str); 51] = [
     ("Select", "V or 1"),
     ("Rectangle, diamond, ellipse", "R, D, O or 2, 3, 4"),
     ("Arrow, line", "A, L or 5, 6"),
     ("Pen", "P or 7"),
     ("Text", "T or 8, double click, or Enter"),
+    ("Finish a text", "Esc or Ctrl Enter"),
     ("Note", "N"),
     ("Frame", "F"),
     ("Eraser", "E or 0"),
@@ -116,7 +119,7 @@ pub const SHORTCUTS: [(&str, &str); 50] = [
     ("Squares, circles, straight lines", "hold Shift"),
     ("Draw several shapes in a row", "Q"),
     ("Take a colour from the board", "I"),
-    ("All colours", "S or G"),
+    ("All colours and fills", "S or G"),
     ("Select freely", "Alt drag"),
     ("Select everything", "Ctrl A"),
     ("Add to the selection", "Shift click"),
@@ -133,10 +136,10 @@ pub const SHORTCUTS: [(&str, &str); 50] = [
     ("Snap to other elements", "Alt S, or hold Ctrl"),
     ("Group, ungroup", "Ctrl G, Ctrl Shift G"),
     ("Lock or unlock", "Ctrl Shift L"),
-    ("Undo", "Ctrl Z"),
-    ("Redo", "Ctrl Shift Z or Ctrl Y"),
+    ("Undo, redo", "Ctrl Z, Ctrl Shift Z or Ctrl Y"),
     ("Cancel", "Esc"),
     ("Move the board", "Space drag, middle drag, wheel"),
+    ("Move it sideways", "Shift wheel"),
     ("Zoom in or out", "Ctrl wheel, pinch, Ctrl + and −"),
     ("Zoom to 100 %", "Ctrl 0"),
     ("Show everything", "Shift 1"),
@@ -226,7 +229,10 @@ fn command_of(press: &KeyboardInput, modifiers: Modifiers) -> Option<Command> {
             _ => None,
         },
         () if control => with_control(&letter, press.key_code, shift),
-        () => without_control(&letter, press.key_code, shift),
+        () => match without_control(&letter, press.key_code, shift)? {
+            Command::Nudge(by) if press.repeat => Some(Command::KeepNudging(by)),
+            command => Some(command),
+        },
     }
 }
 
@@ -340,7 +346,12 @@ pub fn run_commands(
             }
             // Undo and redo don't work while a stroke is being drawn.
             Command::Undo | Command::Redo if tip.0.is_some() => {}
-            Command::Undo if shown.preview.can_undo => undo_or_redo(&mut drafts, &rooms, Drafts::undo),
+            Command::Undo if shown.preview.can_undo => {
+                if shown.preview.undo_skips {
+                    notice.show("Somebody else has changed your last step, so an earlier one was undone");
+                }
+                undo_or_redo(&mut drafts, &rooms, Drafts::undo);
+            }
             Command::Redo if shown.preview.can_redo => undo_or_redo(&mut drafts, &rooms, Drafts::redo),
             // See `edit`, `zoom_to_fit` and `files::download`.
             _ => {}

@@ -30,6 +30,7 @@ mod text;
 mod zoom_to_fit;
 
 pub use align::{Alignment, Axis};
+pub use arrows::holders;
 pub use contents::{Locked, with_contents};
 pub use edit::Direction;
 pub use first_view::Opened;
@@ -51,14 +52,12 @@ pub use pointer::{Motion, Pointer};
 pub use select::{TURN_HANDLE, TURN_HANDLE_PX};
 pub use selection::Selection;
 pub use snap::Guide;
-#[cfg(not(target_arch = "wasm32"))]
-pub use text::Draft;
-pub use text::{TEXT_SIZES, Write, Writing, finish as finish_writing, font_size};
+pub use text::{Draft, TEXT_SIZES, Write, Writer, Writing, fit::font_size};
 pub use zoom_to_fit::everything;
 
 use crate::{
     board::{self, Look, STEPS_PER_PX, ShapeKind},
-    canvas::CanvasSystems,
+    canvas::{CanvasSystems, update_shown},
     theme::{PALETTE, WIDTHS},
 };
 use bevy::{ecs::message::MessageUpdateSystems, prelude::*};
@@ -193,7 +192,7 @@ impl Plugin for ToolsPlugin {
             .init_resource::<pen_pressure::PenPressure>()
             .init_resource::<hand::WheelZooms>()
             .init_resource::<PenTip>()
-            .init_resource::<eraser::LastPosition>()
+            .init_resource::<eraser::Eraser>()
             .init_resource::<MenuPosition>()
             .init_resource::<Opened>()
             .init_resource::<NewShape>()
@@ -208,9 +207,17 @@ impl Plugin for ToolsPlugin {
             .add_message::<Command>()
             .configure_sets(Update, (ToolSystems::Choose, ToolSystems::Act).chain().before(CanvasSystems::Draw))
             .add_systems(First, input_queue::spread_over_frames.after(MessageUpdateSystems))
+            // The tools also see what the panels have proposed since the board was drawn.
+            .add_systems(Update, update_shown.before(ToolSystems::Choose))
             .add_systems(
                 Update,
-                (follow_permission, keys::read_keys, keys::run_commands, input_queue::note_commands)
+                (
+                    follow_permission,
+                    keys::read_keys,
+                    text::close_for_commands,
+                    keys::run_commands,
+                    input_queue::note_commands,
+                )
                     .chain()
                     .in_set(ToolSystems::Choose),
             )
@@ -228,8 +235,7 @@ impl Plugin for ToolsPlugin {
                         dropper::take_color,
                         lost::bring_back,
                         select::select,
-                        text::keep_up,
-                        text::write,
+                        (text::keep_up, text::restyle, text::write, text::rescue_lost).chain(),
                         menu::open_menu,
                     )
                         .chain(),

@@ -2,7 +2,7 @@
 
 use super::{
     HANDLES, Handle, Lost, Selection, SelectionFrame, Tool, Toolbox, Write,
-    arrows::{Attached, is_line},
+    arrows::{Attached, is_line, propose_places},
     contents::{Locked, with_contents},
     copies::{Attachments, Copies},
     keys::Modifiers,
@@ -10,9 +10,10 @@ use super::{
     pointer::{Motion, Pointer},
     selection::{enclosed, with_groups},
     snap::Targets,
+    text::fit::{self, Growth, Label},
 };
 use crate::{
-    board::{Area, Board, Drafts, ElementId, Kind, Place, Record, ShapeKind},
+    board::{Area, Board, Drafts, ElementId, Kind, Record, ShapeKind},
     canvas::{Shown, View, hit},
 };
 use bevy::{prelude::*, window::PrimaryWindow};
@@ -321,10 +322,13 @@ impl Hands<'_> {
         let corner = Rect::from_center_size(grabbed + by, Vec2::ZERO);
         let corner = Some(corner).filter(|_| !keeps_proportions && frame.is_upright());
         let by = by + self.snap(corner, handle.0, drag, zoom, held);
+        let growth = if handle.0.y < 0.0 { Growth::Up } else { Growth::Down };
         self.changed(drag, |before, now| {
             let line = with_end_moved(before, grabbed, by, held.shift).filter(|_| is_single && is_line(now));
             let area = line.or_else(|| frame.stretch(before, handle, by, keeps_proportions))?;
-            Some(Area { turn: now.drawn.area.turn, ..area })
+            let area = Area { turn: now.drawn.area.turn, ..area };
+            let label = Label::of(&now.drawn).filter(|_| is_single);
+            Some(label.map_or(area, |label| fit::around_label(area, label, growth)))
         })
     }
 
@@ -386,10 +390,10 @@ impl Hands<'_> {
     }
 
     /// Proposes new places for elements.
-    fn place(&mut self, mut areas: BTreeMap<ElementId, Area>) {
+    fn place(&mut self, areas: BTreeMap<ElementId, Area>) {
         let Some(room) = self.room else { return };
-        areas.retain(|id, area| self.present(*id).is_some_and(|record| record.drawn.area != *area));
-        if let Err(error) = self.drafts.edit(room, Place::all(areas)) {
+        let present = |id| self.shown.settled(self.board, id).filter(|record| !record.ties.is_locked);
+        if let Err(error) = propose_places(areas, present, false, self.drafts, room) {
             self.drafts.refusal = Some(format!("Can't move this: {error}."));
         }
     }

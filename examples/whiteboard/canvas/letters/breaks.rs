@@ -13,10 +13,8 @@ const OPENING: &str = "([‘“（［｛〈《「『【〔";
 
 /// Returns the bytes of each line, without trailing spaces. `whole` is the paragraph as a single line.
 pub fn lines(paragraph: &str, whole: &Line, width_max: f32) -> Vec<Range<usize>> {
-    // The first letter of a cluster gets its whole width. No line begins with one of the others.
-    let mut widths = vec![0.0; paragraph.len()];
-    whole.glyphs.iter().for_each(|glyph| widths[glyph.source] += glyph.width);
-    let trimmed = |part: Range<usize>| part.start..part.start + paragraph[part].trim_end().len();
+    let widths = widths(paragraph, whole);
+    let trimmed = |part| trimmed(paragraph, part);
     let (mut lines, mut start, mut filled) = (Vec::new(), 0, 0.0);
     for word in words(paragraph) {
         let visible = trimmed(word.clone());
@@ -31,6 +29,23 @@ pub fn lines(paragraph: &str, whole: &Line, width_max: f32) -> Vec<Range<usize>>
     }
     lines.push(trimmed(start..paragraph.len()));
     lines
+}
+
+/// Returns the width that the lines need, so that no word is broken.
+pub fn widest_word(paragraph: &str, whole: &Line) -> f32 {
+    let widths = widths(paragraph, whole);
+    words(paragraph).map(|word| widths[trimmed(paragraph, word)].iter().sum()).fold(0.0, f32::max)
+}
+
+/// Returns a width for each byte. The first letter of a cluster gets its whole width, so no line begins with the others.
+fn widths(paragraph: &str, whole: &Line) -> Vec<f32> {
+    let mut widths = vec![0.0; paragraph.len()];
+    whole.glyphs.iter().for_each(|glyph| widths[glyph.source] += glyph.width);
+    widths
+}
+
+fn trimmed(paragraph: &str, part: Range<usize>) -> Range<usize> {
+    part.start..part.start + paragraph[part].trim_end().len()
 }
 
 /// Returns the parts that stay together if they fit into a line.

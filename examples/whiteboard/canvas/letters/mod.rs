@@ -15,12 +15,12 @@ pub use shaping::{is_right_to_left, needs_shaping};
 
 use super::tessellation::Triangles;
 use crate::{
-    board::{LINE_HEIGHT, Look},
+    board::{LINE_HEIGHT, Look, ShapeKind},
     fonts::{Face, File},
 };
 use bevy::prelude::*;
 use line::{BOX, Glyph, Line};
-use std::{collections::BTreeSet, ops::Range, sync::Arc};
+use std::{collections::BTreeSet, f32::consts::FRAC_1_SQRT_2, ops::Range, sync::Arc};
 
 /// Text is legible if its font size is at least this many times the tolerance: four pixels on screen.
 const LEGIBLE: f32 = 40.0;
@@ -70,11 +70,23 @@ impl Font {
         Layout::new(rows, scale, area.min.y, left)
     }
 
-    /// Lays out a text in the middle of an area, broken into lines that fit. All lengths are in board pixels.
-    pub fn centered(self, text: &str, font_size: f32, area: Rect) -> Layout<'_> {
-        let rows = self.rows(text, Some((area.width() - 2.0 * PADDING_PX) / font_size));
-        let top = area.center().y - size(&rows).y * font_size / 2.0;
-        Layout::new(rows, Vec2::splat(font_size), top, |row| area.center().x - row.line.width * font_size / 2.0)
+    /// Lays out a text around a point, broken into lines of this width. All lengths are in board pixels.
+    pub fn centered(self, text: &str, font_size: f32, center: Vec2, width: f32) -> Layout<'_> {
+        let rows = self.rows(text, Some(width / font_size));
+        let top = center.y - size(&rows).y * font_size / 2.0;
+        Layout::new(rows, Vec2::splat(font_size), top, |row| center.x - row.line.width * font_size / 2.0)
+    }
+
+    /// Returns how wide the lines inside a shape may be, in board pixels. A long word may reach beyond the part that is
+    /// meant for text, so that it isn't broken.
+    pub fn label_width(self, text: &str, font_size: f32, kind: ShapeKind, area: Rect) -> f32 {
+        let [usual, full] = [label_share(kind), 1.0].map(|share| area.width() * share - 2.0 * PADDING_PX);
+        if usual == full {
+            return full;
+        }
+        let line = |paragraph| Line::new(self, paragraph, shaping::is_right_to_left(paragraph));
+        let words = text.split('\n').map(|paragraph| breaks::widest_word(paragraph, &line(paragraph)));
+        (words.fold(0.0, f32::max) * font_size + 1.0).max(usual).min(full)
     }
 
     /// Lays out the beginning of a text above an area, as far as it fits into one line. All lengths are in board pixels.
@@ -115,6 +127,15 @@ impl Font {
             start += paragraph.len() + 1;
         }
         rows
+    }
+}
+
+/// Returns the share of a shape's width and height that the largest rectangle inside it has.
+pub fn label_share(kind: ShapeKind) -> f32 {
+    match kind {
+        ShapeKind::Ellipse => FRAC_1_SQRT_2,
+        ShapeKind::Diamond => 0.5,
+        _ => 1.0,
     }
 }
 

@@ -5,7 +5,7 @@ use crate::{
     board::{Area, Bends, Drawn, ElementId, Kind, LineStyle, Look, Route, ShapeKind, Ties},
     canvas::{
         hit::{encloses, overlap},
-        letters::{self, Font},
+        letters::Font,
     },
     files::{Item, svg::hex},
     picture_file::media_type,
@@ -176,7 +176,8 @@ pub fn elements_of(Item { drawn, ties, .. }: &Item, number: usize) -> Vec<Value>
 fn text_inside(drawn: &Drawn) -> Option<(Value, Area)> {
     let (text, size) = (drawn.text.as_ref()?.as_str(), font_size(drawn)?);
     let (area, font) = (drawn.area.px(), Font::of(&drawn.look));
-    let lines = font.wrapped(text, (area.width() - 2.0 * letters::PADDING_PX) / size).join("\n");
+    let Kind::Shape(kind) = drawn.kind else { return None };
+    let lines = font.wrapped(text, font.label_width(text, size, kind, area) / size).join("\n");
     let half = font.measure(&lines) * size / 2.0;
     let value = text_fields(drawn, &lines, ["center", "middle"]);
     Some((value, Area { turn: drawn.area.turn, ..Area::between(area.center() - half, area.center() + half)? }))

@@ -37,6 +37,20 @@ fn an_arrow_follows_an_empty_shape_on_a_filled_one() {
 }
 
 #[test]
+fn the_search_for_arrows_gives_up_on_a_huge_pile_of_shapes() {
+    let (mut lab, id) = Lab::with_box();
+    let arrow = lab.add(ShapeKind::Arrow, [900, 150, 200, 150]);
+    let (shape, arrow) = (lab.record(id), lab.record(arrow));
+    let mut shown = Shown::default();
+    let pile = (0..1_000).map(|id| (ElementId(id), if id < 500 { shape.clone() } else { arrow.clone() }));
+    shown.moving.extend(pile);
+    let before = (0..500).map(|id| (ElementId(id), area(BOX))).collect();
+    let attached = arrows::Attached::to(&before, &Board::default(), &shown);
+    let followers = attached.follow(&before, &before, |id| shown.moving.get(&id)).len();
+    assert!((1..500).contains(&followers), "{followers}");
+}
+
+#[test]
 fn a_handle_never_distorts_a_text() {
     let (mut lab, shape) = Lab::with_box();
     let text = lab.add(ShapeKind::Text, [400, 100, 500, 200]);
@@ -164,4 +178,25 @@ fn writers_are_warned_only_about_letters_that_no_font_has() {
         assert_eq!(warning.as_ref().is_some_and(|warning| warning.contains("as boxes")), is_missing, "{text}");
         assert_eq!(lab.record(id).drawn.text, Content::tidied(text));
     }
+}
+
+#[test]
+fn holding_an_arrow_key_is_one_step() {
+    let (mut lab, id) = Lab::with_box();
+    lab.select(&[id]).key(KeyCode::ArrowDown).key(KeyCode::ArrowRight);
+    for _ in 0..3 {
+        let (key_code, logical_key, state) = (KeyCode::ArrowRight, Key::ArrowRight, ButtonState::Pressed);
+        lab.send(KeyboardInput { key_code, logical_key, state, text: None, repeat: true, window: WINDOW }).wait();
+    }
+    assert_eq!(lab.area(id), area([104, 101, 304, 201]));
+    assert_eq!(lab.run(Command::Undo).area(id), area([100, 101, 300, 201]));
+}
+
+#[test]
+fn the_eraser_takes_a_filled_shape_from_inside_unless_it_touches_something_on_it() {
+    let (mut lab, id) = Lab::with_box();
+    assert_eq!(lab.run(Command::Take(Tool::Eraser)).drag((150, 150), (250, 150)).count(), 1, "the shape is empty");
+    lab.revise(id, Change::Look(LookChange::Fill(Some([9; 3])))).add(ShapeKind::Line, [200, 120, 200, 180]);
+    assert!(lab.drag((150, 150), (250, 150)).count() == 1 && lab.record(id).is_shown());
+    assert_eq!(lab.drag((150, 150), (250, 150)).count(), 0);
 }

@@ -4,6 +4,7 @@
 mod diagrams;
 mod gestures;
 mod slow_frames;
+mod texts;
 mod together;
 
 use super::Command;
@@ -110,6 +111,21 @@ impl Lab {
         self
     }
 
+    /// Cuts Bob off from the others, once he is a voter.
+    fn cut_off_bob(&mut self) -> &mut Self {
+        self.party.run_for(Duration::from_secs(5));
+        self.party.network().partition(&[self.party.address(BOB)]);
+        self.bob()
+    }
+
+    /// Reconnects Bob, and waits until the room has decided what he did in the meantime.
+    fn reconnect_bob(&mut self) -> &mut Self {
+        self.party.network().heal();
+        let has_settled = |party: &mut Party| party.app(BOB).world().resource::<Drafts>().is_empty();
+        assert!(self.party.run_until(Duration::from_secs(60), has_settled));
+        self.wait().bob()
+    }
+
     fn record(&mut self, id: ElementId) -> Record {
         self.get::<Board>().get(id).unwrap().clone()
     }
@@ -208,10 +224,7 @@ impl Lab {
     }
 
     fn stop_writing(&mut self) -> &mut Self {
-        let stop = |mut writing: ResMut<Writing>, mut drafts: ResMut<Drafts>, rooms: Query<&Room>| {
-            finish_writing(&mut writing, &mut drafts, &rooms);
-        };
-        self.world().run_system_once(stop).unwrap();
+        self.world().run_system_once(|mut writer: Writer| writer.finish()).unwrap();
         self.wait()
     }
 }

@@ -103,19 +103,35 @@ fn an_arrow_follows_two_shapes_that_two_people_drag() {
     assert_eq!(lab.ada().release().area(arrow), area([300, 170, 500, 350]));
 }
 
+#[test]
+fn an_arrow_follows_two_shapes_whose_moves_cross_on_the_way() {
+    let (mut lab, _) = Lab::with_box();
+    lab.add(ShapeKind::Rectangle, [500, 100, 700, 200]);
+    let arrow = lab.add(ShapeKind::Arrow, [300, 150, 500, 150]);
+    lab.cut_off_bob().drag((550, 100), (550, 300)).ada().drag(ON_BOX, (150, 120));
+    assert_eq!(lab.reconnect_bob().area(arrow), area([300, 170, 500, 350]));
+    assert_eq!(lab.run(Command::Undo).area(arrow), area([300, 170, 500, 150]));
+}
+
+/// #10372.
+#[test]
+fn undo_leaves_what_others_did_and_says_when_it_skips_a_step() {
+    let (mut lab, id) = Lab::with_box();
+    lab.select(&[id]).run(Command::Look(LookChange::Width(8))).run(Command::Nudge(Vec2::X));
+    lab.bob().place(id, area([0, 0, 50, 50])).ada().run(Command::Undo);
+    assert_eq!((lab.area(id), lab.record(id).drawn.look), (area([0, 0, 50, 50]), Toolbox::default().look));
+    assert!(lab.get::<Notice>().text().is_some_and(|text| text.contains("an earlier one")));
+    assert!(lab.bob().run(Command::Undo).get::<Notice>().text().is_none());
+}
+
 /// #10997.
 #[test]
 fn a_deleted_shape_does_not_return_with_somebody_who_changed_it_while_away() {
     let (mut lab, id) = Lab::with_box();
-    lab.party.run_for(Duration::from_secs(5));
-    lab.party.network().partition(&[lab.party.address(BOB)]);
-    lab.bob().drag(ON_BOX, (400, 300));
+    lab.cut_off_bob().drag(ON_BOX, (400, 300));
     assert!(!lab.get::<Drafts>().is_empty());
     assert_eq!((lab.ada().revise(id, Change::Erase).count(), lab.bob().count()), (0, 1));
-    lab.party.network().heal();
-    let has_settled = |party: &mut Party| party.app(BOB).world().resource::<Drafts>().is_empty();
-    assert!(lab.party.run_until(Duration::from_secs(60), has_settled));
-    assert_eq!((lab.wait().ada().count(), lab.bob().count()), (0, 0));
+    assert_eq!((lab.reconnect_bob().ada().count(), lab.bob().count()), (0, 0));
     assert!(lab.get::<Shown>().preview.shown.is_empty());
 }
 

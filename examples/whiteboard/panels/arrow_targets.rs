@@ -1,0 +1,42 @@
+//! Lights up the shapes to which an arrow will be attached, while this person draws it or drags it.
+
+use crate::{
+    board::{Board, Drawn, Kind},
+    canvas::{Shown, View, hit},
+    theme::Theme,
+    tools::{NewShape, Selection, holders},
+};
+use bevy::prelude::*;
+use bevy_egui::{
+    EguiContexts,
+    egui::{Id, LayerId, Order, Pos2, Shape},
+};
+
+const LINE_PX: f32 = 3.0;
+const TINT_OPACITY: f32 = 0.12;
+
+pub fn show(
+    mut contexts: EguiContexts,
+    (theme, view): (Res<Theme>, Res<View>),
+    (board, shown): (Res<Board>, Res<Shown>),
+    (shape, selection): (Res<NewShape>, Res<Selection>),
+) -> Result {
+    let dragged = selection.ids().first().filter(|id| selection.ids().len() == 1 && shown.dragging.contains_key(id));
+    let drawn = shape.0.as_ref().map(|shape| &shape.drawn).or_else(|| Some(&shown.get(&board, *dragged?)?.drawn));
+    let Some(line) = drawn.filter(|drawn| is_line(drawn)) else { return Ok(()) };
+    let painter = contexts.ctx_mut()?.layer_painter(LayerId::new(Order::Background, Id::new("arrow targets")));
+    for target in holders(line.area, &board, &shown) {
+        let outline = hit::outline(&target.drawn).into_iter().map(|at| view.to_screen(at).to_array().into());
+        let mut outline: Vec<Pos2> = outline.collect();
+        // egui draws spikes between points that are too close together.
+        outline.pop();
+        outline.dedup_by(|one, other| one.distance(*other) < 1.0);
+        let accent = theme.tokens().accent;
+        painter.add(Shape::convex_polygon(outline, accent.gamma_multiply(TINT_OPACITY), (LINE_PX, accent)));
+    }
+    Ok(())
+}
+
+fn is_line(drawn: &Drawn) -> bool {
+    matches!(drawn.kind, Kind::Shape(kind) if kind.is_line())
+}
