@@ -74,12 +74,14 @@ export async function excalidraw(table, browsers) {
         const apps = [await openBoard(await launch(), host, count), await openExcalidraw(await launch())];
         for (const zoom of ZOOMS) {
             for (const { name, page } of apps) {
-                await zoomTo(page, zoom, count);
+                // A busy Excalidraw merges turns of the wheel, and limits how far one turn zooms.
+                do await zoomTo(page, zoom, count);
+                while (name === "excalidraw" && (await zoomOf(page)) !== zoom);
                 table.row(`${name}: picture at ${zoom * 100} %`, await new Board(page).picture(`${browser} ${name} ${zoom}`));
             }
             for (const action of process.env.ACTIONS?.split(",") ?? Object.keys(ACTIONS)) {
                 await compare(table, apps, action, zoom, `elements=${count} action=${action} zoom=${zoom}`);
-                assert.equal(await apps[1].page.$eval(".reset-zoom-button", (button) => button.textContent), `${zoom * 100}%`);
+                assert.equal(await zoomOf(apps[1].page), zoom);
             }
             const { page, emptyMb } = apps[0];
             table.row("whiteboard: memory above an empty board", `${Math.ceil(memoryMb(pid(page)) - emptyMb)} MB`);
@@ -175,6 +177,11 @@ async function zoomTo(page, zoom, count) {
     });
     // The edges of the window may still change after its middle is complete.
     while ((await finishStep(page)).frames.length > 1);
+}
+
+/** Returns the zoom that Excalidraw shows. */
+function zoomOf(page) {
+    return page.$eval(".reset-zoom-button", (button) => parseInt(button.textContent) / 100);
 }
 
 async function withControl(page, action) {
