@@ -64,7 +64,7 @@ test("pen pressure widens the line, and a mouse's line is even", async () => {
 });
 
 for (const launch of [chromium, firefox]) {
-    test(`a stroke is visible below the panels while it is drawn, and the laser's trail fades, in ${launch.name}`, async () => {
+    test(`${launch.name} shows a stroke below the panels while it is drawn, and the laser's trail`, async () => {
         const board = await Board.open(await launch(), (await Host.start()).url, { viewport: VIEWPORT });
         await board.wait("a leader", (status) => status.role === "leader");
         const does = async (...instructions) => {

@@ -46,19 +46,20 @@ export class Excalidraw {
         return this.#call("render", svg);
     }
 
-    /** Asserts that wherever one picture has ink or a colour, the other has it nearby. Fonts and arrows aren't quite the same. */
+    /** Asserts that wherever one picture has ink or a colour, the other has it nearby. Fonts and arrows differ a little. */
     async assertAlike(picture, other, what) {
         const paths = keep([picture, other], what);
         const [columns, rows] = sizeOf(picture).map((side) => Math.round(side / SQUARE_PX));
         const pictures = [await this.#call("ink", picture, columns, rows), await this.#call("ink", other, columns, rows)];
+        const neighbours = [-columns, 0, columns].flatMap((row) => [row - 1, row, row + 1]);
         for (const [squares, others] of [pictures, pictures.toReversed()]) {
             for (const [tone, minimum] of Object.entries(TONES)) {
-                const isNear = (index) => [-1, 0, 1].some((row) => [-1, 0, 1].some((column) => others[index + row * columns + column]?.[tone] > TRACE));
+                const isNear = (index) => neighbours.some((offset) => others[index + offset]?.[tone] > TRACE);
                 const inked = squares.flatMap((square, index) => (square[tone] > LINE ? [index] : []));
                 assert.ok(inked.length > minimum, `${what} has no ${tone}; see ${paths}`);
                 const missing = inked.filter((index) => !isNear(index));
                 const first = `column ${missing[0] % columns}, row ${Math.floor(missing[0] / columns)}`;
-                assert.equal(missing.length, 0, `${what}: ${missing.length} squares differ in ${tone}, first in ${first}; see ${paths}`);
+                assert.equal(missing.length, 0, `${what}: squares differ in ${tone}, first in ${first}; see ${paths}`);
             }
         }
     }

@@ -1,7 +1,7 @@
 //! Hit testing: what the eraser touches, and what lies under the pointer.
 
 use super::paint::layout;
-use crate::board::{Drawn, ElementId, Record, Stroke, path, path::Dab};
+use crate::board::{Drawn, ElementId, Kind, Record, Stroke, path, path::Dab};
 use bevy::prelude::*;
 
 /// The number of straight pieces per curve when measuring distances. For hand-drawn curves, the error is below a tenth
@@ -70,7 +70,25 @@ fn is_on_inside(drawn: &Drawn, at: Vec2) -> bool {
     if drawn.is_frame() {
         return layout(drawn).is_some_and(|name| name.contains(at));
     }
-    (drawn.look.fill.is_some() || drawn.text.is_some()) && outline_surrounds(drawn, at)
+    has_solid_inside(drawn) && outline_surrounds(drawn, at)
+}
+
+/// Returns whether an element is a shape with a fill or a text inside it.
+pub fn has_solid_inside(drawn: &Drawn) -> bool {
+    matches!(drawn.kind, Kind::Shape(kind) if kind.is_closed()) && (drawn.look.fill.is_some() || drawn.text.is_some())
+}
+
+/// Returns where the way between two points leaves a shape. Returns `None` unless only the first one is inside.
+pub fn exit(drawn: &Drawn, mut inside: Vec2, mut outside: Vec2) -> Option<Vec2> {
+    let outline = outline(drawn);
+    if !surrounds(&outline, inside) || surrounds(&outline, outside) {
+        return None;
+    }
+    for _ in 0..f32::MANTISSA_DIGITS {
+        let middle = inside.midpoint(outside);
+        *(if surrounds(&outline, middle) { &mut inside } else { &mut outside }) = middle;
+    }
+    Some(outside)
 }
 
 /// Returns whether a point on the board lies inside a shape, even if that is empty.

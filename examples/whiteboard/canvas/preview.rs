@@ -28,8 +28,9 @@ pub struct Shown {
     pub hidden: BTreeSet<ElementId>,
     computed_for: Option<(Version, u64, NodeId)>,
     moved_to: BTreeMap<ElementId, Area>,
-    /// What somebody is writing in which element, and its area. This person's own text is in a text field instead.
-    rewritten: BTreeMap<ElementId, Option<(Content, Area)>>,
+    /// What somebody is writing in which element, and the area that it needs. This person's own text is in a text field
+    /// instead.
+    rewritten: BTreeMap<ElementId, (Option<Content>, Option<Area>)>,
 }
 
 impl Shown {
@@ -99,18 +100,18 @@ pub fn update_shown(
     }
     let mut moved_to = people.dragged();
     moved_to.extend(&shown.dragging);
-    let own = writing.0.iter().map(|draft| (draft.id, None));
+    let own = writing.0.iter().map(|draft| (draft.id, (None, draft.new_area())));
     let others = people.texts().filter_map(|text| Some((text.id, text.drawn()?)));
-    let others = others.map(|(id, drawn)| (id, drawn.text.map(|text| (text, drawn.area))));
+    let others = others.map(|(id, drawn)| (id, (drawn.text.clone(), drawn.text.map(|_| drawn.area))));
     let rewritten: BTreeMap<_, _> = others.chain(own).collect();
     if is_outdated || shown.moved_to != moved_to || shown.rewritten != rewritten {
         let moving = moved_to.iter().filter_map(|(id, area)| Some((*id, shown.settled(&board, *id)?.placed(*area)?)));
         let mut moving: BTreeMap<_, _> = moving.collect();
         moving.retain(|id, record| shown.dragging.contains_key(id) || record.drawn.is_affordable());
-        for (id, live) in &rewritten {
+        for (id, (text, area)) in &rewritten {
             let Some(record) = moving.get(id).or_else(|| shown.settled(&board, *id)) else { continue };
-            let (text, area) = live.clone().map_or((None, record.drawn.area), |(text, area)| (Some(text), area));
-            moving.extend(record.rewritten(text, area).map(|record| (*id, record)));
+            moving
+                .extend(record.rewritten(text.clone(), area.unwrap_or(record.drawn.area)).map(|record| (*id, record)));
         }
         shown.moving = moving;
         let copied: BTreeSet<_> = people.copied().chain(shown.dragging.keys().filter(|_| shown.is_copying)).collect();

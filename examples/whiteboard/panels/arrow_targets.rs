@@ -25,7 +25,7 @@ pub fn show(
     let drawn = shape.0.as_ref().map(|shape| &shape.drawn).or_else(|| Some(&shown.get(&board, *dragged?)?.drawn));
     let Some(line) = drawn.filter(|drawn| is_line(drawn)) else { return Ok(()) };
     let painter = contexts.ctx_mut()?.layer_painter(LayerId::new(Order::Background, Id::new("arrow targets")));
-    for target in holders(line.area, &board, &shown) {
+    for target in holders(line.area, &board, &shown).into_iter().flatten() {
         let outline = hit::outline(&target.drawn).into_iter().map(|at| view.to_screen(at).to_array().into());
         let mut outline: Vec<Pos2> = outline.collect();
         // egui draws spikes between points that are too close together.

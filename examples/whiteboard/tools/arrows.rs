@@ -15,6 +15,8 @@ use std::{cell::Cell, collections::BTreeMap};
 const REACH_PX: f32 = 8.0;
 /// The same inside an empty shape, unless the arrow comes from outside.
 const DEPTH_PX: f32 = 32.0;
+/// The distance between a shape and an arrow that has been shortened for it.
+const GAP_PX: f32 = 6.0;
 /// The maximum number of times that a text or a shape is compared with an arrow, so that a crowded board can't freeze the
 /// window. Beyond that, the remaining arrows and labels stay where they are.
 const COMPARISONS_MAX: usize = 20_000_000;
@@ -84,15 +86,27 @@ impl Attached {
     }
 }
 
-/// Returns the shapes that the ends of a line would be attached to.
-pub fn holders<'a>(line: Area, board: &'a Board, shown: &'a Shown) -> impl Iterator<Item = &'a Record> {
+/// Returns the shape that each end of a line would be attached to.
+pub fn holders<'a>(line: Area, board: &'a Board, shown: &'a Shown) -> [Option<&'a Record>; 2] {
     let [start, tip] = line.ends();
-    let is_near =
-        |record: &Record| [start, tip].iter().any(|end| record.drawn.bounds().inflate(2.0 * REACH_PX).contains(*end));
-    let mut shapes: Vec<_> = shown.unsorted(board).filter(|(_, it)| holds_arrows(it) && is_near(it)).collect();
+    let is_near = |bounds: Rect| [start, tip].iter().any(|end| bounds.inflate(2.0 * REACH_PX).contains(*end));
+    let mut shapes: Vec<_> =
+        shown.unsorted(board).filter(|(_, it)| holds_arrows(it) && is_near(it.drawn.bounds())).collect();
     shapes.sort_by_key(|(id, record)| (record.level, *id));
-    let found = [[start, tip], [tip, start]].map(|ends| holder(&shapes, ends, REACH_PX, &Budget::new()));
-    shapes.into_iter().filter(move |(id, _)| found.contains(&Some(*id))).map(|(_, record)| record)
+    [[start, tip], [tip, start]].map(|ends| shown.get(board, holder(&shapes, ends, REACH_PX, &Budget::new())?))
+}
+
+/// Shortens an arrow that leads into or out of a shape with a fill or a text, so that it ends just outside.
+pub fn shortened(arrow: Area, board: &Board, shown: &Shown) -> Option<Area> {
+    let (ends, holders) = (arrow.ends(), holders(arrow, board, shown));
+    let [start, tip] = [0, 1].map(|end| {
+        let shape = holders[end].map(|record| &record.drawn).filter(|drawn| hit::has_solid_inside(drawn));
+        let (from, to) = (ends[end], ends[1 - end]);
+        let edge = shape.and_then(|shape| hit::exit(shape, from, to));
+        edge.map_or(from, |edge| edge.move_towards(to, GAP_PX))
+    });
+    // Between overlapping shapes, nothing is left of it.
+    arrow.with_ends([start, tip]).filter(|_| (tip - start).dot(ends[1] - ends[0]) > 0.0)
 }
 
 /// Proposes new areas as one action. If `continued`, that is the previous one.

@@ -1,14 +1,14 @@
 //! Draws a shape between the point where the pointer is pressed and the one where it is released.
 
 use super::{
-    Selection, Tool, Toolbox,
+    Selection, Tool, Toolbox, arrows,
     keys::Modifiers,
     pointer::{Motion, Pointer},
     steps,
 };
 use crate::{
-    board::{Area, Content, Drafts, Drawn, ElementId, Kind, Look, Rgb, ShapeKind},
-    canvas::View,
+    board::{Area, Board, Content, Drafts, Drawn, ElementId, Kind, Look, Rgb, ShapeKind},
+    canvas::{Shown, View},
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
@@ -44,6 +44,7 @@ pub fn draw(
     mut selection: ResMut<Selection>,
     rooms: Query<&Room>,
     (pointer, view, keys): (Res<Pointer>, Res<View>, Res<ButtonInput<KeyCode>>),
+    (board, shown): (Res<Board>, Res<Shown>),
 ) {
     let is_regular = Modifiers::of(&keys).shift;
     for (tool, motion, _) in &pointer.motions {
@@ -53,6 +54,7 @@ pub fn draw(
             Motion::Drag(to) => {
                 if let Some(sketch) = &mut shape.0 {
                     sketch.stretch(view.to_board(to), is_regular);
+                    sketch.stop_at_shapes(&board, &shown);
                 }
             }
             Motion::Cancel => shape.0 = None,
@@ -108,6 +110,15 @@ impl Sketch {
         };
         let area = Area::between(self.from, self.from + size);
         if let Some(drawn) = area.and_then(|area| self.drawn.placed(area).ok()) {
+            self.drawn = drawn;
+        }
+    }
+
+    fn stop_at_shapes(&mut self, board: &Board, shown: &Shown) {
+        if self.drawn.kind == Kind::Shape(ShapeKind::Arrow)
+            && let Some(area) = arrows::shortened(self.drawn.area, board, shown)
+            && let Ok(drawn) = self.drawn.placed(area)
+        {
             self.drawn = drawn;
         }
     }

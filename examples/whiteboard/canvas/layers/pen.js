@@ -13,7 +13,9 @@ export function show(discs, color, opacity, panels, scale) {
     const { left, top, width, height } = board.getBoundingClientRect();
     const place = `left: ${left}px; top: ${top}px; width: ${width}px; height: ${height}px`;
     layer.style.cssText = `position: fixed; ${place}; pointer-events: none; opacity: ${opacity}`;
-    if (layer.width !== board.width || layer.height !== board.height) [layer.width, layer.height] = [board.width, board.height];
+    if (layer.width !== board.width || layer.height !== board.height) {
+        [layer.width, layer.height] = [board.width, board.height];
+    }
     // Keeps the pixels away from the software renderer.
     const context = layer.getContext("2d", { willReadFrequently: true });
     if (!context) return;

@@ -37,6 +37,23 @@ fn an_arrow_follows_an_empty_shape_on_a_filled_one() {
 }
 
 #[test]
+fn a_new_arrow_stops_at_the_edges_of_filled_shapes_and_is_attached_there() {
+    let (mut lab, left) = Lab::with_box();
+    let [right, overlapping] = [500, 650].map(|x| lab.add(ShapeKind::Ellipse, [x, 100, x + 200, 200]));
+    let draw = |lab: &mut Lab, from, to| {
+        lab.run(Command::Take(Tool::Shape(ShapeKind::Arrow))).drag((from, 150), (to, 150));
+        let id = *lab.get::<Selection>().ids().first().unwrap();
+        (id, lab.area(id).ends().map(|end| end.x.round()))
+    };
+    assert_eq!(draw(&mut lab, 200, 600).1, [200.0, 600.0], "the shapes are empty");
+    lab.run(Command::Undo).select(&[left, right, overlapping]).run(Command::Look(LookChange::Fill(Some([9; 3]))));
+    assert_eq!([draw(&mut lab, 150, 250).1, draw(&mut lab, 600, 750).1], [[150.0, 250.0], [600.0, 750.0]]);
+    let (arrow, ends) = draw(&mut lab, 200, 600);
+    assert_eq!(ends, [306.0, 494.0]);
+    assert_eq!(lab.select(&[left, right]).run(Command::Nudge(Vec2::Y)).area(arrow).ends().map(|end| end.y), [151.0; 2]);
+}
+
+#[test]
 fn the_search_for_arrows_gives_up_on_a_huge_pile_of_shapes() {
     let (mut lab, id) = Lab::with_box();
     let arrow = lab.add(ShapeKind::Arrow, [900, 150, 200, 150]);

@@ -62,6 +62,13 @@ fn a_shape_stays_tall_enough_for_its_text() {
 }
 
 #[test]
+fn a_shape_grows_while_its_text_is_typed() {
+    let (mut lab, id) = Lab::with_box();
+    let seen = lab.select(&[id]).run(Command::Write).write("1\n2\n3\n4\n5").get::<Shown>().moving[&id].drawn.area;
+    assert!(seen.height > area(BOX).height && lab.stop_writing().area(id) == seen);
+}
+
+#[test]
 fn an_arrow_follows_a_text_that_changes_its_size() {
     let (mut lab, _) = Lab::with_box();
     let id = lab.start_writing((400, 400));

@@ -202,6 +202,11 @@ impl Draft {
         Drawn::shape(self.kind(), area, self.look, text).ok()
     }
 
+    /// Returns the area that the element needs now, if it has another one on the board.
+    pub fn new_area(&self) -> Option<Area> {
+        Some(self.drawn()?.area).filter(|area| self.placed != Some(*area))
+    }
+
     /// Returns where the text field is on the board. Inside a shape it has a width, and its text is centred.
     pub fn field(&self) -> (Vec2, Option<f32>) {
         let area = match self.shape {

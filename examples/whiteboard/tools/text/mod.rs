@@ -163,9 +163,10 @@ fn at_position(elements: &[(ElementId, &Record)], at: Vec2, reach: f32) -> Optio
 
 /// Ends the text before a command that can't apply to it.
 pub fn close_for_commands(mut writer: Writer, mut commands: MessageReader<Command>) {
-    if commands.read().filter(|command| matches!(command, Command::Take(_) | Command::Undo | Command::Redo)).count() > 0
-    {
-        writer.close();
+    for command in commands.read() {
+        if matches!(command, Command::Take(_) | Command::Undo | Command::Redo) {
+            writer.close();
+        }
     }
 }
 
