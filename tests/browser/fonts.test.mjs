@@ -22,6 +22,8 @@ async function write(board, tool, at, text) {
     await page.keyboard.sendCharacter(text);
     await page.keyboard.press("Escape");
     await board.wait("the text", ({ digest, pending }) => digest !== before.digest && pending === 0);
+    // The finished text is selected, and its box would be in the picture.
+    await page.keyboard.press("Escape");
     await settle(page);
 }
 
