@@ -121,8 +121,6 @@ pub fn draw_committed(
 enum Urgency {
     /// It has changed in this frame.
     Now,
-    /// It has several times the triangles that the zoom needs, which slows down every frame.
-    TooFine,
     /// Nothing is shown yet.
     Missing,
     Outdated,
@@ -217,7 +215,6 @@ impl Committed {
                 _ if is_done => continue,
                 _ if batch.elements.is_empty() => Urgency::Now,
                 _ if is_in_sight && batch.urgent_in == Some(self.frame) => Urgency::Now,
-                Some(mesh) if is_in_sight && mesh.detail.coarser() > Some(detail) => Urgency::TooFine,
                 None if is_in_sight => Urgency::Missing,
                 Some(_) if is_in_sight && is_outdated => Urgency::Outdated,
                 Some(_) if is_in_sight => Urgency::OtherDetail,
