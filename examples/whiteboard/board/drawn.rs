@@ -233,6 +233,11 @@ impl Drawn {
         self.route.as_ref().map_or(area.px().center(), |route| area.turn_point(route.middle_in(area).px().into()))
     }
 
+    /// Returns whether this is a line or an arrow.
+    pub fn is_line(&self) -> bool {
+        matches!(self.kind, Kind::Shape(kind) if kind.is_line())
+    }
+
     pub fn is_frame(&self) -> bool {
         self.kind == Kind::Shape(ShapeKind::Frame)
     }

@@ -6,6 +6,7 @@
 use super::{
     Area, Look, codec,
     cost::{COST_MAX, cost},
+    path::{self, Curve, Dab},
     pressure::{Pressure, omit_if_even},
 };
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
@@ -195,6 +196,12 @@ impl Stroke {
     pub fn presses(&self) -> impl Iterator<Item = (Point, Pressure)> + '_ {
         let even = std::iter::repeat(Pressure::EVEN);
         self.points.iter().copied().zip(self.pressures.iter().copied().chain(even))
+    }
+
+    /// Splits the line into straight pieces between discs. `pieces` returns the number of pieces for a curve.
+    pub fn dabs(&self, pieces: impl Fn(Curve) -> u16) -> Vec<Dab> {
+        let (points, pressures): (Vec<_>, Vec<_>) = self.presses().map(|(at, pressure)| (at.px(), pressure)).unzip();
+        path::dabs(&points, &pressures, self.width(), pieces)
     }
 
     /// Returns half the line's maximum width, in pixels.

@@ -122,8 +122,7 @@ pub fn surrounds(path: &[Vec2], point: Vec2) -> bool {
 
 /// Replaces the curves of a line with straight pieces.
 fn pieces(line: &Stroke) -> Vec<Dab> {
-    let (points, pressures): (Vec<_>, Vec<_>) = line.presses().map(|(point, pressure)| (point.px(), pressure)).unzip();
-    path::dabs(&points, &pressures, line.width(), |_| PIECES_PER_CURVE)
+    line.dabs(|_| PIECES_PER_CURVE)
 }
 
 /// Returns whether an eraser touches a stroke as it moves between two points.

@@ -1,7 +1,7 @@
 //! Lights up the shapes to which an arrow will be attached, while this person draws it or drags it.
 
 use crate::{
-    board::{Board, Drawn, Kind},
+    board::Board,
     canvas::{Shown, View, hit},
     theme::Theme,
     tools::{NewShape, Selection, holders},
@@ -23,7 +23,7 @@ pub fn show(
 ) -> Result {
     let dragged = selection.ids().first().filter(|id| selection.ids().len() == 1 && shown.dragging.contains_key(id));
     let drawn = shape.0.as_ref().map(|shape| &shape.drawn).or_else(|| Some(&shown.get(&board, *dragged?)?.drawn));
-    let Some(line) = drawn.filter(|drawn| is_line(drawn)) else { return Ok(()) };
+    let Some(line) = drawn.filter(|drawn| drawn.is_line()) else { return Ok(()) };
     let painter = contexts.ctx_mut()?.layer_painter(LayerId::new(Order::Background, Id::new("arrow targets")));
     for target in holders(line.area, &board, &shown).into_iter().flatten() {
         let outline = hit::outline(&target.drawn).into_iter().map(|at| view.to_screen(at).to_array().into());
@@ -35,8 +35,4 @@ pub fn show(
         painter.add(Shape::convex_polygon(outline, accent.gamma_multiply(TINT_OPACITY), (LINE_PX, accent)));
     }
     Ok(())
-}
-
-fn is_line(drawn: &Drawn) -> bool {
-    matches!(drawn.kind, Kind::Shape(kind) if kind.is_line())
 }

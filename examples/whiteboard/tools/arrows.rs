@@ -36,8 +36,10 @@ impl Attached {
     pub fn to(moving: &BTreeMap<ElementId, Area>, board: &Board, shown: &Shown) -> Self {
         let elements = shown.elements(board);
         let mut labels = labels(&elements);
-        let arrows =
-            elements.iter().copied().filter(|(id, it)| is_line(it) && !it.ties.is_locked && !moving.contains_key(id));
+        let arrows = elements
+            .iter()
+            .copied()
+            .filter(|(id, it)| it.drawn.is_line() && !it.ties.is_locked && !moving.contains_key(id));
         let shapes: Vec<_> =
             elements.iter().copied().filter(|(id, it)| holds_arrows(it) && !labels.contains_key(id)).collect();
         let moving_shapes: Vec<_> = shapes.iter().copied().filter(|(id, _)| moving.contains_key(id)).collect();
@@ -120,7 +122,7 @@ pub fn propose_places<'a>(
     let mut by_end: BTreeMap<Option<End>, Vec<_>> = BTreeMap::new();
     for (id, area) in areas {
         let Some(record) = present(id).filter(|record| record.drawn.area != area) else { continue };
-        let is_all = |end: &End| is_line(record) && end.copy(area, record.drawn.area) == Some(area);
+        let is_all = |end: &End| record.drawn.is_line() && end.copy(area, record.drawn.area) == Some(area);
         by_end.entry([End::Start, End::Tip].into_iter().find(is_all)).or_default().push((id, area));
     }
     for (end, areas) in by_end {
@@ -152,7 +154,7 @@ impl Budget {
 
 /// Returns the texts that are labels, each with the topmost arrow beneath it.
 fn labels(elements: &[(ElementId, &Record)]) -> BTreeMap<ElementId, ElementId> {
-    let arrows = elements.iter().filter(|(_, record)| is_line(record));
+    let arrows = elements.iter().filter(|(_, record)| record.drawn.is_line());
     let mut arrows: Vec<_> = arrows.map(|&(id, it)| (it.drawn.middle_in(it.drawn.area), id, it)).collect();
     arrows.sort_by(|one, other| one.0.x.total_cmp(&other.0.x));
     let texts = elements.iter().filter(|(_, it)| it.drawn.kind == Kind::Shape(ShapeKind::Text) && !it.ties.is_locked);
@@ -197,11 +199,7 @@ fn holder(
 
 /// An arrow that ends in a frame is attached to what is there, and not to the frame.
 fn holds_arrows(record: &Record) -> bool {
-    !is_line(record) && !record.drawn.is_frame() && record.drawn.kind != Kind::Stroke
-}
-
-pub fn is_line(record: &Record) -> bool {
-    matches!(record.drawn.kind, Kind::Shape(kind) if kind.is_line())
+    !record.drawn.is_line() && !record.drawn.is_frame() && record.drawn.kind != Kind::Stroke
 }
 
 /// Moves a point with the area that it is attached to, also if that is turned. A gap between them keeps its size.

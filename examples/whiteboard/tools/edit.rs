@@ -2,7 +2,7 @@
 
 use super::{
     Alignment, Axis, Command, Selection, Toolbox, Write, align,
-    arrows::{Attached, is_line, propose_places},
+    arrows::{Attached, propose_places},
     clipboard::Clipboard,
     contents::{Locked, contents, with_contents},
     copies::{Attachments, Copies},
@@ -186,7 +186,9 @@ impl Edit<'_> {
         let mut areas: Vec<_> =
             ids.filter_map(|id| Some((id, align::flipped(&self.record(id)?.drawn, frame, axis)?))).collect();
         // Arrows from elsewhere stay on their side of a shape. Otherwise, they would cross it.
-        let upright = |id, area: Area| (id, if self.record(id).is_some_and(is_line) { area } else { area.upright() });
+        let upright = |id, area: Area| {
+            (id, if self.record(id).is_some_and(|it| it.drawn.is_line()) { area } else { area.upright() })
+        };
         let before = areas.iter().filter_map(|(id, _)| Some(upright(*id, self.area(id)?))).collect();
         let after = areas.iter().map(|(id, area)| upright(*id, *area)).collect();
         areas.extend(Attached::to(&before, self.board, self.shown).follow(&before, &after, |id| self.record(id)));

@@ -105,7 +105,7 @@ impl Sketch {
         let size = to - self.from;
         let size = match is_regular {
             false => size,
-            true if matches!(self.drawn.kind, Kind::Shape(kind) if kind.is_line()) => with_round_angle(size),
+            true if self.drawn.is_line() => with_round_angle(size),
             true => Vec2::splat(size.abs().max_element()) * size.signum(),
         };
         let area = Area::between(self.from, self.from + size);

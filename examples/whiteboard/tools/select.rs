@@ -2,7 +2,7 @@
 
 use super::{
     HANDLES, Handle, Lost, Selection, SelectionFrame, Tool, Toolbox, Write,
-    arrows::{Attached, is_line, propose_places},
+    arrows::{Attached, propose_places},
     contents::{Locked, with_contents},
     copies::{Attachments, Copies},
     keys::Modifiers,
@@ -324,7 +324,7 @@ impl Hands<'_> {
         let by = by + self.snap(corner, handle.0, drag, zoom, held);
         let growth = if handle.0.y < 0.0 { Growth::Up } else { Growth::Down };
         self.changed(drag, |before, now| {
-            let line = with_end_moved(before, grabbed, by, held.shift).filter(|_| is_single && is_line(now));
+            let line = with_end_moved(before, grabbed, by, held.shift).filter(|_| is_single && now.drawn.is_line());
             let area = line.or_else(|| frame.stretch(before, handle, by, keeps_proportions))?;
             let area = Area { turn: now.drawn.area.turn, ..area };
             let label = Label::of(&now.drawn).filter(|_| is_single);

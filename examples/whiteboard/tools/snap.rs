@@ -1,7 +1,7 @@
 //! While elements are dragged, their edges and centres snap to those of other elements.
 
 use crate::{
-    board::{Board, ElementId, Kind, Record},
+    board::{Board, ElementId},
     canvas::Shown,
 };
 use bevy::prelude::*;
@@ -20,8 +20,7 @@ impl Targets {
     /// Returns the elements in sight that aren't being dragged. Lines don't count, because those that are attached to
     /// dragged elements move with them.
     pub fn in_sight(sight: Rect, board: &Board, shown: &Shown, is_dragged: impl Fn(ElementId) -> bool) -> Self {
-        let is_line = |record: &Record| matches!(record.drawn.kind, Kind::Shape(kind) if kind.is_line());
-        let others = shown.elements(board).into_iter().filter(|(id, it)| !is_dragged(*id) && !is_line(it));
+        let others = shown.elements(board).into_iter().filter(|(id, it)| !is_dragged(*id) && !it.drawn.is_line());
         let bounds = others.map(|(_, record)| record.drawn.area.bounds());
         Self(bounds.filter(|bounds| !sight.intersect(*bounds).is_empty()).collect())
     }

@@ -4,7 +4,7 @@
 //! With this layer, WebGL has nothing to do until the stroke ends.
 
 use crate::{
-    board::{Stroke, path},
+    board::Stroke,
     canvas::{View, brush, detail::Detail},
     theme::Theme,
     tools::PenTip,
@@ -56,8 +56,7 @@ pub fn paint_pen(
 
 /// Returns the centre and the radius of each disc along a stroke, in the window.
 fn discs(stroke: &Stroke, view: View) -> Vec<f32> {
-    let (points, pressures): (Vec<_>, Vec<_>) = stroke.presses().map(|(at, pressure)| (at.px(), pressure)).unzip();
     let tolerance = Detail::of(view.zoom).tolerance();
-    let dabs = path::dabs(&points, &pressures, stroke.width(), |curve| brush::pieces(curve, tolerance));
+    let dabs = stroke.dabs(|curve| brush::pieces(curve, tolerance));
     dabs.iter().flat_map(|dab| view.to_screen(dab.center.into()).extend(dab.radius * view.zoom).to_array()).collect()
 }
