@@ -17,9 +17,10 @@ const REACH_PX: f32 = 8.0;
 const DEPTH_PX: f32 = 32.0;
 /// The distance between a shape and an arrow that has been shortened for it.
 const GAP_PX: f32 = 6.0;
-/// The maximum number of times that a text or a shape is compared with an arrow, so that a crowded board can't freeze the
-/// window. Beyond that, the remaining arrows and labels stay where they are.
-const COMPARISONS_MAX: usize = 20_000_000;
+/// The maximum number of times that a text is compared with an arrow, so that a crowded board can't freeze the window.
+const TEXT_COMPARISONS_MAX: usize = 10_000_000;
+/// The same for shapes. Beyond that, the remaining arrows stay where they are.
+const SHAPE_COMPARISONS_MAX: usize = 20_000_000;
 /// The number of comparisons that take as long as following the outline of a shape.
 const OUTLINE_COMPARISONS: usize = 500;
 
@@ -44,7 +45,7 @@ impl Attached {
             elements.iter().copied().filter(|(id, it)| holds_arrows(it) && !labels.contains_key(id)).collect();
         let moving_shapes: Vec<_> = shapes.iter().copied().filter(|(id, _)| moving.contains_key(id)).collect();
         let around = moving_shapes.iter().fold(Rect::EMPTY, |all, (_, it)| all.union(it.drawn.area.bounds()));
-        let budget = Budget::new();
+        let budget = Budget::new(SHAPE_COMPARISONS_MAX);
         let shape_at = |ends: [Vec2; 2], gap_px: u8| {
             let reach = REACH_PX + f32::from(gap_px);
             // Usually few shapes move, so this spares most arrows a search of the whole board.
@@ -95,7 +96,8 @@ pub fn holders<'a>(line: Area, board: &'a Board, shown: &'a Shown) -> [Option<&'
     let mut shapes: Vec<_> =
         shown.unsorted(board).filter(|(_, it)| holds_arrows(it) && is_near(it.drawn.bounds())).collect();
     shapes.sort_by_key(|(id, record)| (record.level, *id));
-    [[start, tip], [tip, start]].map(|ends| shown.get(board, holder(&shapes, ends, REACH_PX, &Budget::new())?))
+    let find = |ends| holder(&shapes, ends, REACH_PX, &Budget::new(SHAPE_COMPARISONS_MAX));
+    [[start, tip], [tip, start]].map(|ends| shown.get(board, find(ends)?))
 }
 
 /// Shortens an arrow that leads into or out of a shape with a fill or a text, so that it ends just outside.
@@ -141,8 +143,8 @@ pub fn propose_places<'a>(
 struct Budget(Cell<usize>);
 
 impl Budget {
-    fn new() -> Self {
-        Self(Cell::new(COMPARISONS_MAX))
+    fn new(comparisons: usize) -> Self {
+        Self(Cell::new(comparisons))
     }
 
     /// Returns `false` once the budget is used up.
@@ -158,7 +160,7 @@ fn labels(elements: &[(ElementId, &Record)]) -> BTreeMap<ElementId, ElementId> {
     let mut arrows: Vec<_> = arrows.map(|&(id, it)| (it.drawn.middle_in(it.drawn.area), id, it)).collect();
     arrows.sort_by(|one, other| one.0.x.total_cmp(&other.0.x));
     let texts = elements.iter().filter(|(_, it)| it.drawn.kind == Kind::Shape(ShapeKind::Text) && !it.ties.is_locked);
-    let budget = Budget::new();
+    let budget = Budget::new(TEXT_COMPARISONS_MAX);
     let labels = texts.filter_map(|(id, text)| {
         let bounds = text.drawn.area.bounds();
         let [left, right] = [bounds.min.x, bounds.max.x].map(|x| arrows.partition_point(|(middle, ..)| middle.x < x));
