@@ -47,14 +47,18 @@ pub fn draw(
     (board, shown): (Res<Board>, Res<Shown>),
 ) {
     let is_regular = Modifiers::of(&keys).shift;
-    for (tool, motion, _) in &pointer.motions {
+    let mut motions = pointer.motions.iter().peekable();
+    while let Some((tool, motion, _)) = motions.next() {
         let Some(kind) = tool.shape() else { continue };
         match *motion {
             Motion::Press(at) => shape.0 = Sketch::new(kind, view.to_board(at), &toolbox),
             Motion::Drag(to) => {
                 if let Some(sketch) = &mut shape.0 {
                     sketch.stretch(view.to_board(to), is_regular);
-                    sketch.stop_at_shapes(&board, &shown);
+                    // This searches the whole board, and a frame can bring dozens of motions.
+                    if !matches!(motions.peek(), Some((_, Motion::Drag(_), _))) {
+                        sketch.stop_at_shapes(&board, &shown);
+                    }
                 }
             }
             Motion::Cancel => shape.0 = None,

@@ -48,6 +48,9 @@ fn a_new_arrow_stops_at_the_edges_of_filled_shapes_and_is_attached_there() {
     assert_eq!(draw(&mut lab, 200, 600).1, [200.0, 600.0], "the shapes are empty");
     lab.run(Command::Undo).select(&[left, right, overlapping]).run(Command::Look(LookChange::Fill(Some([9; 3]))));
     assert_eq!([draw(&mut lab, 150, 250).1, draw(&mut lab, 600, 750).1], [[150.0, 250.0], [600.0, 750.0]]);
+    lab.run(Command::Take(Tool::Shape(ShapeKind::Arrow))).press((200, 130));
+    let quick = *lab.point_at((400, 130)).point_at((600, 130)).release().get::<Selection>().ids().first().unwrap();
+    assert!(lab.area(quick).ends()[1].x < 520.0, "the motions and the release share a frame");
     let (arrow, ends) = draw(&mut lab, 200, 600);
     assert_eq!(ends, [306.0, 494.0]);
     assert_eq!(lab.select(&[left, right]).run(Command::Nudge(Vec2::Y)).area(arrow).ends().map(|end| end.y), [151.0; 2]);
