@@ -122,7 +122,8 @@ pub fn save_time(adapter: Res<RenderAdapterInfo>, mut camera: Single<&mut Msaa, 
     }
 }
 
-pub fn enable_cache(adapter: Res<RenderAdapterInfo>, device: Res<RenderDevice>, mut commands: Commands) {
+/// Decides what is kept between frames, and whether the pen gets its own layer.
+pub fn adapt_to_renderer(adapter: Res<RenderAdapterInfo>, device: Res<RenderDevice>, mut commands: Commands) {
     let has_graphics_card = adapter.device_type != DeviceType::Cpu;
     commands.insert_resource(Policy::new(has_graphics_card, device.limits().max_texture_dimension_2d));
     if cfg!(target_arch = "wasm32") && !has_graphics_card {

@@ -86,7 +86,7 @@ impl Plugin for CanvasPlugin {
         }
         if !self.board_only {
             app.add_plugins(layers::keep_layers)
-                .add_systems(Startup, (grid::spawn_grid, camera::enable_cache))
+                .add_systems(Startup, (grid::spawn_grid, camera::adapt_to_renderer))
                 .add_systems(Update, grid::switch_grid.in_set(CanvasSystems::Draw).before(grid::lay_out_grid));
         }
     }

@@ -47,16 +47,14 @@ pub fn show(
     }
     // On a phone that is held sideways, the properties reach the middle of the window.
     let left = (window.x / 2.0 - free.center().x).max(0.0);
-    widgets::area("way back", Align2::CENTER_BOTTOM, vec2(-left, free_bottom(context) - window.y)).show(
-        context,
-        |ui| {
-            widgets::frame(theme.tokens()).show(ui, |ui| {
-                if widgets::primary_button(ui, theme.tokens(), Icon::Fit, "Back to the drawing").clicked() {
-                    commands.write(Command::ZoomToFit);
-                }
-            });
-        },
-    );
+    let offset = vec2(-left, free_bottom(context) - window.y);
+    widgets::area("way back", Align2::CENTER_BOTTOM, offset).show(context, |ui| {
+        widgets::frame(theme.tokens()).show(ui, |ui| {
+            if widgets::primary_button(ui, theme.tokens(), Icon::Fit, "Back to the drawing").clicked() {
+                commands.write(Command::ZoomToFit);
+            }
+        });
+    });
     Ok(())
 }
 

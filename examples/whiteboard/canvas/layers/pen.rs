@@ -1,6 +1,6 @@
 //! A third layer for pages without a graphics card: a 2D canvas with the stroke under this person's pen.
 //!
-//! WebGL has to fill the whole window for every change, which takes a software renderer 50 ms or more.
+//! WebGL has to fill the whole window for every change, which takes a software renderer at least 40 ms.
 //! With this layer, WebGL has nothing to do until the stroke ends.
 
 use crate::{
