@@ -62,8 +62,9 @@
         before(WebGL2RenderingContext, `drawElements${kind}`, (gl, _mode, corners, _type, _at, times) => count(gl, corners, times));
     }
     before(RTCDataChannel, "send", (_, data) => (step.sent += data.byteLength));
+    // The clock starts when the browser receives the input, because pages may listen to different events.
     for (const type of ["wheel", "pointermove"]) {
-        addEventListener(type, () => (step.input ??= performance.now()), { capture: true });
+        addEventListener(type, (event) => (step.input ??= event.timeStamp), { capture: true });
     }
 
     const request = window.requestAnimationFrame.bind(window);

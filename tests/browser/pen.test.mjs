@@ -63,6 +63,22 @@ test("pen pressure widens the line, and a mouse's line is even", async () => {
     assert.ok(now.every((pixels, at) => Math.abs(pixels - before[at]) < 1), `${before} and then ${now} pixels`);
 });
 
+test("a stroke follows the pointer between frames, but not while a hand rests on the screen", async () => {
+    const board = await Board.open(await chromium(), (await Host.start()).url, { viewport: VIEWPORT });
+    await board.wait("a leader", (status) => status.role === "leader");
+    const { page } = board;
+    const isInk = isNear([30, 30, 30]);
+    await follow(page, "hold 300 300 400 300");
+    await showsPixel(board, "the stroke under the pen", [395, 300], isInk);
+    // The board's frames no longer hear of the pointer.
+    await page.evaluate(() => addEventListener("pointermove", (event) => event.stopPropagation(), { capture: true }));
+    await page.mouse.move(500, 300);
+    await showsPixel(board, "the stroke up to the pointer", [490, 300], isInk);
+    await page.evaluate(() => dispatchEvent(new PointerEvent("pointerdown", { pointerId: 77 })));
+    await page.mouse.move(500, 400);
+    assert.ok((await thickness(board, [500], [340, 360]))[0] < 1);
+});
+
 for (const launch of [chromium, firefox]) {
     test(`${launch.name} shows a stroke below the panels while it is drawn, and the laser's trail`, async () => {
         const board = await Board.open(await launch(), (await Host.start()).url, { viewport: VIEWPORT });

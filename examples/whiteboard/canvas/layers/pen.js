@@ -3,12 +3,24 @@
 /** Thinner lines are hard to see from afar. */
 const WIDTH_MIN_PX = 1;
 
-let layer;
+let layer, context;
+/** What the layer shows: its place in the window, the stroke's last disc, and the panels that cover it. */
+let shown;
+/** The IDs of the pointers that are down. */
+const pressed = new Set();
+
+addEventListener("pointerdown", (event) => pressed.add(event.pointerId), { capture: true });
+for (const type of ["pointerup", "pointercancel"]) {
+    addEventListener(type, (event) => pressed.delete(event.pointerId), { capture: true });
+}
 
 /** `discs` has three numbers for each disc of the stroke, and `panels` four for each rectangle that covers it. */
 export function show(discs, color, opacity, panels, scale) {
     const board = document.getElementById("board");
     layer ??= document.createElement("canvas");
+    // The first option keeps the pixels away from the software renderer. The second shows them without waiting for a frame.
+    context ??= layer.getContext("2d", { willReadFrequently: true, desynchronized: true });
+    if (!context) return;
     if (!layer.isConnected) board.after(layer);
     const { left, top, width, height } = board.getBoundingClientRect();
     const place = `left: ${left}px; top: ${top}px; width: ${width}px; height: ${height}px`;
@@ -16,22 +28,29 @@ export function show(discs, color, opacity, panels, scale) {
     if (layer.width !== board.width || layer.height !== board.height) {
         [layer.width, layer.height] = [board.width, board.height];
     }
-    // Keeps the pixels away from the software renderer.
-    const context = layer.getContext("2d", { willReadFrequently: true });
-    if (!context) return;
     context.setTransform(scale, 0, 0, scale, 0, 0);
     context.clearRect(0, 0, width, height);
     Object.assign(context, { strokeStyle: color, lineCap: "round", lineJoin: "round" });
-    trace(context, discs);
-    for (let at = 0; at < panels.length; at += 4) context.clearRect(...panels.subarray(at, at + 4));
+    shown = { left, top, end: discs.slice(-3), panels: panels.slice() };
+    paint(discs);
+    addEventListener("pointerrawupdate", follow, { capture: true });
 }
 
 export function hide() {
+    removeEventListener("pointerrawupdate", follow, { capture: true });
     layer?.remove();
 }
 
-/** Draws one path for each run of discs with the same radius. */
-function trace(context, discs) {
+/** Extends the stroke to the pointer until the next frame paints it again. A second pointer could be a resting hand. */
+function follow({ pointerId, clientX, clientY }) {
+    if (pressed.size > 1 || !pressed.has(pointerId)) return;
+    const from = shown.end;
+    shown.end = [clientX - shown.left, clientY - shown.top, from[2]];
+    paint([...from, ...shown.end]);
+}
+
+/** Draws one path for each run of discs with the same radius, and erases what lies beneath the panels. */
+function paint(discs) {
     for (let at = 0; at < discs.length; ) {
         const [radius, from] = [discs[at + 2], Math.max(at - 3, 0)];
         context.beginPath();
@@ -42,4 +61,5 @@ function trace(context, discs) {
         context.lineWidth = Math.max(2 * radius, WIDTH_MIN_PX);
         context.stroke();
     }
+    for (let at = 0; at < shown.panels.length; at += 4) context.clearRect(...shown.panels.subarray(at, at + 4));
 }
