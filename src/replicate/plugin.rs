@@ -17,8 +17,8 @@ use super::{
     whisper::Whispers,
 };
 use crate::state::{SharedId, StateRegistry};
-use bevy_app::{PluginGroupBuilder, prelude::*};
-use bevy_ecs::prelude::*;
+use bevy_app::{MainScheduleOrder, PluginGroupBuilder, prelude::*};
+use bevy_ecs::{prelude::*, schedule::ScheduleLabel};
 use bevy_state::prelude::*;
 
 /// Everything a game needs to use rooms.
@@ -48,6 +48,10 @@ pub enum QuorumSystems {
     /// Runs the handlers of committed commands and delivers whispers.
     Apply,
 }
+
+/// Runs after `Last`, in which Bevy decides to exit once the windows are closed.
+#[derive(ScheduleLabel, Debug, Clone, PartialEq, Eq, Hash)]
+struct BeforeExit;
 
 impl Plugin for QuorumPlugin {
     fn build(&self, app: &mut App) {
@@ -87,7 +91,8 @@ impl Plugin for QuorumPlugin {
                     log_problems::log_problems.after(QuorumSystems::Apply),
                 ),
             )
-            .add_systems(Last, leave_at_exit.run_if(on_message::<AppExit>));
+            .add_systems(BeforeExit, leave_at_exit.run_if(on_message::<AppExit>));
+        app.world_mut().resource_mut::<MainScheduleOrder>().insert_after(Last, BeforeExit);
         #[cfg(debug_assertions)]
         app.init_resource::<local_changes::UpToDate>()
             .add_systems(PreUpdate, local_changes::note_update.after(QuorumSystems::Apply));

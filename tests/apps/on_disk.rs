@@ -1,6 +1,6 @@
 //! Rooms with their own threads and on-disk stores: leaving and re-entering them, several in one app, and exiting.
 
-use bevy_app::{App, AppExit};
+use bevy_app::{App, AppExit, Last};
 use bevy_ecs::prelude::*;
 use bevy_quorum::prelude::*;
 use serde::{Deserialize, Serialize};
@@ -172,8 +172,10 @@ fn the_store_is_flushed_before_the_app_exits() {
     let room = app.world_mut().spawn(open(folder.path())).id();
     run_until(&mut app, &wakeups, |world| is_open(world, room));
     propose(&app, room, 5);
-    app.world_mut().write_message(AppExit::Success);
-    app.update();
+    // Bevy exits this late in the frame after the last window is closed.
+    let close_window = |_: &mut World| {};
+    let exit = |mut exit: MessageWriter<AppExit>| _ = exit.write(AppExit::Success);
+    app.add_systems(Last, (close_window, exit).chain()).update();
     let opened = bevy_quorum::storage::DiskStorage::open(folder.path()).unwrap();
     assert!(opened.durable.last_serial == Serial(1), "the proposal is stored: {:?}", opened.durable);
 }
