@@ -143,6 +143,11 @@ impl BlobState {
         self.reported.clear();
     }
 
+    /// Lets the present problem be reported once more.
+    pub fn repeat_report(&mut self) {
+        self.reported.clear();
+    }
+
     /// Returns whether to report a problem now. Each one is reported once.
     pub fn begin_report(&mut self, now: Moment, problem: BlobProblem) -> bool {
         let is_news = now >= self.missed_at && !self.reported.contains(&problem);

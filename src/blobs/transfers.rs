@@ -144,14 +144,15 @@ impl Transfers {
         self.has_news = true;
     }
 
-    /// Downloads a wanted blob before all others. If this node has it, reports so again. `id` is enough, because
-    /// somebody may not know the size.
+    /// Downloads a wanted blob before all others. Reports again that it is complete, or why it isn't. `id` is enough,
+    /// because somebody may not know the size.
     pub fn hurry(&mut self, now: Moment, id: BlobId) {
         let keys = BlobKey { id, length: 0 }..=BlobKey { id, length: u32::MAX };
         for key in self.blobs.range(keys).map(|(key, _)| *key).collect::<Vec<_>>() {
             if self.blobs[&key].is_complete() {
                 self.effects.push(BlobEffect::Complete(key));
             } else if self.blobs[&key].turn.is_some() {
+                self.change(key, BlobState::repeat_report);
                 self.want(now, key, Priority::Urgent);
             }
         }

@@ -23,7 +23,8 @@ pub struct BlobLoaded {
     pub bytes: Bytes,
 }
 
-/// A blob that the room refers to doesn't arrive, or there is no space to share one. Triggered on the room's entity.
+/// A blob that the room refers to or that this app loads doesn't arrive, or there is no space to share one. Triggered on
+/// the room's entity.
 ///
 /// A missing blob still arrives when somebody who has it comes back, or when there is space for it.
 #[derive(EntityEvent, Clone, Copy, Debug)]
@@ -92,7 +93,8 @@ impl Room {
         Ok(blob)
     }
 
-    /// Loads the bytes of a blob. [`BlobLoaded`] is triggered as soon as they are here.
+    /// Loads the bytes of a blob. [`BlobLoaded`] is triggered as soon as they are here, and [`BlobUnavailable`] if they
+    /// don't arrive for now.
     ///
     /// Bevy's asset loaders do this on their own: see [`BlobAssetPlugin`](super::BlobAssetPlugin).
     ///

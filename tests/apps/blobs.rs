@@ -94,6 +94,21 @@ fn a_room_that_continues_another_keeps_its_pictures() {
 }
 
 #[test]
+fn every_attempt_to_load_a_missing_blob_gets_an_answer() {
+    let mut party = Party::new(3, game);
+    let [host] = party.gather();
+    let [shown, unknown] = [b"shown", b"other"].map(|bytes| Blob::of(bytes, "png").unwrap());
+    party.room(host).propose(&Picture::HangUp(shown.clone())).unwrap();
+    party.run_for(SECOND * 20);
+    for blob in [shown, unknown] {
+        party.app(host).world_mut().resource_mut::<Album>().1.clear();
+        party.room(host).load_blob(blob.id()).unwrap();
+        party.run_for(SECOND * 20);
+        assert_eq!(party.app(host).world().resource::<Album>().1, [(blob.id(), BlobProblem::Missing)]);
+    }
+}
+
+#[test]
 fn a_picture_that_nobody_has_is_reported() {
     let mut elsewhere = Party::new(2, game);
     let stranger = elsewhere.open();

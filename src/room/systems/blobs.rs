@@ -2,7 +2,7 @@
 
 use super::{components::*, snapshots::SharedSnapshots};
 use crate::{
-    blobs::{BlobEffect, BlobId, BlobKey, BlobStore, Content, Priority, StoredPart, Transfers},
+    blobs::{BlobEffect, BlobId, BlobKey, BlobProblem, BlobStore, Content, Priority, StoredPart, Transfers},
     mutex::lock,
     raft::Moment,
     room::Update,
@@ -97,25 +97,31 @@ impl RoomBlobs {
         }
     }
 
-    /// Gives up on blobs that the room doesn't refer to. Those who are waiting for them notice that.
-    fn drop_replies(&mut self, now: Moment) {
+    /// Gives up on blobs that the room doesn't refer to. Returns those that the app is waiting for. Other receivers notice
+    /// that they are dropped.
+    fn drop_replies(&mut self, now: Moment) -> Vec<BlobId> {
+        let mut missed = Vec::new();
         if self.replies.values().any(|(since, _)| now >= *since + LOAD_TIMEOUT) {
             let wanted: BTreeSet<BlobId> = self.transfers.downloads().into_keys().map(|key| key.id).collect();
-            self.replies.retain(|blob, (since, _)| {
-                let is_wanted = wanted.contains(blob);
-                if is_wanted {
+            self.replies.retain(|blob, (since, replies)| {
+                if wanted.contains(blob) {
                     *since = now;
                 }
-                is_wanted || now < *since + LOAD_TIMEOUT
+                let is_over = now >= *since + LOAD_TIMEOUT;
+                missed.extend((is_over && replies.iter().any(|it| matches!(it, BlobReply::App))).then_some(*blob));
+                !is_over
             });
         }
+        missed
     }
 }
 
-pub fn check_timers(clock: Res<Clock>, nodes: Query<(&Blobs, &Sessions)>) {
-    for (blobs, sessions) in &nodes {
+pub fn check_timers(clock: Res<Clock>, nodes: Query<(&Blobs, &Sessions, &Bridge)>) {
+    for (blobs, sessions, bridge) in &nodes {
         let mut blobs = blobs.lock();
-        blobs.drop_replies(clock.now);
+        for blob in blobs.drop_replies(clock.now) {
+            bridge.0.shared.notify(Update::BlobUnavailable { blob, problem: BlobProblem::Missing });
+        }
         let RoomBlobs { transfers, store, .. } = &mut *blobs;
         for StoredPart { blob, group, bytes } in store.iter_mut().flat_map(BlobStore::take_loaded) {
             transfers.restore(blob, group, bytes);
