@@ -34,8 +34,11 @@ const CORNERS_MAX: usize = 2_000_000;
 /// No further meshes are built outside the window while all of them have more corners than this.
 const CORNERS_FULL: usize = 1_000_000;
 
-/// The maximum number of corners in sight. A part of the board that needs more is drawn less exactly, so that nobody can
-/// fill the memory of other people's graphics cards.
+/// With more corners in sight, the board is drawn one level less exactly. There are about as many triangles as corners, and
+/// zooming out adds some before the coarser meshes are ready.
+const CORNERS_EXACT_MAX: usize = 800_000;
+/// With more than this, it is drawn as coarsely as necessary, so that nobody can fill the memory of other people's graphics
+/// cards.
 const CORNERS_IN_SIGHT_MAX: usize = 4_000_000;
 
 /// A part of the board that is too crowded to be drawn exactly.
@@ -44,6 +47,14 @@ struct Crowd {
     /// The level that the zoom needs, and the one that is affordable.
     wanted: Detail,
     affordable: Detail,
+}
+
+impl Crowd {
+    /// Returns `false` once the window shows another part of the board, or less than half as much of it.
+    fn is_still_in(&self, sight: Rect) -> bool {
+        let [before, now] = [self.sight, sight].map(|area| area.size().element_product());
+        self.sight.contains(sight.center()) && 2.0 * now > before
+    }
 }
 
 /// The committed elements on screen, and the state of everything their meshes show.
@@ -186,12 +197,17 @@ impl Committed {
 
     /// Returns how exactly the batches in sight can be drawn.
     fn affordable(&mut self, wanted: Detail, sight: Rect) -> Detail {
-        let is_here = |crowd: &Crowd| crowd.wanted == wanted && crowd.sight.contains(sight.center());
-        let crowd = self.crowd.take().filter(is_here);
+        let crowd = self.crowd.take().filter(|crowd| crowd.wanted == wanted && crowd.is_still_in(sight));
         let detail = crowd.as_ref().map_or(wanted, |crowd| crowd.affordable);
         let meshes = self.batches.all.values().filter_map(|batch| batch.mesh.as_ref());
-        let in_sight = meshes.filter(|mesh| mesh.detail == detail && mesh.seen + 1 >= self.frame);
-        let is_crowded = in_sight.map(|mesh| mesh.corners).sum::<usize>() > CORNERS_IN_SIGHT_MAX;
+        let corners = meshes.filter(|mesh| mesh.seen + 1 >= self.frame).map(|mesh| match mesh.detail {
+            own if own == detail => mesh.corners,
+            // Without this estimate, zooming in would build meshes only to replace them again.
+            own if Some(own) == detail.coarser() => 2 * mesh.corners,
+            _ => 0,
+        });
+        let is_crowded =
+            corners.sum::<usize>() > if detail == wanted { CORNERS_EXACT_MAX } else { CORNERS_IN_SIGHT_MAX };
         let affordable = detail.coarser().filter(|_| is_crowded).unwrap_or(detail);
         let sight = crowd.map_or(sight, |crowd| crowd.sight);
         self.crowd = (affordable != wanted).then_some(Crowd { sight, wanted, affordable });
@@ -286,11 +302,15 @@ mod tests {
             committed.batches.all.entry((Region::Cell(0, 0), 0)).or_default().mesh = Some(mesh);
             committed.affordable(wanted, sight)
         };
-        assert_eq!(affordable(wanted, CORNERS_IN_SIGHT_MAX, sight), wanted);
-        let coarser = affordable(wanted, CORNERS_IN_SIGHT_MAX + 1, sight);
+        assert_eq!(affordable(wanted, CORNERS_EXACT_MAX, sight), wanted);
+        let coarser = affordable(wanted, CORNERS_EXACT_MAX + 1, sight);
         assert!(coarser < wanted);
+        assert_eq!(affordable(coarser, CORNERS_IN_SIGHT_MAX, sight), coarser);
         assert_eq!(affordable(wanted, CORNERS_IN_SIGHT_MAX + 1, sight), coarser, "its meshes aren't ready yet");
         assert!(affordable(coarser, CORNERS_IN_SIGHT_MAX + 1, sight) < coarser);
         assert_eq!(affordable(coarser, 9, Rect::new(500.0, 0.0, 600.0, 100.0)), wanted);
+        assert_eq!(affordable(coarser, CORNERS_EXACT_MAX / 2 + 1, sight), coarser, "finer meshes would be too large");
+        assert_eq!(affordable(coarser, 9, sight.inflate(-10.0)), coarser);
+        assert_eq!(affordable(coarser, 9, sight.inflate(-20.0)), wanted, "half as much is in sight");
     }
 }
