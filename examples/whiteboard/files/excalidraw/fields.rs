@@ -88,7 +88,8 @@ fn beyond_one(original: &Map<String, Value>, own: &Map<String, Value>) -> Map<St
             }
             "points" | "pressures" if before.is_none() => json!([value]),
             "groupIds" if is_own_group(value) => return None,
-            "id" | "points" if is_bent_line || name == "id" => json!([value]),
+            "id" => json!([value]),
+            "points" if is_bent_line => json!([value, landmarks(before?)]),
             "boundElements" => {
                 let arrows = value.as_array()?.iter().filter(|bound| bound["type"] != "text");
                 let arrows: Vec<_> = arrows.filter(|arrow| !is_own_id(&arrow["id"])).collect();
@@ -111,6 +112,12 @@ fn beyond_one(original: &Map<String, Value>, own: &Map<String, Value>) -> Map<St
 /// Returns whether an element is a stroke. That is what the board makes of bent lines.
 fn is_stroke(element: &Map<String, Value>) -> bool {
     element.get("type").is_some_and(|kind| kind == "freedraw")
+}
+
+/// Returns a few of a stroke's points. They show whether it has been mirrored, which its size doesn't.
+fn landmarks(points: &Value) -> Value {
+    let third = points.as_array().map_or(0, Vec::len) / 3;
+    json!([points[0], points[third]])
 }
 
 fn is_own_group(groups: &Value) -> bool {
@@ -147,12 +154,13 @@ pub fn restore(elements: &mut [Value], kept: &FileFields) {
 
 fn restore_one(element: &mut Map<String, Value>, kept: &Map<String, Value>) {
     let is_unchanged = |name: &str, pair: &Value| match (pair.get(1), element.get(name)) {
+        (Some(before), Some(now)) if name == "points" => alike(before, &landmarks(now)),
         (Some(before), Some(now)) => alike(before, now),
         (before, _) => before.is_none(),
     };
     let is_bent_line = is_stroke(element) && kept.contains_key("type");
     let has_same = |name: &str| kept.get(name).is_some_and(|pair| is_unchanged(name, pair));
-    let can_be_line = kept.contains_key("points") && ["width", "height", "angle"].into_iter().all(has_same);
+    let can_be_line = ["points", "width", "height", "angle"].into_iter().all(has_same);
     let restored = kept.iter().filter_map(|(name, pair)| {
         let value = pair.get(0)?;
         let value = match name.as_str() {
@@ -325,6 +333,17 @@ mod tests {
         });
         assert_eq!([&after[0]["type"], &after[0]["elbowed"]], [&json!("freedraw"), &json!(true)]);
         assert!(after[0]["points"].as_array().unwrap().len() > 4);
+    }
+
+    #[test]
+    fn a_mirrored_line_is_saved_as_it_looks_and_a_moved_one_stays_a_line() {
+        let triangle = [element(&json!({ "type": "line", "points": [[0, 0], [100, 0], [50, 50], [0, 0]] }))];
+        let placed = |top: f32, bottom: f32| {
+            let area = crate::board::Area::between(Vec2::new(0.0, top), Vec2::new(100.0, bottom)).unwrap();
+            saved(&triangle, |item| item.drawn = item.drawn.placed(area).unwrap()).remove(0)
+        };
+        assert_eq!(placed(300.0, 350.0)["points"], triangle[0]["points"]);
+        assert_eq!(placed(50.0, 0.0)["points"][0], json!([0.0, 50.0]));
     }
 
     #[test]
