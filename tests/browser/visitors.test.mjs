@@ -81,4 +81,11 @@ test("the bare address opens the last board, and lists all boards if there are s
     await board.picture("the list at the bare address");
     await Promise.all([board.page.waitForNavigation(), board.page.mouse.click(120, 560)]);
     await board.wait("the first board", ({ digest }) => digest === digests[0]);
+
+    const addOlder = (cards) => [...cards, ...Array.from({ length: 30 }, (_, opened) => ({ ...cards[0], place: "", opened }))];
+    const stored = () => board.page.evaluate(() => JSON.parse(localStorage["whiteboard-boards"]));
+    await board.page.evaluate((cards) => (localStorage["whiteboard-boards"] = JSON.stringify(cards)), addOlder(await stored()));
+    await board.go(host.url);
+    await until("that the oldest card loses its picture", async () => (await stored()).at(-1).lines.length === 0);
+    assert.equal(await cards(), 32, "every board can still be found");
 });

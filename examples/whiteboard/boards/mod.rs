@@ -25,8 +25,6 @@ use serde::{Deserialize, Serialize};
 use std::{borrow::Cow, time::Duration};
 use web_time::{Instant, SystemTime};
 
-/// The number of boards on the list.
-pub const BOARDS_MAX: usize = 24;
 /// How often the card of the open board is updated. Opening the list updates it, too.
 const INTERVAL: Duration = Duration::from_secs(10);
 /// The maximum number of names on a card.
@@ -174,10 +172,8 @@ impl Card {
     }
 }
 
-/// Sorts cards from newest to oldest and drops those that are too many.
 pub fn newest_first(mut cards: Vec<Card>) -> Vec<Card> {
     cards.sort_by(|a, b| b.opened.cmp(&a.opened).then_with(|| a.place.cmp(&b.place)));
-    cards.truncate(BOARDS_MAX);
     cards
 }
 

@@ -11,6 +11,8 @@ use web_sys::Storage;
 const KEY: &str = "whiteboard-boards";
 /// Set while this tab wants a new board instead of the one that was open last.
 const NEW_KEY: &str = "whiteboard-new";
+/// Older cards lose their pictures, because a browser has little space for them. Their links stay.
+const PICTURES_MAX: usize = 24;
 
 /// A page needs nothing but the room to know where it is.
 pub type Here = ();
@@ -61,7 +63,9 @@ fn board_of(link: &str) -> Option<ClusterId> {
 }
 
 fn store(cards: Vec<Card>) -> Result<(), String> {
-    let json = serde_json::to_string(&newest_first(cards)).map_err(|error| error.to_string())?;
+    let mut cards = newest_first(cards);
+    cards.iter_mut().skip(PICTURES_MAX).for_each(|card| card.lines.clear());
+    let json = serde_json::to_string(&cards).map_err(|error| error.to_string())?;
     let storage = local_storage().ok_or("this browser stores nothing")?;
     storage.set_item(KEY, &json).map_err(|_| "no space is left".to_owned())
 }
