@@ -6,12 +6,14 @@ use crate::{
     pictures::{self, SceneQueue},
 };
 use bevy::prelude::*;
-use bevy_quorum::prelude::*;
+use bevy_quorum::{prelude::*, raft::Blocked};
 use std::collections::VecDeque;
 
 const ELEMENTS_PER_FRAME_MAX: usize = 200;
 /// The queue waits while more proposals than this are in flight.
 const PENDING_MAX: usize = 2_000;
+const STALLED: &str =
+    "The rest of the file waits for the other people. Keep the board open, or add the file again later.";
 
 /// The elements still to be drawn.
 #[derive(Resource, Debug, Default)]
@@ -23,6 +25,8 @@ pub struct DrawQueue {
     step: Option<Proposal>,
     /// The latest value of [`Drafts::undos`].
     undos: u64,
+    /// Whether this person knows that the rest waits for the room.
+    has_warned: bool,
 }
 
 impl DrawQueue {
@@ -47,6 +51,16 @@ impl DrawQueue {
             if self.waiting.drain(..rest).count() > 0 {
                 drafts.refusal = Some("The rest of the file wasn't added. Open it again to get everything.".to_owned());
             }
+        }
+    }
+
+    /// Warns once if the room takes no more elements, because those in this queue aren't stored.
+    fn warn_if_stalled(&mut self, room: &Room, drafts: &mut ResMut<Drafts>) {
+        let RoomStatus { pending, blocked, .. } = room.status();
+        let lacks_people = matches!(blocked, Some(Blocked::NoLeader | Blocked::NoMajority));
+        self.has_warned &= !self.waiting.is_empty();
+        if *pending >= PENDING_MAX && lacks_people && !self.waiting.is_empty() && !self.has_warned {
+            (self.has_warned, drafts.refusal) = (true, Some(STALLED.to_owned()));
         }
     }
 
@@ -95,6 +109,7 @@ pub fn draw_next(
         queue.add_prepared(items);
     }
     queue.drop_undone(&mut drafts);
+    queue.warn_if_stalled(room, &mut drafts);
     let free = if is_backed_up(room) { 0 } else { PENDING_MAX.saturating_sub(room.status().pending) };
     let count = queue.waiting.len().min(free).min(ELEMENTS_PER_FRAME_MAX);
     // One picture a frame is enough, because hashing a large one takes some time.

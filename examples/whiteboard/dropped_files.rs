@@ -16,8 +16,9 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-/// The maximum size of a dropped file, in bytes. Files are parsed on the main thread, so parsing must be quick.
-pub const DROPPED_BYTES_MAX: u64 = 16 * 1024 * 1024;
+/// The maximum size of a dropped file, in bytes. That is a saved board with some 25,000 elements. The window
+/// stands still while it parses the file.
+pub const DROPPED_BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// The maximum number of files to add at once.
 pub const DROPPED_FILES_MAX: u32 = 16;
 
@@ -278,7 +279,7 @@ mod tests {
     fn files_over_the_size_limit_are_not_read() {
         assert!(check_size(DROPPED_BYTES_MAX).is_ok());
         let error = check_size(DROPPED_BYTES_MAX + 1).unwrap_err();
-        assert!(error.contains("17 MB") && error.contains("16 MB"), "{error}");
+        assert!(error.contains("65 MB") && error.contains("64 MB"), "{error}");
     }
 
     #[test]

@@ -108,7 +108,7 @@ fn switch_boards(
     (mut board, people, view): (ResMut<Board>, Option<ResMut<People>>, Option<ResMut<View>>),
     rooms: Query<Entity, With<Room>>,
     (args, continuation): (Res<CommandLine>, Res<Continuation>),
-    mut drafts: ResMut<Drafts>,
+    (mut drafts, mut elements, mut pictures): (ResMut<Drafts>, ResMut<DrawQueue>, ResMut<PictureQueue>),
 ) {
     let chosen = openings.read().last().map(|opening| Path::new(&opening.0));
     let setup = match chosen {
@@ -126,6 +126,10 @@ fn switch_boards(
             rooms.iter().for_each(|room| commands.entity(room).despawn());
             // Strokes drawn while waiting stay with the board that they were drawn on.
             *drafts = Drafts::default();
+            if !elements.is_empty() || !pictures.is_empty() {
+                drafts.refusal = Some("The rest of the file wasn't added to the board that you left.".to_owned());
+            }
+            (*elements, *pictures) = default();
             commands.remove_resource::<OwnServer>();
             commands.remove_resource::<RequiredServer>();
             enter(&mut commands, setup);

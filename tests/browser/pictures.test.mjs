@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { choose, press } from "./input.mjs";
+import { choose, follow, press } from "./input.mjs";
 import { Board, Host, Native, chromium, firefox, cleanUp, folder, isNear, settle, showsPixel, showsRed, until } from "./lab.mjs";
 
 afterEach(cleanUp);
@@ -53,6 +53,22 @@ test("a picture pasted natively appears in browsers, even after its author has l
     await native.kill("SIGTERM");
     const second = await Board.open(await firefox(), link, PHONE);
     await seesPicture(second);
+});
+
+test("a person who is left alone adds and enlarges a picture, which is still there after a reload", async () => {
+    const host = await Host.start();
+    const native = Native.start(["--headless", "--signal", host.url.replace("http", "ws"), "--data", await folder()]);
+    const viewport = { width: 1000, height: 640 };
+    const board = await Board.open(await chromium(), await native.link(), { viewport, query: "&name=Ada" });
+    await board.wait("two voters", (status) => status.voters.length === 2);
+    await native.kill("SIGKILL");
+    await choose(board.page, await written(Buffer.from(RED, "base64")));
+    await showsPixel(board, "the picture", [500, 320], isNear([255, 0, 0]));
+    for (const instruction of ["key v", "click 500 320", "drag 650 420 725 470"]) await follow(board.page, instruction);
+    await showsPixel(board, "the larger picture", [700, 450], isNear([255, 0, 0]));
+    await board.wait("two waiting changes", (status) => status.pending >= 2);
+    await board.page.reload();
+    await until("the picture after the reload", () => showsRed(board.page));
 });
 
 /** Writes a temporary file and returns its path. */

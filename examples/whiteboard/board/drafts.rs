@@ -39,6 +39,8 @@ struct Draft {
 enum Action {
     Draw(Arc<AddStroke>),
     Shape(Arc<AddShape>),
+    Picture(Arc<AddPicture>),
+    Keep(Arc<KeepFields>),
     Edit(Arc<dyn Edit>),
     Undo,
     Redo,
@@ -61,16 +63,20 @@ impl Drafts {
         Ok(())
     }
 
-    /// Proposes a picture with an opacity in percent. It appears once the room has committed it.
+    /// Proposes a picture with an opacity in percent.
     pub fn add_picture(&mut self, room: &Room, add: AddPicture, opacity: u8) -> Result<(), ProposeError> {
-        self.latest = Some(propose(room, &add)?);
+        let id = add.id;
+        self.wait(propose(room, &add)?, Action::Picture(Arc::new(add)));
         let change = (opacity < 100).then_some(Change::Look(LookChange::Opacity(opacity)));
-        self.edit(room, change.into_iter().flat_map(|change| Revise::also([add.id], change)))
+        self.edit(room, change.into_iter().flat_map(|change| Revise::also([id], change)))
     }
 
-    /// Proposes to keep what files say about elements. Nothing of it is visible.
+    /// Proposes to keep what files say about elements.
     pub fn keep_fields(&mut self, room: &Room, fields: Vec<(ElementId, FileFields)>) -> Result<(), ProposeError> {
-        KeepFields::all(fields).iter().try_for_each(|keep| propose(room, keep).map(drop))
+        for keep in KeepFields::all(fields) {
+            self.wait(propose(room, &keep)?, Action::Keep(Arc::new(keep)));
+        }
+        Ok(())
     }
 
     /// Proposes changes to elements.
@@ -104,7 +110,7 @@ impl Drafts {
 
     /// Returns the number of actions that have been waiting longer than `duration`.
     pub fn waiting_longer_than(&self, duration: Duration) -> usize {
-        self.waiting.values().filter(|draft| draft.since.elapsed() > duration).count()
+        self.waiting.values().filter(|draft| draft.action.is_change() && draft.since.elapsed() > duration).count()
     }
 
     /// Returns a number that increases with every change.
@@ -112,7 +118,7 @@ impl Drafts {
         self.version
     }
 
-    /// Returns this person's latest proposal, even if it has been committed.
+    /// Returns this person's latest change, even if it has been committed.
     pub fn latest(&self) -> Option<Proposal> {
         self.latest
     }
@@ -137,17 +143,24 @@ impl Drafts {
 
     fn wait(&mut self, proposal: Proposal, action: Action) {
         self.version += 1;
-        self.latest = Some(proposal);
+        self.latest = Some(proposal).filter(|_| action.is_change()).or(self.latest);
         self.waiting.insert(proposal, Draft { action, since: Instant::now() });
     }
 }
 
 impl Action {
+    /// Keeping a file's fields is no change that people make, or can undo.
+    fn is_change(&self) -> bool {
+        !matches!(self, Self::Keep(_))
+    }
+
     /// Does what the command's handler will do.
     fn preview(&self, overlay: &mut Overlay, timeline: &mut Timeline, me: NodeId, index: LogIndex) {
         let added = match self {
             Self::Draw(add) => (add.id, overlay.draw(add, me, index), add.continued),
             Self::Shape(add) => (add.id, overlay.add_shape(add, me, index), add.continued),
+            Self::Picture(add) => (add.id, overlay.add_picture(add, me, index), add.continued),
+            Self::Keep(keep) => return overlay.keep_fields(keep),
             Self::Edit(edit) => {
                 let touched = edits::apply(&**edit, overlay, index);
                 if !touched.is_empty() {
@@ -191,6 +204,15 @@ pub(super) fn restore_stroke(restored: On<Restored<AddStroke>>, mut drafts: ResM
 
 pub(super) fn restore_shape(restored: On<Restored<AddShape>>, mut drafts: ResMut<Drafts>) {
     drafts.wait(restored.proposal, Action::Shape(restored.value.clone()));
+    drafts.texts.keep(restored.value.id, restored.value.text.clone(), Some(restored.proposal));
+}
+
+pub(super) fn restore_picture(restored: On<Restored<AddPicture>>, mut drafts: ResMut<Drafts>) {
+    drafts.wait(restored.proposal, Action::Picture(restored.value.clone()));
+}
+
+pub(super) fn restore_fields(restored: On<Restored<KeepFields>>, mut drafts: ResMut<Drafts>) {
+    drafts.wait(restored.proposal, Action::Keep(restored.value.clone()));
 }
 
 pub(super) fn restore_edit<T: Edit + Portable>(restored: On<Restored<T>>, mut drafts: ResMut<Drafts>) {

@@ -5,6 +5,7 @@ use super::ElementId;
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// The maximum size of an element's [`FileFields`], in bytes.
 pub const FIELDS_BYTES_MAX: usize = 2 * 1024;
@@ -17,8 +18,8 @@ const ENTRY_BYTES: usize = 12;
 #[derive(Component, Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Portable)]
 #[component(immutable)]
 #[portable(name = "file_fields")]
-#[serde(try_from = "String")]
-pub struct FileFields(String);
+#[serde(try_from = "String", into = "String")]
+pub struct FileFields(Arc<str>);
 
 impl FileFields {
     pub fn as_str(&self) -> &str {
@@ -30,7 +31,13 @@ impl TryFrom<String> for FileFields {
     type Error = &'static str;
 
     fn try_from(fields: String) -> Result<Self, Self::Error> {
-        if fields.len() <= FIELDS_BYTES_MAX { Ok(Self(fields)) } else { Err("too many fields") }
+        if fields.len() <= FIELDS_BYTES_MAX { Ok(Self(fields.into())) } else { Err("too many fields") }
+    }
+}
+
+impl From<FileFields> for String {
+    fn from(fields: FileFields) -> Self {
+        fields.as_str().to_owned()
     }
 }
 

@@ -116,6 +116,8 @@ impl Plugin for BoardPlugin {
             .add_observer(drafts::forget_settled)
             .add_observer(drafts::restore_stroke)
             .add_observer(drafts::restore_shape)
+            .add_observer(drafts::restore_picture)
+            .add_observer(drafts::restore_fields)
             .add_observer(drafts::restore_edit::<Revise>)
             .add_observer(drafts::restore_edit::<Place>)
             .add_observer(drafts::restore_edit::<PlaceEnd>)

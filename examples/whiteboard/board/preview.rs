@@ -1,7 +1,7 @@
 //! The board as it will be once this person's drafts are committed.
 
 use super::{
-    AddShape, AddStroke, Board, ElementId, Ink, Look, Mark, Placement, Shape, Style, Text,
+    AddPicture, AddShape, AddStroke, Board, ElementId, Ink, KeepFields, Picture, Placement, Shape, Style, Text,
     drawn::Origin,
     element::{Aspect, Elements, Property},
     pages::{Page, PageId, Pages},
@@ -47,31 +47,35 @@ impl<'a> Overlay<'a> {
     /// Returns `false` if the element exists already.
     pub fn draw(&mut self, add: &AddStroke, author: NodeId, index: LogIndex) -> bool {
         let ink = Ink::new(author, index, &add.stroke);
-        self.add(add.id, Origin::Ink(&ink), None, add.look(), index)
+        self.add(&Parts { style: add.look().map(Style::new), ..Parts::new(add.id, Origin::Ink(&ink)) })
     }
 
     /// Returns `false` if the element exists already.
     pub fn add_shape(&mut self, add: &AddShape, author: NodeId, index: LogIndex) -> bool {
         let shape = Shape { author, index, kind: add.kind, route: add.route.clone() };
-        self.add(add.id, Origin::Shape(&shape), Some(add), Some(add.look), index)
+        let (placement, style) = (Some(Placement { area: add.area, writer: index }), Some(Style::new(add.look)));
+        let text = add.text.clone().map(|content| Text { content: Some(content), writer: index });
+        self.add(&Parts { placement, style, text: text.as_ref(), ..Parts::new(add.id, Origin::Shape(&shape)) })
     }
 
-    fn add(
-        &mut self,
-        id: ElementId,
-        origin: Origin,
-        shape: Option<&AddShape>,
-        look: Option<Look>,
-        writer: LogIndex,
-    ) -> bool {
-        let placement = shape.map(|shape| Placement { area: shape.area, writer });
-        let style = look.map(Style::new);
-        let text = shape.and_then(|shape| shape.text.clone()).map(|content| Text { content: Some(content), writer });
-        let mark = Mark { shown: true, writer };
-        let parts = Parts { id, origin, mark, placement, style, layer: None, text: text.as_ref(), binding: None };
-        let is_new = self.record(id).is_none();
-        if let Some(record) = Record::new(&parts).filter(|_| is_new) {
-            self.changed.insert(id, (record, self.since));
+    /// Returns `false` if the element exists already.
+    pub fn add_picture(&mut self, add: &AddPicture, author: NodeId, index: LogIndex) -> bool {
+        let picture = Picture { author, index, area: add.area };
+        self.add(&Parts { file: Some(&add.file), ..Parts::new(add.id, Origin::Picture(&picture)) })
+    }
+
+    pub fn keep_fields(&mut self, keep: &KeepFields) {
+        for (id, fields) in keep.entries() {
+            if let Some((record, _)) = self.changed.get_mut(id) {
+                record.fields = Some(fields.clone());
+            }
+        }
+    }
+
+    fn add(&mut self, parts: &Parts) -> bool {
+        let is_new = self.record(parts.id).is_none();
+        if let Some(record) = Record::new(parts).filter(|_| is_new) {
+            self.changed.insert(parts.id, (record, self.since));
         }
         is_new
     }

@@ -3,12 +3,13 @@
 #[cfg(test)]
 use super::Stroke;
 use super::{
-    Appearance, Area, Binding, Content, Drawn, ElementId, Ink, Layer, Level, Look, Mark, Picture, Placement, Shape,
-    Style, Text, Ties,
+    Appearance, Area, Binding, Content, Drawn, ElementId, FileFields, Ink, Layer, Level, Look, Mark, Picture,
+    Placement, Shape, Style, Text, Ties,
     drawn::{Kind, Origin},
     element::{Aspect, Property},
 };
-use bevy_quorum::raft::LogIndex;
+use bevy::ecs::query::ROQueryItem;
+use bevy_quorum::{prelude::Blob, raft::LogIndex};
 
 /// The components of an element.
 pub type Components = (
@@ -16,7 +17,7 @@ pub type Components = (
     (Option<&'static Ink>, Option<&'static Shape>, Option<&'static Picture>),
     &'static Mark,
     (Option<&'static Placement>, Option<&'static Style>, Option<&'static Layer>, Option<&'static Text>),
-    Option<&'static Binding>,
+    (Option<&'static Binding>, Option<&'static Blob>, Option<&'static FileFields>),
 );
 
 /// The place of a drawn element in the stack. Of two elements on the same level, the one with the lower id is below.
@@ -29,6 +30,10 @@ pub struct Record {
     mark: Mark,
     /// What the element is tied to.
     pub ties: Ties,
+    /// The file of a picture.
+    pub file: Option<Blob>,
+    /// What only an Excalidraw file needs.
+    pub fields: Option<FileFields>,
     writers: Writers,
     /// The number of the element's last change.
     pub(super) changed: u64,
@@ -56,21 +61,23 @@ pub struct Parts<'a> {
     pub layer: Option<Layer>,
     pub text: Option<&'a Text>,
     pub binding: Option<Binding>,
+    pub file: Option<&'a Blob>,
+    pub fields: Option<&'a FileFields>,
 }
 
 impl<'a> Parts<'a> {
-    pub fn of(
-        (id, originals, mark, (placement, style, layer, text), binding): (
-            &ElementId,
-            (Option<&'a Ink>, Option<&'a Shape>, Option<&'a Picture>),
-            &Mark,
-            (Option<&Placement>, Option<&Style>, Option<&Layer>, Option<&'a Text>),
-            Option<&Binding>,
-        ),
-    ) -> Option<Self> {
+    pub fn of(components: ROQueryItem<'a, '_, Components>) -> Option<Self> {
+        let (id, originals, mark, (placement, style, layer, text), (binding, file, fields)) = components;
         let origin = Origin::of(originals)?;
-        let (placement, style, layer) = (placement.copied(), style.copied(), layer.copied());
-        Some(Self { id: *id, origin, mark: *mark, placement, style, layer, text, binding: binding.copied() })
+        let (placement, style, layer, binding) = (placement.copied(), style.copied(), layer.copied(), binding.copied());
+        Some(Self { id: *id, origin, mark: *mark, placement, style, layer, text, binding, file, fields })
+    }
+
+    /// Returns an element as it is added, without the optional parts.
+    pub fn new(id: ElementId, origin: Origin<'a>) -> Self {
+        let mark = Mark { shown: true, writer: origin.index() };
+        let (placement, style, layer, text, binding, file, fields) = Default::default();
+        Self { id, origin, mark, placement, style, layer, text, binding, file, fields }
     }
 
     fn writers(&self) -> Writers {
@@ -88,7 +95,7 @@ impl<'a> Parts<'a> {
 impl Record {
     /// Returns `None` if the element can't be drawn.
     pub(super) fn new(parts: &Parts) -> Option<Self> {
-        let Parts { id, origin, mark, placement, style, layer, text, binding } = parts;
+        let Parts { id, origin, mark, placement, style, layer, text, binding, file, fields } = parts;
         let (area, look) = (placement.map(|placement| placement.area), style.map(|style| style.look));
         let text = text.and_then(|text| text.content.as_ref());
         let drawn = Drawn::new(*origin, Appearance { area, look, text }).ok()?;
@@ -111,25 +118,14 @@ impl Record {
         if ties != Ties::default() {
             hasher.update(format!("{ties:?}").as_bytes());
         }
-        Some(Self { drawn, level, ties, mark: *mark, writers: parts.writers(), changed: 0, hash: hasher.finalize() })
+        let (file, fields, writers) = (file.cloned(), fields.cloned(), parts.writers());
+        Some(Self { drawn, level, ties, file, fields, mark: *mark, writers, changed: 0, hash: hasher.finalize() })
     }
 
     #[cfg(test)]
     pub fn of_stroke(stroke: &Stroke) -> Self {
-        let (writer, author) = (LogIndex(1), bevy_quorum::prelude::NodeId(1));
-        let ink = Ink::new(author, writer, stroke);
-        let (origin, mark) = (Origin::Ink(&ink), Mark { shown: true, writer });
-        Self::new(&Parts {
-            id: ElementId(1),
-            origin,
-            mark,
-            placement: None,
-            style: None,
-            layer: None,
-            text: None,
-            binding: None,
-        })
-        .expect("a stroke can be drawn")
+        let ink = Ink::new(bevy_quorum::prelude::NodeId(1), LogIndex(1), stroke);
+        Self::new(&Parts::new(ElementId(1), Origin::Ink(&ink))).expect("a stroke can be drawn")
     }
 
     /// Returns whether only the mark differs, if anything.

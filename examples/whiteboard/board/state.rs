@@ -1,7 +1,7 @@
 //! The board as this app shows it: all elements, and what each person can undo. It follows the room's shared entities.
 
 use super::{
-    Binding, ElementId, Layer, Mark, Placement, Style, Text,
+    Binding, ElementId, FileFields, Layer, Mark, Placement, Style, Text,
     changes::{Changes, Version},
     editor::Artist,
     pages::{Page, PageId},
@@ -92,7 +92,8 @@ impl Board {
     pub fn set(&mut self, parts: &Parts) {
         let (id, before) = (parts.id, self.records.remove(&parts.id));
         let mut record = match before {
-            Some(record) if record.has_same_look(parts) => {
+            Some(mut record) if record.has_same_look(parts) => {
+                record.fields = parts.fields.cloned();
                 if record.mark() == parts.mark {
                     self.records.insert(id, record);
                     return;
@@ -200,6 +201,7 @@ pub(super) fn follow_entities(app: &mut App) {
         .add_observer(update::<Layer>)
         .add_observer(update::<Text>)
         .add_observer(update::<Binding>)
+        .add_observer(update::<FileFields>)
         .add_observer(|removed: On<Remove, ElementId>, elements: Query<&ElementId>, mut board: ResMut<Board>| {
             if let Ok(id) = elements.get(removed.entity) {
                 board.delete(*id);

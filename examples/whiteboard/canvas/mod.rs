@@ -66,7 +66,8 @@ impl Plugin for CanvasPlugin {
                     grid::lay_out_grid,
                     update_shown,
                     committed::draw_committed,
-                    (uncommitted::draw_uncommitted, pictures::draw_pictures),
+                    uncommitted::draw_uncommitted,
+                    pictures::draw_pictures,
                     cache::plan_frame,
                     (
                         camera::aim,

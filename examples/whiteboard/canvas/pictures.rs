@@ -1,13 +1,10 @@
 //! Draws the pictures in sight. The others aren't in memory, because a picture needs much more of it than its file.
 
 use super::{
-    Depths, Shown, View,
-    depth::{Depth, is_new},
-    footprint::Footprint,
-    picture_loader::PictureLoader,
+    Depths, Shown, View, depth::Depth, footprint::Footprint, picture_loader::PictureLoader, uncommitted::Uncommitted,
 };
 use crate::{
-    board::{Board, Drawn, ElementId, FileFields, Picture},
+    board::{Board, Drawn, ElementId, Record},
     files::visible_part,
 };
 use bevy::{
@@ -16,67 +13,65 @@ use bevy::{
     window::{PrimaryWindow, RequestRedraw},
 };
 use bevy_quorum::prelude::*;
+use std::collections::BTreeMap;
 
 /// No further pictures are loaded while those in sight have more pixels than this. Each pixel takes four bytes.
 const PIXELS_MAX: f32 = 64e6;
 
-/// The last part is there while the picture is in sight.
-type Parts = (
-    Entity,
-    &'static ElementId,
-    &'static Blob,
-    Option<&'static FileFields>,
-    Option<(&'static Sprite, &'static Transform)>,
-);
+/// The sprite of a picture in sight. It stays the same when the room commits the picture.
+#[derive(Component)]
+pub struct SpriteOf(ElementId);
 
 pub fn draw_pictures(
-    pictures: Query<Parts, With<Picture>>,
+    sprites: Query<(Entity, &SpriteOf, &Sprite, &Transform)>,
     rooms: Query<&Room>,
     (view, window): (Res<View>, Single<&Window, With<PrimaryWindow>>),
-    (board, shown): (Res<Board>, Res<Shown>),
+    (board, shown, uncommitted): (Res<Board>, Res<Shown>, Res<Uncommitted>),
     (assets, images): (Res<AssetServer>, Res<Assets<Image>>),
     mut depths: ResMut<Depths>,
     mut commands: Commands,
     mut redraw: MessageWriter<RequestRedraw>,
 ) {
-    if pictures.is_empty() {
-        return;
-    }
     let sight = Rect::from_corners(view.corner, view.to_board(window.size()));
     let downloads = rooms.iter().flat_map(Room::downloads).map(|(blob, _)| blob).collect::<Vec<_>>();
-    let record = |id: &ElementId| shown.get(&board, *id);
-    let mut pictures: Vec<_> = pictures.iter().collect();
-    pictures.sort_by_key(|(_, id, ..)| record(id).map(|record| (record.level, **id)));
+    let mut sprites: BTreeMap<_, _> =
+        sprites.iter().map(|(entity, of, sprite, place)| (of.0, (entity, sprite, place))).collect();
     let (mut pixels, mut is_loading) = (0.0, false);
-    for (entity, id, file, fields, sprite) in pictures {
-        let record = record(id).filter(|record| !sight.intersect(record.drawn.area.bounds()).is_empty());
-        match (sprite, record) {
-            (Some(_), None) => drop(commands.entity(entity).remove::<(Sprite, Transform, Footprint)>()),
-            (Some((old, old_place)), Some(record)) => {
-                let Some(image) = images.get(&old.image) else {
-                    is_loading |= !matches!(assets.load_state(&old.image), LoadState::Failed(_));
-                    continue;
-                };
-                pixels += image.size_f32().element_product();
-                let depth = if is_new(record.level) { Depth::new_element(0) } else { depths.of((record.level, *id)) };
-                let rect = old.rect.or_else(|| Some(pixels_of(visible_part(fields?)?, image)));
-                let (new, place, footprint) = placed(Sprite { rect, ..old.clone() }, &record.drawn, depth);
-                if (new.custom_size, new.color, new.rect, place) != (old.custom_size, old.color, old.rect, *old_place) {
-                    commands.entity(entity).insert((new, place, footprint));
-                }
-            }
-            (None, Some(_)) if !is_loading && pixels < PIXELS_MAX && !downloads.contains(&file.id()) => {
+    for (id, record) in in_sight(sight, &board, &shown) {
+        let Some((entity, old, old_place)) = sprites.remove(&id) else {
+            let may_load = !is_loading && pixels < PIXELS_MAX;
+            if let Some(file) = record.file.as_ref().filter(|file| may_load && !downloads.contains(&file.id())) {
                 let image = assets.load(PictureLoader::path(file));
-                commands.entity(entity).insert((Sprite::from_image(image), Footprint::NOWHERE));
+                commands.spawn((SpriteOf(id), Sprite::from_image(image), Footprint::NOWHERE));
                 is_loading = true;
             }
-            (None, _) => {}
+            continue;
+        };
+        let Some(image) = images.get(&old.image) else {
+            is_loading |= !matches!(assets.load_state(&old.image), LoadState::Failed(_));
+            continue;
+        };
+        pixels += image.size_f32().element_product();
+        let depth = uncommitted.pictures.get(&id).copied().unwrap_or_else(|| depths.of((record.level, id)));
+        let rect = old.rect.or_else(|| Some(pixels_of(visible_part(record.fields.as_ref()?)?, image)));
+        let (new, place, footprint) = placed(Sprite { rect, ..old.clone() }, &record.drawn, depth);
+        if (new.custom_size, new.color, new.rect, place) != (old.custom_size, old.color, old.rect, *old_place) {
+            commands.entity(entity).insert((new, place, footprint));
         }
     }
+    sprites.into_values().for_each(|(entity, ..)| commands.entity(entity).despawn());
     if is_loading {
         // Nothing else wakes the window when the picture is decoded.
         redraw.write(RequestRedraw);
     }
+}
+
+/// Returns the pictures in a part of the board, from bottom to top.
+fn in_sight<'a>(sight: Rect, board: &'a Board, shown: &'a Shown) -> Vec<(ElementId, &'a Record)> {
+    let pictures = shown.pictures(board).filter(|(_, record)| !sight.intersect(record.drawn.area.bounds()).is_empty());
+    let mut pictures: Vec<_> = pictures.collect();
+    pictures.sort_by_key(|(id, record)| (record.level, *id));
+    pictures
 }
 
 /// Gives a sprite the place, size and opacity of its element.

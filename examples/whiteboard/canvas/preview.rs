@@ -77,7 +77,19 @@ impl Shown {
 
     /// Returns the same in any order, for searches that can stop early.
     pub fn unsorted<'a>(&'a self, board: &'a Board) -> impl Iterator<Item = (ElementId, &'a Record)> {
-        let committed = board.pictures().chain(board.shown()).filter(|(id, _)| self.shows(*id));
+        self.with_changes(board.pictures().chain(board.shown()))
+    }
+
+    /// Returns the pictures that this person sees, in any order.
+    pub fn pictures<'a>(&'a self, board: &'a Board) -> impl Iterator<Item = (ElementId, &'a Record)> {
+        self.with_changes(board.pictures()).filter(|(_, record)| record.is_picture())
+    }
+
+    fn with_changes<'a>(
+        &'a self,
+        committed: impl Iterator<Item = (ElementId, &'a Record)>,
+    ) -> impl Iterator<Item = (ElementId, &'a Record)> {
+        let committed = committed.filter(|(id, _)| self.shows(*id));
         let drafts = self.preview.shown.iter().map(|(id, (record, _))| (*id, record));
         let drafts = drafts.filter(|(id, _)| !self.moving.contains_key(id));
         let moving = self.moving.iter().map(|(id, record)| (*id, record));

@@ -29,7 +29,11 @@ pub const PENDING_GRACE: Duration = Duration::from_millis(400);
 
 /// The uncommitted elements on screen.
 #[derive(Resource, Default)]
-pub struct Uncommitted(BTreeMap<ElementId, Drawn>);
+pub struct Uncommitted {
+    meshes: BTreeMap<ElementId, Drawn>,
+    /// Where the pictures lie among the others. They have sprites instead of meshes.
+    pub pictures: BTreeMap<ElementId, Depth>,
+}
 
 struct Drawn {
     entity: Entity,
@@ -61,11 +65,11 @@ pub fn draw_uncommitted(
     let is_alone = rooms.iter().all(|room| room.status().peers.is_empty());
     let detail = Detail::of(view.zoom * window.scale_factor());
     let mut looks = Looks { looks: Vec::new(), detail, fonts: fonts::loaded(), new: 0 };
-    looks.add_shown(&shown, is_alone, &mut depths);
+    uncommitted.pictures = looks.add_shown(&shown, is_alone, &mut depths);
     let tip = if pen_layer.is_some() { &PenTip(None) } else { &*tip };
     looks.add_new(&board, &people, (tip, &shape, &writing));
     let kept: BTreeSet<ElementId> = looks.looks.iter().map(|(id, _)| *id).collect();
-    uncommitted.0.retain(|id, drawn| {
+    uncommitted.meshes.retain(|id, drawn| {
         let keep = kept.contains(id);
         if !keep {
             commands.entity(drawn.entity).despawn();
@@ -73,7 +77,7 @@ pub fn draw_uncommitted(
         keep
     });
     for (id, look) in looks.looks {
-        match uncommitted.0.get_mut(&id) {
+        match uncommitted.meshes.get_mut(&id) {
             Some(drawn) if drawn.look == look => {}
             Some(drawn) if look.is_moved(&drawn.look) => {
                 drawn.footprint = drawn.footprint.moved(look.mesh().origin - drawn.look.mesh().origin);
@@ -89,7 +93,7 @@ pub fn draw_uncommitted(
                 let mesh = if mesh.is_empty() { Mesh2d::default() } else { Mesh2d(meshes.add(mesh.finish())) };
                 let entity = drawn.map_or_else(|| commands.spawn_empty().id(), |drawn| drawn.entity);
                 commands.entity(entity).insert((mesh, ink, place, footprint));
-                uncommitted.0.insert(id, Drawn { entity, look, footprint });
+                uncommitted.meshes.insert(id, Drawn { entity, look, footprint });
             }
         }
     }
@@ -104,8 +108,8 @@ struct Looks {
 }
 
 impl Looks {
-    /// Adds the elements that are waiting to be committed or that somebody is dragging.
-    fn add_shown(&mut self, shown: &Shown, is_alone: bool, depths: &mut Depths) {
+    /// Adds the elements that are waiting to be committed or that somebody is dragging. Returns the pictures' depths.
+    fn add_shown(&mut self, shown: &Shown, is_alone: bool, depths: &mut Depths) -> BTreeMap<ElementId, Depth> {
         let waiting = shown.preview.shown.iter().filter(|(id, _)| shown.shows_draft(**id));
         let waiting = waiting.map(|(id, (record, since))| {
             let waits_long = since.elapsed() >= PENDING_GRACE && !is_alone;
@@ -113,12 +117,17 @@ impl Looks {
         });
         let moving = shown.moving.iter().map(|(id, record)| (*id, record, 1.0));
         let mut all: Vec<(ElementId, &Record, f32)> = waiting.chain(moving).collect();
-        all.retain(|(_, record, _)| !record.is_picture());
         all.sort_unstable_by_key(|(id, record, _)| (record.level, *id));
+        let mut pictures = BTreeMap::new();
         for (id, record, opacity) in all {
             let depth = if is_new(record.level) { self.next_depth() } else { depths.of((record.level, id)) };
-            self.add(id, record.drawn.clone(), opacity, depth);
+            if record.is_picture() {
+                pictures.insert(id, depth);
+            } else {
+                self.add(id, record.drawn.clone(), opacity, depth);
+            }
         }
+        pictures
     }
 
     /// Adds the elements that people are drawing, on top of everything else.

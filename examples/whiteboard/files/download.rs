@@ -4,6 +4,7 @@ use super::{Format, Reason, Save, Saved};
 use crate::{
     board::Board,
     canvas::Shown,
+    dropped_files::check_size,
     panels::Notice,
     tools::{Command, Locked, Selection, with_contents},
 };
@@ -12,6 +13,8 @@ use std::collections::BTreeSet;
 
 const BOARD_COPIED: &str = "Copied the board as a picture";
 const SELECTION_COPIED: &str = "Copied the selected elements as a picture";
+const PARTLY_COPIED: &str = "Copied, but without the pictures that haven't arrived yet";
+const TOO_LARGE: &str = "The file is too large to drop on a board. Only the program's option --open can read it";
 
 /// Turns this person's commands into requests to [`Save`].
 pub fn request(
@@ -33,16 +36,25 @@ pub fn request(
 
 /// Writes saved boards to files and says where they are. Puts copied ones into the clipboard.
 pub fn download(mut saved: MessageReader<Saved>, mut notice: ResMut<Notice>) {
-    for Saved { request: Save { format, reason, only }, file } in saved.read() {
-        let result = match (reason, file.clone()) {
-            (Reason::Download, Ok(file)) => save(format.ending(), format.media_type(), &file),
+    for saved in saved.read() {
+        let Save { format, reason, only } = &saved.request;
+        let result = match (reason, &saved.file) {
+            (Reason::Download, Ok(file)) => save(format.ending(), format.media_type(), file).map(|place| {
+                let too_large = check_size(file.len() as u64).is_err().then(|| TOO_LARGE.to_owned());
+                [place].into_iter().chain(saved.gap()).chain(too_large).collect::<Vec<_>>().join(". ")
+            }),
             (Reason::Copy, Ok(file)) => {
-                notice.copy_picture(file, if only.is_empty() { BOARD_COPIED } else { SELECTION_COPIED });
+                let message = match (saved.missing, only.is_empty()) {
+                    (0, true) => BOARD_COPIED,
+                    (0, false) => SELECTION_COPIED,
+                    _ => PARTLY_COPIED,
+                };
+                notice.copy_picture(file.clone(), message);
                 continue;
             }
             #[cfg(not(target_arch = "wasm32"))]
             (Reason::Export, _) => continue,
-            (_, Err(reason)) => Err(reason),
+            (_, Err(reason)) => Err(reason.clone()),
         };
         notice.show(result.unwrap_or_else(|reason| format!("The board can't be saved: {reason}")));
     }

@@ -20,7 +20,7 @@ pub use export::ExportPlugin;
 pub use save::{Reason, Save, SavePlugin, Saved};
 
 use crate::{
-    board::{Drawn, FileFields, Stroke, Ties},
+    board::{Drawn, FileFields, Record, Stroke, Ties},
     canvas::Triangles,
 };
 use bevy::math::Rect;
@@ -79,6 +79,12 @@ pub struct Item {
 impl From<Drawn> for Item {
     fn from(drawn: Drawn) -> Self {
         Self { drawn, ties: Ties::default(), fields: None, picture: None }
+    }
+}
+
+impl From<&Record> for Item {
+    fn from(record: &Record) -> Self {
+        Self { drawn: record.drawn.clone(), ties: record.ties, fields: record.fields.clone(), picture: None }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::{Format, Item};
 use crate::{
-    board::{Board, ElementId, FileFields, Kind, Picture},
+    board::{Board, ElementId, Kind},
     canvas::{Shown, letters::Font},
     fonts::File,
     job::Job,
@@ -54,6 +54,20 @@ pub enum Reason {
 pub struct Saved {
     pub request: Save,
     pub file: Result<Vec<u8>, String>,
+    /// The number of pictures that had to be left out.
+    pub missing: usize,
+}
+
+impl Saved {
+    /// Says what the file lacks, without a full stop. Returns `None` if it is complete.
+    pub fn gap(&self) -> Option<String> {
+        let pictures = match self.missing {
+            0 => return None,
+            1 => "1 picture is".to_owned(),
+            count => format!("{count} pictures are"),
+        };
+        Some(format!("{pictures} missing from the file. Save again when the other people are back"))
+    }
 }
 
 /// Turns requests to [`Save`] into files.
@@ -89,11 +103,12 @@ fn begin(
     mut requests: MessageReader<Save>,
     mut saving: ResMut<Saving>,
     rooms: Query<&Room>,
-    pictures: Query<(&ElementId, &Blob), With<Picture>>,
+    (board, shown): (Res<Board>, Res<Shown>),
 ) {
     let (Some(request), Some(room)) = (requests.read().last(), rooms.iter().next()) else { return };
-    let needed = pictures.iter().filter(|(id, _)| request.includes(**id)).map(|(_, file)| file.id());
-    let waiting = needed.filter(|blob| room.load_blob(*blob).is_ok()).collect();
+    let pictures = shown.pictures(&board).filter(|(id, _)| request.includes(*id));
+    let needed: BTreeSet<_> = pictures.filter_map(|(_, record)| record.file.as_ref().map(Blob::id)).collect();
+    let waiting = needed.into_iter().filter(|blob| room.load_blob(*blob).is_ok()).collect();
     *saving = Saving { request: Some(request.clone()), waiting, files: BTreeMap::new() };
 }
 
@@ -111,7 +126,6 @@ fn give_up(missing: On<BlobUnavailable>, mut saving: ResMut<Saving>) {
 fn finish(
     mut saving: ResMut<Saving>,
     (board, shown): (Res<Board>, Res<Shown>),
-    (blobs, fields): (Query<(&ElementId, &Blob)>, Query<(&ElementId, &FileFields)>),
     (mut writer, waker): (ResMut<Writer>, Option<Res<AppWaker>>),
     mut saved: MessageWriter<Saved>,
 ) {
@@ -121,24 +135,24 @@ fn finish(
     let Some(request) = saving.request.clone().filter(|_| saving.waiting.is_empty()) else { return };
     let fonts = request.fonts(&board, &shown);
     if fonts.iter().any(|file| matches!(file, File::Failed)) {
-        saved.write(Saved { file: Err(NO_FONT.to_owned()), request });
+        saved.write(Saved { file: Err(NO_FONT.to_owned()), request, missing: 0 });
         *saving = Saving::default();
         return;
     }
     if fonts.iter().any(|file| file.bytes().is_none()) {
         return;
     }
-    let blobs: BTreeMap<_, _> = blobs.iter().map(|(id, blob)| (*id, blob.id())).collect();
-    let fields: BTreeMap<_, _> = fields.iter().collect();
     let elements = shown.elements(&board).into_iter().filter(|(id, _)| request.includes(*id));
-    let items = elements.map(|(id, record)| Item {
-        drawn: record.drawn.clone(),
-        ties: record.ties,
-        fields: fields.get(&id).copied().cloned(),
-        picture: blobs.get(&id).and_then(|blob| saving.files.get(blob)).map(|file| file.to_vec()),
+    let items = elements.map(|(_, record)| {
+        let picture = record.file.as_ref().and_then(|file| saving.files.get(&file.id()));
+        Item { picture: picture.map(|bytes| bytes.to_vec()), ..record.into() }
     });
-    let items: Vec<Item> = items.filter(|item| item.drawn.kind != Kind::Picture || item.picture.is_some()).collect();
-    writer.0.start(waker.as_deref(), async move { Saved { file: request.format.write(&items).await, request } });
+    let (items, missing): (Vec<_>, _) =
+        items.partition(|item| item.drawn.kind != Kind::Picture || item.picture.is_some());
+    let missing = missing.len();
+    writer
+        .0
+        .start(waker.as_deref(), async move { Saved { file: request.format.write(&items).await, request, missing } });
     *saving = Saving::default();
 }
 

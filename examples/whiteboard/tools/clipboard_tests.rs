@@ -6,7 +6,6 @@ use crate::{
     board::{Area, Board, BoardPlugin, Change, Drawn, ElementId, Look, Place, Revise, ShapeKind},
     canvas::Shown,
     draw_queue::{DrawQueue, draw_next},
-    tools::copies::Attachments,
 };
 use bevy::ecs::system::RunSystemOnce;
 use bevy_quorum::playtest::{Guest, Party};
@@ -73,10 +72,10 @@ impl Desk {
 
     /// Copies everything. Returns the text for the system's clipboard.
     fn copy(&mut self) -> String {
-        let copies = |board: Res<Board>, ids: Query<&ElementId>, files: Query<Attachments>| {
+        let copies = |board: Res<Board>, ids: Query<&ElementId>| {
             let mut selection = Selection::default();
             selection.replace(ids.iter().copied());
-            Copies::of(&selection, &board, &Shown::default(), &files)
+            Copies::of(&selection, &board, &Shown::default())
         };
         let copies: Copies = self.world().run_system_once(copies).unwrap();
         let mut clipboard = Clipboard::default();

@@ -5,17 +5,14 @@ use super::{
     contents::{Locked, with_contents},
 };
 use crate::{
-    board::{AddPicture, Board, Change, Drafts, ElementId, FileFields, Kind, Record, Revise},
+    board::{AddPicture, Board, Change, Drafts, ElementId, Kind, Record, Revise},
     canvas::Shown,
     files::Item,
     pictures,
 };
 use bevy::prelude::*;
 use bevy_quorum::{blobs::BlobId, prelude::*};
-use std::collections::{BTreeMap, BTreeSet};
-
-/// What belongs to an element without being drawn: the file of a picture, and what only an Excalidraw file needs.
-pub type Attachments = (&'static ElementId, Option<&'static Blob>, Option<&'static FileFields>);
+use std::collections::BTreeMap;
 
 /// Copied elements, from bottom to top.
 #[derive(Clone, Debug, Default)]
@@ -47,22 +44,16 @@ impl FromIterator<Item> for Copies {
 
 impl Copies {
     /// Copies the selected elements, and what is inside selected frames.
-    pub fn of(selection: &Selection, board: &Board, shown: &Shown, attachments: &Query<Attachments>) -> Self {
+    pub fn of(selection: &Selection, board: &Board, shown: &Shown) -> Self {
         let ids = with_contents(selection.ids(), Locked::Included, board, shown);
-        Self::of_elements(shown.elements(board).into_iter().filter(|(id, _)| ids.contains(id)).collect(), attachments)
+        Self::of_elements(shown.elements(board).into_iter().filter(|(id, _)| ids.contains(id)))
     }
 
     /// Copies elements that are ordered from bottom to top.
-    pub fn of_elements(elements: Vec<(ElementId, &Record)>, attachments: &Query<Attachments>) -> Self {
-        let ids: BTreeSet<_> = elements.iter().map(|(id, _)| *id).collect();
-        let attached = attachments.iter().filter(|(id, ..)| ids.contains(id));
-        let attached: BTreeMap<_, _> = attached.map(|(id, file, fields)| (*id, (file, fields))).collect();
-        let copied = elements.into_iter().map(|(id, record)| {
-            let (file, fields) = attached.get(&id).copied().unwrap_or_default();
-            let item = Item { drawn: record.drawn.clone(), ties: record.ties, fields: fields.cloned(), picture: None };
-            Copied { item, file: file.filter(|_| record.is_picture()).cloned() }
-        });
-        Self(copied.collect())
+    pub fn of_elements<'a>(elements: impl IntoIterator<Item = (ElementId, &'a Record)>) -> Self {
+        Self(
+            elements.into_iter().map(|(_, record)| Copied { item: record.into(), file: record.file.clone() }).collect(),
+        )
     }
 
     /// Returns the blobs of the pictures.

@@ -5,7 +5,7 @@ use super::{
     arrows::{Attached, propose_places},
     clipboard::Clipboard,
     contents::{Locked, contents, with_contents},
-    copies::{Attachments, Copies},
+    copies::Copies,
     font_size, steps,
     text::fit::{self, Growth, Label},
 };
@@ -45,7 +45,7 @@ pub fn edit_selection(
     mut commands: MessageReader<Command>,
     (mut selection, mut drafts, mut clipboard): (ResMut<Selection>, ResMut<Drafts>, ResMut<Clipboard>),
     (board, shown, toolbox): (Res<Board>, Res<Shown>, Res<Toolbox>),
-    (rooms, files): (Query<&Room>, Query<Attachments>),
+    rooms: Query<&Room>,
     mut notice: ResMut<Notice>,
     mut texts: MessageWriter<Write>,
     mut last_nudge: Local<Option<Proposal>>,
@@ -53,7 +53,7 @@ pub fn edit_selection(
     let Some(room) = rooms.iter().next().filter(|_| !toolbox.only_watches) else { return commands.clear() };
     for command in commands.read() {
         let edit = &mut Edit { board: &board, shown: &shown, selection: &mut selection, drafts: &mut drafts, room };
-        let copies = |edit: &Edit| Copies::of(edit.selection, &board, &shown, &files);
+        let copies = |edit: &Edit| Copies::of(edit.selection, &board, &shown);
         let result = match *command {
             Command::SelectAll => {
                 let unlocked = shown.elements(&board).into_iter().filter(|(_, record)| !record.ties.is_locked);

@@ -1,9 +1,6 @@
 //! Brings back elements that somebody else deleted while this person was dragging them.
 
-use super::{
-    Command, Motion, Pointer, Selection, Toolbox,
-    copies::{Attachments, Copies},
-};
+use super::{Command, Motion, Pointer, Selection, Toolbox, copies::Copies};
 use crate::{
     board::{Board, Drafts, ElementId},
     canvas::Shown,
@@ -37,7 +34,7 @@ pub fn bring_back(
     mut commands: MessageReader<Command>,
     (mut lost, mut drafts, mut selection): (ResMut<Lost>, ResMut<Drafts>, ResMut<Selection>),
     (board, shown, pointer, toolbox): (Res<Board>, Res<Shown>, Res<Pointer>, Res<Toolbox>),
-    (rooms, files): (Query<&Room>, Query<Attachments>),
+    rooms: Query<&Room>,
 ) {
     let is_erased = |id| board.get(id).is_some_and(|record| !record.is_shown()) && shown.get(&board, id).is_none();
     lost.ids.retain(|id| is_erased(*id) && !toolbox.only_watches);
@@ -46,7 +43,7 @@ pub fn bring_back(
         if let (Command::BringBack, Some(room)) = (command, rooms.iter().next()) {
             let mut elements: Vec<_> = lost.ids.drain(..).filter_map(|id| Some((id, board.get(id)?))).collect();
             elements.sort_by_key(|(id, record)| (record.level, *id));
-            Copies::of_elements(elements, &files).add(lost.moved_by, room, &mut drafts, &mut selection);
+            Copies::of_elements(elements).add(lost.moved_by, room, &mut drafts, &mut selection);
         }
         has_ended |= *command == Command::Close;
     }

@@ -4,7 +4,7 @@ use super::{
     HANDLES, Handle, Lost, Selection, SelectionFrame, Tool, Toolbox, Write,
     arrows::{Attached, propose_places},
     contents::{Locked, with_contents},
-    copies::{Attachments, Copies},
+    copies::Copies,
     keys::Modifiers,
     new_shape::with_round_angle,
     pointer::{Motion, Pointer},
@@ -112,7 +112,7 @@ pub fn select(
     (mut shown, mut selection, mut drafts): (ResMut<Shown>, ResMut<Selection>, ResMut<Drafts>),
     (pointer, view, board, toolbox): (Res<Pointer>, Res<View>, Res<Board>, Res<Toolbox>),
     keys: Res<ButtonInput<KeyCode>>,
-    (rooms, files): (Query<&Room>, Query<Attachments>),
+    rooms: Query<&Room>,
     window: Single<&Window, With<PrimaryWindow>>,
     mut last_press: Local<Option<(Vec2, Instant, u8)>>,
     mut texts: MessageWriter<Write>,
@@ -153,7 +153,7 @@ pub fn select(
             Motion::Drag(to) => hands.drag(&mut gesture, view.to_board(to), view.zoom, held),
             Motion::Release(_) => {
                 hands.select_enclosed(&gesture);
-                hands.release(std::mem::take(&mut *gesture), view.zoom, &files);
+                hands.release(std::mem::take(&mut *gesture), view.zoom);
             }
             Motion::Cancel => abandon(&mut gesture, hands.shown, hands.selection),
         }
@@ -362,7 +362,7 @@ impl Hands<'_> {
         }
     }
 
-    fn release(&mut self, gesture: Gesture, zoom: f32, files: &Query<Attachments>) {
+    fn release(&mut self, gesture: Gesture, zoom: f32) {
         self.selection.lasso.clear();
         let Gesture::Drag(mut drag) = gesture else { return };
         // Others may have changed something since the pointer last moved.
@@ -375,7 +375,7 @@ impl Hands<'_> {
         }
         match drag.grip {
             Grip::Move { click: Some(click), .. } if drag.latest.is_none() => self.click(click),
-            Grip::Move { copies: true, .. } if !areas.is_empty() => self.add_copies(files),
+            Grip::Move { copies: true, .. } if !areas.is_empty() => self.add_copies(),
             _ => self.place(areas),
         }
     }
@@ -399,10 +399,10 @@ impl Hands<'_> {
     }
 
     /// Adds copies of the selected elements where the drag has ended, and selects them.
-    fn add_copies(&mut self, files: &Query<Attachments>) {
+    fn add_copies(&mut self) {
         let Some(room) = self.room else { return };
         self.shown.forget_drags();
-        let copies = Copies::of(self.selection, self.board, self.shown, files);
+        let copies = Copies::of(self.selection, self.board, self.shown);
         copies.add(self.shown.moved_by, room, self.drafts, self.selection);
     }
 }

@@ -1,6 +1,7 @@
 //! Tests of the tools. Simulated people send window events to apps that share a board, in virtual time.
 #![allow(clippy::unwrap_used)]
 
+mod alone;
 mod diagrams;
 mod gestures;
 mod slow_frames;
@@ -12,7 +13,9 @@ use super::*;
 use crate::{
     board::{Area, Board, BoardPlugin, Change, Content, Drafts, Drawn, ElementId, LookChange, Place, Record, Revise},
     canvas::{Shown, View, update_shown},
+    draw_queue::{DrawQueue, draw_next},
     dropped_files::FileDrag,
+    files::SavePlugin,
     loading::Loading,
     panels::{Notice, Open},
     presence::{People, PresencePlugin},
@@ -26,7 +29,7 @@ use bevy::{
         mouse::MouseButtonInput,
         touch::TouchPhase,
     },
-    window::{PrimaryWindow, RequestRedraw, WindowEvent},
+    window::{PrimaryWindow, RequestRedraw, WindowCloseRequested, WindowEvent},
 };
 use bevy_egui::{EguiUserTextures, PrimaryEguiContext, input::EguiWantsInput};
 use bevy_quorum::playtest::{Guest, Party};
@@ -49,7 +52,7 @@ struct Lab {
 }
 
 fn whiteboard(app: &mut App) {
-    app.add_plugins((InputPlugin, BoardPlugin, ToolsPlugin, PresencePlugin))
+    app.add_plugins((InputPlugin, BoardPlugin, ToolsPlugin, PresencePlugin, SavePlugin))
         .insert_resource(Toolbox { tool: Tool::Select, ..default() })
         .insert_resource(board::Myself::called(None))
         .init_resource::<Time<Real>>()
@@ -59,13 +62,15 @@ fn whiteboard(app: &mut App) {
         .init_resource::<Open>()
         .init_resource::<Notice>()
         .init_resource::<Loading>()
+        .init_resource::<DrawQueue>()
         .init_resource::<EguiWantsInput>()
         .init_resource::<EguiUserTextures>()
         .add_message::<WindowEvent>()
+        .add_message::<WindowCloseRequested>()
         .add_message::<RequestRedraw>()
         .add_message::<FileDrag>()
         .add_systems(First, |mut time: ResMut<Time<Real>>| time.advance_by(FRAME))
-        .add_systems(Update, update_shown.in_set(CanvasSystems::Draw));
+        .add_systems(Update, (update_shown.in_set(CanvasSystems::Draw), draw_next));
     app.world_mut().spawn((Window::default(), PrimaryWindow));
     app.world_mut().spawn(PrimaryEguiContext);
 }
