@@ -265,6 +265,34 @@ fn a_guest_sees_a_distant_drawing_goes_on_alone_and_finds_the_board_again() {
 }
 
 #[test]
+fn a_picture_and_a_half_written_text_outlast_a_window_that_is_closed_while_the_others_are_away() {
+    let Some(screen) = screen() else { return };
+    let lab = Lab::new();
+    let (bob, file) = (lab.open("bob"), lab.path("red.png"));
+    RgbImage::from_pixel(80, 80, [255, 0, 0].into()).save(&file).unwrap();
+    let ada = Person::start(&screen, &lab, &["--name", "Ada", &bob.invitation()]);
+    ada.follow("drag 300 300 400 300");
+    ada.window.wait("two voters", |status| status.voters.len() == 2 && status.strokes == 1);
+    let link = bob.invitation();
+    bob.kill();
+    DraggedFile::hold(&screen, &file).release();
+    ada.sees_pixel("the picture that waits", (640, 400), [255, 0, 0]);
+    for action in ["key v", "click 640 400", "drag 680 440 720 480"] {
+        ada.follow(action);
+    }
+    ada.sees_pixel("the larger picture", (700, 460), [255, 0, 0]);
+    for action in ["key t", "click 800 400", "type Hi"] {
+        ada.follow(action);
+    }
+    ada.sees_ink("the second letter", 815..819, 402);
+    ada.close_window();
+
+    let bob = lab.whiteboard("bob", &[]);
+    let _ada = Person::start(&screen, &lab, &["--name", "Ada", &link]);
+    bob.wait("the picture and the text", |status| status.elements.len() == 3 && status.blobs.held == 1);
+}
+
+#[test]
 fn a_frame_moves_with_what_is_inside_it() {
     let Some(screen) = screen() else { return };
     let lab = Lab::new();

@@ -101,7 +101,7 @@ impl Plugin for WindowPlugin {
                     drop_needless_events.after(EguiPreUpdateSet::ProcessInput).before(EguiPreUpdateSet::BeginPass),
                 )
                 .add_systems(Update, follow_window_theme.before(CanvasSystems::Draw))
-                .add_systems(Update, (settle, files::request, files::download));
+                .add_systems(Update, (settle, files::request.after(CanvasSystems::Draw), files::download));
         }
         if let Some(picture) = &self.picture {
             app.add_plugins(PicturePlugin { picture: picture.clone(), board_only: self.board_only });

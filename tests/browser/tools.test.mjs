@@ -107,6 +107,12 @@ test("shapes and text are drawn, moved and undone in Firefox, and the list of bo
         await press(page, keys);
         assert.equal(await page.evaluate(() => window.isPrevented), keys !== "alt+q", keys);
     }
+    // The address bar, the search field and the developer tools stay the browser's.
+    for (const [key, shiftKey] of [["l", false], ["e", false], ["I", true], ["L", true]]) {
+        const init = { key, code: `Key${key.toUpperCase()}`, ctrlKey: true, shiftKey, cancelable: true };
+        const isLeft = await page.$eval("#board", (board, init) => board.dispatchEvent(new KeyboardEvent("keydown", init)), init);
+        assert.equal(isLeft, key !== "L", key);
+    }
     await showsPixel(board, "the dark theme", [705, 505], ([red]) => red < 100);
 });
 

@@ -10,6 +10,7 @@ use std::{
     thread,
     time::{Duration, Instant},
 };
+use x11rb::protocol::xproto::{ClientMessageEvent, ConnectionExt, EventMask};
 
 /// The number of pixels in which a window may differ from the picture that it saves.
 const DIFFERENCES_MAX: usize = 10;
@@ -190,7 +191,18 @@ impl<'a> Person<'a> {
         fs::remove_file(&file).unwrap();
     }
 
-    /// Closes the window. Returns the drawing.
+    /// Asks the window to close, as a window manager does for its close button. Waits until the program has ended.
+    pub fn close_window(mut self) {
+        let (server, _) = x11rb::connect(Some(self.screen.display())).unwrap();
+        let window = server.get_input_focus().unwrap().reply().unwrap().focus;
+        let [protocols, delete] = ["WM_PROTOCOLS", "WM_DELETE_WINDOW"]
+            .map(|name| server.intern_atom(false, name.as_bytes()).unwrap().reply().unwrap().atom);
+        let message = ClientMessageEvent::new(32, window, protocols, [delete, 0, 0, 0, 0]);
+        server.send_event(false, window, EventMask::NO_EVENT, message).unwrap().check().unwrap();
+        assert_eq!(self.window.end().0, Some(0));
+    }
+
+    /// Kills the program. Returns the drawing.
     pub fn leave(self, lab: &Lab) -> Value {
         self.window.kill();
         let (data, file) = (lab.path("window"), lab.path("board.excalidraw"));

@@ -3,15 +3,10 @@
 //! Everything else is left to the browser: reloading, developer tools, tabs and the address bar.
 
 use super::{document, events::listen, text_field};
-use crate::tools::shortcut_letter;
+use crate::tools::{Modifiers, is_shortcut, shortcut_letter};
 use web_sys::{Event, KeyboardEvent};
 
-/// Keys that the board uses together with Ctrl or Cmd. "v" isn't one of them, or the browser wouldn't report what it
-/// pastes.
-const WITH_CONTROL: [&str; 21] =
-    ["g", "l", "o", "'", "s", "e", "z", "y", "i", "a", "c", "x", "d", "[", "]", "{", "}", "0", "+", "=", "-"];
-
-/// The same for keys that count by their position, whatever the layout.
+/// The keys that count by their position together with Ctrl or Cmd, whatever the layout.
 const CODES_WITH_CONTROL: [&str; 3] = ["BracketLeft", "BracketRight", "Quote"];
 
 /// Also focuses the canvas, so that keys reach the board from the start.
@@ -33,18 +28,11 @@ pub fn prevent() {
 
 fn is_used_by_board(press: &KeyboardEvent) -> bool {
     let key = shortcut_letter(&press.key(), &press.code());
-    let control = press.ctrl_key() || press.meta_key();
-    // Space scrolls the page, and the slash opens Firefox's search.
-    if control {
-        WITH_CONTROL.contains(&key.as_str()) || CODES_WITH_CONTROL.contains(&press.code().as_str())
-    } else if press.alt_key() {
-        // These open the browser's menus.
-        key == "/"
-            || matches!(
-                (press.code().as_str(), press.shift_key()),
-                ("KeyC" | "KeyD", true) | ("KeyR" | "KeyS" | "KeyZ", false)
-            )
+    let (control, shift, alt) = (press.ctrl_key() || press.meta_key(), press.shift_key(), press.alt_key());
+    if control || alt {
+        is_shortcut(&key, Modifiers { control, shift, alt }) || control && CODES_WITH_CONTROL.contains(&&*press.code())
     } else {
+        // Space scrolls the page, and the slash opens Firefox's search.
         matches!(key.as_str(), " " | "/" | "?" | "'" | "backspace" | "arrowup" | "arrowdown")
     }
 }

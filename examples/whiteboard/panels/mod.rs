@@ -91,6 +91,16 @@ pub enum Open {
     NotOpenYet,
 }
 
+impl Open {
+    /// Returns whether this dialog dims the board and takes all clicks.
+    pub fn covers_board(self) -> bool {
+        !matches!(
+            self,
+            Self::Nothing | Self::Status | Self::Palette | Self::People | Self::Person(_) | Self::Menu | Self::MainMenu
+        )
+    }
+}
+
 /// Whether this person has hidden the panels, to see more of the board.
 #[derive(Resource, Default)]
 struct Hidden(bool);
@@ -173,10 +183,8 @@ pub fn free_bottom(context: &egui::Context) -> f32 {
 /// Floating panels without a backdrop close when the person continues drawing.
 fn close_when_drawing(pointer: Res<Pointer>, mut open: ResMut<Open>) {
     let pressed = pointer.motions.iter().any(|(_, motion, _)| matches!(motion, Motion::Press(_)));
-    if pressed
-        && matches!(*open, Open::Status | Open::Palette | Open::People | Open::Person(_) | Open::Menu | Open::MainMenu)
-    {
-        *open = Open::Nothing;
+    if pressed && !open.covers_board() {
+        open.set_if_neq(Open::Nothing);
     }
 }
 

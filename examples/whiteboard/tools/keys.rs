@@ -177,11 +177,11 @@ impl Modifiers {
     }
 }
 
-/// Turns key presses into commands, unless the person is typing text.
+/// Turns key presses into commands, unless the person is typing text. Keys change nothing behind a dialog.
 pub fn read_keys(
     mut presses: MessageReader<KeyboardInput>,
     keys: Res<ButtonInput<KeyCode>>,
-    typing: Typing,
+    (typing, open): (Typing, Res<Open>),
     mut toolbox: ResMut<Toolbox>,
     mut commands: MessageWriter<Command>,
 ) {
@@ -193,11 +193,18 @@ pub fn read_keys(
         if press.state.is_pressed()
             && (!typing.is_active() || press.key_code == KeyCode::Escape)
             && let Some(command) = command_of(press, Modifiers::of(&keys))
-            && !(toolbox.only_watches && command.is_for_drawing())
+            && !((toolbox.only_watches || open.covers_board()) && command.is_for_drawing())
         {
             commands.write(command);
         }
     }
+}
+
+/// Returns whether the board uses a letter or sign together with Ctrl or Alt.
+#[cfg(target_arch = "wasm32")]
+pub fn is_shortcut(letter: &str, Modifiers { control, shift, alt }: Modifiers) -> bool {
+    let anywhere = KeyCode::Unidentified(bevy::input::keyboard::NativeKeyCode::Unidentified);
+    if alt { with_alt(letter, shift).is_some() } else { control && with_control(letter, anywhere, shift).is_some() }
 }
 
 /// Returns the letter that a key stands for in shortcuts. On layouts without Latin letters, that is the letter in the
@@ -218,16 +225,7 @@ fn command_of(press: &KeyboardInput, modifiers: Modifiers) -> Option<Command> {
     let Modifiers { control, shift, alt } = modifiers;
     match () {
         () if press.repeat && alt => None,
-        () if alt => match press.key_code {
-            // Macs turn the letter into another one.
-            _ if ["/", "÷"].contains(&&*letter) => Some(Command::SwitchNumbers),
-            KeyCode::KeyC if shift => Some(Command::CopyPicture),
-            KeyCode::KeyD if shift => Some(Command::SwitchTheme),
-            KeyCode::KeyR if !shift => Some(Command::SwitchReadOnly),
-            KeyCode::KeyS if !shift => Some(Command::SwitchSnapping),
-            KeyCode::KeyZ if !shift => Some(Command::SwitchPanels),
-            _ => None,
-        },
+        () if alt => with_alt(&letter, shift),
         () if control => with_control(&letter, press.key_code, shift),
         () => match without_control(&letter, press.key_code, shift)? {
             Command::Nudge(by) if press.repeat => Some(Command::KeepNudging(by)),
@@ -236,9 +234,24 @@ fn command_of(press: &KeyboardInput, modifiers: Modifiers) -> Option<Command> {
     }
 }
 
+fn with_alt(letter: &str, shift: bool) -> Option<Command> {
+    Some(match (letter, shift) {
+        // Macs turn the slash into another sign.
+        ("/" | "÷", _) => Command::SwitchNumbers,
+        ("c", true) => Command::CopyPicture,
+        ("d", true) => Command::SwitchTheme,
+        ("r", false) => Command::SwitchReadOnly,
+        ("s", false) => Command::SwitchSnapping,
+        ("z", false) => Command::SwitchPanels,
+        _ => return None,
+    })
+}
+
 fn with_control(letter: &str, key: KeyCode, shift: bool) -> Option<Command> {
     use KeyCode as K;
     Some(match (letter, key) {
+        // These open a browser's developer tools, and its lists of tabs and bookmarks.
+        ("a" | "c" | "i" | "o", _) if shift => return None,
         ("z", _) if shift => Command::Redo,
         ("z", _) => Command::Undo,
         ("y", _) => Command::Redo,
@@ -410,6 +423,9 @@ mod tests {
         assert_eq!(type_letter("z", KeyCode::KeyY, control), Some(Command::Undo));
         assert_eq!(type_letter("я", KeyCode::KeyZ, control), Some(Command::Undo));
         assert_eq!(type_letter("з", KeyCode::KeyP, Modifiers::default()), Some(Command::Take(Tool::Pen)));
+        let alt = Modifiers { alt: true, ..Modifiers::default() };
+        assert_eq!(type_letter("z", KeyCode::KeyY, alt), Some(Command::SwitchPanels));
+        assert_eq!(type_letter("Ω", KeyCode::KeyZ, alt), Some(Command::SwitchPanels), "on a Mac");
     }
 
     #[test]

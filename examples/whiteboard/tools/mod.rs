@@ -38,9 +38,9 @@ pub use frame::{HANDLES, Handle, SelectionFrame};
 #[cfg(target_arch = "wasm32")]
 pub use hand::WheelZooms;
 pub use input_queue::InputQueue;
-#[cfg(target_arch = "wasm32")]
-pub use keys::shortcut_letter;
 pub use keys::{Command, SHORTCUTS};
+#[cfg(target_arch = "wasm32")]
+pub use keys::{Modifiers, is_shortcut, shortcut_letter};
 pub use laser::{Laser, Trail};
 pub use lost::Lost;
 pub use menu::MenuPosition;
@@ -60,7 +60,7 @@ use crate::{
     canvas::{CanvasSystems, update_shown},
     theme::{PALETTE, WIDTHS},
 };
-use bevy::{ecs::message::MessageUpdateSystems, prelude::*};
+use bevy::{ecs::message::MessageUpdateSystems, prelude::*, window::WindowCloseRequested};
 use bevy_quorum::prelude::*;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -209,6 +209,10 @@ impl Plugin for ToolsPlugin {
             .add_systems(First, input_queue::spread_over_frames.after(MessageUpdateSystems))
             // The tools also see what the panels have proposed since the board was drawn.
             .add_systems(Update, update_shown.before(ToolSystems::Choose))
+            .add_systems(
+                PostUpdate,
+                text::close_before_exit.run_if(on_message::<WindowCloseRequested>.or_eager(on_message::<AppExit>)),
+            )
             .add_systems(
                 Update,
                 (

@@ -220,3 +220,10 @@ fn the_eraser_takes_a_filled_shape_from_inside_unless_it_touches_something_on_it
     assert!(lab.drag((150, 150), (250, 150)).count() == 1 && lab.record(id).is_shown());
     assert_eq!(lab.drag((150, 150), (250, 150)).count(), 0);
 }
+
+#[test]
+fn keys_change_nothing_behind_a_dialog() {
+    let (mut lab, id) = Lab::with_box();
+    assert_eq!(lab.select(&[id]).run(Command::Toggle(Open::Help)).key(KeyCode::Backspace).count(), 1);
+    assert_eq!(lab.key(KeyCode::Escape).key(KeyCode::Delete).count(), 0);
+}

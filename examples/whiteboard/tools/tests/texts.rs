@@ -119,3 +119,17 @@ fn of_two_people_who_write_in_one_shape_the_overwritten_one_keeps_their_text() {
     assert!(lab.ada().get::<Notice>().is_copying("Ada's") && lab.get::<Writing>().0.is_none());
     assert_eq!(lab.record(id).drawn.text, Content::tidied("Bob's"));
 }
+
+#[test]
+fn what_is_being_typed_reaches_the_board_before_saving_leaving_or_closing_the_window() {
+    let endings: [fn(&mut World); 3] = [
+        |world| _ = world.write_message(Command::Save(crate::files::Format::Svg)),
+        |world| _ = world.write_message(Command::Toggle(Open::Boards)),
+        |world| _ = world.write_message(WindowCloseRequested { window: WINDOW }),
+    ];
+    for end in endings {
+        let (mut lab, id) = Lab::with_box();
+        end(lab.select(&[id]).run(Command::Write).write("Last words").world());
+        assert_eq!(lab.wait().bob().record(id).drawn.text, Content::tidied("Last words"));
+    }
+}

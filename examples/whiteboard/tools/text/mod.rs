@@ -14,7 +14,7 @@ use super::{
 use crate::{
     board::{Board, Content, Drafts, Drawn, ElementId, LINE_HEIGHT, Look, LookChange, Record},
     canvas::{Shown, View, hit, letters::Font},
-    panels::Notice,
+    panels::{Notice, Open},
     presence::People,
 };
 use bevy::{ecs::system::SystemParam, prelude::*};
@@ -161,13 +161,19 @@ fn at_position(elements: &[(ElementId, &Record)], at: Vec2, reach: f32) -> Optio
     hit.or_else(|| elements.iter().rev().find(|(_, record)| is_middle(&record.drawn)).map(|(id, _)| *id))
 }
 
-/// Ends the text before a command that can't apply to it.
+/// Ends the text before a command that can't apply to it, or that needs all of it on the board.
 pub fn close_for_commands(mut writer: Writer, mut commands: MessageReader<Command>) {
     for command in commands.read() {
-        if matches!(command, Command::Take(_) | Command::Undo | Command::Redo) {
+        let needs_text = matches!(command, Command::Save(_) | Command::Toggle(Open::Boards));
+        if needs_text || matches!(command, Command::Take(_) | Command::Undo | Command::Redo) {
             writer.close();
         }
     }
+}
+
+/// Proposes the text while the room can still store it.
+pub fn close_before_exit(mut writer: Writer) {
+    writer.close();
 }
 
 /// Applies the properties panel to the text.
