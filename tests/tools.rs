@@ -281,6 +281,14 @@ fn a_picture_and_a_half_written_text_outlast_a_window_that_is_closed_while_the_o
         ada.follow(action);
     }
     ada.sees_pixel("the larger picture", (700, 460), [255, 0, 0]);
+    ada.follow("down alt");
+    ada.follow("hold 640 400 640 600");
+    ada.sees_pixel("a copy of it", (640, 600), [255, 0, 0]);
+    ada.sees_pixel("the original", (640, 400), [255, 0, 0]);
+    for action in ["up alt", "key Escape", "release"] {
+        ada.follow(action);
+    }
+    ada.sees_pixel("no more copy", (640, 600), [255; 3]);
     for action in ["key t", "click 800 400", "type Hi"] {
         ada.follow(action);
     }

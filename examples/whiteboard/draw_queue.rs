@@ -12,8 +12,7 @@ use std::collections::VecDeque;
 const ELEMENTS_PER_FRAME_MAX: usize = 200;
 /// The queue waits while more proposals than this are in flight.
 const PENDING_MAX: usize = 2_000;
-const STALLED: &str =
-    "The rest of the file waits for the other people. Keep the board open, or add the file again later.";
+const STALLED: &str = "The rest of the file waits for the other people. Keep the board open until they are back.";
 
 /// The elements still to be drawn.
 #[derive(Resource, Debug, Default)]
@@ -54,7 +53,7 @@ impl DrawQueue {
         }
     }
 
-    /// Warns once if the room takes no more elements, because those in this queue aren't stored.
+    /// Warns once if the room takes no more elements. Closing the board would drop the rest.
     fn warn_if_stalled(&mut self, room: &Room, drafts: &mut ResMut<Drafts>) {
         let RoomStatus { pending, blocked, .. } = room.status();
         let lacks_people = matches!(blocked, Some(Blocked::NoLeader | Blocked::NoMajority));

@@ -16,8 +16,8 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-/// The maximum size of a dropped file, in bytes. That is a saved board with some 25,000 elements. The window
-/// stands still while it parses the file.
+/// The maximum size of a dropped file, in bytes. That is a saved board with about 25,000 elements. The window
+/// freezes while it parses the file.
 pub const DROPPED_BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// The maximum number of files to add at once.
 pub const DROPPED_FILES_MAX: u32 = 16;

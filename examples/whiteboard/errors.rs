@@ -16,6 +16,8 @@ pub enum Failure {
     Scene { path: PathBuf, error: SceneError },
     #[error("can't save the board as {}: {reason}", path.display())]
     Export { path: PathBuf, reason: String },
+    #[error("saved the board as {}, but {warning}", path.display())]
+    Incomplete { path: PathBuf, warning: String },
     #[error("can't add {}: {reason}", path.display())]
     Picture { path: PathBuf, reason: String },
     #[error("can't reach the signaling server {url}: {reason}; check the address, and whether the server is running")]

@@ -23,8 +23,8 @@ pub struct BlobLoaded {
     pub bytes: Bytes,
 }
 
-/// A blob that the room refers to or that this app loads doesn't arrive, or there is no space to share one. Triggered on
-/// the room's entity.
+/// A blob doesn't arrive, or there is no space to share one. Triggered on the room's entity, for blobs that the room refers
+/// to and for those that this app loads.
 ///
 /// A missing blob still arrives when somebody who has it comes back, or when there is space for it.
 #[derive(EntityEvent, Clone, Copy, Debug)]
@@ -94,7 +94,7 @@ impl Room {
     }
 
     /// Loads the bytes of a blob. [`BlobLoaded`] is triggered as soon as they are here, and [`BlobUnavailable`] if they
-    /// don't arrive for now.
+    /// can't be fetched at the moment.
     ///
     /// Bevy's asset loaders do this on their own: see [`BlobAssetPlugin`](super::BlobAssetPlugin).
     ///

@@ -149,7 +149,7 @@ impl Drafts {
 }
 
 impl Action {
-    /// Keeping a file's fields is no change that people make, or can undo.
+    /// Returns `false` for a file's fields, which people neither edit nor undo.
     fn is_change(&self) -> bool {
         !matches!(self, Self::Keep(_))
     }

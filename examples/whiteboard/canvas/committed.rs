@@ -34,11 +34,11 @@ const CORNERS_MAX: usize = 2_000_000;
 /// No further meshes are built outside the window while all of them have more corners than this.
 const CORNERS_FULL: usize = 1_000_000;
 
-/// With more corners in sight, the board is drawn one level less exactly. There are about as many triangles as corners, and
+/// Above this many corners in sight, the board is drawn one level less exactly. There are about as many triangles, and
 /// zooming out adds some before the coarser meshes are ready.
 const CORNERS_EXACT_MAX: usize = 800_000;
-/// With more than this, it is drawn as coarsely as necessary, so that nobody can fill the memory of other people's graphics
-/// cards.
+/// Above this many, the board is drawn as coarsely as necessary, so that nobody can fill the memory of other people's
+/// graphics cards.
 const CORNERS_IN_SIGHT_MAX: usize = 4_000_000;
 
 /// A part of the board that is too crowded to be drawn exactly.
@@ -199,8 +199,8 @@ impl Committed {
     fn affordable(&mut self, wanted: Detail, sight: Rect) -> Detail {
         let crowd = self.crowd.take().filter(|crowd| crowd.wanted == wanted && crowd.is_still_in(sight));
         let detail = crowd.as_ref().map_or(wanted, |crowd| crowd.affordable);
-        let meshes = self.batches.all.values().filter_map(|batch| batch.mesh.as_ref());
-        let corners = meshes.filter(|mesh| mesh.seen + 1 >= self.frame).map(|mesh| match mesh.detail {
+        let batches = self.batches.all.values().filter(|batch| batch.area.is_some_and(|it| hit::overlap(it, sight)));
+        let corners = batches.filter_map(|batch| batch.mesh.as_ref()).map(|mesh| match mesh.detail {
             own if own == detail => mesh.corners,
             // Without this estimate, zooming in would build meshes only to replace them again.
             own if Some(own) == detail.coarser() => 2 * mesh.corners,
@@ -299,7 +299,8 @@ mod tests {
         let mut committed = Committed::default();
         let mut affordable = |shown: Detail, corners, sight| {
             let mesh = BatchMesh { entity: None, detail: shown, corners, seen: committed.frame };
-            committed.batches.all.entry((Region::Cell(0, 0), 0)).or_default().mesh = Some(mesh);
+            let batch = committed.batches.all.entry((Region::Cell(0, 0), 0)).or_default();
+            (batch.area, batch.mesh) = (Some(Rect::new(0.0, 0.0, 100.0, 100.0)), Some(mesh));
             committed.affordable(wanted, sight)
         };
         assert_eq!(affordable(wanted, CORNERS_EXACT_MAX, sight), wanted);
@@ -308,7 +309,7 @@ mod tests {
         assert_eq!(affordable(coarser, CORNERS_IN_SIGHT_MAX, sight), coarser);
         assert_eq!(affordable(wanted, CORNERS_IN_SIGHT_MAX + 1, sight), coarser, "its meshes aren't ready yet");
         assert!(affordable(coarser, CORNERS_IN_SIGHT_MAX + 1, sight) < coarser);
-        assert_eq!(affordable(coarser, 9, Rect::new(500.0, 0.0, 600.0, 100.0)), wanted);
+        assert_eq!(affordable(coarser, CORNERS_EXACT_MAX, Rect::new(500.0, 0.0, 600.0, 100.0)), wanted);
         assert_eq!(affordable(coarser, CORNERS_EXACT_MAX / 2 + 1, sight), coarser, "finer meshes would be too large");
         assert_eq!(affordable(coarser, 9, sight.inflate(-10.0)), coarser);
         assert_eq!(affordable(coarser, 9, sight.inflate(-20.0)), wanted, "half as much is in sight");

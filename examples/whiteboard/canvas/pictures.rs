@@ -12,15 +12,21 @@ use bevy::{
     prelude::*,
     window::{PrimaryWindow, RequestRedraw},
 };
-use bevy_quorum::prelude::*;
+use bevy_quorum::{blobs::BlobId, prelude::*};
 use std::collections::BTreeMap;
 
 /// No further pictures are loaded while those in sight have more pixels than this. Each pixel takes four bytes.
 const PIXELS_MAX: f32 = 64e6;
 
 /// The sprite of a picture in sight. It stays the same when the room commits the picture.
-#[derive(Component)]
-pub struct SpriteOf(ElementId);
+#[derive(Component, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct SpriteOf {
+    id: ElementId,
+    /// Somebody else could take the ID of a waiting picture for another one.
+    file: BlobId,
+    /// A picture is in sight twice while somebody drags a copy out of it.
+    is_copy: bool,
+}
 
 pub fn draw_pictures(
     sprites: Query<(Entity, &SpriteOf, &Sprite, &Transform)>,
@@ -35,14 +41,14 @@ pub fn draw_pictures(
     let sight = Rect::from_corners(view.corner, view.to_board(window.size()));
     let downloads = rooms.iter().flat_map(Room::downloads).map(|(blob, _)| blob).collect::<Vec<_>>();
     let mut sprites: BTreeMap<_, _> =
-        sprites.iter().map(|(entity, of, sprite, place)| (of.0, (entity, sprite, place))).collect();
+        sprites.iter().map(|(entity, of, sprite, place)| (*of, (entity, sprite, place))).collect();
     let (mut pixels, mut is_loading) = (0.0, false);
-    for (id, record) in in_sight(sight, &board, &shown) {
-        let Some((entity, old, old_place)) = sprites.remove(&id) else {
+    for (of @ SpriteOf { id, .. }, record) in in_sight(sight, &board, &shown) {
+        let Some((entity, old, old_place)) = sprites.remove(&of) else {
             let may_load = !is_loading && pixels < PIXELS_MAX;
             if let Some(file) = record.file.as_ref().filter(|file| may_load && !downloads.contains(&file.id())) {
                 let image = assets.load(PictureLoader::path(file));
-                commands.spawn((SpriteOf(id), Sprite::from_image(image), Footprint::NOWHERE));
+                commands.spawn((of, Sprite::from_image(image), Footprint::NOWHERE));
                 is_loading = true;
             }
             continue;
@@ -67,11 +73,15 @@ pub fn draw_pictures(
 }
 
 /// Returns the pictures in a part of the board, from bottom to top.
-fn in_sight<'a>(sight: Rect, board: &'a Board, shown: &'a Shown) -> Vec<(ElementId, &'a Record)> {
+fn in_sight<'a>(sight: Rect, board: &'a Board, shown: &'a Shown) -> Vec<(SpriteOf, &'a Record)> {
     let pictures = shown.pictures(board).filter(|(_, record)| !sight.intersect(record.drawn.area.bounds()).is_empty());
     let mut pictures: Vec<_> = pictures.collect();
     pictures.sort_by_key(|(id, record)| (record.level, *id));
-    pictures
+    let mut previous = None;
+    let sprites = pictures.into_iter().filter_map(|(id, record)| {
+        Some((SpriteOf { id, file: record.file.as_ref()?.id(), is_copy: previous.replace(id) == Some(id) }, record))
+    });
+    sprites.collect()
 }
 
 /// Gives a sprite the place, size and opacity of its element.

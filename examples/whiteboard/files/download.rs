@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 const BOARD_COPIED: &str = "Copied the board as a picture";
 const SELECTION_COPIED: &str = "Copied the selected elements as a picture";
 const PARTLY_COPIED: &str = "Copied, but without the pictures that haven't arrived yet";
-const TOO_LARGE: &str = "The file is too large to drop on a board. Only the program's option --open can read it";
+const TOO_LARGE: &str = "The file is too large to add to a board. To use it there, save the drawing in parts";
 
 /// Turns this person's commands into requests to [`Save`].
 pub fn request(
@@ -41,7 +41,7 @@ pub fn download(mut saved: MessageReader<Saved>, mut notice: ResMut<Notice>) {
         let result = match (reason, &saved.file) {
             (Reason::Download, Ok(file)) => save(format.ending(), format.media_type(), file).map(|place| {
                 let too_large = check_size(file.len() as u64).is_err().then(|| TOO_LARGE.to_owned());
-                [place].into_iter().chain(saved.gap()).chain(too_large).collect::<Vec<_>>().join(". ")
+                [place].into_iter().chain(saved.warning()).chain(too_large).collect::<Vec<_>>().join(". ")
             }),
             (Reason::Copy, Ok(file)) => {
                 let message = match (saved.missing, only.is_empty()) {

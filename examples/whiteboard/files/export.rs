@@ -44,13 +44,14 @@ fn begin(
 
 fn finish(mut saved: MessageReader<Saved>, target: Res<Target>, mut exit: MessageWriter<AppExit>) {
     let Some(saved) = saved.read().find(|saved| saved.request.reason == Reason::Export) else { return };
-    let written = saved.file.clone().and_then(|file| fs::write(&target.path, file).map_err(|error| error.to_string()));
-    exit.write(match written.and_then(|()| saved.gap().map_or(Ok(()), Err)) {
-        Ok(()) => AppExit::Success,
-        Err(reason) => {
-            let failure = Failure::Export { path: target.path.clone(), reason };
-            failure.report();
-            AppExit::from_code(failure.code())
-        }
-    });
+    let path = target.path.clone();
+    let written = saved.file.clone().and_then(|file| fs::write(&path, file).map_err(|error| error.to_string()));
+    let failure = match written {
+        Ok(()) => saved.warning().map(|warning| Failure::Incomplete { path, warning }),
+        Err(reason) => Some(Failure::Export { path, reason }),
+    };
+    exit.write(failure.map_or(AppExit::Success, |failure| {
+        failure.report();
+        AppExit::from_code(failure.code())
+    }));
 }

@@ -60,13 +60,13 @@ pub struct Saved {
 
 impl Saved {
     /// Says what the file lacks, without a full stop. Returns `None` if it is complete.
-    pub fn gap(&self) -> Option<String> {
+    pub fn warning(&self) -> Option<String> {
         let pictures = match self.missing {
             0 => return None,
             1 => "1 picture is".to_owned(),
             count => format!("{count} pictures are"),
         };
-        Some(format!("{pictures} missing from the file. Save again when the other people are back"))
+        Some(format!("{pictures} missing. Save again when the other people are back"))
     }
 }
 
@@ -83,7 +83,7 @@ impl Plugin for SavePlugin {
             .add_observer(receive)
             .add_observer(give_up)
             .add_systems(PreUpdate, deliver)
-            .add_systems(Update, (begin, finish).chain());
+            .add_systems(Update, (load_pictures, finish).chain());
     }
 }
 
@@ -91,6 +91,8 @@ impl Plugin for SavePlugin {
 #[derive(Resource, Default)]
 struct Saving {
     request: Option<Save>,
+    /// The pictures that have been requested from the room, and those of them without an answer.
+    requested: BTreeSet<BlobId>,
     waiting: BTreeSet<BlobId>,
     files: BTreeMap<BlobId, Bytes>,
 }
@@ -99,17 +101,21 @@ struct Saving {
 #[derive(Resource, Default)]
 struct Writer(Job<Saved>);
 
-fn begin(
+/// Requests the pictures, including those that people add in the meantime.
+fn load_pictures(
     mut requests: MessageReader<Save>,
     mut saving: ResMut<Saving>,
     rooms: Query<&Room>,
     (board, shown): (Res<Board>, Res<Shown>),
 ) {
-    let (Some(request), Some(room)) = (requests.read().last(), rooms.iter().next()) else { return };
+    if let Some(request) = requests.read().last() {
+        *saving = Saving { request: Some(request.clone()), ..default() };
+    }
+    let Saving { request: Some(request), requested, waiting, .. } = &mut *saving else { return };
     let pictures = shown.pictures(&board).filter(|(id, _)| request.includes(*id));
-    let needed: BTreeSet<_> = pictures.filter_map(|(_, record)| record.file.as_ref().map(Blob::id)).collect();
-    let waiting = needed.into_iter().filter(|blob| room.load_blob(*blob).is_ok()).collect();
-    *saving = Saving { request: Some(request.clone()), waiting, files: BTreeMap::new() };
+    let files = pictures.filter_map(|(_, record)| record.file.as_ref().map(Blob::id));
+    waiting
+        .extend(files.filter(|file| requested.insert(*file) && rooms.iter().any(|room| room.load_blob(*file).is_ok())));
 }
 
 fn receive(loaded: On<BlobLoaded>, mut saving: ResMut<Saving>) {

@@ -177,7 +177,7 @@ impl Modifiers {
     }
 }
 
-/// Turns key presses into commands, unless the person is typing text. Keys change nothing behind a dialog.
+/// Turns key presses into commands, unless the person is typing text. Behind a dialog, it ignores those for drawing.
 pub fn read_keys(
     mut presses: MessageReader<KeyboardInput>,
     keys: Res<ButtonInput<KeyCode>>,

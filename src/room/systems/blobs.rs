@@ -97,8 +97,8 @@ impl RoomBlobs {
         }
     }
 
-    /// Gives up on blobs that the room doesn't refer to. Returns those that the app is waiting for. Other receivers notice
-    /// that they are dropped.
+    /// Gives up on blobs that the room doesn't refer to. Returns those that the app is waiting for. The callbacks of other
+    /// receivers are dropped.
     fn drop_replies(&mut self, now: Moment) -> Vec<BlobId> {
         let mut missed = Vec::new();
         if self.replies.values().any(|(since, _)| now >= *since + LOAD_TIMEOUT) {

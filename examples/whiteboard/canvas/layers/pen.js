@@ -9,10 +9,7 @@ let shown;
 /** The IDs of the pointers that are down. */
 const pressed = new Set();
 
-addEventListener("pointerdown", (event) => pressed.add(event.pointerId), { capture: true });
-for (const type of ["pointerup", "pointercancel"]) {
-    addEventListener(type, (event) => pressed.delete(event.pointerId), { capture: true });
-}
+for (const type of ["pointerdown", "pointerup", "pointercancel"]) addEventListener(type, track, { capture: true });
 
 /** `discs` has three numbers for each disc of the stroke, and `panels` four for each rectangle that covers it. */
 export function show(discs, color, opacity, panels, scale) {
@@ -37,8 +34,19 @@ export function show(discs, color, opacity, panels, scale) {
 }
 
 export function hide() {
-    removeEventListener("pointerrawupdate", follow, { capture: true });
+    stopFollowing();
     layer?.remove();
+}
+
+/** Only the next frame knows whether the stroke goes on after a pointer has come or gone. */
+function track({ type, pointerId }) {
+    if (type === "pointerdown") pressed.add(pointerId);
+    else pressed.delete(pointerId);
+    stopFollowing();
+}
+
+function stopFollowing() {
+    removeEventListener("pointerrawupdate", follow, { capture: true });
 }
 
 /** Extends the stroke to the pointer until the next frame paints it again. A second pointer could be a resting hand. */

@@ -69,9 +69,9 @@ fn saving_says_how_many_pictures_nobody_has() {
     let (mut lab, _) = Lab::with_box();
     lab.add_picture(false);
     for saved in [lab.save(), lab.save(), lab.save()] {
-        assert!(saved.file.is_ok() && saved.gap().is_some_and(|gap| gap.starts_with("1 picture is missing")));
+        assert!(saved.file.is_ok() && saved.warning().is_some_and(|gap| gap.starts_with("1 picture is missing")));
     }
-    assert_eq!(lab.revise(PICTURE, Change::Erase).save().gap(), None);
+    assert_eq!(lab.revise(PICTURE, Change::Erase).save().warning(), None);
 }
 
 #[test]
