@@ -264,31 +264,46 @@ fn a_guest_sees_a_distant_drawing_goes_on_alone_and_finds_the_board_again() {
     Person::start(&screen, &lab, &[]).sees(&[("ellipse", 1), ("rectangle", 1), ("stroke", 1)]);
 }
 
+/// Drops a red picture of 80 by 80 pixels, which appears in the middle of the window, and selects it.
+fn drop_picture(screen: &VirtualScreen, lab: &Lab, person: &Person) {
+    let file = lab.path("red.png");
+    RgbImage::from_pixel(80, 80, [255, 0, 0].into()).save(&file).unwrap();
+    DraggedFile::hold(screen, &file).release();
+    person.sees_pixel("the picture", (640, 400), [255, 0, 0]);
+    person.press("v");
+    person.follow("click 640 400");
+}
+
 #[test]
-fn a_picture_and_a_half_written_text_outlast_a_window_that_is_closed_while_the_others_are_away() {
+fn a_picture_stays_in_sight_while_a_copy_is_dragged_out_of_it() {
     let Some(screen) = screen() else { return };
     let lab = Lab::new();
-    let (bob, file) = (lab.open("bob"), lab.path("red.png"));
-    RgbImage::from_pixel(80, 80, [255, 0, 0].into()).save(&file).unwrap();
-    let ada = Person::start(&screen, &lab, &["--name", "Ada", &bob.invitation()]);
-    ada.follow("drag 300 300 400 300");
-    ada.window.wait("two voters", |status| status.voters.len() == 2 && status.strokes == 1);
-    let link = bob.invitation();
-    bob.kill();
-    DraggedFile::hold(&screen, &file).release();
-    ada.sees_pixel("the picture that waits", (640, 400), [255, 0, 0]);
-    for action in ["key v", "click 640 400", "drag 680 440 720 480"] {
-        ada.follow(action);
-    }
-    ada.sees_pixel("the larger picture", (700, 460), [255, 0, 0]);
+    let ada = Person::sit_down(&screen, &lab, None);
+    drop_picture(&screen, &lab, &ada);
+    ada.sees(&[("picture", 1)]);
     ada.follow("down alt");
-    ada.follow("hold 640 400 640 600");
-    ada.sees_pixel("a copy of it", (640, 600), [255, 0, 0]);
+    ada.follow("hold 620 420 620 620");
+    ada.sees_pixel("the copy", (640, 600), [255, 0, 0]);
     ada.sees_pixel("the original", (640, 400), [255, 0, 0]);
     for action in ["up alt", "key Escape", "release"] {
         ada.follow(action);
     }
     ada.sees_pixel("no more copy", (640, 600), [255; 3]);
+}
+
+#[test]
+fn a_picture_and_a_half_written_text_outlast_a_window_that_is_closed_while_the_others_are_away() {
+    let Some(screen) = screen() else { return };
+    let lab = Lab::new();
+    let bob = lab.open("bob");
+    let ada = Person::start(&screen, &lab, &["--name", "Ada", &bob.invitation()]);
+    ada.follow("drag 300 300 400 300");
+    ada.window.wait("two voters", |status| status.voters.len() == 2 && status.strokes == 1);
+    let link = bob.invitation();
+    bob.kill();
+    drop_picture(&screen, &lab, &ada);
+    ada.follow("drag 680 440 720 480");
+    ada.sees_pixel("the larger picture", (700, 460), [255, 0, 0]);
     for action in ["key t", "click 800 400", "type Hi"] {
         ada.follow(action);
     }

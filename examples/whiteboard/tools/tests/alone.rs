@@ -58,9 +58,10 @@ fn a_waiting_picture_and_the_fields_of_its_file_are_saved_and_survive_a_restart(
         .wait();
     let file = String::from_utf8(lab.save().file.unwrap()).unwrap();
     assert!(file.contains("https://example.org") && file.contains("base64,cGl4ZWxz"), "{file}");
-    lab.party.kill(BOB);
+    lab.party.players().into_iter().for_each(|person| lab.party.kill(person));
     lab.party.restart(BOB);
     assert!(lab.wait().wait().sees_picture() && lab.get::<Shown>().preview.shown[&PICTURE].0.fields.is_some());
+    lab.party.restart(ADA);
     assert!(lab.reconnect_bob().ada().record(PICTURE).fields.is_some());
 }
 
