@@ -10,7 +10,7 @@ mod drawing;
 mod join;
 #[path = "../bulk/line.rs"]
 mod line;
-#[path = "../../tests/relay/mod.rs"]
+#[path = "../../tests/support/relay.rs"]
 #[allow(clippy::unwrap_used)]
 mod turn;
 

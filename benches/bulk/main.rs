@@ -9,7 +9,7 @@ mod line;
 mod real;
 mod room;
 mod simulated;
-#[path = "../../tests/relay/mod.rs"]
+#[path = "../../tests/support/relay.rs"]
 #[allow(clippy::unwrap_used)]
 mod turn;
 

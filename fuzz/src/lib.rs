@@ -1,26 +1,26 @@
 //! Includes the property functions of the test suite, so that the fuzzer runs the same code.
 
-#[path = "../../tests/properties_raft/draw.rs"]
+#[path = "../../tests/library/properties/draw.rs"]
 mod draw;
-#[path = "../../tests/properties/frames.rs"]
+#[path = "../../tests/library/properties/frames.rs"]
 pub mod frames;
-#[path = "../../tests/properties/introductions.rs"]
+#[path = "../../tests/library/properties/introductions.rs"]
 pub mod introductions;
-#[path = "../../tests/properties/invitations.rs"]
+#[path = "../../tests/library/properties/invitations.rs"]
 pub mod invitations;
-#[path = "../../tests/properties/memory.rs"]
+#[path = "../../tests/library/properties/memory.rs"]
 mod memory;
-#[path = "../../tests/properties_raft/nodes.rs"]
+#[path = "../../tests/library/properties/nodes.rs"]
 pub mod nodes;
-#[path = "../../tests/properties_raft/rooms.rs"]
+#[path = "../../tests/library/properties/rooms.rs"]
 pub mod rooms;
-#[path = "../../tests/properties_raft/schedules.rs"]
+#[path = "../../tests/library/properties/schedules.rs"]
 pub mod schedules;
-#[path = "../../tests/properties/signals.rs"]
+#[path = "../../tests/library/properties/signals.rs"]
 pub mod signals;
-#[path = "../../tests/properties/states.rs"]
+#[path = "../../tests/library/properties/states.rs"]
 pub mod states;
-#[path = "../../tests/properties_raft/store.rs"]
+#[path = "../../tests/library/properties/store.rs"]
 mod store;
-#[path = "../../tests/properties/values.rs"]
+#[path = "../../tests/library/properties/values.rs"]
 pub mod values;

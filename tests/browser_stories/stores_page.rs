@@ -7,7 +7,7 @@
 #![allow(clippy::unwrap_used)]
 
 #[cfg(target_arch = "wasm32")]
-#[path = "../rooms/mod.rs"]
+#[path = "../library/rooms/mod.rs"]
 mod rooms;
 #[cfg(target_arch = "wasm32")]
 mod show;

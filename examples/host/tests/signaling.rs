@@ -1,4 +1,4 @@
-//! The host's signaling server: its settings, metrics and shutdown. The library's `tests/signaling` tests the server
+//! The host's signaling server: its settings, metrics and shutdown. `tests/library/signaling` tests the server
 //! itself.
 #![allow(missing_docs)]
 #![allow(clippy::unwrap_used)]

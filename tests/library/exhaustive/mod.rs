@@ -1,0 +1,17 @@
+//! Model checking: runs the real core through every order of events within given bounds.
+//!
+//! Other tests follow one path per seed. These follow every path, in scopes small enough to allow it.
+//! `cargo test --workspace --all-features --test library exhaustive:: -- --nocapture` prints the number of states in each scope,
+//! and with `--ignored`, it checks larger scopes.
+
+mod hashed;
+mod history;
+mod invariants;
+mod machine;
+mod model;
+mod network;
+mod properties;
+mod rooms;
+mod scopes;
+mod state;
+mod teeth;

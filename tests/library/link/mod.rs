@@ -1,0 +1,17 @@
+//! Links between peers: what travels over them, how peers find each other, and what hostile ones can do.
+
+mod meeting;
+
+mod frames;
+mod golden;
+#[cfg(all(feature = "webrtc", not(target_arch = "wasm32")))]
+mod hostile;
+mod invitations;
+#[cfg(all(feature = "webrtc", feature = "signaling", not(target_arch = "wasm32")))]
+mod malicious;
+mod mesh_repair;
+#[cfg(all(feature = "webrtc", feature = "signaling", not(target_arch = "wasm32")))]
+mod relayed;
+mod sessions;
+#[cfg(all(feature = "webrtc", feature = "signaling", not(target_arch = "wasm32")))]
+mod webrtc;

@@ -1,0 +1,35 @@
+//! The library's parts: the consensus core, links, stores, blobs and the signaling server.
+//!
+//! `apps/`, `properties/` and `networks/` are executables of their own.
+#![allow(clippy::unwrap_used)]
+
+#[cfg(feature = "playtest")]
+mod lab;
+#[cfg(all(feature = "playtest", feature = "webrtc", feature = "signaling", not(target_arch = "wasm32")))]
+#[path = "../support/relay.rs"]
+mod relay;
+#[cfg(feature = "disk")]
+mod rooms;
+#[cfg(feature = "playtest")]
+mod stories;
+
+mod blobs;
+#[cfg(feature = "playtest")]
+mod exhaustive;
+mod invitation;
+#[cfg(feature = "playtest")]
+mod link;
+#[cfg(feature = "playtest")]
+mod mutants;
+#[cfg(feature = "playtest")]
+mod raft;
+#[cfg(all(feature = "webrtc", feature = "disk", feature = "signaling", unix))]
+mod readme;
+#[cfg(feature = "playtest")]
+mod regression;
+#[cfg(all(feature = "disk", feature = "signaling", feature = "webrtc", not(target_arch = "wasm32")))]
+mod signaling;
+#[cfg(feature = "playtest")]
+mod simulation;
+#[cfg(feature = "disk")]
+mod storage;

@@ -1,0 +1,65 @@
+//! Every known mistake is detected, either by one of the simulator's checks in the first few worlds or by a short
+//! story.
+//!
+//! `cargo test --workspace --all-features --test library mutants:: -- --nocapture` prints what detects each of them.
+//! `docs/verification.md` lists what 300 worlds detect, as
+//! `cargo run --release --example simulate --features playtest -- --mutants --seeds 300` prints it.
+
+mod table;
+
+use crate::simulation::hunt;
+use bevy_quorum::raft::Mutant;
+use std::{
+    panic::{set_hook, take_hook},
+    thread,
+};
+use table::{Killer, Story, killer};
+
+/// The maximum number of worlds it may take to detect a mistake. Most take one or two.
+const WORLDS_MAX: u64 = 40;
+
+/// Hides panics in unnamed threads, where mistakes fail on purpose.
+fn hide_expected_panics() {
+    let print = take_hook();
+    set_hook(Box::new(move |panic| {
+        if thread::current().name().is_some() {
+            print(panic);
+        }
+    }));
+}
+
+/// Returns whether a story ends as it should.
+fn ends_well(story: Story, mutant: Option<Mutant>) -> bool {
+    thread::spawn(move || story(mutant)).join().expect("a story returns how it ends")
+}
+
+/// Returns what detects a mistake, and where, as the end of a table row, or `None` if nothing does.
+fn detected_by(mutant: Mutant) -> Option<String> {
+    match killer(mutant) {
+        Killer::Worlds => hunt::hunt(mutant, 0, WORLDS_MAX).map(|kill| format!("{kill} | {}", kill.seeds)),
+        Killer::Story(name, story) => (!ends_well(story, Some(mutant))).then(|| format!("`{name}` | story")),
+    }
+}
+
+#[test]
+fn every_mistake_is_detected() {
+    hide_expected_panics();
+    let mut undetected = Vec::new();
+    for mutant in Mutant::ALL {
+        match detected_by(*mutant) {
+            Some(check) => println!("| `{}` | {} | {check} |", mutant.name(), mutant.mistake()),
+            None => undetected.push(mutant.name()),
+        }
+    }
+    assert_eq!(undetected, [""; 0], "these mistakes are not detected");
+}
+
+#[test]
+fn every_story_ends_well_without_its_mistake() {
+    hide_expected_panics();
+    for mutant in Mutant::ALL {
+        if let Killer::Story(name, story) = killer(*mutant) {
+            assert!(ends_well(story, None), "{name}");
+        }
+    }
+}

@@ -1,0 +1,11 @@
+//! The whiteboard as a program without a window. `desktop/` is an executable of its own.
+#![cfg(unix)]
+#![allow(clippy::unwrap_used)]
+
+#[path = "../support/relay.rs"]
+mod relay;
+#[path = "../support/mod.rs"]
+mod support;
+
+mod command_line;
+mod processes;
