@@ -1,6 +1,6 @@
 //! Serves web pages, runs a signaling server, and keeps rooms.
 //!
-//! Run `cargo run -p bevy_quorum_host -- --help`. `examples/host/README.md` describes deployment.
+//! Run `cargo run -p bevy_quorum_host -- --help`. `docs/hosting.md` describes deployment.
 
 use bevy_quorum::LOG_FILTER;
 use bevy_quorum_host::{Args, Failure, Host, Settings};
