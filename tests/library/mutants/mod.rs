@@ -2,8 +2,7 @@
 //! story.
 //!
 //! `cargo test --workspace --all-features --test library mutants:: -- --nocapture` prints what detects each of them.
-//! `docs/verification.md` lists what 300 worlds detect, as
-//! `cargo run --release --example simulate --features playtest -- --mutants --seeds 300` prints it.
+//! `docs/mutants.md` lists them.
 
 mod table;
 
