@@ -3,54 +3,55 @@
 //!
 //! `cargo run --release --example whiteboard` opens a board and prints the link that invites others.
 
-mod board;
-mod boards;
-mod canvas;
-mod draw_file;
-mod draw_queue;
-mod dropped_files;
-mod files;
-mod fonts;
-mod job;
-mod loading;
-mod log;
-mod majority;
-mod panels;
-mod picture_file;
-mod pictures;
-mod presence;
-mod screenshot;
-mod status_json;
-mod theme;
-mod tools;
-mod window;
+// `tests/whiteboard/units.rs` imports these modules, so they can't be private.
+pub(crate) mod board;
+pub(crate) mod boards;
+pub(crate) mod canvas;
+pub(crate) mod draw_file;
+pub(crate) mod draw_queue;
+pub(crate) mod dropped_files;
+pub(crate) mod files;
+pub(crate) mod fonts;
+pub(crate) mod job;
+pub(crate) mod loading;
+pub(crate) mod log;
+pub(crate) mod majority;
+pub(crate) mod panels;
+pub(crate) mod picture_file;
+pub(crate) mod pictures;
+pub(crate) mod presence;
+pub(crate) mod screenshot;
+pub(crate) mod status_json;
+pub(crate) mod theme;
+pub(crate) mod tools;
+pub(crate) mod window;
 
 #[cfg(not(target_arch = "wasm32"))]
-mod cli;
+pub(crate) mod cli;
 #[cfg(not(target_arch = "wasm32"))]
-mod continuation;
+pub(crate) mod continuation;
 #[cfg(not(target_arch = "wasm32"))]
-mod errors;
+pub(crate) mod errors;
 #[cfg(not(target_arch = "wasm32"))]
-mod folder;
+pub(crate) mod folder;
 #[cfg(not(target_arch = "wasm32"))]
-mod headless;
+pub(crate) mod headless;
 #[cfg(not(target_arch = "wasm32"))]
-mod measure;
+pub(crate) mod measure;
 #[cfg(not(target_arch = "wasm32"))]
-mod name_file;
+pub(crate) mod name_file;
 #[cfg(not(target_arch = "wasm32"))]
-mod output;
+pub(crate) mod output;
 #[cfg(target_arch = "wasm32")]
-mod page;
+pub(crate) mod page;
 #[cfg(not(target_arch = "wasm32"))]
-mod quit;
+pub(crate) mod quit;
 #[cfg(not(target_arch = "wasm32"))]
-mod session;
+pub(crate) mod session;
 #[cfg(not(target_arch = "wasm32"))]
-mod setup;
+pub(crate) mod setup;
 #[cfg(not(target_arch = "wasm32"))]
-mod signaling;
+pub(crate) mod signaling;
 
 #[cfg(not(target_arch = "wasm32"))]
 use bevy::prelude::*;

@@ -1,37 +1,44 @@
-//! Builds the example programs for the tests.
+//! Finds the example programs that tests start.
+//!
+//! `cargo test` builds the examples, unless it is given a test's name or a target. Then a program may be missing or
+//! older than its sources.
 
-use std::{env, path::PathBuf, process::Command};
+use std::{
+    env, fs,
+    path::{Path, PathBuf},
+};
 
-/// Returns the path to an example. Builds it with this test's profile, unless `QUORUM_WHITEBOARD` names a prebuilt
-/// whiteboard, which has the other examples next to it.
+/// Returns the path to an example. `QUORUM_WHITEBOARD` can name a prebuilt whiteboard, which has the other examples
+/// next to it.
+///
+/// Panics with the command that builds the example if it is missing or out of date.
 pub fn program(name: &str) -> PathBuf {
     let file = format!("{name}{}", env::consts::EXE_SUFFIX);
-    match env::var_os("QUORUM_WHITEBOARD") {
-        Some(whiteboard) => PathBuf::from(whiteboard).with_file_name(file),
-        None => build(name).join(file),
+    if let Some(whiteboard) = env::var_os("QUORUM_WHITEBOARD") {
+        return PathBuf::from(whiteboard).with_file_name(file);
     }
-}
-
-/// Builds an example and returns its folder.
-fn build(name: &str) -> PathBuf {
     let test = env::current_exe().unwrap();
     // <target>/<profile>/deps/<this test>
     let profile = test.ancestors().nth(2).unwrap();
-    let target = profile.parent().unwrap();
-    let mut cargo = Command::new(env!("CARGO"));
-    // Without `--workspace`, the dependencies would have other features, and Bevy would be built again.
-    cargo.args(["build", "--quiet", "--workspace", "--all-features", "--example", name, "--target-dir"]).arg(target);
-    // Some dependencies are rebuilt whenever the variables that cargo sets for tests change.
-    for (name, _) in
-        env::vars().filter(|(name, _)| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_"))
-    {
-        cargo.env_remove(name);
+    let program = profile.join("examples").join(file);
+    if let Err(problem) = check_up_to_date(&program) {
+        let release = if profile.ends_with("release") { " --release" } else { "" };
+        // Without `--workspace`, the dependencies would have other features, and Bevy would be built again.
+        panic!("the example {name} {problem}; run `cargo build{release} --workspace --all-features --example {name}`");
     }
-    if profile.ends_with("release") {
-        cargo.arg("--release");
+    program
+}
+
+/// Compares a program's age with that of its sources, which Cargo lists beside it as a rule for `make`.
+fn check_up_to_date(program: &Path) -> Result<(), String> {
+    let modified = |path: &Path| fs::metadata(path).and_then(|file| file.modified()).ok();
+    let (built, rule) =
+        modified(program).zip(fs::read_to_string(program.with_extension("d")).ok()).ok_or("isn't built")?;
+    // A backslash precedes the spaces within a path.
+    let rule = rule.replace("\\ ", "\0");
+    let mut sources = rule.split_whitespace().skip(1).map(|source| source.replace('\0', " "));
+    match sources.find(|source| modified(Path::new(source)).is_none_or(|changed| changed > built)) {
+        Some(source) => Err(format!("was built before {source} changed")),
+        None => Ok(()),
     }
-    // Cargo already runs tests in the package's folder.
-    let built = cargo.output().unwrap();
-    assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
-    profile.join("examples")
 }
