@@ -5,9 +5,6 @@
 
 #[cfg(feature = "playtest")]
 mod lab;
-#[cfg(all(feature = "playtest", feature = "webrtc", feature = "signaling", not(target_arch = "wasm32")))]
-#[path = "../support/relay.rs"]
-mod relay;
 #[cfg(feature = "disk")]
 mod rooms;
 #[cfg(feature = "playtest")]

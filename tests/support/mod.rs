@@ -7,6 +7,7 @@
 mod dragged_file;
 mod input_method;
 mod likeness;
+mod on_failure;
 mod person;
 mod program;
 mod rendezvous;
@@ -17,6 +18,7 @@ mod whiteboard;
 pub use dragged_file::DraggedFile;
 pub use input_method::InputMethod;
 pub use likeness::differences;
+pub use on_failure::OnFailure;
 pub use person::{Person, eventually};
 use program::program;
 pub use rendezvous::Rendezvous;

@@ -1,9 +1,10 @@
 //! Uses a whiteboard's window with a real mouse and keyboard, and looks at the screen.
 
-use super::{Lab, TIMEOUT, VirtualScreen, Whiteboard, differences};
+use super::{Lab, OnFailure, TIMEOUT, VirtualScreen, Whiteboard, differences};
 use image::RgbImage;
 use serde_json::Value;
 use std::{
+    cell::RefCell,
     fs,
     ops::Range,
     process::Command,
@@ -175,9 +176,10 @@ impl<'a> Person<'a> {
         let file = lab.path("whiteboard.png");
         let saved = eventually(|| image::open(&file).ok()).expect("the picture is saved").into_rgb8();
         fs::remove_file(file).unwrap();
+        let report = RefCell::new(OnFailure(String::new()));
         self.sees_on_screen("the saved picture", |screen| {
             let count = differences(screen, &saved);
-            println!("{count} pixels differ");
+            report.borrow_mut().0 = format!("{count} pixels differ");
             count <= DIFFERENCES_MAX
         });
     }

@@ -17,19 +17,19 @@ pub struct VirtualScreen {
 }
 
 impl VirtualScreen {
-    /// Starts a display, or returns `None` if this machine has no Xvfb.
-    pub fn start() -> Option<Self> {
-        let folder = tempfile::tempdir().ok()?;
+    /// Starts a display. Panics if this machine has no Xvfb.
+    pub fn start() -> Self {
+        let folder = tempfile::tempdir().unwrap();
         let mut server = Command::new("Xvfb")
             .args(["-displayfd", "1", "-screen", "0", "1600x1000x24", "-nolisten", "tcp", "-fbdir"])
             .arg(folder.path())
             .stdout(Stdio::piped())
             .stderr(Stdio::null())
             .spawn()
-            .ok()?;
+            .unwrap();
         let mut number = String::new();
-        BufReader::new(server.stdout.take()?).read_line(&mut number).ok()?;
-        Some(Self { server, display: format!(":{}", number.trim()), folder })
+        BufReader::new(server.stdout.take().unwrap()).read_line(&mut number).unwrap();
+        Self { server, display: format!(":{}", number.trim()), folder }
     }
 
     /// Returns what the display shows.

@@ -2,8 +2,6 @@
 #![cfg(unix)]
 #![allow(clippy::unwrap_used)]
 
-#[path = "../support/relay.rs"]
-mod relay;
 #[path = "../support/mod.rs"]
 mod support;
 

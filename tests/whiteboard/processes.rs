@@ -1,6 +1,5 @@
 //! Whiteboards in separate processes, over real WebRTC and with stores on disk, survive kills and restarts.
 
-use crate::relay::{CREDENTIAL, Relay, USERNAME};
 use crate::support::{Lab, StrokeFile, Whiteboard, strokes, wait_for_agreement};
 use bevy_quorum::wire::Invitation;
 
@@ -95,20 +94,6 @@ fn a_newcomer_uses_the_second_address_when_the_first_is_unreachable() {
     let newcomer = lab.whiteboard("newcomer", &[&link]);
     for one in [&host, &guest, &newcomer] {
         one.wait("three linked voters", |status| status.voters.len() == 3 && status.peers.len() == 2);
-    }
-}
-
-#[test]
-fn relay_only_peers_connect_through_a_relay_and_report_it() {
-    let Some(relay) = Relay::start() else { return };
-    let lab = Lab::new();
-    let url = relay.url();
-    let hidden = ["--relay-only", "--ice-server", &url, "--ice-username", USERNAME, "--ice-credential", CREDENTIAL];
-    let host = lab.whiteboard("host", &[&hidden[..], &["--signal", lab.url()]].concat());
-    let guest = lab.whiteboard("guest", &[&hidden[..], &[&host.invitation()]].concat());
-    for one in [&host, &guest] {
-        let status = one.wait("a relayed voter", |status| status.voters.len() == 2 && !status.relayed.is_empty());
-        assert_eq!(status.relayed, status.peers);
     }
 }
 

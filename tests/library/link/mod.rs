@@ -10,8 +10,6 @@ mod invitations;
 #[cfg(all(feature = "webrtc", feature = "signaling", not(target_arch = "wasm32")))]
 mod malicious;
 mod mesh_repair;
-#[cfg(all(feature = "webrtc", feature = "signaling", not(target_arch = "wasm32")))]
-mod relayed;
 mod sessions;
 #[cfg(all(feature = "webrtc", feature = "signaling", not(target_arch = "wasm32")))]
 mod webrtc;

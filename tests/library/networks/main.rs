@@ -2,7 +2,8 @@
 //! processes are killed or suspended, links are cut and packets are lost. The peers' answers must be linearizable.
 //!
 //! Everything runs in network, mount and process namespaces that end with the test. If the system doesn't grant them,
-//! the tests are ignored and print the reason. With `BEVY_QUORUM_NAMESPACES=required`, they fail instead.
+//! the tests are ignored and print the reason. With `BEVY_QUORUM_NAMESPACES=required`, they fail instead. The same
+//! goes for the test that needs a TURN server, with `BEVY_QUORUM_RELAY=required`.
 //!
 //! Run: `cargo test --workspace --all-features --test networks`. These variables change what runs:
 //!
@@ -11,6 +12,11 @@
 //! - `BEVY_QUORUM_MUTANT=AcknowledgeUnsynced` puts a known mistake into every peer. Then the tests should fail.
 
 #![allow(clippy::unwrap_used, missing_docs)]
+
+#[path = "../../support/relay.rs"]
+mod relay;
+#[path = "../../support/requirement.rs"]
+mod requirement;
 
 mod clients;
 mod faults;
@@ -22,11 +28,13 @@ mod peer;
 mod process;
 mod reconnect;
 mod register;
+mod relayed;
 mod rendezvous;
 mod sandbox;
 mod trial;
 
 use libtest_mimic::{Arguments, Failed, Trial};
+use requirement::{Requirement, missing_program};
 use std::{env, process::ExitCode};
 use trial::Plan;
 
@@ -47,27 +55,27 @@ fn main() -> ExitCode {
 }
 
 fn test() -> ExitCode {
-    let missing = sandbox::missing();
-    if let Some(reason) = &missing {
-        eprintln!("the tests can't create namespaces: {reason}");
-    }
-    let skip = missing.is_some() && !sandbox::is_required();
-    let trial = |name, run: fn() -> Result<(), Failed>| {
-        let missing = missing.clone();
-        Trial::test(name, move || missing.map_or_else(run, |reason| Err(reason.into()))).with_ignored_flag(skip)
-    };
+    let missing = sandbox::missing().map(|reason| format!("can't create namespaces: {reason}"));
+    let namespaces = Requirement::new("BEVY_QUORUM_NAMESPACES", missing);
+    let relay = Requirement::new("BEVY_QUORUM_RELAY", missing_program(&["turnserver"]));
+    let trial = |name, run: fn() -> Result<(), Failed>| namespaces.trial(name, run);
     let mut arguments = Arguments::from_args();
     // One at a time: the trials depend on timing, and each needs several cores.
     arguments.test_threads = Some(1);
-    let checker = |name, run: fn()| {
+    let test = |name, run: fn()| {
         Trial::test(name, move || {
             run();
             Ok(())
         })
     };
     let trials = vec![
-        checker("the_checker_finds_stale_reads", linearizability::the_checker_finds_stale_reads),
-        checker("the_checker_finds_lost_writes", linearizability::the_checker_finds_lost_writes),
+        test("the_checker_finds_stale_reads", linearizability::the_checker_finds_stale_reads),
+        test("the_checker_finds_lost_writes", linearizability::the_checker_finds_lost_writes),
+        test("a_direct_link_is_reported_as_direct", relayed::a_direct_link_is_reported_as_direct),
+        relay.test(
+            "a_link_through_a_relay_is_reported_as_relayed",
+            relayed::a_link_through_a_relay_is_reported_as_relayed,
+        ),
         trial("two_peers_stay_linearizable_through_faults", || sandbox::run_trial(TWO)),
         trial("three_peers_stay_linearizable_through_faults", || sandbox::run_trial(THREE)),
         trial("two_peers_reconnect_through_a_third_without_a_signaling_server", sandbox::run_reconnect),

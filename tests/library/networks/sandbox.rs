@@ -35,11 +35,6 @@ pub fn missing() -> Option<String> {
     })
 }
 
-/// Returns whether the tests must fail without namespaces, as in CI.
-pub fn is_required() -> bool {
-    env::var("BEVY_QUORUM_NAMESPACES").is_ok_and(|value| value == "required")
-}
-
 /// Runs one trial. `BEVY_QUORUM_SEED` replaces its seed.
 pub fn run_trial(plan: Plan) -> Result<(), Failed> {
     let seed = number("BEVY_QUORUM_SEED").unwrap_or(plan.seed);

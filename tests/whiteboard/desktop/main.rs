@@ -1,9 +1,70 @@
-//! The whiteboard in real windows.
-#![cfg(unix)]
+//! The whiteboard with other programs of this machine: a display, an input method and a TURN server.
+//!
+//! Tests are ignored if these aren't installed. With `BEVY_QUORUM_DISPLAY=required` and `BEVY_QUORUM_RELAY=required`,
+//! they fail instead. To add a test, list its function in `trials`: this harness doesn't see `#[test]`.
 #![allow(clippy::unwrap_used)]
 
+#[cfg(unix)]
+#[path = "../../support/relay.rs"]
+mod relay;
+#[cfg(unix)]
+#[path = "../../support/requirement.rs"]
+mod requirement;
+#[cfg(unix)]
 #[path = "../../support/mod.rs"]
 mod support;
 
+#[cfg(unix)]
+mod relayed;
+#[cfg(unix)]
 mod tools;
+#[cfg(unix)]
 mod windows;
+
+use libtest_mimic::{Arguments, Trial};
+use std::process::ExitCode;
+
+fn main() -> ExitCode {
+    libtest_mimic::run(&Arguments::from_args(), trials()).exit_code()
+}
+
+#[cfg(unix)]
+fn trials() -> Vec<Trial> {
+    use requirement::{Requirement, missing_program};
+
+    macro_rules! tests {
+        ($requirement:ident: $($test:path,)*) => {
+            vec![$($requirement.test(stringify!($test), $test)),*]
+        };
+    }
+
+    let no_display = missing_program(&["Xvfb", "xdotool"]);
+    let no_input_method = missing_program(&["setxkbmap", "uim-xim"]).or_else(support::InputMethod::missing_locale);
+    let input_method = Requirement::new("BEVY_QUORUM_DISPLAY", no_display.clone().or(no_input_method));
+    let display = Requirement::new("BEVY_QUORUM_DISPLAY", no_display);
+    let relay = Requirement::new("BEVY_QUORUM_RELAY", missing_program(&["turnserver"]));
+
+    // The tour takes longest, so it starts first.
+    let mut trials = tests! { display:
+        tools::a_tour_of_all_tools_leaves_the_expected_drawing,
+        tools::people_draw_change_and_delete_shapes_with_mouse_and_keyboard,
+        tools::a_window_opens_a_file_exports_it_and_closes,
+        tools::people_add_files_draw_several_shapes_in_a_row_and_switch_boards,
+        tools::a_guest_sees_a_distant_drawing_goes_on_alone_and_finds_the_board_again,
+        tools::a_picture_stays_in_sight_while_a_copy_is_dragged_out_of_it,
+        tools::a_picture_and_a_half_written_text_outlast_a_window_that_is_closed_while_the_others_are_away,
+        tools::a_frame_moves_with_what_is_inside_it,
+        tools::a_window_that_hangs_carries_out_everything_in_order_afterwards,
+        tools::a_copied_picture_can_be_pasted_and_people_who_only_look_around_change_nothing,
+        tools::a_shape_that_somebody_deletes_during_a_drag_stays_deleted_and_can_return,
+        windows::three_windows_show_the_same_strokes,
+    };
+    trials.extend(tests! { input_method: tools::people_write_with_dead_keys_an_input_method_and_the_clipboard, });
+    trials.extend(tests! { relay: relayed::relay_only_peers_connect_through_a_relay_and_report_it, });
+    trials
+}
+
+#[cfg(not(unix))]
+fn trials() -> Vec<Trial> {
+    Vec::new()
+}

@@ -1,9 +1,9 @@
 //! Uses the whiteboard's tools as a person would: with the mouse and the keyboard, in real windows.
 
-use crate::support::{DraggedFile, InputMethod, Lab, Person, VirtualScreen, Whiteboard, eventually};
+use crate::support::{DraggedFile, InputMethod, Lab, OnFailure, Person, VirtualScreen, Whiteboard, eventually};
 use image::RgbImage;
 use serde_json::{Value, json};
-use std::{fs, os::unix::fs::PermissionsExt, process::Command, thread, time::Duration};
+use std::{fs, os::unix::fs::PermissionsExt, thread, time::Duration};
 
 /// Returns what a saved drawing says about its elements: enough to notice when a tool does something else.
 fn summary(scene: &Value) -> Vec<Value> {
@@ -22,19 +22,8 @@ fn summary(scene: &Value) -> Vec<Value> {
     summary.collect()
 }
 
-/// Returns a display, or `None` if this machine has none.
-fn screen() -> Option<VirtualScreen> {
-    let has_xdotool = Command::new("xdotool").arg("version").output().is_ok();
-    let screen = VirtualScreen::start().filter(|_| has_xdotool);
-    if screen.is_none() {
-        eprintln!("skipped: this machine has no Xvfb or no xdotool");
-    }
-    screen
-}
-
-#[test]
-fn people_draw_change_and_delete_shapes_with_mouse_and_keyboard() {
-    let Some(screen) = screen() else { return };
+pub fn people_draw_change_and_delete_shapes_with_mouse_and_keyboard() {
+    let screen = VirtualScreen::start();
     let lab = Lab::new();
     let ada = Person::sit_down(&screen, &lab, None);
     let other = lab.whiteboard("other", &[&ada.window.invitation()]);
@@ -72,15 +61,14 @@ fn people_draw_change_and_delete_shapes_with_mouse_and_keyboard() {
 }
 
 /// `tests/browser/tools.test.mjs` does the same on a page.
-#[test]
-fn a_tour_of_all_tools_leaves_the_expected_drawing() {
-    let Some(screen) = screen() else { return };
+pub fn a_tour_of_all_tools_leaves_the_expected_drawing() {
+    let screen = VirtualScreen::start();
     let lab = Lab::new();
     let tour: Value = serde_json::from_str(include_str!("../../support/tour.json")).unwrap();
     let ada = Person::sit_down(&screen, &lab, None);
     let (mut digest, mut elements) = (String::new(), Vec::new());
     for step in tour["steps"].as_array().unwrap() {
-        println!("Ada {}", step["what"].as_str().unwrap());
+        let _step = OnFailure(format!("Ada {}", step["what"].as_str().unwrap()));
         let actions = step["do"].as_array().unwrap().iter().map(|action| action.as_str().unwrap());
         actions.for_each(|action| ada.follow(action));
         if let Some(counts) = step["elements"].as_object() {
@@ -110,9 +98,8 @@ fn a_tour_of_all_tools_leaves_the_expected_drawing() {
     assert!(drawing == tour["drawing"], "the tour has left {drawing}");
 }
 
-#[test]
-fn a_window_opens_a_file_exports_it_and_closes() {
-    let Some(screen) = screen() else { return };
+pub fn a_window_opens_a_file_exports_it_and_closes() {
+    let screen = VirtualScreen::start();
     let lab = Lab::new();
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/support/diagram.excalidraw");
     let [data, saved] = ["window", "saved.excalidraw"].map(|name| lab.path(name).display().to_string());
@@ -138,9 +125,8 @@ fn move_a_box_of_a_diagram(ada: &Person) {
     ada.sees(&[]);
 }
 
-#[test]
-fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
-    let Some(screen) = screen() else { return };
+pub fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
+    let screen = VirtualScreen::start();
     let lab = Lab::new();
     let (drawing, dialog) = (lab.path("drawing.excalidraw"), lab.path("programs/zenity"));
     let ellipse = r##"{"type":"ellipse","x":300,"y":500,"width":90,"height":60,"strokeColor":"#e03131"}"##;
@@ -194,11 +180,10 @@ fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
     ada.sees_ink("a long notice about what the board can't show", 300..400, 712);
 }
 
-#[test]
-fn people_write_with_dead_keys_an_input_method_and_the_clipboard() {
-    let Some(screen) = screen() else { return };
+pub fn people_write_with_dead_keys_an_input_method_and_the_clipboard() {
+    let screen = VirtualScreen::start();
     let lab = Lab::new();
-    let Some(korean) = InputMethod::start(&screen, &lab) else { return eprintln!("skipped: this machine has no uim") };
+    let korean = InputMethod::start(&screen, &lab);
     let data = lab.path("window");
     let arguments = ["--data", data.to_str().unwrap(), "--listen", "127.0.0.1:0"];
     let ada = Person::start_in(&korean.environment(), &screen, &lab, &arguments);
@@ -223,9 +208,8 @@ fn people_write_with_dead_keys_an_input_method_and_the_clipboard() {
 }
 
 /// `tests/browser/visitors.test.mjs` tells a similar story on a phone.
-#[test]
-fn a_guest_sees_a_distant_drawing_goes_on_alone_and_finds_the_board_again() {
-    let Some(screen) = screen() else { return };
+pub fn a_guest_sees_a_distant_drawing_goes_on_alone_and_finds_the_board_again() {
+    let screen = VirtualScreen::start();
     let lab = Lab::new();
     let file = lab.path("distant.excalidraw");
     let shape = r##"{"type":"ellipse","x":9000,"y":9000,"width":90,"height":90,"backgroundColor":"#ff0000"}"##;
@@ -268,9 +252,8 @@ fn drop_picture(screen: &VirtualScreen, lab: &Lab, person: &Person) {
     person.follow("click 640 400");
 }
 
-#[test]
-fn a_picture_stays_in_sight_while_a_copy_is_dragged_out_of_it() {
-    let Some(screen) = screen() else { return };
+pub fn a_picture_stays_in_sight_while_a_copy_is_dragged_out_of_it() {
+    let screen = VirtualScreen::start();
     let lab = Lab::new();
     let ada = Person::sit_down(&screen, &lab, None);
     drop_picture(&screen, &lab, &ada);
@@ -285,9 +268,8 @@ fn a_picture_stays_in_sight_while_a_copy_is_dragged_out_of_it() {
     ada.sees_pixel("no more copy", (640, 600), [255; 3]);
 }
 
-#[test]
-fn a_picture_and_a_half_written_text_outlast_a_window_that_is_closed_while_the_others_are_away() {
-    let Some(screen) = screen() else { return };
+pub fn a_picture_and_a_half_written_text_outlast_a_window_that_is_closed_while_the_others_are_away() {
+    let screen = VirtualScreen::start();
     let lab = Lab::new();
     let bob = lab.open("bob");
     let ada = Person::start(&screen, &lab, &["--name", "Ada", &bob.invitation()]);
@@ -309,9 +291,8 @@ fn a_picture_and_a_half_written_text_outlast_a_window_that_is_closed_while_the_o
     bob.wait("the picture and the text", |status| status.elements.len() == 3 && status.blobs.held == 1);
 }
 
-#[test]
-fn a_frame_moves_with_what_is_inside_it() {
-    let Some(screen) = screen() else { return };
+pub fn a_frame_moves_with_what_is_inside_it() {
+    let screen = VirtualScreen::start();
     let lab = Lab::new();
     let ada = Person::sit_down(&screen, &lab, None);
     ada.press("r");
@@ -353,9 +334,8 @@ fn a_frame_moves_with_what_is_inside_it() {
     ada.sees(&[("frame", 1), ("rectangle", 1)]);
 }
 
-#[test]
-fn a_window_that_hangs_carries_out_everything_in_order_afterwards() {
-    let Some(screen) = screen() else { return };
+pub fn a_window_that_hangs_carries_out_everything_in_order_afterwards() {
+    let screen = VirtualScreen::start();
     let lab = Lab::new();
     let ada = Person::sit_down(&screen, &lab, None);
     ada.sees_pixel("the toolbar", (685, 39), [227, 226, 254]);
@@ -382,9 +362,8 @@ fn a_window_that_hangs_carries_out_everything_in_order_afterwards() {
     assert_eq!(drawing["elements"][3]["text"], "red");
 }
 
-#[test]
-fn a_copied_picture_can_be_pasted_and_people_who_only_look_around_change_nothing() {
-    let Some(screen) = screen() else { return };
+pub fn a_copied_picture_can_be_pasted_and_people_who_only_look_around_change_nothing() {
+    let screen = VirtualScreen::start();
     let lab = Lab::new();
     let ada = Person::sit_down(&screen, &lab, None);
     ada.press("r");
@@ -411,9 +390,8 @@ fn a_copied_picture_can_be_pasted_and_people_who_only_look_around_change_nothing
     assert_ne!(drawn, pasted);
 }
 
-#[test]
-fn a_shape_that_somebody_deletes_during_a_drag_stays_deleted_and_can_return() {
-    let (Some(screen), Some(other)) = (screen(), screen()) else { return };
+pub fn a_shape_that_somebody_deletes_during_a_drag_stays_deleted_and_can_return() {
+    let (screen, other) = (VirtualScreen::start(), VirtualScreen::start());
     let lab = Lab::new();
     let ada = Person::sit_down(&screen, &lab, None);
     let bob = Person::sit_down(&other, &lab, Some(&ada));

@@ -107,12 +107,8 @@ fn picture(path: &Path) -> Pixmap {
     Pixmap::load_png(path).unwrap()
 }
 
-#[test]
-fn three_windows_show_the_same_strokes() {
-    let Some(screen) = VirtualScreen::start() else {
-        eprintln!("skipped: this machine has no Xvfb");
-        return;
-    };
+pub fn three_windows_show_the_same_strokes() {
+    let screen = VirtualScreen::start();
     let (lab, strokes) = (Lab::new(), drawing());
     let file = StrokeFile::write(lab.path("strokes.json"), &strokes);
     let host = lab.whiteboard("host", &["--listen", "127.0.0.1:0", "--draw", file.as_ref()]);
@@ -144,11 +140,11 @@ fn three_windows_show_the_same_strokes() {
     assert!(difference(&drawn, &blank) > 0.05, "the drawing covers too little of the window");
     for picture in &pictures {
         let (others, skia) = (difference(picture, &pictures[0]), difference(picture, &drawn));
-        eprintln!(
+        assert!(
+            others <= 0.01 && skia <= 0.01,
             "differs from the first window by {:.3} %, from the strokes by {:.3} %",
             others * 100.0,
             skia * 100.0
         );
-        assert!(others <= 0.01 && skia <= 0.01);
     }
 }

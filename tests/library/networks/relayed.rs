@@ -50,9 +50,8 @@ fn is_opened(event: &LinkEvent) -> bool {
     matches!(event, LinkEvent::Opened { plane: Plane::Consensus, .. })
 }
 
-#[test]
-fn a_link_through_a_relay_is_reported_as_relayed() {
-    let Some(relay) = Relay::start() else { return };
+pub fn a_link_through_a_relay_is_reported_as_relayed() {
+    let relay = Relay::start().unwrap();
     let server = IceServer::relay(relay.url(), crate::relay::USERNAME, crate::relay::CREDENTIAL);
     let events = connect(|config| config.with_ice_servers([&server]).unwrap().through_relays_alone());
     for events in events {
@@ -62,8 +61,7 @@ fn a_link_through_a_relay_is_reported_as_relayed() {
     }
 }
 
-#[test]
-fn a_direct_link_is_reported_as_direct() {
+pub fn a_direct_link_is_reported_as_direct() {
     let events = connect(MatchboxConfig::without_ice_servers);
     let relayed = |event: &LinkEvent| matches!(event, LinkEvent::Relayed { relayed: true, .. });
     assert!(!events.iter().flatten().any(relayed), "{events:?}");
