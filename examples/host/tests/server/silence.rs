@@ -1,13 +1,9 @@
 //! Clients that hold connections open: silent ones, and those that open too many.
 //!
 //! Some tests run in tokio's virtual time, which skips to the next timeout.
-#![allow(missing_docs)]
-#![allow(clippy::unwrap_used)]
 
-mod support;
-
+use crate::support::{Peer, certificate, folder, get, get_with, host};
 use std::net::SocketAddr;
-use support::{Peer, certificate, folder, get, get_with, host};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,

@@ -1,13 +1,9 @@
 //! The settings for pages, health, metrics, and TLS.
-#![allow(missing_docs)]
-#![allow(clippy::unwrap_used)]
 
-mod support;
-
+use crate::support::{Peer, certificate, folder, get, host, start};
 use bevy_quorum_host::ice::credential;
 use serde_json::json;
 use std::time::{SystemTime, UNIX_EPOCH};
-use support::{Peer, certificate, folder, get, host, start};
 
 #[tokio::test]
 async fn by_default_pages_use_the_host_that_they_come_from() {
@@ -108,7 +104,7 @@ async fn accepts_certificate(host: &bevy_quorum_host::Host, certificate: &rcgen:
     let stream = tokio::net::TcpStream::connect(host.address()).await.unwrap();
     let name = "localhost".try_into().unwrap();
     match TlsConnector::from(Arc::new(config)).connect(name, stream).await {
-        Ok(stream) => support::request(stream, "/config.json", "").await.status == 200,
+        Ok(stream) => crate::support::request(stream, "/config.json", "").await.status == 200,
         Err(_) => false,
     }
 }

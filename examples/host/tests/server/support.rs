@@ -1,9 +1,5 @@
 //! Test hosts, and simple HTTP and WebSocket clients.
 
-// Each test file uses only part of this module.
-#![allow(dead_code, missing_docs)]
-#![allow(clippy::unwrap_used)]
-
 use bevy_quorum_host::{Args, Failure, Host, Settings};
 use futures::{SinkExt, StreamExt};
 use matchbox_protocol::{JsonPeerEvent, JsonPeerRequest, PeerId};

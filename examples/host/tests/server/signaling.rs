@@ -1,12 +1,8 @@
 //! The host's signaling server: its settings, metrics and shutdown. `tests/library/signaling` tests the server
 //! itself.
-#![allow(missing_docs)]
-#![allow(clippy::unwrap_used)]
 
-mod support;
-
+use crate::support::{Peer, get, host};
 use matchbox_protocol::PeerEvent::{NewPeer, PeerLeft, Signal};
-use support::{Peer, get, host};
 
 const ADDRESS_FULL: &str = "too many connections from your address";
 

@@ -1,10 +1,6 @@
 //! Web pages and their headers.
-#![allow(missing_docs)]
-#![allow(clippy::unwrap_used)]
 
-mod support;
-
-use support::{folder, get, get_with, host, start};
+use crate::support::{folder, get, get_with, host, start};
 
 const HASHED: &str = "board_bg-0123456789abcdef.wasm";
 

@@ -1,0 +1,9 @@
+//! The host's settings and its HTTP and signaling servers. `../keep/` tests kept rooms.
+#![allow(clippy::unwrap_used)]
+
+mod support;
+
+mod endpoints;
+mod pages;
+mod signaling;
+mod silence;
