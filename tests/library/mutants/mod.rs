@@ -10,6 +10,10 @@ use crate::simulation::hunt;
 use bevy_quorum::raft::Mutant;
 use std::{
     panic::{set_hook, take_hook},
+    sync::{
+        Once,
+        atomic::{AtomicUsize, Ordering},
+    },
     thread,
 };
 use table::{Killer, Story, killer};
@@ -17,14 +21,32 @@ use table::{Killer, Story, killer};
 /// The maximum number of worlds it may take to detect a mistake. Most take one or two.
 const WORLDS_MAX: u64 = 40;
 
-/// Hides panics in unnamed threads, where mistakes fail on purpose.
-fn hide_expected_panics() {
-    let print = take_hook();
-    set_hook(Box::new(move |panic| {
-        if thread::current().name().is_some() {
-            print(panic);
-        }
-    }));
+/// The number of tests that currently expect panics.
+static EXPECTING: AtomicUsize = AtomicUsize::new(0);
+
+/// Hides panics in unnamed threads, where mistakes fail on purpose. Later tests print theirs again once it is dropped.
+struct ExpectedPanics;
+
+impl ExpectedPanics {
+    fn hide() -> Self {
+        static HOOK: Once = Once::new();
+        HOOK.call_once(|| {
+            let print = take_hook();
+            set_hook(Box::new(move |panic| {
+                if thread::current().name().is_some() || EXPECTING.load(Ordering::Relaxed) == 0 {
+                    print(panic);
+                }
+            }));
+        });
+        EXPECTING.fetch_add(1, Ordering::Relaxed);
+        Self
+    }
+}
+
+impl Drop for ExpectedPanics {
+    fn drop(&mut self) {
+        EXPECTING.fetch_sub(1, Ordering::Relaxed);
+    }
 }
 
 /// Returns whether a story ends as it should.
@@ -42,7 +64,7 @@ fn detected_by(mutant: Mutant) -> Option<String> {
 
 #[test]
 fn every_mistake_is_detected() {
-    hide_expected_panics();
+    let _hidden = ExpectedPanics::hide();
     let mut undetected = Vec::new();
     for mutant in Mutant::ALL {
         match detected_by(*mutant) {
@@ -55,7 +77,7 @@ fn every_mistake_is_detected() {
 
 #[test]
 fn every_story_ends_well_without_its_mistake() {
-    hide_expected_panics();
+    let _hidden = ExpectedPanics::hide();
     for mutant in Mutant::ALL {
         if let Killer::Story(name, story) = killer(*mutant) {
             assert!(ends_well(story, None), "{name}");
