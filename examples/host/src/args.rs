@@ -2,7 +2,7 @@
 
 use crate::{Failure, failure::one_line};
 use clap::Parser;
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 use std::{
     net::SocketAddr,
     path::{Path, PathBuf},
@@ -59,9 +59,11 @@ pub struct Args {
     pub turn_password_file: Option<PathBuf>,
     /// A file with invitations of rooms to keep, one per line. They must allow editing. The environment variable
     /// QUORUM_KEEP can contain invitations too.
+    // Release 49ecc69 took the invitations themselves, any number of them. That still works.
     #[arg(long, value_name = "FILE")]
-    pub keep: Option<PathBuf>,
-    /// The value of QUORUM_KEEP. Invitations aren't arguments, because every user of a machine can read those.
+    #[serde(deserialize_with = "one_or_many")]
+    pub keep: Vec<PathBuf>,
+    /// The value of QUORUM_KEEP. Invitations shouldn't be arguments, because every user of a machine can read those.
     #[arg(skip)]
     #[serde(skip)]
     pub keep_variable: String,
@@ -127,7 +129,7 @@ impl Args {
             turn_lifetime_seconds: self.turn_lifetime_seconds.or(other.turn_lifetime_seconds),
             turn_username: self.turn_username.or(other.turn_username),
             turn_password_file: self.turn_password_file.or(other.turn_password_file),
-            keep: self.keep.or(other.keep),
+            keep: or_if_empty(self.keep, other.keep),
             keep_variable: self.keep_variable,
             data: self.data.or(other.data),
             connections: self.connections.or(other.connections),
@@ -142,8 +144,22 @@ impl Args {
     }
 }
 
-fn or_if_empty(first: Vec<String>, second: Vec<String>) -> Vec<String> {
+fn or_if_empty<T>(first: Vec<T>, second: Vec<T>) -> Vec<T> {
     if first.is_empty() { second } else { first }
+}
+
+fn one_or_many<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<PathBuf>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged, expecting = "expected the name of a file")]
+    enum Paths {
+        One(PathBuf),
+        Many(Vec<PathBuf>),
+    }
+
+    Ok(match Paths::deserialize(deserializer)? {
+        Paths::One(path) => vec![path],
+        Paths::Many(paths) => paths,
+    })
 }
 
 #[cfg(test)]
@@ -164,7 +180,7 @@ mod tests {
         let flags = Args::parse_from(["host", "--listen", "127.0.0.1:2", "--tls", "c.pem", "k.pem"]);
         let both = flags.or(file);
         assert_eq!(both.listen, Some(([127, 0, 0, 1], 2).into()));
-        assert_eq!((both.rooms, both.behind_proxy, both.keep), (Some(7), Some(true), Some("links".into())));
+        assert_eq!((both.rooms, both.behind_proxy, both.keep), (Some(7), Some(true), vec!["links".into()]));
         assert_eq!(both.tls, Some(vec!["c.pem".into(), "k.pem".into()]));
     }
 

@@ -4,7 +4,11 @@ use crate::{
     Args, Failure,
     ice::{Ice, Turn},
 };
-use bevy_quorum::{raft::Permission, signaling::Limits, wire::Invitation};
+use bevy_quorum::{
+    raft::Permission,
+    signaling::Limits,
+    wire::{Invitation, InvitationError},
+};
 use std::{
     net::{Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
@@ -136,11 +140,27 @@ fn read_secret(path: &Path) -> Result<String, Failure> {
     if secret.is_empty() { Err(failure("it is empty".into())) } else { Ok(secret.to_owned()) }
 }
 
-/// Returns the links in the file and in the environment variable, one per line. Errors don't show the file's name,
-/// because it may be a link by mistake.
+/// Returns the links in the files and in the environment variable, one per line.
 fn links(args: &Args) -> Result<String, Failure> {
-    let file = args.keep.as_ref().map_or(Ok(String::new()), std::fs::read_to_string);
-    Ok([file.map_err(|error| Failure::KeepFile { error })?, args.keep_variable.clone()].join("\n"))
+    let mut links = args.keep.iter().map(|path| links_in(path)).collect::<Result<Vec<_>, _>>()?;
+    links.push(args.keep_variable.clone());
+    Ok(links.join(
+        "
+",
+    ))
+}
+
+/// Reads a file with links, or returns the link that stands in place of a file's name. Errors don't show the name,
+/// because it may be a damaged link.
+fn links_in(path: &Path) -> Result<String, Failure> {
+    std::fs::read_to_string(path).or_else(|error| match path.to_string_lossy().parse::<Invitation>() {
+        Err(InvitationError::NotAnInvitation) => Err(Failure::KeepFile { error }),
+        invitation => {
+            let link = invitation?.to_string();
+            tracing::warn!("other users of this machine may see the link in --keep; move it to a file and name that");
+            Ok(link)
+        }
+    })
 }
 
 fn rooms(links: &str, data: &Path) -> Result<Vec<RoomToKeep>, Failure> {
@@ -213,10 +233,13 @@ mod tests {
     }
 
     #[test]
-    fn a_link_among_the_arguments_is_refused_and_not_repeated() {
+    fn a_damaged_link_among_the_arguments_is_refused_and_not_repeated() {
         let link = link(Permission::Editor);
-        let error = error(|args| args.keep = Some(link.clone().into()));
-        assert!(error.contains("--keep takes a file") && !error.contains(&link), "{error}");
+        let (_, secret) = link[..link.len() - 3].rsplit_once('.').unwrap();
+        for (damaged, advice) in [(&link[..link.len() - 3], "copy the whole link"), (secret, "--keep takes a file")] {
+            let error = error(|args| args.keep = vec![damaged.into()]);
+            assert!(error.contains(advice) && !error.contains(secret), "{error}");
+        }
     }
 
     #[test]
@@ -224,7 +247,7 @@ mod tests {
         let (one, two) = (link(Permission::Editor), link(Permission::Editor));
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(&file, format!("{one}\n")).unwrap();
-        let keep = Some(file.path().to_owned());
+        let keep = vec![file.path().to_owned()];
         let settings = Settings::from_args(Args { keep, keep_variable: two, ..Args::default() }).unwrap();
         assert_ne!(settings.keep[0].folder, settings.keep[1].folder);
         assert!(error(|args| args.keep_variable = format!("{one}\n{one}")).contains("two of the links"));
