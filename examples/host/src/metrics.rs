@@ -101,6 +101,25 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_released_reasons_keep_their_labels() {
+        for (refusal, label) in [
+            (Refusal::Origin, "Origin"),
+            (Refusal::RoomName, "Name"),
+            (Refusal::ServerFull, "Connections"),
+            (Refusal::AddressFull, "Address"),
+            (Refusal::RoomFull, "Seats"),
+            (Refusal::TooManyRooms, "Rooms"),
+            (Refusal::SignalTooLarge, "Size"),
+            (Refusal::TooManySignals, "Rate"),
+            (Refusal::Malformed, "Nonsense"),
+            (Refusal::SlowReader, "Slow"),
+            (Refusal::Idle, "Idle"),
+        ] {
+            assert_eq!(reason(refusal), label);
+        }
+    }
+
+    #[test]
     fn each_metric_has_its_name_and_value() {
         let refusals = [(Refusal::TooManySignals, 7)].into();
         let text = text(&Statistics { rooms: 3, connections: 5, signals: 1, refusals }, &[]).unwrap();

@@ -5,5 +5,7 @@ mod support;
 
 mod endpoints;
 mod pages;
+mod released_program;
+mod released_settings;
 mod signaling;
 mod silence;

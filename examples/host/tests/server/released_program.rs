@@ -1,0 +1,123 @@
+//! The program keeps the routes, output and environment variables of the releases 49ecc69 and 13dc858.
+//!
+//! People's scripts, proxies and dashboards rely on these names. Add to them, but don't change them.
+
+use crate::support::{Peer, TIMEOUT, folder, get};
+use bevy_quorum::{raft::Permission, wire::Invitation};
+use serde_json::{Value, json};
+use std::{net::SocketAddr, process::Stdio, time::Duration};
+use tokio::{
+    io::{AsyncBufReadExt, BufReader, Lines},
+    process::{Child, ChildStdout, Command},
+    time::{sleep, timeout},
+};
+
+/// A running host. Dropping it kills the process.
+struct Program {
+    child: Child,
+    output: Lines<BufReader<ChildStdout>>,
+}
+
+impl Program {
+    fn start(flags: &[&str], variables: &[(&str, &str)]) -> Self {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_host"));
+        command.args(["--listen", "127.0.0.1:0"]).args(flags).envs(variables.iter().copied());
+        let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true).spawn().unwrap();
+        let output = BufReader::new(child.stdout.take().unwrap()).lines();
+        Self { child, output }
+    }
+
+    /// Reads the next line, which is `LABEL: http://ADDRESS/`.
+    async fn address(&mut self, label: &str) -> SocketAddr {
+        let line = timeout(TIMEOUT, self.output.next_line()).await.expect("timed out waiting for an address");
+        let line = line.unwrap().expect("the host prints its address");
+        let address = line.strip_prefix(&format!("{label}: http://")).and_then(|rest| rest.strip_suffix('/'));
+        address.unwrap_or_else(|| panic!("{line}")).parse().unwrap()
+    }
+}
+
+fn invitation() -> Invitation {
+    Invitation::new(["ws://127.0.0.1:9"], Permission::Editor).unwrap()
+}
+
+/// Waits until `/health` lists a kept room, and returns that.
+async fn kept_room(address: SocketAddr) -> Value {
+    let ask = async {
+        loop {
+            match get(address, "/health").await.json()["kept"][0].take() {
+                room if room["state"] == "joining" => return room,
+                _ => sleep(Duration::from_millis(20)).await,
+            }
+        }
+    };
+    timeout(TIMEOUT, ask).await.expect("timed out waiting for a kept room")
+}
+
+#[tokio::test]
+async fn help_and_version_have_short_forms() {
+    for (flag, part) in [("-h", "--listen"), ("--help", "--listen"), ("-V", "host 0."), ("--version", "host 0.")] {
+        let output = Command::new(env!("CARGO_BIN_EXE_host")).arg(flag).output().await.unwrap();
+        assert!(output.status.success() && String::from_utf8_lossy(&output.stdout).contains(part), "{flag}");
+    }
+}
+
+#[tokio::test]
+async fn the_public_address_has_all_routes() {
+    let pages = folder(&[("index.html", b"front"), ("chat/index.html", b"chat")]);
+    let flags = ["--pages", pages.path().to_str().unwrap(), "--stun", "stun:127.0.0.1:9"];
+    let mut host = Program::start(&flags, &[]);
+    let address = host.address("serving").await;
+    assert_eq!([get(address, "/").await.text(), get(address, "/chat/").await.text()], ["front", "chat"]);
+    let config = get(address, "/config.json").await.json();
+    assert_eq!((&config["rendezvous"], &config["ice_servers"][0]["urls"]), (&json!([]), &json!(["stun:127.0.0.1:9"])));
+
+    let _peers = [Peer::join(address, "room-c").await, Peer::join(address, "behind/a/proxy/room-b").await];
+    let health = get(address, "/health").await.json();
+    for (field, value) in [("status", json!("ok")), ("rooms", json!(2)), ("seats", json!(2)), ("kept", json!([]))] {
+        assert_eq!(health[field], value, "{field}");
+    }
+    let metrics = get(address, "/metrics").await.text();
+    for line in ["quorum_host_rooms 2\n", "quorum_host_seats 2\n", "quorum_host_signals_total 0\n"] {
+        assert!(metrics.contains(line), "{metrics}");
+    }
+}
+
+#[tokio::test]
+async fn the_admin_address_reports_refusals_and_the_room_in_quorum_keep() {
+    let (data, invitation) = (folder(&[]), invitation());
+    let flags = ["--admin", "127.0.0.1:0", "--seats-per-room", "1", "--data", data.path().to_str().unwrap()];
+    let mut host = Program::start(&flags, &[("QUORUM_KEEP", &invitation.to_string())]);
+    let (address, admin) = (host.address("serving").await, host.address("admin").await);
+    let (room, name) = (kept_room(admin).await, invitation.cluster.to_string());
+    assert_eq!((&room["name"], &room["leads"]), (&json!(name), &json!(false)));
+    for field in ["voters", "commit", "snapshot", "log_bytes", "downloads"] {
+        assert!(room[field].is_u64(), "{field}: {room}");
+    }
+
+    let _seated = Peer::join(address, "room-c").await;
+    assert!(Peer::try_join(address, "room-c", "").await.is_err());
+    let metrics = get(admin, "/metrics").await.text();
+    for line in [
+        "quorum_host_refused_total{reason=\"Seats\"} 1\n".to_owned(),
+        format!("quorum_host_kept_room{{room=\"{name}\",role=\"waiting\"}} 1\n"),
+        format!("quorum_host_kept_room_commit{{room=\"{name}\"}} 0\n"),
+        format!("quorum_host_kept_room_log_bytes{{room=\"{name}\"}} 0\n"),
+    ] {
+        assert!(metrics.contains(&line), "{line}{metrics}");
+    }
+}
+
+#[tokio::test]
+async fn a_link_in_keep_is_kept_with_a_warning_that_rust_log_can_hide() {
+    for (level, warns) in [("warn", true), ("off", false)] {
+        let (data, invitation) = (folder(&[]), invitation());
+        let link = invitation.to_string();
+        let flags = ["--keep", &link, "--data", data.path().to_str().unwrap()];
+        let mut host = Program::start(&flags, &[("RUST_LOG", level)]);
+        assert_eq!(kept_room(host.address("serving").await).await["name"], invitation.cluster.to_string());
+        host.child.start_kill().unwrap();
+        let log = String::from_utf8(host.child.wait_with_output().await.unwrap().stderr).unwrap();
+        assert_eq!(log.contains("may see the link in --keep"), warns, "{log}");
+        assert!(!log.contains(&link), "{log}");
+    }
+}

@@ -1,0 +1,151 @@
+//! The flags and config keys of the releases 49ecc69 and 13dc858 keep their meaning.
+//!
+//! People's scripts and config files contain these lines. Add to them, but don't change them.
+
+use crate::support::folder;
+use bevy_quorum::{raft::Permission, wire::Invitation};
+use bevy_quorum_host::{Args, Settings, ice::Turn};
+use clap::Parser;
+use std::{fs, path::Path, time::Duration};
+
+/// Reads the same settings from flags and from a config file. In both, `DIR` stands for a folder with these files.
+fn read(flags: &str, config: &str, files: &[(&str, &[u8])]) -> [Settings; 2] {
+    let folder = folder(files);
+    let dir = folder.path().to_str().unwrap();
+    fs::write(folder.path().join("host.toml"), config.replace("DIR/", &format!("{dir}/"))).unwrap();
+    [flags, "--config DIR/host.toml"].map(|line| {
+        let words = line.split_whitespace().map(|word| word.replace("DIR/", &format!("{dir}/")));
+        let args = Args::try_parse_from(["host".to_owned()].into_iter().chain(words));
+        Settings::from_args(args.unwrap_or_else(|error| panic!("{error}"))).unwrap()
+    })
+}
+
+fn invitations() -> [Invitation; 2] {
+    [(); 2].map(|()| Invitation::new(["ws://127.0.0.1:9"], Permission::Editor).unwrap())
+}
+
+fn assert_keeps(settings: &Settings, invitations: &[Invitation], data: &str) {
+    let kept: Vec<_> = settings.keep.iter().map(|room| (room.invitation.to_string(), room.folder.clone())).collect();
+    let expected = invitations.iter().map(|it| (it.to_string(), Path::new(data).join(it.cluster.to_string())));
+    assert_eq!(kept, expected.collect::<Vec<_>>());
+}
+
+#[test]
+fn the_defaults_stay() {
+    for settings in read("", "", &[]) {
+        assert_eq!((settings.listen.to_string().as_str(), settings.behind_proxy), ("127.0.0.1:8080", false));
+        let limits = settings.limits;
+        assert_eq!((limits.connections, limits.connections_per_address, limits.connections_per_room), (50_000, 64, 64));
+        assert_eq!((limits.rooms, limits.signal_bytes, limits.signals_per_second), (20_000, 65_536, 50));
+        assert_eq!((limits.idle.as_secs(), settings.http_connections_per_address), (90, 256));
+    }
+}
+
+#[test]
+fn addresses_and_files_can_be_set() {
+    let flags = "--listen 0.0.0.0:1 --admin [::1]:2 --pages web --tls cert.pem key.pem \
+                 --rendezvous wss://a.example --rendezvous wss://b.example";
+    let config = r#"
+        listen = "0.0.0.0:1"
+        admin = "[::1]:2"
+        pages = "web"
+        tls = ["cert.pem", "key.pem"]
+        rendezvous = ["wss://a.example", "wss://b.example"]"#;
+    for settings in read(flags, config, &[]) {
+        assert_eq!([settings.listen, settings.admin.unwrap()].map(|it| it.to_string()), ["0.0.0.0:1", "[::1]:2"]);
+        assert_eq!(settings.pages, Some("web".into()));
+        assert_eq!(settings.tls, Some(("cert.pem".into(), "key.pem".into())));
+        assert_eq!(settings.rendezvous, ["wss://a.example", "wss://b.example"]);
+    }
+}
+
+#[test]
+fn behind_proxy_takes_an_optional_value() {
+    for (flag, value) in [("--behind-proxy", true), ("--behind-proxy true", true), ("--behind-proxy=false", false)] {
+        for settings in read(flag, &format!("behind_proxy = {value}"), &[]) {
+            assert_eq!(settings.behind_proxy, value, "{flag}");
+        }
+    }
+}
+
+#[test]
+fn the_limits_of_49ecc69_can_be_set() {
+    let flags = "--connections-per-address 1 --seats-per-room 2 --rooms 3 --signal-bytes 4 --signals-per-second 5 \
+                 --idle-seconds 6";
+    let config = "
+        connections_per_address = 1
+        seats_per_room = 2
+        rooms = 3
+        signal_bytes = 4
+        signals_per_second = 5
+        idle_seconds = 6";
+    for Settings { limits, .. } in read(flags, config, &[]) {
+        assert_eq!((limits.connections_per_address, limits.connections_per_room, limits.rooms), (1, 2, 3));
+        assert_eq!((limits.signal_bytes, limits.signals_per_second, limits.idle), (4, 5, Duration::from_secs(6)));
+    }
+}
+
+#[test]
+fn the_limits_and_origins_of_13dc858_can_be_set() {
+    let flags = "--connections 1 --http-connections-per-address 2 --origin https://a.example --origin http://b.example";
+    let config = r#"
+        connections = 1
+        http_connections_per_address = 2
+        origin = ["https://a.example", "http://b.example"]"#;
+    for settings in read(flags, config, &[]) {
+        assert_eq!((settings.limits.connections, settings.http_connections_per_address), (1, 2));
+        assert_eq!(settings.origins, ["https://a.example", "http://b.example"]);
+    }
+}
+
+#[test]
+fn turn_servers_can_share_a_secret() {
+    let flags = "--stun stun:a.example:3478 --stun stuns:b.example --turn turn:a.example:3478?transport=udp \
+                 --turn turns:b.example --turn-secret-file DIR/secret --turn-lifetime-seconds 7";
+    let config = r#"
+        stun = ["stun:a.example:3478", "stuns:b.example"]
+        turn = ["turn:a.example:3478?transport=udp", "turns:b.example"]
+        turn_secret_file = 'DIR/secret'
+        turn_lifetime_seconds = 7"#;
+    for Settings { ice, .. } in read(flags, config, &[("secret", b"north\n")]) {
+        assert_eq!(ice.stun, ["stun:a.example:3478", "stuns:b.example"]);
+        let Some(Turn::Shared { urls, secret, lifetime }) = ice.turn else { panic!("{ice:?}") };
+        assert_eq!(urls, ["turn:a.example:3478?transport=udp", "turns:b.example"]);
+        assert_eq!((secret.as_str(), lifetime), ("north", Duration::from_secs(7)));
+    }
+}
+
+#[test]
+fn turn_servers_can_have_a_permanent_user() {
+    let flags = "--turn turn:a.example --turn-username ada --turn-password-file DIR/password";
+    let config = r#"
+        turn = ["turn:a.example"]
+        turn_username = "ada"
+        turn_password_file = 'DIR/password'"#;
+    for Settings { ice, .. } in read(flags, config, &[("password", b"lovelace\n")]) {
+        let Some(Turn::Permanent { username, password, .. }) = ice.turn else { panic!("{ice:?}") };
+        assert_eq!([username, password], ["ada", "lovelace"]);
+    }
+}
+
+#[test]
+fn keep_takes_links_as_in_49ecc69() {
+    let invitations = invitations();
+    let [one, two] = &invitations;
+    for settings in read(&format!("--keep {one} --keep {two}"), &format!("keep = ['{one}', '{two}']"), &[]) {
+        assert_keeps(&settings, &invitations, "rooms");
+    }
+    for settings in read("", "keep = []", &[]) {
+        assert_keeps(&settings, &[], "rooms");
+    }
+}
+
+#[test]
+fn keep_takes_a_file_as_in_13dc858() {
+    let invitations = invitations();
+    let links = format!("{}\n{}\n", invitations[0], invitations[1]);
+    let config = "keep = 'DIR/links'\ndata = 'kept'";
+    for settings in read("--keep DIR/links --data kept", config, &[("links", links.as_bytes())]) {
+        assert_keeps(&settings, &invitations, "kept");
+    }
+}
