@@ -161,7 +161,26 @@ fn node_names(nodes: &[NodeId]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use bevy_quorum::raft::{LogIndex, Term};
+    use bevy_quorum::raft::{LogIndex, Role, Term};
+
+    #[test]
+    fn the_released_values_keep_their_names() {
+        use crate::board::{
+            Kind,
+            ShapeKind::{Arrow, Diamond, Ellipse, Frame, Line, Rectangle, Text},
+        };
+        use RendezvousState::{Blocked, Connected, Connecting, Full, Lost};
+
+        let roles = [Role::Waiting, Role::Follower, Role::Candidate, Role::Leader];
+        assert_eq!(roles.map(|role| role.to_string()), ["waiting", "follower", "candidate", "leader"]);
+        let states = [Connecting, Connected, Lost(default()), Full(default()), Blocked(default())];
+        assert_eq!(states.each_ref().map(rendezvous_name), ["connecting", "connected", "lost", "full", "blocked"]);
+        let permissions = [Permission::Viewer, Permission::Editor, Permission::Owner];
+        assert_eq!(permissions.map(permission_name), ["viewer", "editor", "owner"]);
+        let shapes = [Rectangle, Ellipse, Diamond, Line, Arrow, Text, Frame].map(|shape| Kind::Shape(shape).name());
+        assert_eq!(shapes, ["rectangle", "ellipse", "diamond", "line", "arrow", "text", "frame"]);
+        assert_eq!([Kind::Stroke, Kind::Picture].map(Kind::name), ["stroke", "picture"]);
+    }
 
     #[test]
     fn the_status_line_has_the_documented_fields_in_order() {

@@ -20,7 +20,7 @@ pub use input_method::InputMethod;
 pub use likeness::differences;
 pub use on_failure::OnFailure;
 pub use person::{Person, eventually};
-use program::program;
+pub use program::program;
 pub use rendezvous::Rendezvous;
 pub use strokes::{StrokeFile, strokes};
 pub use virtual_screen::VirtualScreen;

@@ -73,6 +73,8 @@ struct Output {
 struct Latest {
     invitation: Option<String>,
     status: Option<Status>,
+    /// The text of that status.
+    line: String,
     ended: bool,
 }
 
@@ -114,6 +116,11 @@ impl Whiteboard {
     /// Waits for a status that meets a condition. `what` describes the condition in the timeout message.
     pub fn wait(&self, what: &str, condition: impl Fn(&Status) -> bool) -> Status {
         self.wait_for(what, |latest| latest.status.clone().filter(&condition))
+    }
+
+    /// Does the same, but returns the status as it was printed.
+    pub fn wait_for_line(&self, what: &str, condition: impl Fn(&Status) -> bool) -> String {
+        self.wait_for(what, |latest| latest.status.as_ref().is_some_and(&condition).then(|| latest.line.clone()))
     }
 
     /// Returns the latest status.
@@ -211,7 +218,11 @@ impl Output {
             match line.strip_prefix("invite: ") {
                 Some(link) => latest.invitation = Some(link.to_owned()),
                 // The last line of a killed process may be incomplete.
-                None => latest.status = serde_json::from_str(&line).ok().or(latest.status.take()),
+                None => {
+                    if let Ok(status) = serde_json::from_str(&line) {
+                        (latest.status, latest.line) = (Some(status), line);
+                    }
+                }
             }
             self.changed.notify_all();
         }

@@ -7,3 +7,5 @@ mod support;
 
 mod command_line;
 mod processes;
+mod released_flags;
+mod released_status;

@@ -1,0 +1,97 @@
+//! The flags and environment variables of the releases 49ecc69 and 13dc858 keep working.
+//!
+//! People's scripts contain these lines. Add to them, but don't change them. `desktop/` tests what the flags for
+//! windows and relays do.
+
+use crate::support::{Lab, Whiteboard, program, run_and_fail};
+use bevy_quorum::wire::Invitation;
+use image::RgbImage;
+use std::{fs, process::Command};
+
+/// Together, these have every flag of 49ecc69 and every form of its value.
+const LINES_OF_49ECC69: &[&str] = &[
+    "http://127.0.0.1:9/#link --name Ada --data board --headless --status-json",
+    "--name=Ada --data=board --continue-as-new newer",
+    "--listen 0.0.0.0:3536 --signal ws://127.0.0.1:9 --signal wss://localhost/board/",
+    "--listen [::1]:0",
+    "--ice-server stun:127.0.0.1:9 --ice-server turn:127.0.0.1:9 --ice-username ada --ice-credential x --relay-only",
+    "--screenshot window.png --after 20 --board-only",
+    "--screenshot window.png --after 1.5",
+];
+
+/// What 13dc858 added.
+const LINES_OF_13DC858: &[&str] = &[
+    "--open drawing.excalidraw --paste one.png --paste two.jpg",
+    "--export board.excalidraw",
+    "--export board.png --headless",
+    "--export BOARD.SVG",
+    "--measure --board-only",
+];
+
+/// The program reads the file of `--draw` right after its arguments, so a missing one ends it before it acts on them.
+#[test]
+fn every_released_command_line_is_accepted() {
+    for line in [LINES_OF_49ECC69, LINES_OF_13DC858].concat() {
+        let arguments: Vec<&str> = line.split(' ').chain(["--draw", "missing-strokes.json"]).collect();
+        let (code, text) = run_and_fail(&arguments);
+        assert!(code == Some(1) && text.contains("missing-strokes.json"), "`{line}` ends with {code:?}: {text}");
+    }
+}
+
+#[test]
+fn help_and_version_have_short_forms() {
+    let version = "whiteboard 0.";
+    for (flag, part) in [("-h", "--headless"), ("--help", "--headless"), ("-V", version), ("--version", version)] {
+        let output = Command::new(program("whiteboard")).arg(flag).output().unwrap();
+        assert!(output.status.success() && String::from_utf8_lossy(&output.stdout).contains(part), "{flag}");
+    }
+}
+
+#[test]
+fn a_script_for_49ecc69_draws_shares_and_continues_a_board() {
+    let lab = Lab::new();
+    let [strokes, newer] = ["strokes.json", "newer"].map(|name| lab.path(name).display().to_string());
+    let plain = r##"{"color":"#1971c2","width":2,"points":[[0,0],[10.5,-20]]}"##;
+    let pressed = r##"{"color":"#E03131","width":2.5,"points":[[0,0],[9,9]],"pressures":[0,1]}"##;
+    fs::write(&strokes, format!("[{plain},{pressed}]")).unwrap();
+    let ada = lab.whiteboard("ada", &["--signal", lab.url(), "--listen", "127.0.0.1:0", "--draw", &strokes]);
+    let link = ada.invitation();
+    assert_eq!(link.parse::<Invitation>().unwrap().rendezvous().len(), 2);
+    let bob = lab.whiteboard("bob", &[&link, "--name", "Bob"]);
+    bob.wait("Ada's strokes", |status| status.strokes == 2);
+    assert_eq!(bob.leave().0, Some(0));
+    ada.kill();
+    let continued = lab.whiteboard("ada", &["--continue-as-new", &newer]);
+    continued.wait("a board of its own", |status| status.leads() && status.strokes == 2 && status.voters.len() == 1);
+    assert_ne!(continued.invitation(), link);
+}
+
+#[test]
+fn a_script_for_13dc858_adds_files_and_exports_them() {
+    let lab = Lab::new();
+    let [picture, drawing] = ["red.png", "box.excalidraw"].map(|name| lab.path(name).display().to_string());
+    RgbImage::from_pixel(8, 8, [255, 0, 0].into()).save(&picture).unwrap();
+    let shape = r#"{"type":"rectangle","x":0,"y":0,"width":90,"height":60}"#;
+    fs::write(&drawing, format!(r#"{{"type":"excalidraw","elements":[{shape}]}}"#)).unwrap();
+    let board = lab.whiteboard("board", &["--listen", "127.0.0.1:0", "--open", &drawing, "--paste", &picture]);
+    board.wait("both elements", |status| status.elements.keys().eq(["picture", "rectangle"]) && status.pending == 0);
+    assert_eq!(board.leave().0, Some(0));
+    for (name, part) in [("board.excalidraw", "\"rectangle\""), ("board.png", "PNG"), ("board.svg", "<svg")] {
+        let file = lab.path(name);
+        let (code, errors) = lab.whiteboard("board", &["--export", file.to_str().unwrap()]).end();
+        assert_eq!(code, Some(0), "{errors}");
+        assert!(String::from_utf8_lossy(&fs::read(file).unwrap()).contains(part), "{name}");
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn without_data_the_board_is_in_the_users_data_folder() {
+    let lab = Lab::new();
+    let [home, data] = ["home", "data"].map(|name| lab.path(name).display().to_string());
+    for (xdg_data_home, folder) in [("", "home/.local/share"), (data.as_str(), "data")] {
+        let variables = [("HOME", home.as_str()), ("XDG_DATA_HOME", xdg_data_home)];
+        Whiteboard::start_in(variables, &["--headless", "--listen", "127.0.0.1:0"]).invitation();
+        assert!(lab.path(folder).join("bevy_quorumwhiteboard/mine/room.redb").is_file(), "{folder}");
+    }
+}

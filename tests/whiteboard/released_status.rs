@@ -1,0 +1,51 @@
+//! `--status-json` keeps the fields of the releases 49ecc69 and 13dc858, with their order and their types.
+//!
+//! People's scripts read them. Add fields at the end, but don't change these.
+
+use crate::support::{Lab, StrokeFile, strokes};
+use serde_json::{Value, json};
+
+const FIELDS_OF_49ECC69: &str =
+    "node role leader term commit applied voters learners peers pending strokes digest relayed rendezvous";
+const FIELDS_OF_13DC858: &str = "permission blobs elements";
+
+fn is_hexadecimal(value: &Value) -> bool {
+    value.as_str().is_some_and(|text| !text.is_empty() && text.chars().all(|digit| digit.is_ascii_hexdigit()))
+}
+
+#[test]
+fn the_status_has_the_released_fields() {
+    let lab = Lab::new();
+    let file = StrokeFile::write(lab.path("strokes.json"), &strokes(0, 3));
+    let ada = lab.whiteboard("ada", &["--signal", lab.url(), "--draw", file.as_ref()]);
+    let bob = lab.whiteboard("bob", &[&ada.invitation()]);
+    let line = bob.wait_for_line("a follower with the strokes", |status| {
+        let counts = (status.strokes, status.pending, status.voters.len(), status.peers.len());
+        counts == (3, 0, 2, 1) && status.role == "follower" && status.rendezvous == "connected"
+    });
+
+    let fields = FIELDS_OF_49ECC69.split(' ').chain(FIELDS_OF_13DC858.split(' '));
+    let position = |field| line.find(&format!("\"{field}\":")).unwrap_or_else(|| panic!("no {field} in {line}"));
+    assert!(fields.map(position).is_sorted(), "{line}");
+
+    let status: Value = serde_json::from_str(&line).unwrap();
+    assert!(["node", "leader", "digest"].iter().all(|field| is_hexadecimal(&status[field])), "{line}");
+    assert!(["term", "commit", "applied"].iter().all(|field| status[field].as_u64() > Some(0)), "{line}");
+    let voters = status["voters"].as_array().unwrap();
+    assert!(voters.contains(&status["node"]) && voters.contains(&status["leader"]), "{line}");
+    for (field, value) in [
+        ("/role", json!("follower")),
+        ("/learners", json!([])),
+        ("/peers", json!([status["leader"]])),
+        ("/pending", json!(0)),
+        ("/strokes", json!(3)),
+        ("/relayed", json!([])),
+        ("/rendezvous", json!("connected")),
+        ("/permission", json!("editor")),
+        ("/blobs/held", json!(0)),
+        ("/blobs/wanted", json!(0)),
+        ("/elements", json!({ "stroke": 3 })),
+    ] {
+        assert_eq!(status.pointer(field), Some(&value), "{field} in {line}");
+    }
+}
