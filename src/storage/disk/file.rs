@@ -62,7 +62,12 @@ fn fill(path: &Path, identity: &Identity, founding: &Durable) -> Result<(), Erro
     Writer(OpenTables::open(&transaction)?).create(identity, founding)?;
     transaction.commit()?;
     drop(database);
-    Ok(File::open(path)?.sync_all()?)
+    Ok(open_for_sync(path)?.sync_all()?)
+}
+
+/// Windows flushes a file only through a handle that may write to it.
+fn open_for_sync(path: &Path) -> io::Result<File> {
+    File::options().write(true).open(path)
 }
 
 fn remove_if_exists(path: &Path) -> io::Result<()> {
@@ -72,7 +77,23 @@ fn remove_if_exists(path: &Path) -> io::Result<()> {
     }
 }
 
-/// Makes the file's name durable, on systems that support fsync for folders.
+/// Makes the file's name durable, on systems that support fsync for folders. On Windows, `File::open` refuses them.
 fn sync_folder(dir: &Path) -> io::Result<()> {
     if cfg!(unix) { File::open(dir)?.sync_all() } else { Ok(()) }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use std::io::Write;
+
+    /// Unix also flushes through read-only handles, so no other test notices there. On Windows, no store could be created.
+    #[test]
+    fn a_file_is_synced_through_a_handle_that_may_write() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&file, "a store").unwrap();
+        open_for_sync(file.path()).unwrap().write_all(b"A").unwrap();
+        assert_eq!(fs::read(&file).unwrap(), b"A store");
+    }
 }
