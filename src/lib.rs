@@ -204,6 +204,7 @@
 //! 9. [`raft`]: the consensus algorithm, as a pure state machine.
 
 pub mod blobs;
+mod lifecycle;
 pub mod link;
 mod mutex;
 #[cfg(feature = "playtest")]

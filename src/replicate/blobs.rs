@@ -3,6 +3,7 @@
 use super::{Room, SharedIn};
 use crate::{
     blobs::{BlobId, BlobKey, BlobProblem, BlobProgress, Content},
+    lifecycle::{OnDiscard, OnInsert},
     room::{BlobReply, BlobRequest, Request},
     state::{self, Blob},
     wire::BLOB_BYTES_MAX,
@@ -136,7 +137,7 @@ pub(super) struct References(BTreeMap<BlobKey, usize>);
 
 /// Keeps a blob while a shared entity refers to it.
 pub(super) fn keep(
-    added: On<Insert, Blob>,
+    added: OnInsert<Blob>,
     blobs: Query<(&Blob, &SharedIn)>,
     mut rooms: Query<(&Room, &mut References)>,
 ) {
@@ -151,7 +152,7 @@ pub(super) fn keep(
 }
 
 pub(super) fn release(
-    removed: On<Discard, Blob>,
+    removed: OnDiscard<Blob>,
     blobs: Query<(&Blob, &SharedIn)>,
     mut rooms: Query<(&Room, &mut References)>,
 ) {

@@ -16,7 +16,10 @@ use super::{
     start,
     whisper::Whispers,
 };
-use crate::state::{SharedId, StateRegistry};
+use crate::{
+    lifecycle::OnInsert,
+    state::{SharedId, StateRegistry},
+};
 use bevy_app::{MainScheduleOrder, PluginGroupBuilder, prelude::*};
 use bevy_ecs::{prelude::*, schedule::ScheduleLabel};
 use bevy_state::prelude::*;
@@ -100,7 +103,7 @@ impl Plugin for QuorumPlugin {
 }
 
 /// Starts a room as soon as it is inserted, even if it replaces another one on the same entity.
-fn start_room(inserted: On<Insert, Room>, mut commands: Commands) {
+fn start_room(inserted: OnInsert<Room>, mut commands: Commands) {
     let room = inserted.entity;
     commands.queue(move |world: &mut World| start::start(world, room));
 }

@@ -7,6 +7,7 @@ use super::{
     command_handlers::{CommandContext, CommandEvents},
 };
 use crate::{
+    lifecycle::{OnDiscard, OnInsert, OnRemove},
     raft::{LogIndex, NodeId, Serial, Term},
     room::StateError,
     state::{
@@ -284,7 +285,7 @@ fn show_resources(world: &mut World, room: Entity) {
 
 /// Connects the app's copy of a child with that of its parent.
 pub(super) fn attach_to_parent(
-    attached: On<Insert, SharedChildOf>,
+    attached: OnInsert<SharedChildOf>,
     children: Query<(&SharedChildOf, &SharedIn)>,
     rooms: Query<&SharedEntities>,
     mut commands: Commands,
@@ -295,12 +296,12 @@ pub(super) fn attach_to_parent(
     }
 }
 
-pub(super) fn detach_from_parent(detached: On<Remove, SharedChildOf>, mut commands: Commands) {
+pub(super) fn detach_from_parent(detached: OnRemove<SharedChildOf>, mut commands: Commands) {
     commands.entity(detached.entity).try_remove::<ChildOf>();
 }
 
 /// Despawns the app's copies of a room's entities when the room goes away, and shows another room's resources.
-pub(super) fn clean_up(removed: On<Discard, SharedEntities>, entities: Query<&SharedEntities>, mut commands: Commands) {
+pub(super) fn clean_up(removed: OnDiscard<SharedEntities>, entities: Query<&SharedEntities>, mut commands: Commands) {
     let copies = entities.get(removed.entity).map(|entities| entities.0.values().copied().collect::<Vec<_>>());
     copies.into_iter().flatten().for_each(|copy| commands.entity(copy).try_despawn());
     commands.queue(choose_primary);

@@ -30,3 +30,11 @@ mod shared_snapshots;
 mod snapshots;
 mod time;
 mod witness;
+
+use bevy_ecs::{lifecycle::Add, observer::On};
+
+/// These tests also run on Bevy 0.20, which spells this trigger differently.
+#[cfg(not(bevy_0_20))]
+type OnAdd<'w, 't, C> = On<'w, 't, Add, C>;
+#[cfg(bevy_0_20)]
+type OnAdd<'w, 't, C> = On<'w, 't, Add<C>>;
