@@ -23,16 +23,19 @@ mod sessions;
 pub use crate::wire::{DATAGRAM_BYTES_MAX, FRAME_BYTES_MAX, Plane};
 pub use authentication::Credentials;
 pub use connection::{HANDSHAKE_TIMEOUT, HELLO_INTERVAL, UNPROVEN_BYTES_MAX};
-pub use error::*;
-pub use ice::*;
+pub use error::LinkError;
+pub use ice::{IceServer, IceServerError};
 pub use mesh_repair::{
     ANNOUNCE_INTERVAL, MISSING_GRACE, MISSING_MAX, REVIEW_INTERVAL, SEEK_INTERVAL, SIGNALS_MAX, SIGNALS_PER_SECOND,
 };
 pub use outstanding::UNANSWERED_BYTES_MAX;
 pub use peer::{LinkStats, NODE_LINKS_MAX};
-pub use refusal::*;
-pub use session_event::*;
-pub use sessions::*;
+pub use refusal::{RefusalKind, RefusalReason, Refusals};
+pub use session_event::{SendError, SessionEvent, UnlinkReason};
+pub use sessions::{
+    ABANDONED_AFTER, FOREIGN_FRAMES_SHOWN, FRAMES_PER_POLL, LINKS_MAX, PING_INTERVAL, PeerSessions, REFUSAL_PATIENCE,
+    SILENCE_MAX, SLOW_PING_INTERVAL, UNPROVEN_LINKS_MAX,
+};
 
 use crate::raft::NodeId;
 use bytes::Bytes;

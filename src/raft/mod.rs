@@ -64,24 +64,24 @@ pub use blocked::Blocked;
 pub use config::Config;
 pub(crate) use dice::Dice;
 pub use entries::Entries;
-pub use entry::*;
-pub use ids::*;
-pub use input_and_effect::*;
-pub use membership::*;
+pub use entry::{COMMAND_BYTES_MAX, Command, Entry, Payload};
+pub use ids::{LogIndex, LogPosition, LogTime, NodeId, ReadId, Serial, Term, WriteId};
+pub use input_and_effect::{Applied, Batch, Effect, Input, Joiner, NotAccepted};
+pub use membership::{InvitationKeys, MEMBERS_MAX, Member, Membership, Permission, Standing};
 pub use membership_change::ChangeRefused;
 pub use membership_request::{ChangeForbidden, MemberChange, MembershipRequest};
-pub use message::*;
-pub use moment::*;
+pub use message::{Marked, Message, MessageBody};
+pub use moment::Moment;
 #[cfg(feature = "playtest")]
 pub use mutant::Mutant;
 pub use node::Node;
-pub use persistent_state::*;
+pub use persistent_state::{Ballot, Durable, Write};
 pub use priority::PRIORITY_DEFAULT;
 pub use sessions::{ClientSessions, Decision, RECENT_MAX, Rejection};
 pub(crate) use snapshot::SnapshotImage;
 pub use snapshot::{Digest, SNAPSHOT_BYTES_MAX, Snapshot};
 pub use snapshot_fetch::WantedSnapshot;
-pub use status::*;
+pub use status::{Follower, Role, Status, Trouble};
 pub use trace::{Action, Reason, Step};
 
 #[cfg(not(feature = "playtest"))]

@@ -21,11 +21,12 @@ mod time;
 
 pub(crate) use app_updates::{Ticket, Update};
 pub(crate) use bridge::*;
-pub use consensus_world::*;
+pub use consensus_world::ConsensusWorld;
 pub(crate) use driver::*;
-pub use error::*;
+pub use error::{MemberError, ProposeError, ReadError, RoomError, StateError};
 pub(crate) use options::*;
-pub use status::*;
+pub(crate) use status::RoomView;
+pub use status::{PeerStatus, RendezvousState, RoomStatus};
 pub(crate) use store::*;
 pub(crate) use systems::{BlobReply, BlobRequest, ReferenceReader};
 pub use systems::{LEAVE_TIMEOUT, RoomSystems};

@@ -22,12 +22,14 @@ mod table_changes;
 mod write_checks;
 
 #[cfg(all(feature = "disk", target_arch = "wasm32"))]
-pub use browser::*;
+pub(crate) use browser::ask_to_keep;
+#[cfg(all(feature = "disk", target_arch = "wasm32"))]
+pub use browser::{BrowserPlace, BrowserStorage};
 #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
-pub use disk::*;
-pub use error::*;
-pub use identity::*;
-pub use memory::*;
+pub use disk::DiskStorage;
+pub use error::{Damage, StorageError};
+pub use identity::Identity;
+pub use memory::{MemoryDisk, MemoryStorage};
 #[cfg(feature = "disk")]
 pub use record::STORE_VERSION;
 

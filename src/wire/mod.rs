@@ -11,11 +11,20 @@ mod invitation;
 mod secret;
 mod signaling_address;
 
-pub use blob::*;
-pub use codec::*;
-pub use error::*;
-pub use frame::*;
-pub use ids::*;
-pub use invitation::*;
-pub use secret::*;
-pub use signaling_address::*;
+pub use blob::{
+    BLOB_BYTES_MAX, BlobId, BlobIdError, BlobKey, BlobMessage, CHUNK_BYTES, GROUP_CHUNKS, GROUPS_MAX, GroupSet,
+    PIECE_BYTES, SOUGHT_MAX,
+};
+pub(crate) use codec::encode_onto;
+pub use codec::{DECODE_BYTES_MAX, decode, decode_canonical, encode};
+pub use error::{InvitationError, WireError};
+pub use frame::{
+    ByeReason, DATAGRAM_BYTES_MAX, FRAME_BYTES_MAX, Frame, FrameBody, FrameError, HEADER_BYTES, Hello, NEIGHBOURS_MAX,
+    PROTOCOL_VERSION, PassedSignal, Payload, Plane, Proof, SIGNAL_BYTES_MAX, SessionTag, WHISPER_BYTES_MAX, Whisper,
+};
+pub use ids::{ClusterId, node_id_of};
+pub use invitation::{INVITATION_BYTES_MAX, INVITATION_CHARS_MAX, Invitation};
+pub use secret::Secret;
+pub(crate) use secret::random_bytes;
+pub(crate) use signaling_address::is_authority;
+pub use signaling_address::{RENDEZVOUS_BYTES_MAX, RENDEZVOUS_MAX};
