@@ -102,7 +102,7 @@
 //!
 //! # Finding what you need
 //!
-//! The [`prelude`] contains everything a game needs.
+//! The [`prelude`] contains what most games need. The rest is in [`replicate`] and [`state`].
 //!
 //! | To … | use … |
 //! |---|---|
@@ -135,6 +135,7 @@
 //! | find out why a room isn't working | The log gives the reason, and so does [`RoomState::Failed`](replicate::RoomState::Failed). |
 //! | silence the WebRTC crates in the log | [`LOG_FILTER`] |
 //! | go on if too few players come back | [`Room::continue_as_new`](replicate::Room::continue_as_new) |
+//! | open what the first release has stored | [`Upgraded`](replicate::Upgraded), [`Upgrade`](replicate::Upgrade) |
 //! | keep a room alive while its players are away | [`Room::witness`](replicate::Room::witness) |
 //! | test the handlers | `playtest::Rehearsal`, with the feature `playtest` |
 //! | test a whole game with many players in one process | `playtest::Party`, with the same feature |
@@ -189,21 +190,27 @@
 //! | `assets` | yes | Lets Bevy's asset loaders load [blobs](state::Blob). |
 //! | `playtest` | no | Runs whole games and clusters in one process, reproducibly, for tests. |
 //!
-//! # Architecture
+//! # For games, and internals
 //!
-//! Each module depends only on those below it:
+//! Games use [`prelude`], [`replicate`], [`state`], and for tests `playtest::Party` and `playtest::Rehearsal`. A program
+//! that helps players meet also uses `signaling`.
 //!
-//! 1. `signaling`: the server through which peers find each other.
-//! 2. [`replicate`]: rooms in an app.
-//! 3. [`state`]: shared entities, and the handlers that change them.
-//! 4. [`room`]: consensus as ECS systems, independent of the game's frames.
-//! 5. [`blobs`]: large data beside the log.
-//! 6. [`link`]: authenticated connections between peers.
-//! 7. [`storage`]: the durable store of a node.
-//! 8. [`wire`]: frames and invitations.
-//! 9. [`raft`]: the consensus algorithm, as a pure state machine.
+//! The other modules are the internals. They are public for test tools and benchmarks, and a game needs only these of
+//! their items:
+//!
+//! | module | what it does | for games |
+//! |---|---|---|
+//! | [`room`] | Runs consensus as ECS systems, independent of the game's frames. | [`RoomStatus`](room::RoomStatus) and the errors |
+//! | [`blobs`] | Exchanges large data beside the log. | [`BlobProgress`](blobs::BlobProgress) |
+//! | [`link`] | Authenticates connections between peers. | [`IceServer`](link::IceServer), [`LinkStats`](link::LinkStats) |
+//! | [`storage`] | Stores a node durably. | [`StorageError`](storage::StorageError) |
+//! | [`wire`] | Encodes frames and invitations. | [`Invitation`](wire::Invitation), [`BlobId`](wire::BlobId), [`decode`](wire::decode) for migrations, [`WHISPER_BYTES_MAX`](wire::WHISPER_BYTES_MAX) |
+//! | [`raft`] | Is the consensus algorithm, as a pure state machine. | the ids, [`Permission`](raft::Permission), [`Config`](raft::Config), [`Blocked`](raft::Blocked), [`NotAccepted`](raft::NotAccepted), [`COMMAND_BYTES_MAX`](raft::COMMAND_BYTES_MAX) |
+//!
+//! Each of them depends only on those below it in the table.
 
 pub mod blobs;
+mod compat;
 mod lifecycle;
 pub mod link;
 mod mutex;
@@ -241,6 +248,9 @@ struct Readme;
 
 /// Everything a game needs: `use bevy_quorum::prelude::*;`.
 pub mod prelude {
+    #[doc(hidden)]
+    #[allow(deprecated)]
+    pub use crate::replicate::AppBell;
     #[cfg(feature = "assets")]
     pub use crate::replicate::BlobAssetPlugin;
     pub use crate::{

@@ -1,4 +1,4 @@
-//! Blobs: large data that travels beside the log.
+//! *Internals.* Blobs: large data that travels beside the log.
 //!
 //! The log contains only the [id](BlobId) of a blob, which is a hash of its bytes. The bytes come from everybody who
 //! has them, over the bulk connections, and no commit waits for them.

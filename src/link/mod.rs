@@ -1,4 +1,4 @@
-//! Links carry frames between peers.
+//! *Internals.* Links carry frames between peers.
 //!
 //! A [`Link`] is a transport with connections to many peers. Each connection has two lanes, one reliable and one
 //! unreliable. A link knows nothing about rooms: it opens and closes connections and carries frames. [`PeerSessions`]
@@ -36,6 +36,10 @@ pub use sessions::{
     ABANDONED_AFTER, FOREIGN_FRAMES_SHOWN, FRAMES_PER_POLL, LINKS_MAX, PING_INTERVAL, PeerSessions, REFUSAL_PATIENCE,
     SILENCE_MAX, SLOW_PING_INTERVAL, UNPROVEN_LINKS_MAX,
 };
+
+#[doc(hidden)]
+#[allow(deprecated)]
+pub use crate::compat::names::{LinkSessions as Sessions, MISSING_PATIENCE, RETELL_INTERVAL, SessionStats};
 
 use crate::raft::NodeId;
 use bytes::Bytes;
@@ -178,13 +182,23 @@ pub trait Link: Send + 'static {
 
     /// Stops connecting to a node through other members.
     fn stop_seeking(&mut self, plane: Plane, node: NodeId) {
-        let _ = (plane, node);
+        #[allow(deprecated)]
+        self.rest(plane, node);
     }
+
+    #[doc(hidden)]
+    #[deprecated(note = "write `stop_seeking`")]
+    fn rest(&mut self, _plane: Plane, _node: NodeId) {}
 
     /// Receives a signal from `from`, forwarded by another member.
     fn receive_signal(&mut self, plane: Plane, from: NodeId, sealed: String) {
-        let _ = (plane, from, sealed);
+        #[allow(deprecated)]
+        self.hear(plane, from, sealed);
     }
+
+    #[doc(hidden)]
+    #[deprecated(note = "write `receive_signal`")]
+    fn hear(&mut self, _plane: Plane, _from: NodeId, _sealed: String) {}
 
     /// Sets the waker to call when [`poll`](Self::poll) has an event.
     fn wake(&mut self, waker: Waker);

@@ -127,7 +127,7 @@ impl Cluster {
 
     /// Returns whether a majority of stores would be left without this one, in every configuration that may be in
     /// force.
-    pub(super) fn can_lose_store(&self, node: u64) -> bool {
+    pub(crate) fn can_lose_store(&self, node: u64) -> bool {
         self.memberships_in_force().all(|membership| {
             let left = membership.voters().filter(|voter| voter.0 != node && !self.is_ruined(voter.0)).count();
             left > membership.voters().count() / 2

@@ -1,4 +1,4 @@
-//! Raft as a pure state machine: inputs in, effects out.
+//! *Internals.* Raft as a pure state machine: inputs in, effects out.
 //!
 //! This module knows nothing about Bevy, the network, the disk or the clock. Time is an argument and randomness comes
 //! from a seed, so the same inputs give the same effects on every machine.
@@ -83,6 +83,10 @@ pub use snapshot::{Digest, SNAPSHOT_BYTES_MAX, Snapshot};
 pub use snapshot_fetch::WantedSnapshot;
 pub use status::{Follower, Role, Status, Trouble};
 pub use trace::{Action, Reason, Step};
+
+#[doc(hidden)]
+#[allow(deprecated)]
+pub use crate::compat::names::{Deed, Holdup, Load, RaftSessions as Sessions, Refusal, Rejected, RoleKind, Why};
 
 #[cfg(not(feature = "playtest"))]
 use mutant::Mutant;

@@ -59,7 +59,7 @@ impl ClientSessions {
     }
 
     /// Opens and closes sessions according to a committed configuration.
-    pub(super) fn configure(&mut self, membership: &Membership, time: LogTime) {
+    pub(crate) fn configure(&mut self, membership: &Membership, time: LogTime) {
         let opened = |node: &NodeId| membership.members.get(node).map(|member| member.session);
         self.members.retain(|node, session| opened(node) == Some(session.opened));
         for (node, member) in &membership.members {
@@ -74,6 +74,18 @@ impl ClientSessions {
 
     pub(super) fn of_mut(&mut self, member: NodeId) -> Option<&mut Session> {
         self.members.get_mut(&member)
+    }
+
+    /// Returns the last command of a member's session.
+    #[cfg(feature = "disk")]
+    pub(crate) fn last_of(&self, member: NodeId) -> Option<Serial> {
+        self.of(member)?.last
+    }
+
+    /// Decides whether a command counts, as [`Session::decide`] does. A stranger's command doesn't.
+    #[cfg(feature = "disk")]
+    pub(crate) fn decide(&mut self, author: NodeId, serial: Serial, time: LogTime, decision: Decision) -> bool {
+        self.of_mut(author).is_some_and(|session| session.decide(serial, time, decision))
     }
 
     /// Returns the largest number of outcomes remembered for any member.

@@ -3,7 +3,10 @@
 #[cfg(debug_assertions)]
 use super::local_changes;
 use super::{command_handlers::CommandEvents, whisper};
-use crate::state::{CommandHandler, Portable, ReplaceComponent, SharedValue, StateRegistry, Tick, ValueType};
+use crate::{
+    compat::{HasStart, IntoHandler},
+    state::{CommandHandler, HandlerParam, Portable, ReplaceComponent, SharedValue, StateRegistry, Tick, ValueType},
+};
 use bevy_app::App;
 use bevy_ecs::prelude::*;
 use std::time::Duration;
@@ -38,14 +41,17 @@ use std::time::Duration;
 pub trait QuorumAppExt {
     /// Registers the handler of a command: the one function that carries out commands of type `T`.
     ///
-    /// The handler runs on every peer, in log order, and may reject the command. It sees only the room's shared state;
-    /// see [`HandlerParam`](crate::state::HandlerParam) for its parameters. If it returns an error or panics, the state
+    /// The handler is a [`CommandHandler`]. It runs on every peer, in log order, and may reject the command. It sees only
+    /// the room's shared state; see [`HandlerParam`] for its parameters. If it returns an error or panics, the state
     /// stays as it was, on every peer alike. Effects that only this peer sees or hears belong in observers of
     /// `On<Committed<T>>`, which run after the handler.
     ///
     /// # Panics
     /// Panics if another command has the same name.
-    fn add_command<T: Portable, M: 'static>(&mut self, handler: impl CommandHandler<T, M>) -> &mut Self;
+    fn add_command<T: Portable, M: ?Sized>(
+        &mut self,
+        handler: impl IntoHandler<T, M, Params: HandlerParam>,
+    ) -> &mut Self;
 
     /// Registers a system that runs every time this much log time has passed, on every peer alike.
     ///
@@ -114,7 +120,7 @@ pub trait QuorumAppExt {
     ///
     /// # Panics
     /// Panics if another component or resource has the same name.
-    fn replicate_resource<T: Resource + Portable + Default>(&mut self) -> &mut Self;
+    fn replicate_resource<T: Resource + Portable + HasStart>(&mut self) -> &mut Self;
 
     /// Registers a type for [`Room::whisper`](super::Room::whisper) and `On<Whispered<T>>`.
     ///
@@ -124,9 +130,12 @@ pub trait QuorumAppExt {
 }
 
 impl QuorumAppExt for App {
-    fn add_command<T: Portable, M: 'static>(&mut self, handler: impl CommandHandler<T, M>) -> &mut Self {
+    fn add_command<T: Portable, M: ?Sized>(
+        &mut self,
+        handler: impl IntoHandler<T, M, Params: HandlerParam>,
+    ) -> &mut Self {
         self.world_mut().get_resource_or_init::<CommandEvents>().add::<T>();
-        self.world_mut().get_resource_or_init::<StateRegistry>().add_handler(handler);
+        handler.register(self.world_mut());
         self
     }
 
@@ -152,7 +161,7 @@ impl QuorumAppExt for App {
         self
     }
 
-    fn replicate_resource<T: Resource + Portable + Default>(&mut self) -> &mut Self {
+    fn replicate_resource<T: Resource + Portable + HasStart>(&mut self) -> &mut Self {
         self.world_mut().get_resource_or_init::<StateRegistry>().add_type(ValueType::resource::<T>());
         #[cfg(debug_assertions)]
         local_changes::watch_resource::<T>(self, T::NAME);

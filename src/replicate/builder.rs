@@ -52,12 +52,15 @@ impl Room {
     /// Joins a room by its invitation.
     ///
     /// If the [store](Self::store) already contains this room, the node returns to it. It uses the addresses in the
-    /// invitation and keeps its permissions if the invitation grants fewer.
+    /// invitation and keeps its permissions if the invitation grants fewer. An
+    /// [`OutdatedLink`](crate::wire::OutdatedLink) works only then.
     ///
     /// If the invitation is invalid, the room [fails](super::RoomState::Failed) and logs the reason. To check it
     /// beforehand, parse it as an [`Invitation`](crate::wire::Invitation).
     pub fn join(invitation: impl AsRef<str>) -> Self {
-        Self::new(invitation.as_ref().parse().map(OpenMode::Join).map(Entry::new).map_err(RoomError::from))
+        let text = invitation.as_ref();
+        let mode = text.parse().map(OpenMode::Return).or_else(|_| text.parse().map(OpenMode::Join));
+        Self::new(mode.map(Entry::new).map_err(RoomError::from))
     }
 
     /// Resumes the room stored in a folder.

@@ -2,8 +2,9 @@
 
 use super::{Proposal, Restored};
 use crate::{
+    compat,
     raft::{LogIndex, LogTime, NodeId, Serial, Term},
-    state::{CommandValue, Envelope, Portable},
+    state::{CommandValue, Envelope, Portable, Reject},
 };
 use bevy_ecs::prelude::*;
 use std::{collections::BTreeMap, ops::Deref, sync::Arc};
@@ -81,7 +82,7 @@ pub(crate) struct CommandContext {
 pub(crate) struct CommandEvents(BTreeMap<&'static str, CommandEvent>);
 
 struct CommandEvent {
-    committed: fn(&mut World, CommandValue, CommandContext),
+    committed: fn(&mut World, CommandValue, CommandContext) -> Result<(), Reject>,
     restored: fn(&mut World, Envelope, Entity, Proposal),
 }
 
@@ -95,10 +96,17 @@ impl CommandEvents {
     }
 
     /// Triggers the event of a command that took effect.
-    pub fn trigger(&self, world: &mut World, command: &str, value: CommandValue, context: CommandContext) {
-        if let Some(event) = self.0.get(command) {
-            (event.committed)(world, value, context);
-        }
+    ///
+    /// # Errors
+    /// Returns the reason if the command has a handler in the app's frame, which rejects it.
+    pub fn trigger(
+        &self,
+        world: &mut World,
+        command: &str,
+        value: CommandValue,
+        context: CommandContext,
+    ) -> Result<(), Reject> {
+        self.0.get(command).map_or(Ok(()), |event| (event.committed)(world, value, context))
     }
 
     /// Reports a command from an earlier process that is still waiting in the outbox.
@@ -111,11 +119,18 @@ impl CommandEvents {
     }
 }
 
-fn trigger_committed<T: Portable>(world: &mut World, value: CommandValue, context: CommandContext) {
+fn trigger_committed<T: Portable>(
+    world: &mut World,
+    value: CommandValue,
+    context: CommandContext,
+) -> Result<(), Reject> {
     let CommandContext { room, index, author, serial, time, replayed, own, .. } = context;
     let value = value.downcast().expect("a command's handler and its event have the same type");
-    world.trigger(Committed::<T> { room, index, author, serial, time, replayed, own, value });
+    let committed = Committed::<T> { room, index, author, serial, time, replayed, own, value };
+    compat::run_frame_handler(world, &committed)?;
+    world.trigger(committed);
     world.flush();
+    Ok(())
 }
 
 fn trigger_restored<T: Portable>(world: &mut World, envelope: Envelope, room: Entity, proposal: Proposal) {

@@ -36,6 +36,7 @@ pub(crate) mod shared_state;
 mod snapshots;
 mod start;
 mod start_options;
+mod upgrade;
 mod whisper;
 
 pub use app_ext::QuorumAppExt;
@@ -63,4 +64,13 @@ pub use shared_state::{SharedEntities, SharedIn};
 pub use snapshots::StateRestored;
 #[cfg(feature = "playtest")]
 pub(crate) use start::DrivenByHand;
+pub use upgrade::{Upgrade, Upgraded};
 pub use whisper::Whispered;
+
+pub use crate::compat::{HasStart, IntoHandler};
+#[doc(hidden)]
+#[allow(deprecated)]
+pub use crate::{
+    compat::{InFrame, names::AppBell},
+    state::{NAME_BYTES_MAX, Portable, REASON_BYTES_MAX, Reject},
+};

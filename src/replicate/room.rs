@@ -224,7 +224,7 @@ impl Room {
     /// has no leader.
     ///
     /// This is an estimate that differs from peer to peer. Handlers must use
-    /// [`Committed::time`](super::Committed::time).
+    /// [`Decided::time`](crate::state::Decided::time).
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -361,6 +361,11 @@ impl Room {
         self.status.node = Some(node);
         self.invitation = Some(invitation);
         self.stored = stored;
+    }
+
+    /// Returns the store's commit index when it was opened.
+    pub(super) fn stored(&self) -> LogIndex {
+        self.stored
     }
 
     pub(super) fn invited(&mut self, invitation: Invitation) {

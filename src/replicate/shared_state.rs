@@ -7,6 +7,7 @@ use super::{
     command_handlers::{CommandContext, CommandEvents},
 };
 use crate::{
+    compat,
     lifecycle::{OnDiscard, OnInsert, OnRemove},
     raft::{LogIndex, NodeId, Serial, Term},
     room::StateError,
@@ -73,7 +74,9 @@ pub(super) struct PrimaryRoom(pub Option<Entity>);
 /// # Errors
 /// Returns an error if the app's handlers use types that aren't registered.
 pub(crate) fn begin(world: &mut World, room: Entity) -> Result<(), StateError> {
-    let state = StateWorld::new(world.resource::<StateRegistry>().clone())?;
+    let registry = world.resource::<StateRegistry>().clone();
+    let start = Store::default().complete(&compat::starting_resources(world), &registry);
+    let state = StateWorld::restored(registry, start)?;
     world.entity_mut(room).insert((SharedState(state), SharedEntities::default()));
     archive::begin(world, room);
     Ok(())
@@ -90,6 +93,9 @@ pub(crate) fn carry_out(
     context: CommandContext,
 ) -> Result<Result<(), Reject>, StateError> {
     let CommandContext { room, term, index, author, serial, time, .. } = context;
+    if compat::has_room_handlers_too(world) {
+        adopt_resources(world, room);
+    }
     let Some(mut state) = world.get_mut::<SharedState>(room) else {
         return Ok(Err(Reject::because("the room has no state")));
     };
@@ -107,9 +113,10 @@ pub(crate) fn carry_out(
     #[cfg(feature = "playtest")]
     provoke(world, room);
     for input in inputs {
-        show_accepted(world, input, CommandContext { own: None, ..context });
+        // Nobody waits for the answer to an input.
+        let _ = show_accepted(world, input, CommandContext { own: None, ..context });
     }
-    let result = command.map(|accepted| show_accepted(world, accepted, context));
+    let result = command.and_then(|accepted| show_accepted(world, accepted, context));
     #[cfg(feature = "playtest")]
     if let Some(mut commands) = world.get_resource_mut::<RecentCommands>() {
         commands.record(body, &context, &result);
@@ -123,7 +130,7 @@ pub(crate) fn report_archived(world: &mut World, room: Entity, archived: Archive
     let Some(accepted) = state.0.report_archived(&archived, index) else { return };
     let time = state.0.store().time;
     let (term, author, serial, own) = (Term(0), NodeId(0), Serial(0), None);
-    show_accepted(world, accepted, CommandContext { room, term, index, author, serial, time, replayed, own });
+    let _ = show_accepted(world, accepted, CommandContext { room, term, index, author, serial, time, replayed, own });
 }
 
 /// Restores the state from its bytes if a test wants that.
@@ -143,16 +150,28 @@ pub(super) fn conflict(world: &World, room: Entity) -> Option<StateError> {
     Some(StateError::Incompatible { name, own, other })
 }
 
-fn show_accepted(world: &mut World, accepted: Accepted, context: CommandContext) {
+fn show_accepted(world: &mut World, accepted: Accepted, context: CommandContext) -> Result<(), Reject> {
     show(world, context.room, &accepted.changes);
     world.resource_scope(|world, events: Mut<CommandEvents>| {
-        events.trigger(world, accepted.name, accepted.value, context);
-    });
+        events.trigger(world, accepted.name, accepted.value, context)
+    })
 }
 
 /// Returns a copy of a room's state. It shares the values, so this is cheap.
 pub(crate) fn store(world: &World, room: Entity) -> Store {
-    world.get::<SharedState>(room).map(|state| state.0.store().clone()).unwrap_or_default()
+    let Some(mut store) = world.get::<SharedState>(room).map(|state| state.0.store().clone()) else {
+        return Store::default();
+    };
+    compat::current_resources(world).iter().for_each(|change| store.apply(change, world.resource()));
+    store
+}
+
+/// Gives the room's world what handlers in the app's frame have changed.
+fn adopt_resources(world: &mut World, room: Entity) {
+    let resources = compat::current_resources(world);
+    if let Some(mut state) = world.get_mut::<SharedState>(room) {
+        state.0.adopt(resources);
+    }
 }
 
 /// Returns a second world with the same state, restored from its bytes in an unusual order.
@@ -166,6 +185,7 @@ pub(crate) fn twin(world: &World, room: Entity) -> StateWorld {
 /// # Errors
 /// Returns an error if this build doesn't know one of the state's types.
 pub(super) fn replace(world: &mut World, room: Entity, state: StateWorld) -> Result<Vec<Change>, StateError> {
+    adopt_resources(world, room);
     let registry = world.resource::<StateRegistry>().clone();
     let Some(mut current) = world.get_mut::<SharedState>(room) else { return Ok(Vec::new()) };
     let changes = state.store().changes_since(current.0.store(), &registry)?;
@@ -175,6 +195,7 @@ pub(super) fn replace(world: &mut World, room: Entity, state: StateWorld) -> Res
 
 /// Moves the state of a room to the one that continues it, and despawns the old room.
 pub(super) fn hand_over(world: &mut World, old: Entity, new: Entity) {
+    adopt_resources(world, old);
     let state = world.entity_mut(old).take::<SharedState>();
     if world.resource::<PrimaryRoom>().0 == Some(old) {
         world.resource_mut::<PrimaryRoom>().0 = Some(new);
@@ -274,7 +295,8 @@ pub(crate) fn choose_primary(world: &mut World) {
 
 /// Shows all of a room's resources.
 fn show_resources(world: &mut World, room: Entity) {
-    let (registry, store) = (world.resource::<StateRegistry>().clone(), store(world, room));
+    let Some(store) = world.get::<SharedState>(room).map(|state| state.0.store().clone()) else { return };
+    let registry = world.resource::<StateRegistry>().clone();
     for (_, kind) in registry.types().filter(|(_, kind)| kind.is_resource) {
         match store.get(SharedId::ROOM, kind.name) {
             Some(value) => drop(kind.access.set(world, room, value.as_ref())),

@@ -7,12 +7,15 @@ use super::{
     progress::Progress,
     rejected_commands::Rejections,
     shared_state,
+    upgrade::{self, Backlog, Upgrade},
 };
 use crate::{
     blobs::Content,
+    compat,
     raft::{LogIndex, Snapshot},
     room::{Request, StateError},
-    state::{Change, StateRegistry, StateWorld, Store},
+    state::{Change, StateRegistry, StateWorld, Store, UPGRADE},
+    wire::FormerRoom,
 };
 use bevy_ecs::prelude::*;
 use bytes::Bytes;
@@ -76,6 +79,33 @@ struct Restored {
     parent: Option<Parent>,
     rejections: Rejections,
     state: StateWorld,
+    /// What is left of an upgrade, if the snapshot contains a room of the first release.
+    backlog: Option<Backlog>,
+}
+
+impl Restored {
+    /// Decodes a snapshot. Resources that it lacks get their values from `start`.
+    fn decode(snapshot: &Snapshot, registry: StateRegistry, start: &[Change]) -> Result<Self, StateError> {
+        let index = snapshot.position.index;
+        let (GameState { parent, rejections, shared }, upgrade) = match FormerRoom::open(&snapshot.state) {
+            None => (GameState::open(&snapshot.state)?, None),
+            Some(former) => {
+                let (state, upgrade) = Upgrade::of(former.map_err(|_| StateError::Malformed)?, index, &registry)?;
+                (state, Some(upgrade))
+            }
+        };
+        let (converts, shared) = (registry.handles(UPGRADE), shared.complete(start, &registry));
+        let mut state = StateWorld::restored(registry, shared)?;
+        let backlog = match upgrade {
+            Some(upgrade) if converts => {
+                let converted = state.upgrade(&upgrade, index, snapshot.time);
+                converted.map_err(|reason| StateError::NotUpgraded { reason: reason.to_string().into() })?;
+                Some(Backlog::default())
+            }
+            upgrade => upgrade.map(Backlog::from),
+        };
+        Ok(Self { parent, rejections, state, backlog })
+    }
 }
 
 /// What is left to do after a snapshot has replaced the state.
@@ -87,6 +117,7 @@ struct Showing {
     /// What changes in the app's copies, and how much of it has been done.
     changes: Vec<Change>,
     shown: usize,
+    backlog: Option<Backlog>,
 }
 
 /// A state in bytes.
@@ -121,11 +152,9 @@ pub(super) fn begin_saving(world: &mut World, room: Entity, index: LogIndex) {
 /// Starts replacing the state with a snapshot's.
 pub(super) fn begin_restoring(world: &mut World, room: Entity, snapshot: Arc<Snapshot>) {
     let Some(workplace) = workplace(world, room) else { return };
-    let (bytes, registry) = (snapshot.state.clone(), world.resource::<StateRegistry>().clone());
-    let decoding = Task::begin(workplace, move || {
-        let GameState { parent, rejections, shared } = GameState::open(&bytes)?;
-        Ok(Restored { parent, rejections, state: StateWorld::restored(registry, shared)? })
-    });
+    let (encoded, registry) = (snapshot.clone(), world.resource::<StateRegistry>().clone());
+    let start = compat::starting_resources(world);
+    let decoding = Task::begin(workplace, move || Restored::decode(&encoded, registry, &start));
     if let Some(mut snapshots) = world.get_mut::<Snapshots>(room) {
         snapshots.restoring = Some((snapshot, decoding));
     }
@@ -154,7 +183,7 @@ pub(super) fn work_on(world: &mut World, room: Entity) -> Result<Readiness, Stat
     encode_waiting(world, room);
     let Some(mut snapshots) = world.get_mut::<Snapshots>(room) else { return Ok(Readiness::Ready) };
     if let Some(showing) = snapshots.showing.take() {
-        show_more(world, room, showing);
+        show_more(world, room, showing)?;
         return Ok(Readiness::Busy);
     }
     let Some((snapshot, decoding)) = snapshots.restoring.take() else { return Ok(Readiness::Ready) };
@@ -218,9 +247,12 @@ fn submit_encoded(world: &mut World, room: Entity) {
 
 /// Replaces the state. The app's copies follow in [`show_more`].
 fn restore(world: &mut World, room: Entity, snapshot: Arc<Snapshot>, restored: Restored) -> Result<(), StateError> {
-    let (index, Restored { parent, rejections, state }) = (snapshot.position.index, restored);
+    let (index, Restored { parent, rejections, state, backlog }) = (snapshot.position.index, restored);
     let own = world.get::<Snapshots>(room).and_then(|own| own.marks.iter().find(|(mark, _)| *mark == index));
-    let differed = own.map(|(_, own)| own.differences(state.store(), DIFFERENCES_MAX)).unwrap_or_default();
+    let differed = own.map_or_else(Vec::new, |(_, own)| {
+        compat::differing_resources(world, own, state.store())
+            .unwrap_or_else(|| own.differences(state.store(), DIFFERENCES_MAX))
+    });
     if !differed.is_empty() {
         tracing::error!(
             "up to index {index}, the same commands produced another state here than on other peers: {}; check that the \
@@ -230,30 +262,36 @@ fn restore(world: &mut World, room: Entity, snapshot: Arc<Snapshot>, restored: R
     }
     let changes = shared_state::replace(world, room, state)?;
     if let Some(mut snapshots) = world.get_mut::<Snapshots>(room) {
-        snapshots.showing = Some(Showing { snapshot, parent, rejections, differed, changes, shown: 0 });
+        snapshots.showing = Some(Showing { snapshot, parent, rejections, differed, changes, shown: 0, backlog });
     }
     Ok(())
 }
 
-/// Updates some of the app's copies, always all components of an entity together.
-fn show_more(world: &mut World, room: Entity, mut showing: Showing) {
+/// Updates some of the app's copies, always all components of an entity together. After that, carries out one
+/// command of the backlog.
+fn show_more(world: &mut World, room: Entity, mut showing: Showing) -> Result<(), StateError> {
     let rest = &showing.changes[showing.shown..];
     let next = rest.chunk_by(|one, next| one.id() == next.id()).scan(0, |count, changes| {
         let is_enough = *count >= SHOWN_AT_ONCE;
         *count += changes.len();
         (!is_enough).then_some(*count)
     });
-    let Some(count) = next.last() else { return finish_restoring(world, room, showing) };
-    shared_state::show(world, room, &rest[..count]);
-    showing.shown += count;
+    if let Some(count) = next.last() {
+        shared_state::show(world, room, &rest[..count]);
+        showing.shown += count;
+    } else if !showing.backlog.as_mut().map_or(Ok(false), |backlog| backlog.carry_out_next(world, room))? {
+        finish_restoring(world, room, showing);
+        return Ok(());
+    }
     // An observer may have despawned the room.
     if let Some(mut snapshots) = world.get_mut::<Snapshots>(room) {
         snapshots.showing = Some(showing);
     }
+    Ok(())
 }
 
 fn finish_restoring(world: &mut World, room: Entity, showing: Showing) {
-    let Showing { snapshot, parent, rejections, differed, .. } = showing;
+    let Showing { snapshot, parent, rejections, differed, backlog, .. } = showing;
     let index = snapshot.position.index;
     if let Some(mut snapshots) = world.get_mut::<Snapshots>(room) {
         snapshots.rejections = rejections;
@@ -271,6 +309,9 @@ fn finish_restoring(world: &mut World, room: Entity, showing: Showing) {
     }
     world.trigger(StateRestored { room, index, differed });
     world.flush();
+    if backlog.is_some() {
+        upgrade::announce(world, room, index);
+    }
 }
 
 /// Where the room's tasks run.

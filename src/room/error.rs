@@ -145,6 +145,23 @@ pub enum StateError {
         /// The version that wrote it.
         version: u16,
     },
+    /// The game's handler for an [`Upgrade`](crate::replicate::Upgrade) has rejected it.
+    #[error("the room comes from an earlier version of the game, and this version can't take it over: {reason}")]
+    #[non_exhaustive]
+    NotUpgraded {
+        /// The handler's reason.
+        reason: Arc<str>,
+    },
+    /// No longer occurs, because a resource that the app hasn't inserted gets its default.
+    #[deprecated(note = "this no longer occurs; remove the pattern")]
+    #[doc(hidden)]
+    #[error("the resource {name:?} is missing")]
+    Missing { name: &'static str },
+    /// No longer occurs, because the log reports it.
+    #[deprecated(note = "this no longer occurs; remove the pattern")]
+    #[doc(hidden)]
+    #[error("the resource {name:?} can't be encoded")]
+    Unencodable { name: &'static str },
     /// The bytes are not the state of a game.
     #[error("the room's state is unreadable; it is damaged, or belongs to another game")]
     Malformed,

@@ -1,4 +1,4 @@
-//! The consensus world: ECS systems that run one node, and the driver that steps them.
+//! *Internals.* The consensus world: ECS systems that run one node, and the driver that steps them.
 //!
 //! Consensus lives in its own [`World`](bevy_ecs::world::World) and schedule, outside the game's frame loop. A stalled
 //! frame or a sleeping `App` doesn't delay it. The node is an entity, and so is each of its peers. The systems of
@@ -31,3 +31,7 @@ pub(crate) use store::*;
 pub(crate) use systems::{BlobReply, BlobRequest, ReferenceReader};
 pub use systems::{LEAVE_TIMEOUT, RoomSystems};
 pub(crate) use time::*;
+
+#[doc(hidden)]
+#[allow(deprecated)]
+pub use crate::{compat::names::LEAVE_PATIENCE, raft::Role};

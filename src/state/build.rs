@@ -1,6 +1,9 @@
 //! What the builds of a game know, so that different versions can play together where that is possible.
 
-use super::{Archived, Portable, StateRegistry, inputs::RESERVED};
+use super::{
+    Archived, Portable, StateRegistry,
+    inputs::{RESERVED, UPGRADE},
+};
 use crate::raft::COMMAND_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, sync::Arc};
@@ -33,9 +36,11 @@ impl Portable for Build {
 
 impl Build {
     pub fn of(registry: &StateRegistry) -> Self {
+        // Builds without a handler for upgrades would take it for a conflict, even in a room that was never upgraded.
+        let commands = registry.commands().filter(|(name, _)| *name != UPGRADE);
         let build = Self {
             values: registry.types().map(|(_, kind)| (kind.name.into(), kind.version)).collect(),
-            commands: registry.commands().map(|(name, versions)| (name.into(), versions)).collect(),
+            commands: commands.map(|(name, versions)| (name.into(), versions)).collect(),
             ticks: registry.ticks().collect(),
             is_unlisted: false,
         };

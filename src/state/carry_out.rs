@@ -97,6 +97,18 @@ impl StateWorld {
         self.run_input(HandlerId::Command(Archived::NAME), archived, info)
     }
 
+    /// Lets the game fill a new room with the contents of an old one.
+    ///
+    /// # Errors
+    /// Returns the reason if the game's handler rejects them.
+    pub fn upgrade(&mut self, upgrade: &impl Portable, index: LogIndex, time: LogTime) -> Result<(), Reject> {
+        self.store.time = time;
+        let info = CommandInfo { term: Term(0), index, author: NodeId(0), serial: Serial(0), time };
+        let body = seal(upgrade).expect("inputs contain only numbers and bytes");
+        let envelope = Envelope::read(&body).expect("it was just sealed");
+        self.run(HandlerId::Command(envelope.name), envelope, info).map(drop)
+    }
+
     /// Returns the command if this app has no handler for it.
     pub fn unhandled<'a>(&self, body: &'a [u8]) -> Option<Envelope<'a>> {
         let has_handler = |name: &str| name.starts_with(RESERVED) || self.handlers.commands.contains_key(name);

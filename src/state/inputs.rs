@@ -8,6 +8,8 @@ use std::collections::BTreeSet;
 
 /// The names of commands that only the room itself can give begin with this.
 pub(super) const RESERVED: &str = "room:";
+/// The name of [`Upgrade`](crate::replicate::Upgrade).
+pub(crate) const UPGRADE: &str = "room:upgrade";
 
 /// A member has connected to the room. Handle it like a command: every peer gets it at the same point in the log.
 ///

@@ -48,7 +48,7 @@ pub(crate) use handler::CommandValue;
 pub use handler_param::{HandlerParam, SharedData, SharedFilter};
 pub use id::SharedId;
 pub use inputs::{Archived, Joined, Left, Tick};
-pub(crate) use inputs::{Presence, is_from_room, presence};
+pub(crate) use inputs::{Presence, UPGRADE, is_from_room, presence};
 pub use lookup::Lookup;
 pub(crate) use portable::{Envelope, kind, seal};
 pub use portable::{NAME_BYTES_MAX, Portable};

@@ -3,7 +3,7 @@
 use super::{
     Archived, CommandHandler, HandlerParam, Joined, Left, Portable, Tick,
     handler::{HandlerOf, RunHandler},
-    inputs::RESERVED,
+    inputs::{RESERVED, UPGRADE},
     value_type::ValueType,
 };
 use crate::room::StateError;
@@ -80,7 +80,7 @@ impl StateRegistry {
     /// Panics if the command's name is reserved for the room itself.
     pub fn add_handler<T: Portable, M: 'static>(&mut self, handler: impl CommandHandler<T, M>) {
         let own = [TypeId::of::<Joined>(), TypeId::of::<Left>(), TypeId::of::<Archived>()];
-        let is_own = own.contains(&TypeId::of::<T>());
+        let is_own = own.contains(&TypeId::of::<T>()) || T::NAME == UPGRADE;
         assert!(is_own || !T::NAME.starts_with(RESERVED), "names like {:?} are reserved for the room itself", T::NAME);
         self.handlers.insert(T::NAME, ((T::OLDEST, T::VERSION), Arc::new(Registered::<T, M, _>(handler, PhantomData))));
     }

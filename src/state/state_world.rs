@@ -83,6 +83,13 @@ impl StateWorld {
         Ok(self)
     }
 
+    /// Replaces values that have changed outside of this world.
+    pub fn adopt(&mut self, mut changes: Vec<Change>) {
+        if let Err(error) = self.apply_all(&mut changes, 0) {
+            tracing::error!("the room can't keep a value that the app has changed: {error}");
+        }
+    }
+
     /// Returns the state in canonical bytes.
     pub fn store(&self) -> &Store {
         &self.store

@@ -53,6 +53,20 @@ pub enum StorageError {
         /// The version that this program reads.
         expected: u16,
     },
+    /// The store comes from the first release, and is too large to be upgraded. It was not changed.
+    #[error(
+        "the room in {path} has {bytes} bytes, but at most {limit} can be upgraded; open it with the version of the \
+         program that made it, and wait until its commands are committed and in a snapshot"
+    )]
+    #[non_exhaustive]
+    TooLargeToUpgrade {
+        /// The store's file.
+        path: PathBuf,
+        /// The size of its state and its commands.
+        bytes: usize,
+        /// The limit.
+        limit: usize,
+    },
     /// The browser doesn't let the page store data.
     #[error(
         "this browser doesn't let the page store data ({reason}); allow it for this site, or leave the private window, \
@@ -81,6 +95,11 @@ pub enum StorageError {
 }
 
 impl StorageError {
+    #[cfg(feature = "disk")]
+    pub(super) fn too_large_to_upgrade(path: &Path, bytes: usize) -> Self {
+        Self::TooLargeToUpgrade { path: path.to_owned(), bytes, limit: crate::raft::SNAPSHOT_BYTES_MAX }
+    }
+
     /// Creates the error for a failed operation on `path`.
     pub(super) fn io(path: &Path, source: io::Error) -> Self {
         let (path, kind, source) = (path.to_owned(), source.kind(), Arc::new(source));

@@ -30,6 +30,8 @@ pub(super) struct Contents {
 pub(super) enum Refusal<E> {
     Version(u16),
     Damage(Damage),
+    /// An old store has this many bytes, which don't fit into the snapshot of a new one.
+    TooLarge(usize),
     Database(E),
 }
 
@@ -67,7 +69,7 @@ pub(super) fn read<R: Records>(records: &R) -> Result<Contents, Refusal<R::Error
         ballot: meta.value(BALLOT)?,
         snapshot: read_snapshot(&meta)?.map(Arc::new),
         base,
-        log: read_log(records, base.index)?,
+        log: read_log(records, base.index, |entry: &Entry| entry.index)?,
         commit: meta.value(COMMIT)?,
         session: meta.value(SESSION)?,
         outbox: read_outbox(records)?,
@@ -78,10 +80,10 @@ pub(super) fn read<R: Records>(records: &R) -> Result<Contents, Refusal<R::Error
 }
 
 /// The table of named values.
-struct Meta<'a, R>(&'a R);
+pub(super) struct Meta<'a, R>(pub &'a R);
 
 impl<R: Records> Meta<'_, R> {
-    fn value<T: Serialize + DeserializeOwned>(&self, what: &'static str) -> Result<T, Refusal<R::Error>> {
+    pub fn value<T: Serialize + DeserializeOwned>(&self, what: &'static str) -> Result<T, Refusal<R::Error>> {
         let sealed = self.0.get(what).map_err(Refusal::Database)?.ok_or(Damage::Value { what })?;
         let bytes = unseal(Table::Meta, what.as_bytes(), &sealed).ok_or(Damage::Value { what })?;
         decode_canonical(bytes, DECODE_BYTES_MAX).map_err(|_| Damage::Value { what }.into())
@@ -89,6 +91,12 @@ impl<R: Records> Meta<'_, R> {
 }
 
 fn read_snapshot<R: Records>(meta: &Meta<R>) -> Result<Option<Snapshot>, Refusal<R::Error>> {
+    let Some((room, state)) = read_state(meta)? else { return Ok(None) };
+    Ok(Some(Snapshot::from_parts(&room, state).ok_or(Damage::Value { what: "snapshot" })?))
+}
+
+/// Reads both parts of the snapshot without decoding them: the room's own, and the game's state.
+pub(super) fn read_state<R: Records>(meta: &Meta<R>) -> Result<Option<(Bytes, Bytes)>, Refusal<R::Error>> {
     let damage = || Refusal::from(Damage::Value { what: "snapshot" });
     let room: Option<Bytes> = meta.value(ROOM)?;
     let size = usize::try_from(meta.value::<u64>(STATE_BYTES)?).ok().filter(|size| *size <= SNAPSHOT_BYTES_MAX);
@@ -105,24 +113,28 @@ fn read_snapshot<R: Records>(meta: &Meta<R>) -> Result<Option<Snapshot>, Refusal
         _ if state.len() != size => Err(damage()),
         None if size == 0 => Ok(None),
         None => Err(damage()),
-        Some(room) => Snapshot::from_parts(&room, state.into()).map(Some).ok_or_else(damage),
+        Some(room) => Ok(Some((room, state.into()))),
     }
 }
 
-fn read_log<R: Records>(records: &R, base: LogIndex) -> Result<Vec<Entry>, Refusal<R::Error>> {
-    let mut log: Vec<Entry> = Vec::new();
+pub(super) fn read_log<R: Records, E: Serialize + DeserializeOwned>(
+    records: &R,
+    base: LogIndex,
+    index_of: fn(&E) -> LogIndex,
+) -> Result<Vec<E>, Refusal<R::Error>> {
+    let mut log: Vec<E> = Vec::new();
     records.each(Table::Log, &mut |number, sealed| {
         let index = LogIndex(base.0.saturating_add(log.len() as u64 + 1));
         let bytes = unseal(Table::Log, &number.to_le_bytes(), sealed);
-        let entry = bytes.and_then(|bytes| decode_canonical::<Entry>(bytes, DECODE_BYTES_MAX).ok());
-        let entry = entry.filter(|entry| entry.index == index && number == index.0);
+        let entry = bytes.and_then(|bytes| decode_canonical::<E>(bytes, DECODE_BYTES_MAX).ok());
+        let entry = entry.filter(|entry| index_of(entry) == index && number == index.0);
         log.push(entry.ok_or(Damage::Entry { index })?);
         Ok(())
     })?;
     Ok(log)
 }
 
-fn read_outbox<R: Records>(records: &R) -> Result<BTreeMap<Serial, Bytes>, Refusal<R::Error>> {
+pub(super) fn read_outbox<R: Records>(records: &R) -> Result<BTreeMap<Serial, Bytes>, Refusal<R::Error>> {
     let mut outbox = BTreeMap::new();
     records.each(Table::Outbox, &mut |number, sealed| {
         let body = unseal(Table::Outbox, &number.to_le_bytes(), sealed).ok_or(Damage::Value { what: "outbox" })?;
@@ -142,10 +154,14 @@ fn check(durable: &Durable) -> Result<(), Damage> {
     if durable.base.index > snapshot || snapshot > durable.commit {
         return Err(Damage::Value { what: "snapshot" });
     }
-    match (durable.outbox.first_key_value(), durable.outbox.last_key_value()) {
-        (_, Some((last, _))) if *last > durable.last_serial => Err(Damage::Value { what: LAST_SERIAL }),
+    check_outbox(&durable.outbox, durable.last_serial)
+}
+
+pub(super) fn check_outbox(outbox: &BTreeMap<Serial, Bytes>, last_serial: Serial) -> Result<(), Damage> {
+    match (outbox.first_key_value(), outbox.last_key_value()) {
+        (_, Some((last, _))) if *last > last_serial => Err(Damage::Value { what: LAST_SERIAL }),
         // Commands are numbered without gaps and settled in order.
-        (Some((first, _)), Some(_)) if durable.last_serial.0 - first.0 + 1 != durable.outbox.len() as u64 => {
+        (Some((first, _)), Some(_)) if last_serial.0 - first.0 + 1 != outbox.len() as u64 => {
             Err(Damage::Value { what: "outbox" })
         }
         _ => Ok(()),

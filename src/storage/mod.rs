@@ -1,4 +1,4 @@
-//! Durable storage for the state that Raft must not lose.
+//! *Internals.* Durable storage for the state that Raft must not lose.
 //!
 //! A store belongs to one node of one room. It contains the node's [`Identity`], its ballot, its latest snapshot, the
 //! log since then, the last known commit index, and the outbox of commands that aren't settled yet. Writes complete
@@ -19,6 +19,8 @@ mod progress;
 mod record;
 #[cfg(feature = "disk")]
 mod table_changes;
+#[cfg(feature = "disk")]
+mod upgrade;
 mod write_checks;
 
 #[cfg(all(feature = "disk", target_arch = "wasm32"))]

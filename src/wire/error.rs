@@ -55,7 +55,7 @@ pub enum InvitationError {
     /// The link was made by a program with a different protocol version.
     #[error(
         "this invitation has version {found}, but this program supports version {expected}; \
-         use the same version of the program as the person who sent it"
+         use the same version of the program as the person who sent it, and ask them for their current link"
     )]
     OtherVersion {
         /// The link's version.

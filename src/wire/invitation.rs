@@ -202,15 +202,21 @@ impl FromStr for Invitation {
 
     /// Parses a whole link or only its fragment. Ignores whitespace, quotes and brackets around it.
     fn from_str(text: &str) -> Result<Self, InvitationError> {
-        if text.len() > INVITATION_CHARS_MAX {
-            return Err(InvitationError::NotAnInvitation);
-        }
-        // Email programs break long links across several lines. A valid link contains no whitespace.
-        let text: String = text.chars().filter(|char| !char.is_whitespace()).collect();
-        let text = text.trim_matches(is_wrapping);
-        let fragment = text.rsplit_once('#').map_or(text, |(_, fragment)| fragment);
-        decode_body(split_version(text, fragment)?)
+        let bytes = link_bytes(text, PROTOCOL_VERSION)?;
+        decode_canonical(&bytes, INVITATION_BYTES_MAX).map_err(|_| InvitationError::NotAnInvitation)
     }
+}
+
+/// Returns the encoded fields of a link that has this version and is intact.
+pub(super) fn link_bytes(text: &str, version: u16) -> Result<Vec<u8>, InvitationError> {
+    if text.len() > INVITATION_CHARS_MAX {
+        return Err(InvitationError::NotAnInvitation);
+    }
+    // Email programs break long links across several lines. A valid link contains no whitespace.
+    let text: String = text.chars().filter(|char| !char.is_whitespace()).collect();
+    let text = text.trim_matches(is_wrapping);
+    let fragment = text.rsplit_once('#').map_or(text, |(_, fragment)| fragment);
+    decode_body(split_version(text, fragment, version)?)
 }
 
 /// Returns whether this is punctuation that surrounds links in messages and shells.
@@ -219,16 +225,13 @@ fn is_wrapping(char: char) -> bool {
 }
 
 /// Checks a fragment's version and returns the part after it.
-fn split_version<'a>(text: &str, fragment: &'a str) -> Result<&'a str, InvitationError> {
+fn split_version<'a>(text: &str, fragment: &'a str, expected: u16) -> Result<&'a str, InvitationError> {
     let Some((mark, body)) = fragment.split_once('.') else {
         return Err(missing_version(text, fragment));
     };
     let digits = mark.strip_prefix(MARK).ok_or(InvitationError::NotAnInvitation)?;
     let found = digits.parse().map_err(|_| InvitationError::NotAnInvitation)?;
-    match found {
-        PROTOCOL_VERSION => Ok(body),
-        _ => Err(InvitationError::OtherVersion { found, expected: PROTOCOL_VERSION }),
-    }
+    if found == expected { Ok(body) } else { Err(InvitationError::OtherVersion { found, expected }) }
 }
 
 /// Returns the error for text without a version. A link that ends before or within its version was cut off; any other
@@ -242,13 +245,13 @@ fn missing_version(text: &str, fragment: &str) -> InvitationError {
     }
 }
 
-fn decode_body(body: &str) -> Result<Invitation, InvitationError> {
+fn decode_body(body: &str) -> Result<Vec<u8>, InvitationError> {
     let checked = URL_SAFE_NO_PAD.decode(body).map_err(|_| InvitationError::CutOff)?;
     let (sum, bytes) = checked.split_at_checked(CHECKSUM_BYTES).ok_or(InvitationError::CutOff)?;
     if sum != checksum(bytes) {
         return Err(InvitationError::CutOff);
     }
-    decode_canonical(bytes, INVITATION_BYTES_MAX).map_err(|_| InvitationError::NotAnInvitation)
+    Ok(bytes.to_vec())
 }
 
 fn checksum(bytes: &[u8]) -> [u8; CHECKSUM_BYTES] {

@@ -1,13 +1,15 @@
-//! Everything that peers exchange: frames, their encoding and limits, and invitations.
+//! *Internals.* Everything that peers exchange: frames, their encoding and limits, and invitations.
 
 mod blob;
 mod codec;
 mod decoder;
 mod encoder;
 mod error;
+mod former_room;
 mod frame;
 mod ids;
 mod invitation;
+mod outdated_link;
 mod secret;
 mod signaling_address;
 
@@ -18,12 +20,14 @@ pub use blob::{
 pub(crate) use codec::encode_onto;
 pub use codec::{DECODE_BYTES_MAX, decode, decode_canonical, encode};
 pub use error::{InvitationError, WireError};
+pub(crate) use former_room::FormerRoom;
 pub use frame::{
     ByeReason, DATAGRAM_BYTES_MAX, FRAME_BYTES_MAX, Frame, FrameBody, FrameError, HEADER_BYTES, Hello, NEIGHBOURS_MAX,
     PROTOCOL_VERSION, PassedSignal, Payload, Plane, Proof, SIGNAL_BYTES_MAX, SessionTag, WHISPER_BYTES_MAX, Whisper,
 };
 pub use ids::{ClusterId, node_id_of};
 pub use invitation::{INVITATION_BYTES_MAX, INVITATION_CHARS_MAX, Invitation};
+pub use outdated_link::OutdatedLink;
 pub use secret::Secret;
 pub(crate) use secret::random_bytes;
 pub(crate) use signaling_address::is_authority;

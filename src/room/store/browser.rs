@@ -7,7 +7,7 @@ use super::open_mode::OpenMode;
 use crate::{
     room::RoomError,
     storage::{BrowserPlace, Opened, StorageError, ask_to_keep},
-    wire::{ClusterId, Invitation},
+    wire::{ClusterId, Invitation, OutdatedLink},
 };
 use std::{path::PathBuf, time::Duration};
 
@@ -20,6 +20,7 @@ const TABS_MAX: u32 = 16;
 pub(crate) async fn in_browser(name: &str, mode: OpenMode) -> Result<Opened, RoomError> {
     let opened = match mode {
         OpenMode::Join(invitation) => join(name, invitation).await?,
+        OpenMode::Return(link) => return_to(name, link).await?,
         OpenMode::OpenOrResume { .. } | OpenMode::Resume { .. } => resume(name, mode).await?,
         OpenMode::Open { .. } | OpenMode::Continue { .. } => create(name, mode).await?,
     };
@@ -76,7 +77,34 @@ async fn resume(name: &str, mode: OpenMode) -> Result<Opened, RoomError> {
         drop(place);
         return create(name, mode).await;
     }
-    mode.resume(place.open()?)
+    mode.resume(open_or_upgrade(name, place).await?)
+}
+
+/// Resumes the room that a link of the first release led to. A link of that age can't be used to join.
+async fn return_to(name: &str, link: OutdatedLink) -> Result<Opened, RoomError> {
+    let cluster = link.cluster();
+    let place = BrowserPlace::take(&database(name, cluster, tab(name, cluster)), RELOAD_TIMEOUT).await?;
+    if !place.holds_a_room() {
+        return Err(link.error().into());
+    }
+    OpenMode::Return(link).resume(open_or_upgrade(name, place).await?)
+}
+
+/// Opens a store. If it has version 2, opens the store that continues it instead, and creates that the first time.
+async fn open_or_upgrade(name: &str, place: BrowserPlace) -> Result<Opened, RoomError> {
+    let Some((identity, durable)) = place.upgraded()? else { return Ok(place.open()?) };
+    let cluster = identity.invitation.cluster;
+    let successor = BrowserPlace::take(&database(name, cluster, 0), RELOAD_TIMEOUT).await?;
+    let opened = if successor.holds_a_room() {
+        successor.open()?
+    } else {
+        tracing::warn!(
+            "the room was stored by an earlier version and continues under a new link, which the others need"
+        );
+        successor.create(&identity, &durable).await?
+    };
+    remember(name, cluster, 0);
+    Ok(opened)
 }
 
 /// Returns the name of the database that one of the tabs in a room uses.

@@ -4,7 +4,7 @@ use crate::{
     raft::{Durable, LogIndex, LogTime, Permission},
     room::RoomError,
     storage::{Identity, Opened},
-    wire::{Invitation, RENDEZVOUS_MAX},
+    wire::{Invitation, OutdatedLink, RENDEZVOUS_MAX},
 };
 use bytes::Bytes;
 
@@ -19,6 +19,8 @@ pub(crate) enum OpenMode {
     Continue { rendezvous: String, start: StartingPoint },
     /// Joins a room or returns to it if it is stored.
     Join(Invitation),
+    /// Resumes the stored room if it is the one that this link led to.
+    Return(OutdatedLink),
     /// Resumes the stored room, with a different signaling server if one is given.
     Resume { rendezvous: Option<String> },
 }
@@ -40,7 +42,7 @@ impl OpenMode {
     pub fn resumes(&self, exists: bool) -> bool {
         match self {
             Self::Open { .. } | Self::Continue { .. } => false,
-            Self::OpenOrResume { .. } | Self::Join(_) => exists,
+            Self::OpenOrResume { .. } | Self::Join(_) | Self::Return(_) => exists,
             Self::Resume { .. } => true,
         }
     }
@@ -51,6 +53,7 @@ impl OpenMode {
             Self::Open { rendezvous } | Self::OpenOrResume { rendezvous } => (rendezvous, None),
             Self::Continue { rendezvous, start } => (rendezvous, Some(start)),
             Self::Join(invitation) => return Ok((Identity::generate(invitation), Durable::default())),
+            Self::Return(link) => return Err(link.error().into()),
             Self::Resume { .. } => return Err(RoomError::Unsupported("an in-memory store has no room to resume")),
         };
         let identity = Identity::generate(Invitation::new([rendezvous], Permission::Editor)?);
@@ -70,6 +73,9 @@ impl OpenMode {
         let stored = opened.identity.invitation.clone();
         let invitation = match self {
             Self::Join(invitation) => rejoin(stored, invitation)?,
+            Self::Return(link) if link.successor(&opened.identity.key) != stored.cluster => {
+                return Err(RoomError::OtherRoom { stored: stored.cluster, invited: link.cluster() });
+            }
             Self::Resume { rendezvous: Some(rendezvous) } => stored.with_rendezvous([rendezvous])?,
             Self::OpenOrResume { rendezvous } => {
                 let mut addresses = stored.rendezvous().to_vec();

@@ -3,8 +3,9 @@
 use super::{
     super::{
         STORE_VERSION, StorageError,
-        load::{Contents, Each, Records, Refusal, read},
+        load::{Contents, Each, Meta, Records, Refusal, read},
         record::{self, Table},
+        upgrade::{self, FORMER_VERSION},
     },
     path, quota,
     write_ahead::{Change, Group, TABLES, UNFINISHED},
@@ -192,11 +193,15 @@ impl Loaded {
     /// database's name.
     pub fn read(&self, name: &str) -> Result<(Contents, Option<Group>), StorageError> {
         let both = read(self).and_then(|contents| Ok((contents, self.unfinished()?)));
-        both.map_err(|refusal| match refusal {
-            Refusal::Version(found) => StorageError::OtherVersion { path: path(name), found, expected: STORE_VERSION },
-            Refusal::Damage(damage) => StorageError::Damaged { path: path(name), damage },
-            Refusal::Database(never) => match never {},
-        })
+        both.map_err(|refusal| refused(name, refusal))
+    }
+
+    /// Returns the contents of the store that continues this one, or `None` if this one doesn't have version 2.
+    pub fn upgraded(&self, name: &str) -> Result<Option<Contents>, StorageError> {
+        if !matches!(Meta(self).value(record::VERSION), Ok(FORMER_VERSION)) {
+            return Ok(None);
+        }
+        self.unfinished().and_then(|_| upgrade::read(self)).map(Some).map_err(|refusal| refused(name, refusal))
     }
 
     fn unfinished(&self) -> Result<Option<Group>, Refusal<Infallible>> {
@@ -217,6 +222,15 @@ impl Loaded {
                 self.numbered[table_index(table)].retain(|number, _| !is_removed(*number));
             }
         }
+    }
+}
+
+fn refused(name: &str, refusal: Refusal<Infallible>) -> StorageError {
+    match refusal {
+        Refusal::Version(found) => StorageError::OtherVersion { path: path(name), found, expected: STORE_VERSION },
+        Refusal::TooLarge(bytes) => StorageError::too_large_to_upgrade(&path(name), bytes),
+        Refusal::Damage(damage) => StorageError::Damaged { path: path(name), damage },
+        Refusal::Database(never) => match never {},
     }
 }
 

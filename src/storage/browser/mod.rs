@@ -58,6 +58,15 @@ impl BrowserPlace {
         self.loaded.holds_a_room()
     }
 
+    /// Returns what to [create](Self::create) in another location if this one contains a store of version 2. That room
+    /// continues under a new link, and its store isn't changed.
+    ///
+    /// # Errors
+    /// Returns an error if such a store is damaged.
+    pub fn upgraded(&self) -> Result<Option<(Identity, Durable)>, StorageError> {
+        Ok(self.loaded.upgraded(&self.name)?.map(|contents| (contents.identity, contents.durable)))
+    }
+
     /// Creates the store for a new node.
     ///
     /// # Errors

@@ -10,6 +10,7 @@ use super::super::{
     load::Refusal,
     record::Table,
     table_changes::{Tables, Writer},
+    upgrade::FORMER_VERSION,
 };
 use indexed_db_futures::{BuildPrimitive, KeyRange, error::Error, transaction::Transaction};
 use js_sys::{Array, Uint8Array};
@@ -50,7 +51,7 @@ impl Group {
         let damage = || Refusal::Damage(Damage::Value { what: UNFINISHED });
         let record: &Array = value.dyn_ref().ok_or_else(damage)?;
         match record.get(0).as_f64().ok_or_else(damage)? as u16 {
-            STORE_VERSION => {}
+            STORE_VERSION | FORMER_VERSION => {}
             found => return Err(Refusal::Version(found)),
         }
         let is_valid = record.iter().skip(1).all(|change| Change::read(&change).is_some());

@@ -3,7 +3,7 @@
 use super::{copy_on_write::Overlay, file, lock::Lock, tables::ReadTables};
 use crate::storage::{
     Damage, STORE_VERSION, StorageError,
-    load::{Contents, Refusal, read},
+    load::{Contents, Refusal},
 };
 use redb::{Error, StorageBackend};
 use std::{
@@ -13,12 +13,15 @@ use std::{
     path::Path,
 };
 
+/// Reads the tables of one version.
+type Read = fn(&ReadTables) -> Result<Contents, Refusal<Error>>;
+
 /// Reads and checks the store at `path`, including against the lock file's mark. Doesn't change the file.
-pub(super) fn check(path: &Path, lock: &Lock) -> Result<Contents, StorageError> {
+pub(super) fn check(path: &Path, lock: &Lock, read: Read) -> Result<Contents, StorageError> {
     let file = File::open(path).map_err(|error| StorageError::io(path, error))?;
     let overlay = Overlay::new(file).map_err(|error| StorageError::io(path, error))?;
     // redb panics on some kinds of damage.
-    let read = catch_unwind(AssertUnwindSafe(|| read_overlay(overlay)));
+    let read = catch_unwind(AssertUnwindSafe(|| read_overlay(overlay, read)));
     let contents = read.unwrap_or(Err(Damage::Structure.into())).map_err(|refusal| storage_error(path, refusal))?;
     let (found, expected) = (contents.groups, lock.marked(contents.identity.node()));
     if found < expected {
@@ -28,7 +31,7 @@ pub(super) fn check(path: &Path, lock: &Lock) -> Result<Contents, StorageError> 
     Ok(contents)
 }
 
-fn read_overlay(overlay: Overlay) -> Result<Contents, Refusal<Error>> {
+fn read_overlay(overlay: Overlay, read: Read) -> Result<Contents, Refusal<Error>> {
     // redb would create a new database in an empty file.
     if overlay.len().map_err(|error| Refusal::Database(error.into()))? == 0 {
         return Err(Damage::NotARoom.into());
@@ -42,6 +45,7 @@ fn storage_error(path: &Path, refusal: Refusal<Error>) -> StorageError {
         Refusal::Version(found) => {
             return StorageError::OtherVersion { path: path.to_owned(), found, expected: STORE_VERSION };
         }
+        Refusal::TooLarge(bytes) => return StorageError::too_large_to_upgrade(path, bytes),
         Refusal::Damage(damage) => damage,
         Refusal::Database(error) => match error {
             Error::Io(error) if error.kind() == ErrorKind::InvalidData => Damage::NotARoom,

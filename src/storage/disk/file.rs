@@ -70,7 +70,7 @@ fn open_for_sync(path: &Path) -> io::Result<File> {
     File::options().write(true).open(path)
 }
 
-fn remove_if_exists(path: &Path) -> io::Result<()> {
+pub(super) fn remove_if_exists(path: &Path) -> io::Result<()> {
     match fs::remove_file(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         result => result,
@@ -78,7 +78,7 @@ fn remove_if_exists(path: &Path) -> io::Result<()> {
 }
 
 /// Makes the file's name durable, on systems that support fsync for folders. On Windows, `File::open` refuses them.
-fn sync_folder(dir: &Path) -> io::Result<()> {
+pub(super) fn sync_folder(dir: &Path) -> io::Result<()> {
     if cfg!(unix) { File::open(dir)?.sync_all() } else { Ok(()) }
 }
 

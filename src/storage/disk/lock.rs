@@ -40,6 +40,12 @@ impl Lock {
         file.write_all(&mark(node, groups))
     }
 
+    /// Removes the mark durably.
+    pub fn forget_mark(&self) -> io::Result<()> {
+        self.file.set_len(0)?;
+        self.file.sync_all()
+    }
+
     /// Returns the minimum number of transactions that `node`'s store must contain, or zero if there is no valid mark.
     pub fn marked(&self, node: NodeId) -> u64 {
         let (mut file, mut bytes) = (&self.file, [0; MARK_BYTES]);

@@ -3,6 +3,7 @@
 //! - `room.redb` is the database. Each redb transaction is atomic and durable.
 //! - `room.lock` is locked while the room is open. It contains the number of completed transactions, which reveals
 //!   whether the database was damaged or replaced by an older copy.
+//! - `version-2/room.redb` is the database from before an upgrade, if there was one.
 //!
 //! Only the files' owner can read them, because they contain the room's secret and the node's key.
 //!
@@ -15,9 +16,13 @@ mod file;
 mod lock;
 mod private;
 mod tables;
+mod upgrade;
 mod worker;
 
-use super::{Identity, Opened, Storage, StorageError, job::Job, progress::Progress, write_checks::Extent};
+use super::{
+    Identity, Opened, Storage, StorageError, job::Job, load, progress::Progress, upgrade::FORMER_VERSION,
+    write_checks::Extent,
+};
 use crate::{
     raft::{Durable, Write, WriteId},
     wire::Invitation,
@@ -83,10 +88,10 @@ impl DiskStorage {
         Self::open_locked(dir, lock)
     }
 
-    /// Opens the store in `dir`.
+    /// Opens the store in `dir`. A store of version 2 is upgraded first: its room continues under a new link.
     ///
     /// # Errors
-    /// Returns an error if there is no store, if another program has it open, if it is damaged or has a different
+    /// Returns an error if there is no store, if another program has it open, if it is damaged or has an unknown
     /// version, or if the disk fails. The store is left unchanged.
     pub fn open(dir: &Path) -> Result<Opened, StorageError> {
         if !Self::exists(dir) {
@@ -97,7 +102,13 @@ impl DiskStorage {
 
     fn open_locked(dir: &Path, lock: Lock) -> Result<Opened, StorageError> {
         let path = file::path(dir);
-        let contents = check::check(&path, &lock)?;
+        let contents = match check::check(&path, &lock, load::read) {
+            Err(StorageError::OtherVersion { found: FORMER_VERSION, .. }) => {
+                upgrade::upgrade(dir, &lock)?;
+                check::check(&path, &lock, load::read)?
+            }
+            contents => contents?,
+        };
         let database = file::open(&path)?;
         let (identity, durable) = (contents.identity, contents.durable);
         let progress = Arc::new(Mutex::new(Progress::default()));
