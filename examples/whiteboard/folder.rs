@@ -1,10 +1,7 @@
 //! The folder that stores a board, with the address at which its signaling server last listened.
 
 use crate::{boards, errors::Failure};
-use bevy_quorum::{
-    storage::DiskStorage,
-    wire::{ClusterId, Invitation},
-};
+use bevy_quorum::{storage::DiskStorage, wire::ClusterId};
 use directories::ProjectDirs;
 use std::{
     fmt, fs, io,
@@ -24,15 +21,15 @@ pub struct Folder(PathBuf);
 
 impl Folder {
     /// Returns the requested folder, or by default one in this user's home. There is one for the board opened here, one
-    /// for each continuation, and one for each joined board. Without an invitation, returns the one that was open last.
+    /// for each continuation, and one for each joined board. Without a link, returns the one that was open last.
     /// Creates the folder if it doesn't exist.
-    pub fn choose(requested: Option<&Path>, invitation: Option<&Invitation>) -> Result<Self, Failure> {
+    pub fn choose(requested: Option<&Path>, joined: Option<ClusterId>) -> Result<Self, Failure> {
         let path = match requested {
             Some(path) => path.to_owned(),
-            None => default_path(invitation.map(|invitation| invitation.cluster))?,
+            None => default_path(joined)?,
         };
         match fs::create_dir_all(&path) {
-            Ok(()) if requested.is_none() && invitation.is_none() => {
+            Ok(()) if requested.is_none() && joined.is_none() => {
                 let last = path.parent().and_then(boards::last_opened).filter(Self::has_board);
                 Ok(last.unwrap_or_else(|| Self(path).latest()))
             }

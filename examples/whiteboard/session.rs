@@ -21,7 +21,7 @@ use crate::{
     status_json::{StatusChange, StatusPlugin, StatusSystems},
 };
 use bevy::prelude::*;
-use bevy_quorum::prelude::*;
+use bevy_quorum::{prelude::*, replicate::Upgraded};
 use std::{
     path::Path,
     time::{Duration, Instant},
@@ -67,6 +67,7 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
         .add_message::<StartOwnBoard>()
         .add_message::<OpenBoard>()
         .init_resource::<Output>()
+        .add_observer(|_: On<Upgraded>| eprintln!("whiteboard: {}", crate::panels::UPGRADED))
         .insert_resource(CommandLine(args))
         .insert_resource(elements)
         .insert_resource(pictures)

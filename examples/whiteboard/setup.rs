@@ -30,11 +30,8 @@ pub struct Setup {
 impl Setup {
     /// Prepares the board requested on the command line. The folder may already contain one.
     pub fn prepare(args: &Arguments) -> Result<Self, Failure> {
-        let invitation = match &args.invitation {
-            Some(link) => Some(link.parse::<Invitation>()?),
-            None => None,
-        };
-        let folder = Folder::choose(args.data.as_deref(), invitation.as_ref())?;
+        let link = args.invitation.as_deref();
+        let folder = Folder::choose(args.data.as_deref(), link.map(crate::boards::board_of).transpose()?)?;
         let wanted = match &args.continue_as_new {
             Some(_) if !folder.has_board() => {
                 return Err(Failure::NothingToContinue { folder: folder.path().to_owned() });
@@ -45,11 +42,11 @@ impl Setup {
         if let Some(newer) = folder.continued_in() {
             eprintln!("whiteboard: this board was continued as a new one in {newer}");
         }
-        let (room, signaling, required_server) = match (invitation, folder.has_board()) {
+        let (room, signaling, required_server) = match (link, folder.has_board()) {
             (None, false) => open(args)?,
             (None, true) => resume(args, &folder)?,
-            (Some(invitation), false) => join(args, invitation)?,
-            (Some(invitation), true) => rejoin(&folder, &invitation)?,
+            (Some(link), false) => join(args, link.parse()?)?,
+            (Some(link), true) => rejoin(&folder, link)?,
         };
         let rendezvous = args.signal.iter().cloned().chain(signaling.as_ref().map(SignalingServer::url)).collect();
         let room = with_ice_servers(room.store(folder.path()), args);
@@ -112,8 +109,8 @@ fn join(args: &Arguments, invitation: Invitation) -> Result<Prepared, Failure> {
 }
 
 /// Opens the board in the folder using its link.
-fn rejoin(folder: &Folder, invitation: &Invitation) -> Result<Prepared, Failure> {
-    let room = Room::join(invitation.to_string());
+fn rejoin(folder: &Folder, link: &str) -> Result<Prepared, Failure> {
+    let room = Room::join(link);
     let Some(address) = folder.last_listen_address() else { return Ok((room, None, None)) };
     let signaling = listen_again(address)?;
     Ok((with_new_url(room, folder, &signaling), Some(signaling), None))

@@ -92,6 +92,14 @@ pub enum Failure {
         /// The cause.
         error: RoomError,
     },
+    /// The new link of an upgraded room can't be saved.
+    #[error("can't save the room's new link in {}: {error}", path.display())]
+    SaveLink {
+        /// The file for the link.
+        path: PathBuf,
+        /// The cause.
+        error: io::Error,
+    },
     /// The operating system can't provide a thread or a signal handler.
     #[error("can't start a thread or install a signal handler: {0}")]
     Runtime(io::Error),

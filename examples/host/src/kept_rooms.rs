@@ -27,7 +27,7 @@ use std::{
 /// The status of a kept room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct KeptRoom {
-    /// The room's cluster, which also names its folder.
+    /// The room's cluster. It also names its folder, unless the room has been upgraded.
     pub name: String,
     /// How far the host has joined the room.
     pub state: State,

@@ -16,6 +16,7 @@ pub mod pages;
 mod server;
 pub mod settings;
 mod tls;
+mod upgraded_rooms;
 mod write_timeout;
 
 pub use args::Args;

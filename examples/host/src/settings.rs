@@ -3,6 +3,7 @@
 use crate::{
     Args, Failure,
     ice::{Ice, Turn},
+    upgraded_rooms,
 };
 use bevy_quorum::{
     raft::Permission,
@@ -166,7 +167,7 @@ fn links_in(path: &Path) -> Result<String, Failure> {
 fn rooms(links: &str, data: &Path) -> Result<Vec<RoomToKeep>, Failure> {
     let mut rooms: Vec<RoomToKeep> = Vec::new();
     for link in links.split_whitespace() {
-        let invitation: Invitation = link.parse()?;
+        let RoomToKeep { invitation, folder } = room(link, data)?;
         let room = invitation.cluster.to_string();
         if invitation.permission() < Permission::Editor {
             return Err(Failure::OnlyViewing { room });
@@ -174,9 +175,18 @@ fn rooms(links: &str, data: &Path) -> Result<Vec<RoomToKeep>, Failure> {
         if rooms.iter().any(|other| other.invitation.cluster == invitation.cluster) {
             return Err(Failure::KeptTwice { room });
         }
-        rooms.push(RoomToKeep { invitation, folder: data.join(room) });
+        rooms.push(RoomToKeep { invitation, folder });
     }
     Ok(rooms)
+}
+
+fn room(link: &str, data: &Path) -> Result<RoomToKeep, Failure> {
+    if let Ok(outdated) = link.parse() {
+        return upgraded_rooms::upgrade(&outdated, data);
+    }
+    let invitation: Invitation = link.parse()?;
+    let folder = upgraded_rooms::folder_of(&invitation, data);
+    Ok(RoomToKeep { folder: folder.unwrap_or_else(|| data.join(invitation.cluster.to_string())), invitation })
 }
 
 fn limits(args: &Args) -> Result<Limits, Failure> {

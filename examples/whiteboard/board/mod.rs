@@ -30,6 +30,7 @@ mod state;
 mod stroke;
 mod text;
 mod undo;
+mod upgrade;
 mod whispers;
 
 pub use area::Area;
@@ -106,6 +107,7 @@ impl Plugin for BoardPlugin {
             .add_command(commands::redo)
             .add_command(person::introduce)
             .add_command(history::keep)
+            .add_command(upgrade::upgrade)
             .init_resource::<Drafts>()
             .add_whisper::<Cursor>()
             .add_whisper::<LivePiece>()

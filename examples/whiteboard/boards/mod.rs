@@ -20,7 +20,10 @@ use crate::{
     tools::font_size,
 };
 use bevy::prelude::*;
-use bevy_quorum::prelude::*;
+use bevy_quorum::{
+    prelude::*,
+    wire::{ClusterId, InvitationError, OutdatedLink},
+};
 use serde::{Deserialize, Serialize};
 use std::{borrow::Cow, time::Duration};
 use web_time::{Instant, SystemTime};
@@ -36,6 +39,11 @@ const LINES_MAX: usize = 120;
 const POINTS_MAX: usize = 12;
 /// The number of a stroke's points among which those are chosen.
 const SAMPLES_MAX: usize = 64;
+
+/// Returns the board that a link leads to. A link of the first release still finds a board that is stored here.
+pub fn board_of(link: &str) -> Result<ClusterId, InvitationError> {
+    link.parse::<OutdatedLink>().map(|link| link.cluster()).or_else(|_| Ok(link.parse::<Invitation>()?.cluster))
+}
 
 /// A request to open another board.
 #[derive(Message, Clone, Debug)]

@@ -1,11 +1,8 @@
 //! The cards of boards in this browser, for all boards of this site.
 
 use super::address;
-use crate::boards::{Card, newest_first};
-use bevy_quorum::{
-    prelude::{Invitation, Room},
-    wire::ClusterId,
-};
+use crate::boards::{Card, board_of, newest_first};
+use bevy_quorum::prelude::{Invitation, Room};
 use web_sys::Storage;
 
 const KEY: &str = "whiteboard-boards";
@@ -56,10 +53,6 @@ pub fn start_new_next() {
 fn without(link: &str) -> Vec<Card> {
     let board = board_of(link);
     list(&()).into_iter().filter(|card| board_of(&card.place) != board).collect()
-}
-
-fn board_of(link: &str) -> Option<ClusterId> {
-    link.parse::<Invitation>().ok().map(|invitation| invitation.cluster)
 }
 
 fn store(cards: Vec<Card>) -> Result<(), String> {

@@ -1,6 +1,6 @@
 //! Shows on the HTML page why the board stopped, so that the text can be copied and screen readers can read it.
 
-use super::{boards, document};
+use super::{boards, document, join};
 use crate::panels::uninvited;
 use bevy::prelude::*;
 use bevy_quorum::{prelude::*, storage::StorageError};
@@ -18,6 +18,11 @@ pub fn show(rooms: Query<(&Room, &RoomState), Changed<RoomState>>) {
                 boards::forget(&link.to_string());
             }
             document::fail_link(title, advice);
+            continue;
+        }
+        // The link is outdated, and this browser has no copy of its board.
+        if let RoomError::Invitation(error) = error {
+            document::fail_link("This board can't be opened here", &join::explain(error));
             continue;
         }
         let was_open = room.status().node.is_some();

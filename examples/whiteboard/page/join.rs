@@ -2,7 +2,7 @@
 //! page store data.
 
 use super::{address::Address, boards, document, settings::Settings};
-use crate::majority::StoredIn;
+use crate::{boards::board_of, majority::StoredIn};
 use bevy::prelude::*;
 use bevy_quorum::{prelude::*, storage::StorageError, wire::InvitationError};
 
@@ -28,9 +28,9 @@ const NEWER_LINK: &str = "This link was made by a newer version of the whiteboar
 /// The board that this page opens.
 #[derive(Resource)]
 pub struct Join {
-    /// Without an invitation, the page opens a new board. That happens if this browser knows no board yet, or if the
+    /// Without a link, the page opens a new board. That happens if this browser knows no board yet, or if the
     /// person wants a new one.
-    invitation: Option<Invitation>,
+    link: Option<String>,
     /// Whether the address names no board, and there are several to choose from.
     pub lists_boards: bool,
     /// Why the board isn't stored in this browser, if it isn't.
@@ -39,16 +39,16 @@ pub struct Join {
 
 impl Join {
     pub fn of(address: &Address) -> Result<Self, String> {
-        let parse = |link: String| link.parse::<Invitation>().map_err(|error| explain(&error));
-        let linked = address.invitation().map(parse).transpose()?;
+        let linked = address.invitation();
+        linked.as_deref().map(board_of).transpose().map_err(|error| explain(&error))?;
         let last = if linked.is_none() { boards::last_opened() } else { None };
         let lists_boards = last.is_some() && boards::list(&()).len() > 1;
-        Ok(Self { invitation: linked.or(last), lists_boards, not_stored: None })
+        Ok(Self { link: linked.or(last.map(|invitation| invitation.to_string())), lists_boards, not_stored: None })
     }
 
     pub fn room(&self, settings: &Settings) -> Room {
-        let room = match &self.invitation {
-            Some(invitation) => Room::join(invitation.to_string()),
+        let room = match &self.link {
+            Some(link) => Room::join(link),
             None => settings.with_other_servers(Room::open(settings.first_server())),
         };
         settings.with_ice_servers(self.stored(room))
@@ -91,7 +91,7 @@ pub fn tell_what_is_stored(rooms: Query<&RoomState, Changed<RoomState>>, join: R
 }
 
 /// Invitation errors may mention program versions, which people can't choose in a browser.
-fn explain(error: &InvitationError) -> String {
+pub(super) fn explain(error: &InvitationError) -> String {
     match error {
         InvitationError::OtherVersion { found, expected } if found < expected => OLDER_LINK.to_owned(),
         InvitationError::OtherVersion { .. } => NEWER_LINK.to_owned(),

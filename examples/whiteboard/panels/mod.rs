@@ -43,6 +43,8 @@ mod widgets;
 mod writing;
 mod zoom_undo;
 
+#[cfg(not(target_arch = "wasm32"))]
+pub use new_links::UPGRADED;
 #[cfg(target_arch = "wasm32")]
 pub use notice::Clip;
 pub use notice::Notice;
@@ -117,6 +119,7 @@ impl Plugin for PanelsPlugin {
         app.init_resource::<Open>()
             .init_resource::<Hidden>()
             .init_resource::<notice::Notice>()
+            .add_observer(new_links::announce_upgrade)
             .add_systems(
                 PreUpdate,
                 (set_up_contexts, fonts::add_fetched)

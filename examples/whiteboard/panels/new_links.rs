@@ -2,9 +2,11 @@
 
 use super::notice::Notice;
 use bevy::prelude::*;
-use bevy_quorum::{prelude::*, wire::ClusterId};
+use bevy_quorum::{prelude::*, replicate::Upgraded, wire::ClusterId};
 
 const TEXT: &str = "This board has new links. The old ones no longer work.";
+pub const UPGRADED: &str = "This board comes from an earlier version of the whiteboard, and now has a new link. Send it to \
+    the people you drew with.";
 
 /// The board that this person is on, and how often its links were renewed.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -19,6 +21,10 @@ pub fn update(rooms: Query<&Room, Changed<Room>>, mut known: Local<Option<Links>
     if known.replace(links).is_some_and(|known| links.renew(known)) {
         notice.show(TEXT);
     }
+}
+
+pub fn announce_upgrade(_: On<Upgraded>, mut notice: ResMut<Notice>) {
+    notice.show(UPGRADED);
 }
 
 impl Links {
