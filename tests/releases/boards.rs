@@ -1,0 +1,150 @@
+//! The whiteboard and the host open the boards of both releases.
+
+use crate::{
+    stores::{FIRST, SECOND, Stored},
+    support::{Lab, Status, StrokeFile, Whiteboard, program, run_and_fail, strokes, wait_for_agreement},
+};
+use std::{
+    collections::BTreeMap,
+    fs,
+    io::{BufRead, BufReader},
+    path::Path,
+    process::{Child, Command, Stdio},
+};
+
+/// Waits until a whiteboard shows what the release showed. The digest covers each element's id, author, order and bytes.
+pub fn shows(whiteboard: &Whiteboard, stored: &Stored) -> Status {
+    let (count, digest): (usize, String) = (stored.get("strokes"), stored.get("digest"));
+    whiteboard.wait("the stored board", |status| status.strokes == count && status.digest == digest)
+}
+
+/// Waits for all kinds of elements, and for two blobs: the picture, and the history of the board that this one continues.
+fn has_pictures(whiteboard: &Whiteboard, stored: &Stored) {
+    let elements: BTreeMap<String, usize> = stored.get("elements");
+    whiteboard.wait("the picture", |status| status.elements == elements && status.blobs.held == 2);
+}
+
+/// A host that keeps a room. Dropping it kills the process.
+struct Host(Child);
+
+impl Host {
+    fn keep(data: &Path, link: &str) -> Self {
+        let mut command = Command::new(program("whiteboard").parent().unwrap().with_file_name("host"));
+        command.args(["--listen", "127.0.0.1:0", "--data"]).arg(data).env("QUORUM_KEEP", link);
+        let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
+        let started = BufReader::new(child.stdout.take().unwrap()).lines().next();
+        let host = Self(child);
+        assert!(started.is_some(), "the host didn't start");
+        host
+    }
+}
+
+impl Drop for Host {
+    fn drop(&mut self) {
+        self.0.kill().unwrap();
+        self.0.wait().unwrap();
+    }
+}
+
+/// Returns the same link with the test's own signaling server.
+fn at(lab: &Lab, link: &str) -> String {
+    link.parse::<bevy_quorum::wire::Invitation>().unwrap().with_rendezvous([lab.url()]).unwrap().to_string()
+}
+
+#[test]
+fn a_board_opens_with_every_element_and_again_after_a_kill() {
+    for (release, name) in [(FIRST, "board"), (FIRST, "board-killed"), (SECOND, "board")] {
+        let lab = Lab::new();
+        let stored = Stored::unpack(release, name, &lab.path("ada"));
+        let ada = lab.open("ada");
+        shows(&ada, &stored);
+        let link = ada.invitation();
+        ada.kill();
+
+        let ada = lab.open("ada");
+        shows(&ada, &stored);
+        assert_eq!(ada.invitation(), link, "{release}/{name}");
+        let file = StrokeFile::write(lab.path("more.json"), &strokes(7, 2));
+        let bob = lab.whiteboard("bob", &[&link, "--draw", file.as_ref()]);
+        ada.wait("the guest's strokes", |status| status.strokes == stored.get::<usize>("strokes") + 2);
+        let board = wait_for_agreement(&[&ada, &bob]);
+        if release == SECOND {
+            bob.wait("the picture", |status| status.blobs.held == 1);
+        }
+        for whiteboard in &lab.restart([ada, bob], [&[], &[]]) {
+            whiteboard.wait("old and new strokes", |status| status.digest == board.digest);
+        }
+    }
+}
+
+#[test]
+fn the_old_link_opens_a_stored_board_every_time() {
+    for release in [FIRST, SECOND] {
+        let lab = Lab::new();
+        let stored = Stored::unpack(release, "board", &lab.path("ada"));
+        for is_first_time in [true, false] {
+            let ada = lab.whiteboard("ada", &[stored.link()]);
+            shows(&ada, &stored);
+            ada.wait("a leader that has committed", |status| status.leads() && status.pending == 0);
+            let (code, errors) = ada.leave();
+            assert_eq!(code, Some(0), "{errors}");
+            assert_eq!(errors.contains("now has a new link"), is_first_time && release == FIRST, "{errors}");
+        }
+    }
+}
+
+#[test]
+fn a_link_of_the_first_release_opens_no_other_board() {
+    let lab = Lab::new();
+    let link = Stored::unpack(FIRST, "board", &lab.path("unused")).link().to_owned();
+    Stored::unpack(SECOND, "board", &lab.path("other"));
+    for (folder, advice) in [("empty", "ask them for their current link"), ("other", "choose another folder")] {
+        let (_, error) = run_and_fail(&["--headless", "--data", lab.path(folder).to_str().unwrap(), &link]);
+        assert!(error.contains(advice), "{error}");
+    }
+}
+
+#[test]
+fn pending_strokes_of_the_second_release_are_committed_once_its_witness_is_back() {
+    let lab = Lab::new();
+    let stored = Stored::unpack(SECOND, "board-killed", &lab.path("bob"));
+    let bob = lab.open("bob");
+    bob.wait("the committed strokes", |status| {
+        status.digest == stored.get::<String>("committed") && status.pending > 0
+    });
+    bob.kill();
+
+    Stored::unpack(SECOND, "board-witness", &lab.path("kept"));
+    let _host = Host::keep(&lab.path("kept"), &at(&lab, stored.link()));
+    let bob = lab.open("bob");
+    shows(&bob, &stored);
+    has_pictures(&bob, &stored);
+}
+
+#[test]
+fn a_witness_of_the_second_release_has_the_board_and_its_picture() {
+    let lab = Lab::new();
+    let stored = Stored::unpack(SECOND, "board-witness", &lab.path("kept"));
+    let folder = fs::read_dir(lab.path("kept")).unwrap().next().unwrap().unwrap().path();
+    fs::rename(folder, lab.path("ada")).unwrap();
+    let ada = lab.open("ada");
+    shows(&ada, &stored);
+    has_pictures(&ada, &stored);
+}
+
+#[test]
+fn a_host_continues_a_board_of_the_first_release_under_a_new_link() {
+    let lab = Lab::new();
+    let stored = Stored::unpack(FIRST, "board-witness", &lab.path("kept"));
+    let folder = fs::read_dir(lab.path("kept")).unwrap().next().unwrap().unwrap().path();
+    let saved_link = || {
+        let _host = Host::keep(&lab.path("kept"), stored.link());
+        fs::read_to_string(folder.join("link")).unwrap()
+    };
+    let link = saved_link();
+    assert_eq!(saved_link(), link);
+
+    let link = at(&lab, &link);
+    let _host = Host::keep(&lab.path("kept"), &link);
+    shows(&lab.whiteboard("ada", &[&link]), &stored);
+}

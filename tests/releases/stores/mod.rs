@@ -1,0 +1,35 @@
+//! Unpacks the stores that the releases have written. `README.md` describes them.
+
+use serde_json::Value;
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+pub const FIRST: &str = "49ecc69";
+pub const SECOND: &str = "13dc858";
+
+/// What a release knew about a store when it wrote it.
+pub struct Stored(Value);
+
+impl Stored {
+    /// Puts a store into a new folder.
+    pub fn unpack(release: &str, name: &str, folder: &Path) -> Self {
+        let stores = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/releases/stores").join(release);
+        fs::create_dir_all(folder).unwrap();
+        let mut tar = Command::new("tar");
+        tar.arg("-xzf").arg(stores.join(format!("{name}.tar.gz"))).arg("-C").arg(folder);
+        assert!(tar.status().unwrap().success(), "{release}/{name} can't be unpacked");
+        let expected: Value = serde_json::from_slice(&fs::read(stores.join("expected.json")).unwrap()).unwrap();
+        Self(expected[name].clone())
+    }
+
+    pub fn link(&self) -> &str {
+        self.0["link"].as_str().unwrap()
+    }
+
+    pub fn get<T: serde::de::DeserializeOwned>(&self, field: &str) -> T {
+        serde_json::from_value(self.0[field].clone()).unwrap()
+    }
+}
