@@ -60,8 +60,8 @@ fn test() -> ExitCode {
     let relay = Requirement::new("BEVY_QUORUM_RELAY", missing_program(&["turnserver"]));
     let trial = |name, run: fn() -> Result<(), Failed>| namespaces.trial(name, run);
     let mut arguments = Arguments::from_args();
-    // One at a time: the trials depend on timing, and each needs several cores.
-    arguments.test_threads = Some(1);
+    // The trials mostly wait for their faults to end. But they depend on timing, so only two run at once.
+    arguments.test_threads = arguments.test_threads.or(Some(2));
     let test = |name, run: fn()| {
         Trial::test(name, move || {
             run();
@@ -76,10 +76,10 @@ fn test() -> ExitCode {
             "a_link_through_a_relay_is_reported_as_relayed",
             relayed::a_link_through_a_relay_is_reported_as_relayed,
         ),
+        trial("five_peers_stay_linearizable_through_faults", || sandbox::run_trial(FIVE)),
         trial("two_peers_stay_linearizable_through_faults", || sandbox::run_trial(TWO)),
         trial("three_peers_stay_linearizable_through_faults", || sandbox::run_trial(THREE)),
         trial("two_peers_reconnect_through_a_third_without_a_signaling_server", sandbox::run_reconnect),
-        trial("five_peers_stay_linearizable_through_faults", || sandbox::run_trial(FIVE)),
         trial("many_seeds_stay_linearizable_through_faults", sandbox::run_many_trials).with_ignored_flag(true),
     ];
     libtest_mimic::run(&arguments, trials).exit_code()
