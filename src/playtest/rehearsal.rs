@@ -2,7 +2,7 @@
 
 use crate::{
     raft::{Command, LogIndex, LogTime, NodeId, Serial, Term},
-    replicate::{Archive, ArchivedCommand, CommandContext, QuorumPlugins, RoomState, shared_state},
+    replicate::{Archive, ArchivedCommand, CommandContext, QuorumPlugins, RoomState, Whispers, shared_state},
     state::{Archived, Blob, Build, CommandInfo, Portable, Presence, Reject, StateRegistry, seal},
 };
 use bevy_app::App;
@@ -132,6 +132,34 @@ impl Rehearsal {
     /// Tells the game that its old commands are in this blob. The game gets an [`Archived`].
     pub fn archive(&mut self, commands: Blob) {
         shared_state::report_archived(self.app.world_mut(), self.room, Archived { commands }, self.index, false);
+    }
+
+    /// Returns the names of the commands that the game has handlers for, so that a test can check that it covers all of
+    /// them. This includes the room's own inputs, such as [`Archived`].
+    ///
+    /// ```
+    /// # use bevy_ecs::prelude::*;
+    /// # use bevy_quorum::{playtest::Rehearsal, prelude::*};
+    /// let rehearsal = Rehearsal::new(|app| { app.add_command(|_: In<Decided<Joined>>| Ok(())); });
+    /// assert!(rehearsal.command_names().eq([Joined::NAME]));
+    /// ```
+    pub fn command_names(&self) -> impl Iterator<Item = &'static str> {
+        self.app.world().resource::<StateRegistry>().commands().map(|(name, _)| name)
+    }
+
+    /// Returns the names of the game's whispers, in no particular order.
+    ///
+    /// ```
+    /// # use bevy_quorum::{playtest::Rehearsal, prelude::*};
+    /// # use serde::{Deserialize, Serialize};
+    /// #[derive(Serialize, Deserialize, Portable)]
+    /// struct Aim(f32);
+    ///
+    /// let rehearsal = Rehearsal::new(|app| { app.add_whisper::<Aim>(); });
+    /// assert!(rehearsal.whisper_names().eq([Aim::NAME]));
+    /// ```
+    pub fn whisper_names(&self) -> impl Iterator<Item = &'static str> {
+        self.app.world().resource::<Whispers>().names()
     }
 
     /// Returns the app, which shows the room's state.

@@ -86,10 +86,10 @@ impl ArchivedCommand {
         self.command.author
     }
 
-    /// Decodes the command. Returns `None` if it has another type.
+    /// Decodes the command. Returns `None` if it has another type, or if it can't be decoded.
     #[must_use]
     pub fn open<T: Portable>(&self) -> Option<T> {
-        Envelope::read(&self.command.body).filter(|envelope| envelope.name == T::NAME)?.open()
+        Envelope::read(&self.command.body).filter(|envelope| envelope.name == T::NAME)?.open_catching_panics()
     }
 }
 

@@ -134,7 +134,7 @@ fn trigger_committed<T: Portable>(
 }
 
 fn trigger_restored<T: Portable>(world: &mut World, envelope: Envelope, room: Entity, proposal: Proposal) {
-    if let Some(value) = envelope.open::<T>() {
+    if let Some(value) = envelope.open_catching_panics::<T>() {
         world.trigger(Restored { room, proposal, value: Arc::new(value) });
         world.flush();
     }

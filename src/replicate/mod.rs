@@ -66,6 +66,8 @@ pub use snapshots::StateRestored;
 pub(crate) use start::DrivenByHand;
 pub use upgrade::{Upgrade, Upgraded};
 pub use whisper::Whispered;
+#[cfg(feature = "playtest")]
+pub(crate) use whisper::Whispers;
 
 pub use crate::compat::{HasStart, IntoHandler};
 #[doc(hidden)]

@@ -39,28 +39,36 @@ pub struct Whispered<T: Portable> {
 
 type Deliver = fn(&mut World, Entity, &ReceivedWhisper);
 
-/// An app's whispers, by kind.
+/// An app's whispers with their names, by kind.
 #[derive(Resource, Default)]
-pub(crate) struct Whispers(BTreeMap<u64, Deliver>);
+pub(crate) struct Whispers(BTreeMap<u64, (&'static str, Deliver)>);
 
 impl Whispers {
-    /// Triggers a whisper's event. A whisper that this build doesn't know or can't decode is dropped.
+    /// Triggers a whisper's event. A whisper that this build doesn't know or can't decode is dropped, even if its
+    /// decoder panics.
     pub fn deliver(&self, world: &mut World, room: Entity, whisper: &ReceivedWhisper) {
-        if let Some(deliver) = self.0.get(&whisper.kind) {
+        if let Some((_, deliver)) = self.0.get(&whisper.kind) {
             deliver(world, room, whisper);
         }
+    }
+
+    #[cfg(feature = "playtest")]
+    pub fn names(&self) -> impl Iterator<Item = &'static str> {
+        self.0.values().map(|(name, _)| *name)
     }
 }
 
 pub(super) fn register<T: Portable>(app: &mut App) {
     let mut whispers = app.world_mut().get_resource_or_init::<Whispers>();
-    let former = whispers.0.insert(state::kind::<T>(), deliver::<T>);
+    let former = whispers.0.insert(state::kind::<T>(), (T::NAME, deliver::<T>));
     assert!(former.is_none(), "two whispers have the name {:?}; give each type its own", T::NAME);
 }
 
 fn deliver<T: Portable>(world: &mut World, room: Entity, whisper: &ReceivedWhisper) {
     let ReceivedWhisper { from, permission, body, .. } = whisper;
-    if let Ok(value) = wire::decode::<T>(body, WHISPER_BYTES_MAX) {
+    // A page reloads once per source. Anybody can join with a published link again and again, so viewers count as one.
+    let source = (T::NAME, permission.may_edit().then_some(from));
+    if let Some(Ok(value)) = state::catch_decoding(source, || wire::decode::<T>(body, WHISPER_BYTES_MAX)) {
         world.trigger(Whispered { room, from: *from, permission: *permission, value });
         world.flush();
     }

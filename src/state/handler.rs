@@ -47,7 +47,10 @@ impl<T: Portable> HandlerOf<T> {
 
 impl<T: Portable> RunHandler for HandlerOf<T> {
     fn run(&mut self, world: &mut World, envelope: Envelope, info: CommandInfo) -> Result<NamedValue, Reject> {
-        let value = envelope.open::<T>().or_reject("this version of the game can't decode the command")?;
+        // A panic that got any further would make the room rebuild its whole state.
+        let value =
+            panics::catch(T::NAME, info, || envelope.open::<T>()).or_reject("the command's handler panicked")?;
+        let value = value.or_reject("this version of the game can't decode the command")?;
         let value = Arc::new(value);
         let CommandInfo { index, author, serial, time, .. } = info;
         let decided = Decided { index, author, serial, time, value: value.clone(), randoms: Cell::default() };

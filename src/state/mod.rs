@@ -50,6 +50,7 @@ pub use id::SharedId;
 pub use inputs::{Archived, Joined, Left, Tick};
 pub(crate) use inputs::{Presence, UPGRADE, is_from_room, presence};
 pub use lookup::Lookup;
+pub(crate) use panics::catch_decoding;
 pub(crate) use portable::{Envelope, kind, seal};
 pub use portable::{NAME_BYTES_MAX, Portable};
 pub use random::Random;

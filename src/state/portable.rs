@@ -1,5 +1,6 @@
 //! Types that are sent to peers and stored in logs, and their encoding.
 
+use super::catch_decoding;
 use crate::wire::{self, WireError};
 use bytes::Bytes;
 use serde::{Serialize, de::DeserializeOwned};
@@ -11,6 +12,10 @@ pub const NAME_BYTES_MAX: usize = 32;
 ///
 /// Other peers and old stores identify the type by its name, so renaming the Rust type doesn't affect them. The version
 /// identifies the layout of the bytes.
+///
+/// Other peers choose the bytes, so `Deserialize` and [`migrate`](Self::migrate) should return errors. If they panic, a
+/// whisper is dropped, a command is rejected, and a room whose state contains the value fails. Web pages can't catch
+/// panics, so they reload first.
 ///
 /// ```
 /// use bevy_quorum::prelude::*;
@@ -49,7 +54,7 @@ pub trait Portable: Serialize + DeserializeOwned + Send + Sync + 'static {
 }
 
 /// An encoded value with its name and version.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Envelope<'a> {
     pub name: &'a str,
     pub version: u16,
@@ -88,6 +93,11 @@ impl<'a> Envelope<'a> {
         } else {
             T::migrate(self.version, self.body)
         }
+    }
+
+    /// Like [`Self::open`], but also returns `None` if the game's decoder panics.
+    pub fn open_catching_panics<T: Portable>(self) -> Option<T> {
+        catch_decoding(self, || self.open())?
     }
 }
 

@@ -1,7 +1,7 @@
 //! A room's own world, in which the handlers of commands run.
 
 use super::{
-    Build, Change, SharedChildOf, SharedId, StateRegistry, Store, lookup,
+    Build, Change, SharedChildOf, SharedId, StateRegistry, Store, catch_decoding, lookup,
     recorder::{Entities, EntitiesById, Recorder},
     registry::Handlers,
 };
@@ -77,10 +77,18 @@ impl StateWorld {
 
     /// Fills an empty world.
     fn with(mut self, store: Store, changes: &[Change]) -> Result<Self, StateError> {
-        changes.iter().try_for_each(|change| self.apply(change))?;
+        changes.iter().try_for_each(|change| self.apply_catching_panics(change))?;
         self.store = store;
         changes.iter().for_each(|change| self.remove_unwanted_by(change));
         Ok(self)
+    }
+
+    /// Makes a change to the typed values. A value is unreadable if the game's decoder panics.
+    fn apply_catching_panics(&mut self, change: &Change) -> Result<(), StateError> {
+        let Change::Set { kind, value, .. } = change else { return self.apply(change) };
+        let (name, version) = (self.registry.get(*kind).name, value.version);
+        let applied = catch_decoding((name, version, &value.bytes), || self.apply(change));
+        applied.unwrap_or(Err(StateError::Unreadable { name, version }))
     }
 
     /// Replaces values that have changed outside of this world.

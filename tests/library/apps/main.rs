@@ -12,6 +12,7 @@ mod blobs;
 mod builds;
 mod catching_up;
 mod continuing;
+mod decoding_panics;
 mod ends;
 #[cfg(all(feature = "webrtc", feature = "disk", not(target_arch = "wasm32")))]
 mod entering;
