@@ -199,7 +199,7 @@ fn coordinate(rest: &mut &[u8]) -> Result<i32, StrokeError> {
 
 fn on_board(value: i64) -> Result<i32, StrokeError> {
     match i32::try_from(value) {
-        Ok(value) if value.abs() <= COORDINATE_MAX => Ok(value),
+        Ok(value) if (-COORDINATE_MAX..=COORDINATE_MAX).contains(&value) => Ok(value),
         _ => Err(StrokeError::Malformed("coordinate off the board")),
     }
 }
@@ -309,6 +309,18 @@ mod tests {
         let endless = [&good[..3], &[0x80; 9]].concat();
         assert_eq!(decode(&endless), Err(StrokeError::Malformed("number too long")));
         assert_eq!(decode(&vec![0; ENCODED_BYTES_MAX + 1]), Err(StrokeError::Malformed("too many bytes")));
+    }
+
+    /// The absolute value of `i32::MIN` overflows.
+    #[test]
+    fn the_lowest_coordinate_is_refused() {
+        let off_board = Err(StrokeError::Malformed("coordinate off the board"));
+        let mut first = vec![0, 0, 0, 16, 1, 0];
+        put_number(&mut first, zigzag(i32::MIN.into()));
+        assert_eq!(decode(&first), off_board);
+        let mut second = BitWriter::new(vec![0, 0, 0, 16, 2, 0, 0, PARAMETER_MAX as u8]);
+        second.write(zigzag(i32::MIN.into()), PARAMETER_MAX);
+        assert_eq!(decode(&second.into_bytes()), off_board);
     }
 
     #[test]

@@ -39,6 +39,10 @@ impl Point {
         Some(Self { x: step(x)?, y: step(y)? })
     }
 
+    pub fn is_on_board(self) -> bool {
+        [self.x, self.y].iter().all(|at| (-COORDINATE_MAX..=COORDINATE_MAX).contains(at))
+    }
+
     /// Converts to pixels.
     pub fn px(self) -> (f32, f32) {
         (self.x as f32 / STEPS_PER_PX, self.y as f32 / STEPS_PER_PX)
@@ -150,8 +154,7 @@ impl Stroke {
         if points.len() > POINTS_MAX {
             return Err(StrokeError::TooManyPoints { points: points.len() });
         }
-        let off = |point: &Point| point.x.abs() > COORDINATE_MAX || point.y.abs() > COORDINATE_MAX;
-        if let Some(index) = points.iter().position(off) {
+        if let Some(index) = points.iter().position(|point| !point.is_on_board()) {
             return Err(StrokeError::OffBoard { index });
         }
         if points.windows(2).any(|pair| pair[0] == pair[1]) {
@@ -320,6 +323,8 @@ mod tests {
             let refused = Stroke::new([0; 3], 2.0, [(0.0, 0.0), (bad, 0.0)]);
             assert_eq!(refused, Err(StrokeError::OffBoard { index: 1 }));
         }
+        let lowest = Stroke::from_grid([0; 3], 16, vec![Point { x: 0, y: i32::MIN }], Vec::new());
+        assert_eq!(lowest, Err(StrokeError::OffBoard { index: 0 }));
         assert_eq!(Stroke::new([0; 3], 2.0, []), Err(StrokeError::Empty));
     }
 

@@ -132,8 +132,9 @@ impl LiveStroke {
         let (points, pressures): (Vec<_>, Vec<_>) = self.presses.iter().copied().unzip();
         if cost(&points, &pressures, piece.stretch.width_steps()) > COST_MAX {
             self.presses = before;
+        } else {
+            self.latest = piece.stretch.clone();
         }
-        self.latest = piece.stretch.clone();
         self.ended |= piece.ended;
     }
 }
@@ -180,6 +181,15 @@ mod tests {
             live.extend(&piece(u16::MAX, &[x, x + 1.0, x + 2.0]));
         }
         assert_eq!(live.presses.len(), POINTS_MAX);
+    }
+
+    #[test]
+    fn a_wider_piece_cannot_make_a_live_stroke_too_expensive() {
+        let zigzag = Stroke::new([0; 3], 0.125, (0..1_000).map(|i| ((i % 2) as f32, 0.0))).unwrap();
+        let mut live = LiveStroke::new(&LivePiece { stretch: zigzag, ..piece(0, &[0.0]) });
+        let wide = Stroke::new([0; 3], 256.0, [(5.0, 5.0)]).unwrap();
+        live.extend(&LivePiece { stretch: wide, ..piece(1_000, &[0.0]) });
+        assert!(live.stroke().unwrap().cost() <= COST_MAX);
     }
 
     #[test]
