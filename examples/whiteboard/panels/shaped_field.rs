@@ -1,10 +1,10 @@
-//! The text field for Arabic, Hebrew, Devanagari and Thai.
+//! The text field for Arabic, Hebrew, Devanagari and Thai, and for letters that are too large for egui.
 //!
 //! egui puts words from left to right, and its caret assumes one glyph for each letter. So egui only edits the text here,
 //! and this module draws the letters, the caret and the selection with the board's layout.
 
 use crate::{
-    board::LINE_HEIGHT,
+    board::{LINE_HEIGHT, STEPS_PER_PX},
     canvas::letters::{Font, Layout, is_right_to_left},
     tools::Draft,
 };
@@ -16,6 +16,14 @@ use bevy_egui::egui::{
 
 /// How exactly letters are drawn, in pixels on screen.
 const TOLERANCE_PX: f32 = 0.05;
+/// The largest font that egui gets, in physical pixels. egui panics if a letter doesn't fit into its texture, which may be
+/// only 2,048 pixels wide. Some letters are three times as wide as their font size.
+const EGUI_FONT_MAX_PX: f32 = 512.0;
+
+/// Returns the largest font size that egui can draw on this screen.
+pub fn egui_font_max(ui: &Ui) -> f32 {
+    EGUI_FONT_MAX_PX / ui.pixels_per_point()
+}
 
 pub struct ShapedField {
     font: Font,
@@ -28,7 +36,9 @@ pub struct ShapedField {
 
 impl ShapedField {
     pub fn new(draft: &Draft, font_px: f32, color: Color32) -> Self {
-        let width = draft.field().1.map(|width| width / draft.font_size * font_px);
+        // Other people can set the font size to zero.
+        let font_size = draft.font_size.max(STEPS_PER_PX.recip());
+        let width = draft.field().1.map(|width| width / font_size * font_px);
         Self { font: Font::of(&draft.look), font_px, width, color }
     }
 
@@ -39,8 +49,9 @@ impl ShapedField {
         }
         let mut stand_in = |ui: &Ui, text: &dyn TextBuffer, width: f32| {
             let letters = text.as_str().chars().map(|letter| if letter.is_ascii() { letter } else { 'x' });
-            let width = self.width.map_or(f32::INFINITY, |_| width);
-            ui.painter().layout(letters.collect(), FontId::proportional(self.font_px), self.color, width)
+            let font_px = self.font_px.min(egui_font_max(ui));
+            let width = self.width.map_or(f32::INFINITY, |_| width * (font_px / self.font_px));
+            ui.painter().layout(letters.collect(), FontId::proportional(font_px), self.color, width)
         };
         let (painter, size) = (ui.painter().clone(), self.size(text));
         ui.set_opacity(0.0);

@@ -1,6 +1,9 @@
 //! The field in which this person writes a text, exactly where the text will be on the board.
 
-use super::{Notice, shaped_field::ShapedField};
+use super::{
+    Notice,
+    shaped_field::{ShapedField, egui_font_max},
+};
 use crate::{
     board::TEXT_BYTES_MAX,
     canvas::{
@@ -40,7 +43,7 @@ pub fn show(
     let area = Area::new(id).order(Order::Middle).fixed_pos(pos2(corner.x, corner.y)).constrain(false);
     let (color, width) = (theme.swatch(draft.look.color), width.map(|width| width * view.zoom));
     let field = area.show(context, |ui| {
-        if needs_shaping(&typed) {
+        if needs_shaping(&typed) || font.size > egui_font_max(ui) {
             ShapedField::new(draft, font.size, color).show(ui, &mut typed, |typed| text_edit(typed, id, width))
         } else {
             ui.add(text_edit(&mut typed, id, width).font(font).text_color(color))
