@@ -46,6 +46,8 @@ pub use file_fields::{FIELDS_BYTES_MAX, FileFields, KeepFields};
 pub use permission::may_draw;
 #[cfg(any(test, target_arch = "wasm32"))]
 pub use person::BrowserSecret;
+#[cfg(all(test, feature = "playtest"))]
+pub use person::Introduce;
 #[cfg(not(target_arch = "wasm32"))]
 pub use person::recall_my_name;
 pub use person::{BrowserId, Member, MyPerson, Myself, NAME_BYTES_MAX, Person, PersonName, WasAsked, introduce_myself};

@@ -138,7 +138,7 @@ impl Format {
     }
 
     /// Returns a file with these elements, which are ordered from bottom to top.
-    async fn write(self, items: &[Item]) -> Result<Vec<u8>, String> {
+    pub async fn write(self, items: &[Item]) -> Result<Vec<u8>, String> {
         match self {
             Self::Excalidraw => Ok(excalidraw::write(items).into_bytes()),
             Self::Svg => Ok(svg::write(items).into_bytes()),

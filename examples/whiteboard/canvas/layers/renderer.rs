@@ -41,8 +41,10 @@ pub struct Missed(pub Arc<AtomicBool>);
 struct Updated(bool);
 
 pub fn report_missed_frames(app: &mut App) {
-    let (missed, waker) = (Missed::default(), window::waker(app));
+    let missed = Missed::default();
     app.insert_resource(missed.clone());
+    // Tests have neither a renderer nor a window to wake.
+    let Some(waker) = app.get_sub_app(RenderApp).map(|_| window::waker(app)) else { return };
     let report = move |mut updated: ResMut<Updated>, pipelines: Res<PipelineCache>| {
         let is_compiling = is_compiling(&pipelines);
         missed.0.fetch_or(!std::mem::take(&mut updated.0) || is_compiling, Ordering::Relaxed);

@@ -3,6 +3,7 @@
 
 mod alone;
 mod diagrams;
+mod extremes;
 mod gestures;
 mod slow_frames;
 mod texts;

@@ -1,0 +1,165 @@
+//! Every command and every whisper of the whiteboard, as a modified program could send it.
+//!
+//! Messages whose types allow only valid values are written as tuples with the same encoding.
+
+use super::values::Extremes;
+use crate::board::{
+    AddPicture, AddShape, AddStroke, Area, Change, Cursor, DRAGGED_PART_MAX, Dragged, ElementId, End, Introduce,
+    KeepFields, LivePiece, LiveText, Look, Person, Place, PlaceEnd, Redo, Restack, Revise, Rewrite, Route, ShapeKind,
+    StackPosition, Undo,
+};
+use bevy::prelude::*;
+use bevy_quorum::{prelude::*, wire};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error, ser::SerializeTuple};
+use std::{collections::BTreeSet, marker::PhantomData};
+
+/// A type of command or whisper.
+#[derive(Clone, Copy)]
+pub struct MessageType {
+    pub name: &'static str,
+    /// Returns the encoding of an extreme value.
+    pub draw: fn(&mut Extremes) -> Vec<u8>,
+    /// Sends any bytes under this type's name, unless there are too many.
+    pub send: fn(&Room, Vec<u8>),
+    /// Makes an app note in [`Arrived`] when it gets this type.
+    pub watch: fn(&mut App),
+}
+
+/// The names of the commands that took effect, and of the whispers that were decoded.
+#[derive(Resource, Default)]
+pub struct Arrived(pub BTreeSet<&'static str>);
+
+pub fn commands() -> Vec<MessageType> {
+    vec![
+        command::<AddStroke, 0>(|any| bytes((any.new_id(), any.flip(), any.stroke(), any.byte()))),
+        command::<AddShape, 0>(|any| {
+            let (shape, route) = (shape(any), any.route());
+            bytes((&shape, Some(route).filter(|_| any.rarely())))
+        }),
+        command::<AddShape, 0>(|any| bytes(routed_arrow(any))),
+        command::<AddShape, 1>(|any| bytes(shape(any))),
+        command::<AddPicture, 0>(|any| bytes((picture(any), any.flip()))),
+        command::<AddPicture, 1>(|any| bytes(picture(any))),
+        command::<Revise, 0>(|any| bytes((ids(any), change(any), any.flip()))),
+        command::<Place, 0>(|any| bytes((areas(any), any.flip()))),
+        command::<PlaceEnd, 0>(|any| bytes((any.variant::<End>(), areas(any), any.flip()))),
+        command::<Restack, 0>(|any| {
+            let between = StackPosition::Between(any.id(), any.id());
+            bytes((ids(any), any.pick(&[StackPosition::Top, StackPosition::Bottom, between]), any.flip()))
+        }),
+        command::<Rewrite, 0>(|any| bytes((rewrite(any), any.maybe(Extremes::area), any.flip()))),
+        command::<Rewrite, 1>(|any| bytes(rewrite(any))),
+        command::<KeepFields, 0>(|any| bytes(any.by_id(&[0], Extremes::fields))),
+        command::<Undo, 0>(|_| bytes(Undo)),
+        command::<Redo, 0>(|_| bytes(Redo)),
+        command::<Introduce, 0>(person),
+    ]
+}
+
+pub fn whispers() -> Vec<MessageType> {
+    vec![
+        whisper::<Cursor>(|any| bytes((any.maybe(|any| (any.integer(), any.integer())), any.flip()))),
+        // Pieces with the same id extend each other.
+        whisper::<LivePiece>(|any| {
+            bytes((any.pick(&[0, u64::MAX]), any.short(), any.stroke(), any.byte(), any.flip()))
+        }),
+        whisper::<Dragged>(|any| {
+            let areas = any.by_id(&[0, DRAGGED_PART_MAX, DRAGGED_PART_MAX + 1], Extremes::area);
+            let (number, moved_by) = (any.pick(&[0, u8::MAX]), (any.integer(), any.integer()));
+            bytes(Dragged { number, moved_by, is_copying: any.flip(), areas })
+        }),
+        whisper::<LiveText>(|any| {
+            let id = if any.flip() { any.id() } else { any.new_id() };
+            bytes((id, any.variant::<ShapeKind>(), any.area(), any.look(), any.maybe(Extremes::text), any.rarely()))
+        }),
+        whisper::<Person>(person),
+    ]
+}
+
+type Shape = (ElementId, bool, ShapeKind, Area, Look, Option<String>);
+
+fn shape(any: &mut Extremes) -> Shape {
+    (any.new_id(), any.flip(), any.variant(), any.area(), any.look(), any.maybe(Extremes::text))
+}
+
+fn routed_arrow(any: &mut Extremes) -> (Shape, Option<Route>) {
+    ((any.new_id(), any.flip(), ShapeKind::Arrow, any.area(), any.look(), None), Some(any.route()))
+}
+
+fn picture(any: &mut Extremes) -> (ElementId, Area, Blob) {
+    let missing = Blob::of(&[], any.pick(&["png", "jpg", "exe"])).unwrap();
+    (any.new_id(), any.area(), if any.rarely() { missing } else { any.picture.clone() })
+}
+
+fn ids(any: &mut Extremes) -> Vec<(ElementId, ())> {
+    any.by_id(&[0, 400], |_| ())
+}
+
+fn areas(any: &mut Extremes) -> Vec<(ElementId, Area)> {
+    any.by_id(&[0, 120], Extremes::area)
+}
+
+fn change(any: &mut Extremes) -> Change {
+    let look = any.look().parts();
+    match any.below(8) {
+        0 => Change::Erase,
+        1 => Change::Group(any.maybe(Extremes::long)),
+        2 => Change::Lock(any.rarely()),
+        _ => Change::Look(any.pick(&look)),
+    }
+}
+
+fn rewrite(any: &mut Extremes) -> (ElementId, Option<String>, Area) {
+    (any.id(), any.maybe(Extremes::text), any.area())
+}
+
+fn person(any: &mut Extremes) -> Vec<u8> {
+    bytes((any.name(), any.maybe(Extremes::long)))
+}
+
+pub fn bytes(value: impl Serialize) -> Vec<u8> {
+    wire::encode(&value).unwrap()
+}
+
+/// Describes a command in the version that is `AGE` before the current one.
+fn command<T: Portable, const AGE: u16>(draw: fn(&mut Extremes) -> Vec<u8>) -> MessageType {
+    let note = |app: &mut App| {
+        app.add_observer(|_: On<Committed<T>>, mut arrived: ResMut<Arrived>| _ = arrived.0.insert(T::NAME));
+    };
+    let send = |room: &Room, bytes| _ = room.propose(&Raw::<T, AGE>(bytes, PhantomData));
+    MessageType { name: T::NAME, draw, send, watch: note }
+}
+
+fn whisper<T: Portable>(draw: fn(&mut Extremes) -> Vec<u8>) -> MessageType {
+    let note = |app: &mut App| {
+        app.add_observer(|_: On<Whispered<T>>, mut arrived: ResMut<Arrived>| _ = arrived.0.insert(T::NAME));
+    };
+    MessageType { name: T::NAME, draw, send: send_whisper::<T>, watch: note }
+}
+
+pub fn send_whisper<T: Portable>(room: &Room, bytes: Vec<u8>) {
+    let _ = room.whisper(&Raw::<T, 0>(bytes, PhantomData));
+}
+
+/// Any bytes, under the name of `T`.
+struct Raw<T, const AGE: u16>(Vec<u8>, PhantomData<T>);
+
+impl<T: Portable, const AGE: u16> Portable for Raw<T, AGE> {
+    const NAME: &'static str = T::NAME;
+    const VERSION: u16 = T::VERSION - AGE;
+}
+
+impl<T, const AGE: u16> Serialize for Raw<T, AGE> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        // Unlike a list, a tuple is encoded without its length.
+        let mut tuple = serializer.serialize_tuple(self.0.len())?;
+        self.0.iter().try_for_each(|byte| tuple.serialize_element(byte))?;
+        tuple.end()
+    }
+}
+
+impl<'de, T, const AGE: u16> Deserialize<'de> for Raw<T, AGE> {
+    fn deserialize<D: Deserializer<'de>>(_: D) -> Result<Self, D::Error> {
+        Err(D::Error::custom("receivers decode the real type"))
+    }
+}
