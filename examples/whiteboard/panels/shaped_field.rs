@@ -36,9 +36,9 @@ pub struct ShapedField {
 
 impl ShapedField {
     pub fn new(draft: &Draft, font_px: f32, color: Color32) -> Self {
-        // Other people can set the font size to zero.
+        // Other people can set the font size to zero, and make a shape narrower than its padding.
         let font_size = draft.font_size.max(STEPS_PER_PX.recip());
-        let width = draft.field().1.map(|width| width / font_size * font_px);
+        let width = draft.field().1.map(|width| width.max(0.0) / font_size * font_px);
         Self { font: Font::of(&draft.look), font_px, width, color }
     }
 

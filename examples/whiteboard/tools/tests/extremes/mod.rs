@@ -257,12 +257,13 @@ fn a_viewer_who_whispers_a_stroke_at_the_lowest_coordinate_disturbs_nobody() {
     trial.check();
 }
 
-/// egui panics if a letter doesn't fit its texture, or if a size isn't a number.
+/// egui panics if a letter doesn't fit its texture, or if a size is negative.
 #[test]
 fn people_can_write_in_texts_of_any_size() {
     let mut trial = Trial::new(0);
-    let sizes = [(0, 0), (8, 0), (0, 1), (40_000, 40_000), (1 << 23, u16::MAX)];
-    for (kind, text) in [ShapeKind::Text, ShapeKind::Diamond, ShapeKind::Frame].into_iter().zip(["W⸻", "ש", "W"]) {
+    let sizes = [(0, 0), (8, 0), (0, u16::MAX), (40_000, 40_000), (1 << 23, u16::MAX)];
+    let kinds = [ShapeKind::Text, ShapeKind::Diamond, ShapeKind::Frame, ShapeKind::Rectangle];
+    for (kind, text) in kinds.into_iter().zip(["W⸻", "ש", "W", ""]) {
         for (side, text_size) in sizes {
             let area = Area { width: side, height: side, ..default() };
             let look = Look { text_size, ..Look::plain([0; 3], 16) };
