@@ -14,7 +14,7 @@ use crate::{
     files::{Format, Item},
 };
 use bevy::tasks::block_on;
-use bevy_quorum::{playtest::Rehearsal, state::Archived};
+use bevy_quorum::playtest::Rehearsal;
 use messages::{Arrived, MessageType};
 use std::{
     cell::Cell,
@@ -215,8 +215,8 @@ fn names(types: &[MessageType]) -> BTreeSet<&'static str> {
 #[test]
 fn every_command_and_whisper_has_extreme_values() {
     let rehearsal = Rehearsal::new(whiteboard);
-    // Only the room itself gives this command.
-    let commands = rehearsal.command_names().filter(|name| *name != Archived::NAME);
+    // Only the room itself gives commands with such names.
+    let commands = rehearsal.command_names().filter(|name| !name.starts_with("room:"));
     assert_eq!(names(&messages::commands()), commands.collect(), "add new commands to `messages.rs`");
     assert_eq!(names(&messages::whispers()), rehearsal.whisper_names().collect(), "add new whispers to `messages.rs`");
 }
