@@ -23,7 +23,7 @@ struct Score {
 fn score(score: In<Decided<Score>>, mut players: Shared<&mut Player>) -> Result<(), Reject> {
     let author = players.iter_mut().find(|(_, player)| player.node == score.author);
     let (_, mut player) = author.or_reject("you haven't joined yet")?;
-    player.points += score.points;
+    player.points = player.points.checked_add(score.points).or_reject("that is too many points")?;
     Ok(())
 }
 
