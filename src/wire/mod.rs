@@ -30,5 +30,7 @@ pub use invitation::{INVITATION_BYTES_MAX, INVITATION_CHARS_MAX, Invitation};
 pub use outdated_link::OutdatedLink;
 pub use secret::Secret;
 pub(crate) use secret::random_bytes;
+#[cfg(all(test, target_os = "linux"))]
+pub(crate) use secret::tests;
 pub(crate) use signaling_address::is_authority;
 pub use signaling_address::{RENDEZVOUS_BYTES_MAX, RENDEZVOUS_MAX};
