@@ -69,12 +69,13 @@ test("49ecc69: Firefox upgrades a board, too", async () => {
     await shows(await Board.open(browser, expected.link), expected);
 });
 
-test("13dc858: a page that was killed has its snapshot and its pending strokes", async () => {
+test("13dc858: a page that was killed has its snapshot, its blobs and its pending strokes", async () => {
     const [host, browser] = [await Host.start(), await chromium()];
     const expected = await expectation(host, "13dc858", "page-killed");
     await restore(browser, host, "13dc858", "page-killed");
     const board = await Board.open(browser, expected.link);
     await board.wait("the stored board", (status) => status.digest === expected.committed && status.pending === 2);
+    await board.wait("the picture and the history", (status) => status.blobs.held === 2);
 });
 
 test("49ecc69: a browser without the board says that its link is too old", async () => {
