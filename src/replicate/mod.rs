@@ -70,9 +70,12 @@ pub use whisper::Whispered;
 pub(crate) use whisper::Whispers;
 
 pub use crate::compat::{HasStart, IntoHandler};
+// Where the first release had it. A hidden path would make `cargo-semver-checks` take the trait for sealed.
+#[doc(no_inline)]
+pub use crate::state::Portable;
 #[doc(hidden)]
 #[allow(deprecated)]
 pub use crate::{
     compat::{InFrame, names::AppBell},
-    state::{NAME_BYTES_MAX, Portable, REASON_BYTES_MAX, Reject},
+    state::{NAME_BYTES_MAX, REASON_BYTES_MAX, Reject},
 };
