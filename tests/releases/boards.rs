@@ -30,7 +30,13 @@ struct Host(Child);
 impl Host {
     fn keep(data: &Path, link: &str) -> Self {
         let mut command = Command::new(program("whiteboard").parent().unwrap().with_file_name("host"));
-        command.args(["--listen", "127.0.0.1:0", "--data"]).arg(data).env("QUORUM_KEEP", link);
+        command.args(["--listen", "127.0.0.1:0", "--data"]).arg(data);
+        // Each release took its links in another way.
+        if link.contains("#q3.") {
+            command.args(["--keep", link])
+        } else {
+            command.env("QUORUM_KEEP", link)
+        };
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
         let started = BufReader::new(child.stdout.take().unwrap()).lines().next();
         let host = Self(child);

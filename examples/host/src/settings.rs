@@ -8,7 +8,7 @@ use crate::{
 use bevy_quorum::{
     raft::Permission,
     signaling::Limits,
-    wire::{Invitation, InvitationError},
+    wire::{Invitation, InvitationError, OutdatedLink},
 };
 use std::{
     net::{Ipv4Addr, SocketAddr},
@@ -145,16 +145,15 @@ fn read_secret(path: &Path) -> Result<String, Failure> {
 fn links(args: &Args) -> Result<String, Failure> {
     let mut links = args.keep.iter().map(|path| links_in(path)).collect::<Result<Vec<_>, _>>()?;
     links.push(args.keep_variable.clone());
-    Ok(links.join(
-        "
-",
-    ))
+    Ok(links.join("\n"))
 }
 
 /// Reads a file with links, or returns the link that stands in place of a file's name. Errors don't show the name,
 /// because it may be a damaged link.
 fn links_in(path: &Path) -> Result<String, Failure> {
-    std::fs::read_to_string(path).or_else(|error| match path.to_string_lossy().parse::<Invitation>() {
+    let text = path.to_string_lossy();
+    std::fs::read_to_string(path).or_else(|error| match text.parse::<Invitation>() {
+        Err(_) if text.parse::<OutdatedLink>().is_ok() => Ok(text.into_owned()),
         Err(InvitationError::NotAnInvitation) => Err(Failure::KeepFile { error }),
         invitation => {
             let link = invitation?.to_string();
