@@ -1,14 +1,19 @@
 //! The derive macro of bevy_quorum. Use it through `bevy_quorum::prelude`.
 
+mod habits;
+
 use proc_macro::TokenStream;
 use quote::quote;
-use syn::{DeriveInput, Error, Ident, LitInt, LitStr, Path, Result, parse_macro_input};
+use syn::{DeriveInput, Error, Ident, LitInt, LitStr, Path, Result, parse_macro_input, parse_quote};
 
 /// Implements `Portable`: gives a type the name under which peers and stores know it.
 ///
 /// The name is the type's own in snake case. `#[portable(name = "…")]` sets another one. Do that before you rename a
 /// type, so that existing rooms still know it. `#[portable(version = 1, migrate = function)]` sets the version and the
 /// function that reads all earlier ones.
+///
+/// The compiler warns about a field with an `Entity`, and about a field that one of `Decided` would hide in a handler:
+/// `index`, `author`, `serial`, `time` or `value`. `#[portable(hidden_fields)]` turns the second warning off.
 #[proc_macro_derive(Portable, attributes(portable))]
 pub fn derive_portable(input: TokenStream) -> TokenStream {
     let input = parse_macro_input!(input as DeriveInput);
@@ -21,10 +26,11 @@ struct Arguments {
     name: Option<LitStr>,
     version: Option<LitInt>,
     migrate: Option<Path>,
+    hidden_fields: bool,
 }
 
 fn portable(input: &DeriveInput) -> Result<proc_macro2::TokenStream> {
-    let Arguments { name, version, migrate } = arguments(input)?;
+    let Arguments { name, version, migrate, hidden_fields } = arguments(input)?;
     let name = name.unwrap_or_else(|| LitStr::new(&snake_case(&input.ident), input.ident.span()));
     if !(1..=32).contains(&name.value().len()) {
         let message = "the name must have 1 to 32 bytes; choose another one with #[portable(name = \"…\")]";
@@ -40,13 +46,20 @@ fn portable(input: &DeriveInput) -> Result<proc_macro2::TokenStream> {
             }
         }
     });
-    let (ident, (generics, arguments, conditions)) = (&input.ident, input.generics.split_for_impl());
+    let mut generics = input.generics.clone();
+    if generics.type_params().next().is_some() {
+        generics.make_where_clause().predicates.push(parse_quote!(Self: ::bevy_quorum::state::SharedValue));
+    }
+    let (ident, (generics, arguments, conditions)) = (&input.ident, generics.split_for_impl());
+    let warnings = habits::warnings(input, hidden_fields);
     Ok(quote! {
         impl #generics ::bevy_quorum::state::Portable for #ident #arguments #conditions {
             const NAME: &'static str = #name;
             #version
             #migrate
         }
+
+        #warnings
     })
 }
 
@@ -58,7 +71,8 @@ fn arguments(input: &DeriveInput) -> Result<Arguments> {
                 () if meta.path.is_ident("name") => arguments.name = Some(meta.value()?.parse()?),
                 () if meta.path.is_ident("version") => arguments.version = Some(meta.value()?.parse()?),
                 () if meta.path.is_ident("migrate") => arguments.migrate = Some(meta.value()?.parse()?),
-                () => return Err(meta.error("expected `name`, `version` or `migrate`")),
+                () if meta.path.is_ident("hidden_fields") => arguments.hidden_fields = true,
+                () => return Err(meta.error("expected `name`, `version`, `migrate` or `hidden_fields`")),
             }
             Ok(())
         })?;

@@ -63,6 +63,11 @@ where
              only this app sees into an observer of `On<Committed<T>>`",
             T::NAME
         );
+        assert!(
+            !world.contains_resource::<FrameHandler<T>>(),
+            "{:?} has several handlers; they must take `In<Decided<T>>`",
+            T::NAME
+        );
         let system = world.register_system(self);
         world.insert_resource(FrameHandler(system));
         world.get_resource_or_init::<FrameHandlers>().count += 1;
@@ -94,16 +99,25 @@ struct FrameHandlers {
     start: Option<Vec<Change>>,
 }
 
-pub(crate) fn has_frame_handlers(world: &World) -> bool {
-    world.contains_resource::<FrameHandlers>()
+/// Where a game's handlers run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum HandlerKinds {
+    InRoom,
+    InFrame,
+    /// Both, as while a game is being converted.
+    Mixed,
 }
 
-/// Returns whether the app has handlers of both kinds, as it does while a game is being converted.
-pub(crate) fn has_room_handlers_too(world: &World) -> bool {
-    world.get_resource::<FrameHandlers>().is_some_and(|in_frame| {
+impl HandlerKinds {
+    pub fn of(world: &World) -> Self {
+        let Some(in_frame) = world.get_resource::<FrameHandlers>() else { return Self::InRoom };
         let registry = world.resource::<StateRegistry>();
-        registry.commands().count() + registry.ticks().count() > in_frame.count
-    })
+        if registry.commands().count() + registry.ticks().count() > in_frame.count {
+            Self::Mixed
+        } else {
+            Self::InFrame
+        }
+    }
 }
 
 /// Runs a command's handler if it belongs in the frame.
@@ -130,7 +144,7 @@ pub(crate) fn starting_resources(world: &mut World) -> Vec<Change> {
 
 /// Returns the values that the room's world may lack, ordered by name. Other games have none.
 pub(crate) fn current_resources(world: &World) -> Vec<Change> {
-    if !has_frame_handlers(world) {
+    if !world.contains_resource::<FrameHandlers>() {
         return Vec::new();
     }
     let mut types: Vec<_> = world.resource::<StateRegistry>().types().filter(|(_, kind)| kind.is_resource).collect();
@@ -149,8 +163,13 @@ pub(crate) fn current_resources(world: &World) -> Vec<Change> {
 
 /// Returns the names of the resources that differ, which such games expect instead of descriptions. Returns `None` for
 /// other games.
-pub(crate) fn differing_resources(world: &World, one: &Store, other: &Store) -> Option<Vec<String>> {
-    let names = world.resource::<StateRegistry>().types().map(|(_, kind)| kind.name);
+pub(crate) fn differing_resources(
+    handlers: HandlerKinds,
+    registry: &StateRegistry,
+    one: &Store,
+    other: &Store,
+) -> Option<Vec<String>> {
+    let names = registry.types().map(|(_, kind)| kind.name);
     let differing = names.filter(|name| one.get(SharedId::ROOM, name) != other.get(SharedId::ROOM, name));
-    (has_frame_handlers(world) && !has_room_handlers_too(world)).then(|| differing.map(str::to_owned).collect())
+    (handlers == HandlerKinds::InFrame).then(|| differing.map(str::to_owned).collect())
 }

@@ -5,9 +5,7 @@
 mod frame_handlers;
 pub mod names;
 
-#[cfg(feature = "playtest")]
-pub(crate) use frame_handlers::has_frame_handlers;
-pub use frame_handlers::{HasStart, InFrame, IntoHandler};
 pub(crate) use frame_handlers::{
-    current_resources, differing_resources, has_room_handlers_too, run_frame_handler, starting_resources,
+    HandlerKinds, current_resources, differing_resources, run_frame_handler, starting_resources,
 };
+pub use frame_handlers::{HasStart, InFrame, IntoHandler};

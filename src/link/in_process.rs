@@ -38,7 +38,7 @@ pub const INBOX_MAX: usize = 65_536;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Address(pub u32);
 
-/// The quality of a connection in one direction.
+/// The quality of a connection in one direction, as the network keeps it. Tests of games use `playtest::Conditions`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Conditions {
     /// The latency of every frame.

@@ -3,7 +3,7 @@
 use super::{Guest, Party};
 use crate::{
     raft::{Dice, Role},
-    replicate::{RecentCommands, shared_state},
+    replicate::shared_state::{self, SharedState},
 };
 use bevy_ecs::prelude::*;
 use std::{fmt::Debug, time::Duration};
@@ -105,13 +105,16 @@ impl Party {
         let stores: Vec<_> = players.iter().map(|player| self.store(*player)).collect();
         for (player, store) in players.iter().zip(&stores) {
             let differences = store.differences(&stores[0], DIFFERENCES_MAX);
-            let commands = self.app(*player).world().resource::<RecentCommands>();
+            let room = self.room_entity(*player);
+            let commands =
+                self.app(*player).world().get::<SharedState>(room).map(|it| format!("{:?}", it.lock().recent));
             assert!(
                 differences.is_empty(),
-                "seed {seed}: player {} and player {} have different states: {}; the last commands were {commands:?}",
+                "seed {seed}: player {} and player {} have different states: {}; the last commands were {}",
                 player.0,
                 players[0].0,
                 differences.join("; "),
+                commands.unwrap_or_default(),
             );
         }
         assert!(settled, "seed {seed}: the apps haven't carried out the same commands after {PATIENCE:?}");

@@ -32,6 +32,7 @@ mod party;
 mod referee;
 mod registers;
 mod rehearsal;
+mod seat;
 mod sim;
 mod state;
 mod trace;

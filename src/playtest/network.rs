@@ -1,12 +1,15 @@
 //! A simulated network: messages are lost, delayed, duplicated, cut off or held back.
 
-use crate::raft::{Dice, Moment};
+use crate::{
+    link::in_process,
+    raft::{Dice, Moment},
+};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
 };
 
-/// The quality of a link in one direction.
+/// The quality of a link in one direction, for a [`Party`](super::Party) and for a [`Cluster`](super::Cluster).
 #[derive(Clone, Debug, PartialEq)]
 pub struct Conditions {
     /// The shortest time a message can take.
@@ -42,6 +45,14 @@ impl Conditions {
         let mut delay = || self.delay + dice.between(Duration::ZERO, self.jitter);
         let delays = [delay(), if copies == 2 { delay() } else { Duration::ZERO }];
         delays.into_iter().take(copies)
+    }
+}
+
+impl From<Conditions> for in_process::Conditions {
+    fn from(conditions: Conditions) -> Self {
+        let Conditions { delay, jitter, loss_permille, doubled_permille } = conditions;
+        let [loss_permille, duplication_permille] = [loss_permille, doubled_permille].map(|it| it.min(1_000) as u16);
+        Self { delay, jitter, loss_permille, duplication_permille, bytes_per_second: None }
     }
 }
 

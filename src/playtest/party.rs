@@ -1,25 +1,25 @@
 //! Runs several apps that play together, in one process and in virtual time.
 
-use super::forgery::Forger;
+use super::{Conditions, forgery::Forger, seat::Seat};
 use crate::{
-    link::in_process::{Address, Conditions, Network},
+    link::in_process::{self, Address, Network},
     raft::{Config, Dice, Moment, Node},
-    replicate::{ApplyBudget, DrivenByHand, Provocation, QuorumPlugins, RecentCommands, Room, RoomState},
-    room::{ManualDriver, OpenMode, RoomError, StoreLocation, Transport},
+    replicate::{ApplyBudget, Provocation, QuorumPlugins, Room, RoomState},
+    room::{OpenMode, RoomError, StoreLocation, Transport},
     storage::{MemoryDisk, Opened},
-    wire::Invitation,
+    wire::{Invitation, SeededSecrets},
 };
 use bevy_app::App;
-use bevy_ecs::{prelude::*, schedule::SingleThreadedExecutor};
-use std::{sync::MutexGuard, time::Duration};
+use bevy_ecs::prelude::*;
+use std::time::Duration;
 
 /// The time between two updates of an app, at 60 Hz.
 pub const FRAME: Duration = Duration::from_nanos(16_666_667);
 
 /// Several apps in one room, over an in-process network. Each has a disk that survives the app.
 ///
-/// Consensus runs at every event, and the apps update once a frame. Nothing sleeps, and the same seed gives the same
-/// run.
+/// Consensus runs at every event, and the apps update once a frame. Nothing sleeps: Bevy's `Time` follows the
+/// virtual time. The same seed gives the same run, including the nodes' ids and the handlers' random numbers.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -39,6 +39,8 @@ pub struct Party {
     network: Network,
     game: Box<dyn Fn(&mut App)>,
     config: Config,
+    /// Adds the game's options to each room.
+    options: Box<dyn Fn(Room) -> Room>,
     /// The time between two updates of an app.
     frame: Duration,
     seats: Vec<Seat>,
@@ -47,19 +49,8 @@ pub struct Party {
     /// Whether one app's state is restored from its bytes after every command.
     restores: bool,
     forgeries: Dice,
-}
-
-/// One app's place at the party.
-struct Seat {
-    disk: MemoryDisk,
-    address: Address,
-    app: Option<App>,
-    room: Entity,
-    /// The room that this one continues.
-    former: Option<Entity>,
-    witness: bool,
-    next_frame: Moment,
-    frozen_until: Moment,
+    /// How often secrets have been derived from the seed.
+    seedings: u64,
 }
 
 /// The number of an app at a [`Party`], in order of arrival.
@@ -75,19 +66,49 @@ impl Party {
             network: Network::new(seed),
             game: Box::new(game),
             config: Config::default(),
+            options: Box::new(|room| room),
             frame: FRAME,
             seats: Vec::new(),
             starts: 0,
             restores: true,
             forgeries: Dice::new(seed),
+            seedings: 0,
         }
     }
 
-    /// Sets the network conditions between all apps.
+    /// Sets the network [`Conditions`] between all apps.
+    ///
+    /// ```
+    /// # use bevy_quorum::playtest::{Conditions, Party};
+    /// # use std::time::Duration;
+    /// let lossy = Conditions { loss_permille: 20, ..Conditions::round_trip(Duration::from_millis(80)) };
+    /// let party = Party::new(7, |_| {}).over(lossy);
+    /// ```
     #[must_use]
-    pub fn over(self, conditions: Conditions) -> Self {
-        self.network.condition_all(conditions);
+    pub fn over(self, conditions: impl Into<in_process::Conditions>) -> Self {
+        self.network.condition_all(conditions.into());
         self
+    }
+
+    /// Changes the network conditions between all apps.
+    pub fn set_conditions(&self, conditions: Conditions) {
+        self.network.condition_all(conditions.into());
+    }
+
+    /// Changes the network conditions from one running app to another.
+    pub fn set_conditions_between(&self, from: Guest, to: Guest, conditions: Conditions) {
+        self.network.condition(self.address(from), self.address(to), conditions.into());
+    }
+
+    /// Sets the options of rooms that start from now on, as the game's own code would. The party provides their stores.
+    ///
+    /// ```
+    /// # use bevy_quorum::playtest::Party;
+    /// let party = Party::new(7, |_| {}).rooms(|room| room.max_players(2));
+    /// ```
+    #[must_use]
+    pub fn rooms(self, options: impl Fn(Room) -> Room + 'static) -> Self {
+        Self { options: Box::new(options), ..self }
     }
 
     /// Sets the configuration for apps that start from now on.
@@ -138,7 +159,7 @@ impl Party {
     }
 
     fn invitation(&self) -> String {
-        let host = self.seats.iter().position(|seat| seat.app.is_some()).expect("an app is running");
+        let host = self.seats.iter().position(Seat::is_in_room).expect("an app is running");
         self.room(Guest(host)).invitation().expect("the host's room is open").to_string()
     }
 
@@ -153,13 +174,14 @@ impl Party {
     pub fn continue_as_new(&mut self, guest: Guest, disk: MemoryDisk) -> Result<(), RoomError> {
         let room = Room::continue_as_new(self.seats[guest.0].room, "ws://in.process");
         let (room, address) = self.prepare(&disk, room);
+        let _secrets = self.seed_secrets();
         let seat = &mut self.seats[guest.0];
         let world = seat.app.as_mut().expect("the guest is running").world_mut();
         let room = world.spawn(room).id();
         if let Some(RoomState::Failed(error)) = world.get::<RoomState>(room).cloned() {
             return Err(error);
         }
-        seat.former = Some(std::mem::replace(&mut seat.room, room));
+        seat.move_to(room);
         (seat.disk, seat.address) = (disk, address);
         Ok(())
     }
@@ -168,19 +190,36 @@ impl Party {
     pub fn kill(&mut self, guest: Guest) {
         let seat = &mut self.seats[guest.0];
         self.network.kill(seat.address);
-        seat.disk.crash();
-        seat.app = None;
+        seat.kill();
     }
 
-    /// Restarts a killed app from its disk.
+    /// Lets a guest leave politely, by despawning its room. Returns once it has handed over and said goodbye. Its app goes
+    /// on without a room, and is no longer one of the [players](Self::players).
+    ///
+    /// # Panics
+    /// Panics if the guest was killed.
+    pub fn leave(&mut self, guest: Guest) {
+        let room = self.seats[guest.0].room;
+        // The game may have left by itself.
+        let _ = self.app(guest).world_mut().try_despawn(room);
+        while self.seats[guest.0].driver().is_some() {
+            self.run_for(FRAME);
+        }
+    }
+
+    /// Starts a new app from the disk of one that was killed or has left.
     pub fn restart(&mut self, guest: Guest) {
+        if !self.seats[guest.0].is_in_room() {
+            self.kill(guest);
+        }
         let Seat { disk, witness, .. } = &self.seats[guest.0];
         let room = Room::resume("memory");
         let room = if *witness { room.witness() } else { room };
         self.seats[guest.0] = self.seat(disk.clone(), room);
     }
 
-    /// Stops an app's frames for a while, as compiling a shader or dragging a window does. Its consensus continues.
+    /// Stops an app's frames for a while, as compiling a shader or dragging a window does. Its consensus continues,
+    /// and so do its handlers, as in a hidden tab.
     pub fn freeze(&mut self, guest: Guest, duration: Duration) {
         self.seats[guest.0].frozen_until = self.now + duration;
     }
@@ -193,26 +232,24 @@ impl Party {
     pub fn forge(&mut self, from: Guest, to: Guest) {
         let me = self.node(from, Node::id);
         let (dice, seat) = (&mut self.forgeries, &self.seats[to.0]);
-        let app = seat.app.as_ref().expect("the guest is running");
         let (receiver, message) = {
-            let driver = driver(app, seat.room).expect("a party's rooms are driven manually");
+            let driver = seat.driver().expect("the guest is running");
             let mut forger = Forger { dice, node: driver.node(), now: self.now, me };
             (driver.node().id(), forger.message())
         };
-        let seat = &self.seats[from.0];
-        if let Some(mut driver) = seat.app.as_ref().and_then(|app| driver(app, seat.room)) {
+        if let Some(mut driver) = self.seats[from.0].driver() {
             driver.send(receiver, message);
         }
     }
 
     /// Advances the virtual time.
     pub fn run_for(&mut self, duration: Duration) {
-        let end = self.now + duration;
+        let (end, _secrets) = (self.now + duration, self.seed_secrets());
         while self.now < end {
             let next = self.next_event().min(end);
             self.now = next.max(self.now);
             self.network.advance(self.now);
-            self.step();
+            self.seats.iter_mut().for_each(|seat| seat.step(self.now, self.frame));
         }
     }
 
@@ -248,9 +285,9 @@ impl Party {
         &self.seats[guest.0].disk
     }
 
-    /// Returns the guests whose apps are running, except for witnesses.
+    /// Returns the guests whose apps are running and haven't left, except for witnesses.
     pub fn players(&self) -> Vec<Guest> {
-        let plays = |seat: &Seat| seat.app.is_some() && !seat.witness;
+        let plays = |seat: &Seat| seat.is_in_room() && !seat.witness;
         self.seats.iter().enumerate().filter(|(_, seat)| plays(seat)).map(|(guest, _)| Guest(guest)).collect()
     }
 
@@ -274,11 +311,11 @@ impl Party {
     /// Returns a guest's room.
     ///
     /// # Panics
-    /// Panics if the guest was killed.
+    /// Panics if the guest was killed or has left.
     pub fn room(&self, guest: Guest) -> &Room {
         let seat = &self.seats[guest.0];
         let app = seat.app.as_ref().expect("the guest is running");
-        app.world().get::<Room>(seat.room).expect("the room exists until the app ends")
+        app.world().get::<Room>(seat.room).expect("the guest hasn't left")
     }
 
     /// Gives `look` access to a guest's consensus state.
@@ -286,9 +323,7 @@ impl Party {
     /// # Panics
     /// Panics if the guest was killed.
     pub fn node<T>(&self, guest: Guest, look: impl FnOnce(&Node) -> T) -> T {
-        let seat = &self.seats[guest.0];
-        let app = seat.app.as_ref().expect("the guest is alive");
-        look(driver(app, seat.room).expect("a party's rooms are driven manually").node())
+        look(self.seats[guest.0].driver().expect("the guest is running").node())
     }
 
     fn add(&mut self, disk: MemoryDisk, room: Room) -> Guest {
@@ -306,73 +341,33 @@ impl Party {
         let transport = Transport::Custom(Box::new(endpoint));
         self.starts += 1;
         let seed = self.seed.wrapping_mul(31).wrapping_add(self.starts);
-        (room.config(self.config.clone()).driven_by_hand(store, transport, seed, self.now), address)
+        ((self.options)(room.config(self.config.clone())).driven_by_hand(store, transport, seed, self.now), address)
     }
 
     fn seat(&mut self, disk: MemoryDisk, room: Room) -> Seat {
         let (room, address) = self.prepare(&disk, room);
-        let witness = room.is_witness();
-        let mut app = App::new();
+        let (_secrets, mut app) = (self.seed_secrets(), App::new());
         // The same seed gives the same run on slow machines, too.
         app.add_plugins(QuorumPlugins).insert_resource(ApplyBudget(Duration::MAX));
-        if !witness {
+        if !room.is_witness() {
             (self.game)(&mut app);
             // One app's state is restored from its bytes after every command. If a handler depends on anything else,
             // the apps will differ.
             app.insert_resource(Provocation { restores_always: self.restores && self.starts % 3 == 2 });
-            app.init_resource::<RecentCommands>();
         }
-        // On one thread, systems always run in the same order. Short frames are faster there, too.
-        for (_, schedule) in app.world_mut().resource_mut::<Schedules>().iter_mut() {
-            schedule.set_executor(SingleThreadedExecutor::new());
-        }
-        let room = app.world_mut().spawn(room).id();
-        app.update();
-        Seat {
-            disk,
-            address,
-            app: Some(app),
-            room,
-            former: None,
-            witness,
-            next_frame: self.now,
-            frozen_until: self.now,
-        }
+        Seat::new(app, room, disk, address, self.now)
     }
 
-    /// Runs the consensus of every app, and the frames that are due.
-    fn step(&mut self) {
-        for seat in &mut self.seats {
-            let Some(app) = &mut seat.app else { continue };
-            // The room that another one continues hands things over until it is left.
-            seat.former.into_iter().for_each(|room| step_consensus(app, room, self.now));
-            step_consensus(app, seat.room, self.now);
-            if seat.next_frame <= self.now && seat.frozen_until <= self.now {
-                app.update();
-                seat.next_frame = self.now + self.frame;
-                step_consensus(app, seat.room, self.now);
-            }
-        }
+    /// Makes keys and ids follow from the seed, until the result is dropped.
+    fn seed_secrets(&mut self) -> SeededSecrets {
+        self.seedings += 1;
+        SeededSecrets::new(self.seed, self.seedings)
     }
 
     fn next_event(&self) -> Moment {
-        let seats = self.seats.iter().filter_map(|seat| {
-            let consensus = driver(seat.app.as_ref()?, seat.room).and_then(|driver| driver.deadline());
-            let consensus = consensus.unwrap_or(Moment::NEVER);
-            Some(consensus.min(seat.next_frame.max(seat.frozen_until)))
-        });
-        seats.chain(self.network.next_due()).min().unwrap_or(Moment::NEVER).max(self.now + Duration::from_nanos(1))
+        let due = self.seats.iter().map(Seat::deadline).chain(self.network.next_due());
+        due.min().unwrap_or(Moment::NEVER).max(self.now + Duration::from_nanos(1))
     }
-}
-
-fn step_consensus(app: &App, room: Entity, now: Moment) {
-    if let Some(mut driver) = driver(app, room) {
-        driver.step(now);
-    }
-}
-
-fn driver(app: &App, room: Entity) -> Option<MutexGuard<'_, ManualDriver>> {
-    app.world().get::<DrivenByHand>(room).map(DrivenByHand::lock)
 }
 
 /// Opens the store on an in-memory disk that outlives the app.

@@ -1,9 +1,14 @@
 //! Plays a game's commands without a network, to test its handlers.
 
 use crate::{
+    compat::HandlerKinds,
     raft::{Command, LogIndex, LogTime, NodeId, Serial, Term},
-    replicate::{Archive, ArchivedCommand, CommandContext, QuorumPlugins, RoomState, Whispers, shared_state},
-    state::{Archived, Blob, Build, CommandInfo, Portable, Presence, Reject, StateRegistry, seal},
+    replicate::{
+        Archive, ArchivedCommand, QuorumPlugins, RoomState, Whispers,
+        shared_state::{self, SharedState},
+        show_executed,
+    },
+    state::{Blob, CommandInfo, Portable, Presence, Reject, StateRegistry, seal},
 };
 use bevy_app::App;
 use bevy_ecs::prelude::*;
@@ -39,6 +44,7 @@ use std::{collections::BTreeSet, time::Duration};
 pub struct Rehearsal {
     app: App,
     room: Entity,
+    state: SharedState,
     index: LogIndex,
     time: LogTime,
     present: BTreeSet<NodeId>,
@@ -54,9 +60,9 @@ impl Rehearsal {
         app.add_plugins(QuorumPlugins);
         game(&mut app);
         let room = app.world_mut().spawn(RoomState::Open).id();
-        shared_state::begin(app.world_mut(), room).unwrap_or_else(|error| panic!("{error}"));
+        let state = shared_state::begin(app.world_mut(), room, false).unwrap_or_else(|error| panic!("{error}"));
         shared_state::choose_primary(app.world_mut());
-        Self { app, room, index: LogIndex(0), time: LogTime(0), present: BTreeSet::new() }
+        Self { app, room, state, index: LogIndex(0), time: LogTime(0), present: BTreeSet::new() }
     }
 
     /// Carries out a command, as if `author` had proposed it.
@@ -68,16 +74,16 @@ impl Rehearsal {
     /// Panics if the command can't be encoded, and if a handler isn't deterministic.
     pub fn play<T: Portable>(&mut self, author: NodeId, command: &T) -> Result<(), Reject> {
         self.index = self.index.next();
-        let (room, term, index, time, serial) = (self.room, Term(1), self.index, self.time, Serial(self.index.0));
+        let (index, time) = (self.index, self.time);
+        let info = CommandInfo { term: Term(1), index, author, serial: Serial(index.0), time, handler: 0 };
         let body = seal(command).expect("serde can encode the command");
-        let world = self.app.world_mut();
-        let mut twin = shared_state::twin(world, room);
-        let context = CommandContext { room, term, index, author, serial, time, replayed: false, own: None };
-        let result = shared_state::carry_out(world, &body, context).expect("there is only one build");
-        let twins = twin.carry_out(&body, CommandInfo { term, index, author, serial, time }).command.map(drop);
-        let differences = shared_state::store(world, room).differences(twin.store(), 3);
+        let mut twin = self.state.lock().state().twin();
+        let result = self.carry_out(&body, info, false);
+        let twins = twin.carry_out(&body, info).expect("there is only one build").result;
+        let world = self.app.world();
+        let differences = shared_state::store(world, self.room).differences(twin.store(), 3);
         assert!(
-            result == twins && differences.is_empty() || crate::compat::has_frame_handlers(world),
+            result == twins && differences.is_empty() || HandlerKinds::of(world) != HandlerKinds::InRoom,
             "the handler of {:?} isn't deterministic: in a restored world, its result is {twins:?} instead of \
              {result:?}; {}",
             T::NAME,
@@ -86,17 +92,22 @@ impl Rehearsal {
         result
     }
 
+    fn carry_out(&mut self, body: &[u8], info: CommandInfo, replayed: bool) -> Result<(), Reject> {
+        let executed = self.state.lock().execute(body, info, Some(self.app.world()));
+        let mut executed = executed.unwrap_or_else(|error| panic!("{error}"));
+        executed.replayed = replayed;
+        show_executed(self.app.world_mut(), self.room, executed)
+    }
+
     /// Repeats what happened in a room whose game keeps its [`Archive`]s. Begin with the first one.
     ///
     /// # Panics
     /// Panics if this build doesn't know a command that took effect.
     pub fn replay(&mut self, archive: &Archive) {
-        let (room, world) = (self.room, self.app.world_mut());
         for ArchivedCommand { index, time, term, command: Command { author, serial, body } } in archive.commands() {
             let (index, time, term, author, serial) = (*index, *time, *term, *author, *serial);
-            let context = CommandContext { room, term, index, author, serial, time, replayed: true, own: None };
             // Those that were rejected then are rejected again.
-            let _ = shared_state::carry_out(world, body, context).unwrap_or_else(|error| panic!("{error}"));
+            let _ = self.carry_out(body, CommandInfo { term, index, author, serial, time, handler: 0 }, true);
             (self.index, self.time) = (index, time);
         }
         let Some(end) = archive.end() else { return };
@@ -108,7 +119,7 @@ impl Rehearsal {
     /// Lets somebody join the room. The game gets a [`Joined`](crate::state::Joined).
     pub fn join(&mut self, node: NodeId) {
         self.present.insert(node);
-        let build = Build::of(self.app.world().resource::<StateRegistry>());
+        let build = self.app.world().resource::<StateRegistry>().build().clone();
         self.play(node, &build).expect("everybody can say what they play with");
     }
 
@@ -129,13 +140,15 @@ impl Rehearsal {
         self.play(NodeId(0), &report).expect("the room accepts its leader's reports");
     }
 
-    /// Tells the game that its old commands are in this blob. The game gets an [`Archived`].
+    /// Tells the game that its old commands are in this blob. The game gets an [`Archived`](crate::state::Archived).
     pub fn archive(&mut self, commands: Blob) {
-        shared_state::report_archived(self.app.world_mut(), self.room, Archived { commands }, self.index, false);
+        let executed = self.state.lock().report_archived(commands, self.index);
+        // Nobody waits for the answer.
+        let _ = show_executed(self.app.world_mut(), self.room, executed);
     }
 
     /// Returns the names of the commands that the game has handlers for, so that a test can check that it covers all of
-    /// them. This includes the room's own inputs, such as [`Archived`].
+    /// them. This includes the room's own inputs, such as [`Archived`](crate::state::Archived).
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;

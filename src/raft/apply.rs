@@ -1,8 +1,16 @@
 //! Applies committed entries in log order.
 
-use super::{Batch, Decision, Effect, Node, Payload, Permission, Rejection};
+use super::{Batch, Decision, Effect, LogIndex, Node, Payload, Permission, Rejection};
 
 impl Node {
+    /// Returns the bodies of the committed commands after `index` that the log still has.
+    pub(crate) fn committed_commands_after(&self, index: LogIndex) -> impl Iterator<Item = &[u8]> {
+        let entries = self.log.entries_between(index.max(self.log.base().index).next(), self.commit);
+        entries.filter_map(
+            |entry| if let Payload::Command(command) = &entry.payload { Some(&*command.body) } else { None },
+        )
+    }
+
     /// Returns the next effect for the state machine: a committed entry, or a read between two of them.
     pub(super) fn next_applied(&mut self) -> Option<Effect> {
         loop {

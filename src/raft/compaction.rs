@@ -26,6 +26,8 @@ pub(super) struct Snapshots {
     diverged: bool,
     /// The size of a state that was too large.
     too_large: Option<usize>,
+    /// Whether the driver wants a mark before it is due.
+    is_requested: bool,
 }
 
 impl Snapshots {
@@ -71,13 +73,26 @@ impl Node {
         (lacks && (self.snapshots.diverged || !self.config.makes_snapshots || is_long())).then_some(agreed)
     }
 
+    /// Makes this leader mark a snapshot now, unless the last one isn't agreed on yet.
+    pub(crate) fn request_mark(&mut self) {
+        self.snapshots.is_requested = self.role.leadership().is_some();
+        self.dirty = true;
+    }
+
+    /// Returns the number of entries since the last mark, and their size in bytes.
+    pub(crate) fn since_last_mark(&self) -> (u64, u64) {
+        let (mark, bytes) = self.log.last_mark();
+        (self.last().0 - mark.0, bytes)
+    }
+
     /// Appends a mark once enough entries have accumulated and the last mark is agreed on.
     pub(super) fn append_mark(&mut self) {
         let (mark, bytes) = self.log.last_mark();
         let entries = self.last().0 - mark.0;
         // A small log limit requires marks at shorter intervals.
         let bytes_max = self.config.mark_bytes.min(self.config.log_bytes_max / 2) as u64;
-        let is_due = bytes >= bytes_max || entries >= self.config.mark_entries;
+        let is_requested = std::mem::take(&mut self.snapshots.is_requested);
+        let is_due = is_requested || bytes >= bytes_max || entries >= self.config.mark_entries;
         let RoleState::Leader(leadership) = &self.role else { return };
         let is_free = self.config.makes_snapshots && mark <= self.snapshots.agreed() && leadership.transfer.is_none();
         if is_due && is_free {
@@ -209,6 +224,10 @@ impl Node {
     fn compact_log(&mut self) {
         let Some(stored) = &self.snapshots.stored else { return };
         let mut base = self.log.base_before(stored.index(), self.config.tail_bytes);
+        // Without the first entry, newcomers get the snapshot instead of a longer tail.
+        if stored.len() < self.log.bytes() {
+            base = base.max(LogIndex(1));
+        }
         if let Some(leadership) = self.role.leadership()
             && self.log.bytes() <= self.config.log_bytes_max as u64
         {

@@ -205,7 +205,7 @@ impl Node {
         self.become_candidate(stage, BTreeMap::new());
     }
 
-    fn become_candidate(&mut self, stage: Stage, answers: BTreeMap<NodeId, Answer>) {
+    pub(super) fn become_candidate(&mut self, stage: Stage, answers: BTreeMap<NodeId, Answer>) {
         let since = if let RoleState::Candidate(candidacy) = &self.role { candidacy.since } else { self.now };
         match stage {
             Stage::PreVote => self.reset_election_timer(),

@@ -148,7 +148,7 @@ impl Node {
         own_term && self.log.memberships_since(self.commit).all(needs_me)
     }
 
-    fn append_membership(&mut self, membership: Membership) -> LogIndex {
+    pub(super) fn append_membership(&mut self, membership: Membership) -> LogIndex {
         let index = self.append(Payload::Membership(membership.clone().into()));
         self.note(Action::Configure(index));
         let (id, now) = (self.id, self.now);

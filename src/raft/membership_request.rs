@@ -45,6 +45,11 @@ pub enum ChangeForbidden {
 }
 
 impl MemberChange {
+    /// Returns whether this removes somebody other than `author`, or changes what they may do.
+    pub(crate) fn concerns_others(self, author: NodeId) -> bool {
+        matches!(self, Self::Remove(node) | Self::Permit(node, _) if node != author)
+    }
+
     /// Checks that somebody with the permission of `author` may make this change. `permission_of` returns the
     /// permission of the member to change.
     ///

@@ -10,6 +10,7 @@ mod apply;
 mod autopilot;
 mod backpressure;
 mod blocked;
+mod branches;
 mod candidate_catch_up;
 mod compaction;
 mod config;

@@ -58,6 +58,15 @@ impl Outbox {
         Ok(self.last)
     }
 
+    /// Replaces the body of a waiting command with one that isn't larger.
+    fn replace(&mut self, serial: Serial, body: Bytes) {
+        let position = self.position(serial);
+        if let Some(former) = self.commands.get_mut(position).filter(|_| serial > self.settled) {
+            self.bytes = self.bytes - former.len() + body.len();
+            *former = body;
+        }
+    }
+
     /// Records that all commands up to `serial` are durable.
     pub fn persisted(&mut self, serial: Serial) {
         self.durable = self.durable.max(serial);
@@ -162,6 +171,12 @@ impl Arena {
 
 // How commands are settled: exactly once each, even if their session ends.
 impl Node {
+    /// Sends `body` in place of a waiting command from now on. If a leader already has the command, either of the two
+    /// counts, but never both. The store keeps the original.
+    pub(crate) fn withdraw(&mut self, serial: Serial, body: Bytes) {
+        self.outbox.replace(serial, body);
+    }
+
     /// Settles this node's commands up to `serial`.
     pub(super) fn settle_up_to(&mut self, serial: Serial) {
         if self.outbox.settle(serial) {

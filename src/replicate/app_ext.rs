@@ -2,14 +2,15 @@
 
 #[cfg(debug_assertions)]
 use super::local_changes;
-use super::{command_handlers::CommandEvents, whisper};
+use super::{command_handlers::CommandEvents, states, whisper};
 use crate::{
     compat::{HasStart, IntoHandler},
     state::{CommandHandler, HandlerParam, Portable, ReplaceComponent, SharedValue, StateRegistry, Tick, ValueType},
 };
 use bevy_app::App;
 use bevy_ecs::prelude::*;
-use std::time::Duration;
+use bevy_state::state::FreelyMutableState;
+use std::{borrow::BorrowMut, time::Duration};
 
 /// Registers a game's commands, state and whispers.
 ///
@@ -39,7 +40,8 @@ use std::time::Duration;
 /// App::new().add_plugins(QuorumPlugins).replicate_resource::<Total>().add_command(add);
 /// ```
 pub trait QuorumAppExt {
-    /// Registers the handler of a command: the one function that carries out commands of type `T`.
+    /// Registers the handler of a command: the one function that carries out commands of type `T`. Only
+    /// [`Joined`](crate::state::Joined) and [`Left`](crate::state::Left) can have several.
     ///
     /// The handler is a [`CommandHandler`]. It runs on every peer, in log order, and may reject the command. It sees only
     /// the room's shared state; see [`HandlerParam`] for its parameters. If it returns an error or panics, the state
@@ -56,7 +58,8 @@ pub trait QuorumAppExt {
     /// Registers a system that runs every time this much log time has passed, on every peer alike.
     ///
     /// It takes the same parameters as the handler of a command. Log time passes while the room has a leader. Each tick
-    /// is an entry in the log, so use longer intervals than a frame: 100 ms are enough for most games.
+    /// is an entry in the log, so use longer intervals than a frame: 100 ms are enough for most games. Several plugins
+    /// can add ticks, and those with the same interval share one `Committed<Tick>` event.
     ///
     /// ```
     /// use bevy_ecs::prelude::*;
@@ -84,8 +87,11 @@ pub trait QuorumAppExt {
     /// registered components. Observers of these components can add everything else, such as a sprite or a sound.
     /// Changes that the app makes to its copies don't reach the others; development builds warn about the first one.
     ///
-    /// A new entity gets its components one by one, in the order in which the app registers them. An observer that
-    /// needs several of them should observe the last one.
+    /// A copy gets all components of a command at once, so the first observer already sees all of them.
+    ///
+    /// If you register several instances of a generic type, their names include their arguments, as in `stat<Fire>`. So
+    /// adding a second instance renames the first. Stored rooms then need [`replicate_as`](Self::replicate_as) with the
+    /// plain name for it.
     ///
     /// # Panics
     /// Panics if another component or resource has the same name.
@@ -113,7 +119,7 @@ pub trait QuorumAppExt {
     /// Registers a shared resource.
     ///
     /// Every room starts with its default. The app has a copy, from the start on, which follows the room that it
-    /// entered first.
+    /// entered first. It has the default again once the app has left.
     ///
     /// A resource is sent as a whole each time it changes, so keep it small: use entities for lists of things. Its
     /// value must have only one encoding, so use a `BTreeMap` instead of a `HashMap`.
@@ -127,6 +133,82 @@ pub trait QuorumAppExt {
     /// # Panics
     /// Panics if another whisper has the same name.
     fn add_whisper<T: Portable>(&mut self) -> &mut Self;
+
+    /// Registers a type for [`Room::send_to`](super::Room::send_to) and [`On<Received<T>>`](super::Received).
+    ///
+    /// # Panics
+    /// Panics if another message has the same name.
+    fn add_private_message<T: Portable>(&mut self) -> &mut Self
+    where
+        Self: BorrowMut<App>,
+    {
+        whisper::register_message::<T>(self.borrow_mut());
+        self
+    }
+
+    /// Registers a shared resource that is also a Bevy state. Handlers change it through `ResMut<S>`, and `OnEnter` and
+    /// `in_state` then work in every app.
+    ///
+    /// The state follows once the app has [caught up](super::CaughtUp), and skips a value that lasts less than a frame. Call
+    /// this after adding `DefaultPlugins`. In an app without them, it adds Bevy's `StatesPlugin`.
+    ///
+    /// ```
+    /// use bevy::prelude::*;
+    /// use bevy_quorum::prelude::*;
+    /// # use serde::{Deserialize, Serialize};
+    /// # #[derive(Serialize, Deserialize, Portable)]
+    /// # struct Start;
+    /// # fn play_music() {}
+    ///
+    /// #[derive(States, Resource, Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, Portable)]
+    /// enum Phase {
+    ///     #[default]
+    ///     Lobby,
+    ///     Fight,
+    /// }
+    ///
+    /// fn start(_: In<Decided<Start>>, mut phase: ResMut<Phase>) -> Result<(), Reject> {
+    ///     *phase = Phase::Fight;
+    ///     Ok(())
+    /// }
+    ///
+    /// App::new()
+    ///     .add_plugins(QuorumPlugins)
+    ///     .replicate_state::<Phase>()
+    ///     .add_command(start)
+    ///     .add_systems(OnEnter(Phase::Fight), play_music);
+    /// ```
+    ///
+    /// # Panics
+    /// Panics if another component or resource has the same name.
+    fn replicate_state<S: FreelyMutableState + Resource + Portable + HasStart>(&mut self) -> &mut Self
+    where
+        Self: BorrowMut<App>,
+    {
+        self.replicate_resource::<S>().drive_state(S::clone)
+    }
+
+    /// Lets a part of a [shared resource](Self::replicate_resource) drive a Bevy state, like
+    /// [`replicate_state`](Self::replicate_state).
+    ///
+    /// ```
+    /// # use bevy::prelude::*;
+    /// # use bevy_quorum::prelude::*;
+    /// # use serde::{Deserialize, Serialize};
+    /// # #[derive(States, Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+    /// # enum Phase { #[default] Lobby }
+    /// #[derive(Resource, Default, Serialize, Deserialize, Portable)]
+    /// struct Match { phase: Phase, round: u32 }
+    ///
+    /// App::new().add_plugins(QuorumPlugins).replicate_resource::<Match>().drive_state(|game: &Match| game.phase);
+    /// ```
+    fn drive_state<R: Resource + Default, S: FreelyMutableState>(&mut self, part: fn(&R) -> S) -> &mut Self
+    where
+        Self: BorrowMut<App>,
+    {
+        states::drive(self.borrow_mut(), part);
+        self
+    }
 }
 
 impl QuorumAppExt for App {

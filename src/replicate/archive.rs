@@ -1,12 +1,10 @@
 //! Archives the commands that leave the log, for games that keep the history of a room.
 
-use super::{Room, shared_state};
 use crate::{
     blobs::Content,
-    raft::{Applied, Command, LogIndex, LogTime, NodeId, Term},
-    room::{BlobRequest, Request, StateError},
-    state::{Archived, Blob, Envelope, Portable, StateRegistry, StateWorld, Store},
-    wire::{self, DECODE_BYTES_MAX},
+    raft::{Command, LogIndex, LogTime, NodeId, Term},
+    state::{Archived, Blob, Envelope, Portable, StateRegistry},
+    wire::{self, DECODE_BYTES_MAX, Expiring},
 };
 use bevy_ecs::prelude::*;
 use serde::{Deserialize, Serialize};
@@ -64,6 +62,15 @@ impl Archive {
         &self.commands
     }
 
+    /// Returns an empty archive if the game handles [`Archived`].
+    pub(super) fn for_game(registry: &StateRegistry) -> Option<Self> {
+        registry.handles(Archived::NAME).then(Self::default)
+    }
+
+    pub(super) fn add(&mut self, command: ArchivedCommand) {
+        self.commands.push(command);
+    }
+
     #[cfg(feature = "playtest")]
     pub(crate) fn end(&self) -> Option<LogIndex> {
         self.end
@@ -86,56 +93,13 @@ impl ArchivedCommand {
         self.command.author
     }
 
-    /// Decodes the command. Returns `None` if it has another type, or if it can't be decoded.
+    /// Decodes the command. Returns `None` if it has another type, had expired, or can't be decoded.
     #[must_use]
     pub fn open<T: Portable>(&self) -> Option<T> {
-        Envelope::read(&self.command.body).filter(|envelope| envelope.name == T::NAME)?.open_catching_panics()
+        let body = match Expiring::open(&self.command.body) {
+            Some(expiring) => Some(expiring.command).filter(|_| !expiring.is_over(self.time))?,
+            None => &self.command.body,
+        };
+        Envelope::read(body).filter(|envelope| envelope.name == T::NAME)?.open_catching_panics()
     }
-}
-
-/// Begins an archive if the app handles [`Archived`].
-pub(super) fn begin(world: &mut World, room: Entity) {
-    if world.resource::<StateRegistry>().handles(Archived::NAME) {
-        world.entity_mut(room).insert(Archive::default());
-    }
-}
-
-/// Adds a command.
-pub(super) fn add(world: &mut World, room: Entity, applied: &Applied) {
-    if let Some(mut archive) = world.get_mut::<Archive>(room) {
-        let &Applied { index, term, time, ref command, .. } = applied;
-        archive.commands.push(ArchivedCommand { index, time, term, command: command.clone() });
-    }
-}
-
-/// Finishes the archive at a mark in the log, before the snapshot there. A peer that starts with that snapshot begins
-/// with an empty archive, so all peers have the same one at the next mark.
-pub(super) fn finish(world: &mut World, room: Entity, end: LogIndex, replayed: bool) {
-    let Some(mut archive) = world.get_mut::<Archive>(room) else { return };
-    let Some((commands, content)) = std::mem::take(&mut *archive).finished(end) else { return };
-    if let Some(room) = world.get::<Room>(room) {
-        // A closed room doesn't need it.
-        room.request(Request::Blob(BlobRequest::Add(content)));
-    }
-    shared_state::report_archived(world, room, Archived { commands }, end, replayed);
-}
-
-/// Returns the state for a room that continues this one, and the archive that it refers to.
-///
-/// # Errors
-/// Returns an error if this build can't read the state.
-pub(super) fn finish_for_successor(
-    world: &World,
-    room: Entity,
-    end: LogIndex,
-) -> Result<(Store, Option<Content>), StateError> {
-    let store = shared_state::store(world, room);
-    let archive = world.get::<Archive>(room).cloned();
-    let Some((commands, content)) = archive.and_then(|archive| archive.finished(end)) else {
-        return Ok((store, None));
-    };
-    // The old room's own state stays as it is, because it goes on if its successor can't be opened.
-    let mut state = StateWorld::restored(world.resource::<StateRegistry>().clone(), store)?;
-    state.report_archived(&Archived { commands }, end);
-    Ok((state.store().clone(), Some(content)))
 }

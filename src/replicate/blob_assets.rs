@@ -67,9 +67,12 @@ pub(super) struct OpenRooms(Arc<Mutex<Vec<RoomHandle>>>);
 
 impl OpenRooms {
     pub fn add(&self, room: RoomHandle) {
-        let mut rooms = lock(&self.0);
-        rooms.retain(|room| !room.is_closed());
-        rooms.push(room);
+        self.forget_closed();
+        lock(&self.0).push(room);
+    }
+
+    pub fn forget_closed(&self) {
+        lock(&self.0).retain(|room| !room.is_closed());
     }
 }
 

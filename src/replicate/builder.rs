@@ -32,15 +32,15 @@ impl Room {
 
     /// Resumes the room stored in a folder, or opens a new one there if the folder doesn't contain one.
     ///
-    /// This is what a game usually wants at startup. A resumed room keeps its state, members and addresses, and gains
+    /// This suits a game with one lasting world. A resumed room keeps its state, members and addresses, and gains
     /// `rendezvous` as another address. If it already has four addresses, `rendezvous` replaces one of them. The
     /// folder may also contain a room that was [joined](Self::join).
     ///
     /// ```
     /// # use bevy_quorum::prelude::*;
     /// let room = match std::env::args().nth(1) {
-    ///     Some(invitation) => Room::join(invitation).store("my-game"),
-    ///     None => Room::open_or_resume("wss://signal.example", "my-game"),
+    ///     Some(invitation) => Room::join(invitation).store("my-world"),
+    ///     None => Room::open_or_resume("wss://signal.example", "my-world"),
     /// };
     /// ```
     ///
@@ -111,7 +111,8 @@ impl Room {
 /// Options for entering a room.
 impl Room {
     /// Stores the room in a folder, so that it outlives this process. Without a store, the room is kept in memory, and
-    /// this node joins as a new member each time.
+    /// this node joins as a new member each time. A folder holds one room: for one match after another, use a
+    /// [`profile`](Self::profile).
     ///
     /// In a browser, `folder` is a name under which the page can store many rooms. [`join`](Self::join) finds a stored
     /// room by its invitation, and [`resume`](Self::resume) returns to the most recently used one. If several tabs
@@ -119,6 +120,29 @@ impl Room {
     #[must_use]
     pub fn store(self, folder: impl Into<PathBuf>) -> Self {
         self.with_entry(|entry| entry.options.store.location = StoreLocation::Folder(folder.into()))
+    }
+
+    /// Stores the room in a player's profile: a folder that keeps all of its rooms, and gives it the same
+    /// [`NodeId`](crate::raft::NodeId) in each.
+    ///
+    /// [`open`](Self::open) adds a room, and [`join`](Self::join) returns to one that the profile has. After
+    /// [`resume`](Self::resume) and [`open_or_resume`](Self::open_or_resume), this replaces their folder, and the player
+    /// returns to the room that it entered last.
+    ///
+    /// ```
+    /// # use bevy_quorum::prelude::*;
+    /// let room = match std::env::args().nth(1) {
+    ///     Some(invitation) => Room::join(invitation),
+    ///     None => Room::open("wss://signal.example"),
+    /// };
+    /// let room = room.profile("my-game");
+    /// ```
+    ///
+    /// Two players in the same room need a profile each, so don't copy one. The folders in its `rooms` can be deleted once
+    /// their matches are over. In a browser, `folder` is a name, and further tabs in the same room are other players.
+    #[must_use]
+    pub fn profile(self, folder: impl Into<PathBuf>) -> Self {
+        self.with_entry(|entry| entry.options.store.location = StoreLocation::Profile(folder.into()))
     }
 
     /// Replaces all of a [resumed](Self::resume) room's addresses with this one.

@@ -3,13 +3,15 @@
 use super::{Proposal, Restored};
 use crate::{
     compat,
-    raft::{LogIndex, LogTime, NodeId, Serial, Term},
-    state::{CommandValue, Envelope, Portable, Reject},
+    raft::{LogIndex, LogTime, NodeId, Serial},
+    state::{CommandInfo, CommandValue, Envelope, Joined, Left, Portable, Reject, Tick},
 };
 use bevy_ecs::prelude::*;
-use std::{collections::BTreeMap, ops::Deref, sync::Arc};
+use std::{any::TypeId, collections::BTreeMap, ops::Deref, sync::Arc};
 
 /// A command that took effect. Triggered on the room's entity, after the command's handler.
+///
+/// [`Joined`], [`Left`] and [`Tick`] have this event too, with the same fields as their handlers see.
 ///
 /// It dereferences to its value: `strike.damage` is `strike.value.damage`.
 ///
@@ -40,9 +42,11 @@ pub struct Committed<T: Portable> {
     pub serial: Serial,
     /// The log time at which the leader appended it, which is the same on every peer.
     pub time: LogTime,
-    /// Whether the command was committed before this process entered the room. Skip sounds and animations then.
+    /// Whether the app is catching up: it has just entered the room, or has missed many commands. Skip sounds and
+    /// animations then.
     ///
-    /// A command that was committed while the app stalled is late, but not replayed.
+    /// The app's copies may already show the effects of later commands. Ticks aren't replayed, and neither are commands
+    /// that a [snapshot](super::StateRestored) includes.
     pub replayed: bool,
     /// The proposal that it came from, on the peer that made it.
     pub own: Option<Proposal>,
@@ -64,35 +68,49 @@ impl<T: Portable> Deref for Committed<T> {
     }
 }
 
-/// The fields of [`Committed`] that don't depend on the command's type.
+/// The fields of [`Committed`] that differ between apps.
 #[derive(Clone, Copy)]
-pub(crate) struct CommandContext {
+pub(super) struct CommandContext {
     pub room: Entity,
-    pub term: Term,
-    pub index: LogIndex,
-    pub author: NodeId,
-    pub serial: Serial,
-    pub time: LogTime,
     pub replayed: bool,
     pub own: Option<Proposal>,
 }
 
 /// Triggers the events of commands, by command name.
-#[derive(Resource, Default)]
-pub(crate) struct CommandEvents(BTreeMap<&'static str, CommandEvent>);
+#[derive(Resource)]
+pub(super) struct CommandEvents(BTreeMap<&'static str, CommandEvent>);
 
+#[derive(Clone, Copy)]
 struct CommandEvent {
-    committed: fn(&mut World, CommandValue, CommandContext) -> Result<(), Reject>,
+    committed: fn(&mut World, CommandValue, CommandInfo, CommandContext) -> Result<(), Reject>,
     restored: fn(&mut World, Envelope, Entity, Proposal),
+}
+
+impl Default for CommandEvents {
+    /// These inputs have events even without a handler.
+    fn default() -> Self {
+        Self([CommandEvent::of::<Joined>(), CommandEvent::of::<Left>(), CommandEvent::of::<Tick>()].into())
+    }
+}
+
+impl CommandEvent {
+    fn of<T: Portable>() -> (&'static str, Self) {
+        (T::NAME, Self { committed: trigger_committed::<T>, restored: trigger_restored::<T> })
+    }
 }
 
 impl CommandEvents {
     /// # Panics
-    /// Panics if another command has the same name.
+    /// Panics if another command has the same name, or if the command has a handler already.
     pub fn add<T: Portable>(&mut self) {
-        let event = CommandEvent { committed: trigger_committed::<T>, restored: trigger_restored::<T> };
-        let former = self.0.insert(T::NAME, event);
-        assert!(former.is_none(), "two commands have the name {:?}; give each type its own", T::NAME);
+        assert!(TypeId::of::<T>() != TypeId::of::<Tick>(), "register the handler of `Tick` with `add_tick`");
+        let is_shared = [TypeId::of::<Joined>(), TypeId::of::<Left>()].contains(&TypeId::of::<T>());
+        assert!(
+            is_shared || !self.0.contains_key(T::NAME),
+            "two commands have the name {:?}; give each type its own name, and each command one handler",
+            T::NAME
+        );
+        self.0.extend([CommandEvent::of::<T>()]);
     }
 
     /// Triggers the event of a command that took effect.
@@ -100,19 +118,20 @@ impl CommandEvents {
     /// # Errors
     /// Returns the reason if the command has a handler in the app's frame, which rejects it.
     pub fn trigger(
-        &self,
         world: &mut World,
         command: &str,
         value: CommandValue,
+        info: CommandInfo,
         context: CommandContext,
     ) -> Result<(), Reject> {
-        self.0.get(command).map_or(Ok(()), |event| (event.committed)(world, value, context))
+        let event = world.resource::<Self>().0.get(command).copied();
+        event.map_or(Ok(()), |event| (event.committed)(world, value, info, context))
     }
 
-    /// Reports a command from an earlier process that is still waiting in the outbox.
-    pub fn restore(&self, world: &mut World, body: &[u8], room: Entity, proposal: Proposal) {
+    /// Reports a command that is waiting in the outbox although the app didn't know it.
+    pub fn restore(world: &mut World, body: &[u8], room: Entity, proposal: Proposal) {
         if let Some(envelope) = Envelope::read(body)
-            && let Some(event) = self.0.get(envelope.name)
+            && let Some(event) = world.resource::<Self>().0.get(envelope.name).copied()
         {
             (event.restored)(world, envelope, room, proposal);
         }
@@ -122,9 +141,9 @@ impl CommandEvents {
 fn trigger_committed<T: Portable>(
     world: &mut World,
     value: CommandValue,
-    context: CommandContext,
+    CommandInfo { index, author, serial, time, .. }: CommandInfo,
+    CommandContext { room, replayed, own }: CommandContext,
 ) -> Result<(), Reject> {
-    let CommandContext { room, index, author, serial, time, replayed, own, .. } = context;
     let value = value.downcast().expect("a command's handler and its event have the same type");
     let committed = Committed::<T> { room, index, author, serial, time, replayed, own, value };
     compat::run_frame_handler(world, &committed)?;

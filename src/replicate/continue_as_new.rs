@@ -1,10 +1,15 @@
 //! Continues a room as a new one when too few members are left to form a majority.
 
-use super::{Parent, ReadDone, Room, RoomState, pending::Pending, progress::Progress, shared_state, snapshots};
+use super::{
+    Parent, Room, RoomState, copies,
+    pending::Pending,
+    progress::Progress,
+    shared_state::{self, PrimaryRoom, SharedState},
+};
 use crate::{
     blobs::Content,
-    room::{ReadError, Request, RoomError, StartingPoint},
-    state::StateRegistry,
+    room::{Request, RoomError, StartingPoint},
+    state::{Change, StateRegistry, Store},
 };
 use bevy_ecs::prelude::*;
 
@@ -13,36 +18,48 @@ pub(super) struct Inheritance {
     pub parent: Parent,
     pub start: StartingPoint,
     pub pending: Pending,
+    /// The state that the app shows.
+    pub shown: Store,
     /// The old room's latest commands, if the game keeps them.
     pub archive: Option<Content>,
 }
 
-/// Pauses the room `old` so that `new` can continue it. The app's state doesn't change.
+/// Pauses the room `old` so that `new` can continue it. The app's copies don't change from then on.
 ///
 /// # Errors
 /// Returns an error if the room can't be continued, or if its state can't be encoded.
 pub(super) fn begin(world: &mut World, old: Entity, new: Entity) -> Result<Inheritance, RoomError> {
     let cannot = |reason| Err(RoomError::NothingToContinue(reason));
-    let Some((room, progress)) = world.get::<Room>(old).zip(world.get::<Progress>(old)) else {
+    let Some((room, state)) = world.get::<Room>(old).zip(world.get::<SharedState>(old).cloned()) else {
         return cannot("it doesn't exist");
     };
-    if !room.can_be_continued() || snapshots::is_restoring(world, old) {
+    if !room.can_be_continued() || state.lock().is_restoring() {
         return cannot("its store holds commands that this app hasn't applied yet");
     }
     if !world.resource::<StateRegistry>().has_types() {
         return cannot("the app replicates no state");
     }
     let pending = room.pending().map(|pending| Pending::continuing(&pending));
-    let Some((invitation, pending)) = room.invitation().zip(pending) else {
+    let Some((cluster, pending)) = room.invitation().map(|invitation| invitation.cluster).zip(pending) else {
         return cannot("it was never entered");
     };
-    let (index, time) = (room.status().applied, progress.time);
-    let parent = Parent { cluster: invitation.cluster, index };
-    let (state, archive) = snapshots::encode_now(world, old, parent)?;
+    // From here on, the next frame resumes the old room unless it has a successor.
+    pause(world, old, &state);
+    let (shown, (index, time)) = (shared_state::store(world, old), state.lock().position());
+    let parent = Parent { cluster, index };
+    let (state, archive) = state.lock().encode_for_successor(shown.clone(), parent)?;
     if let Some(mut progress) = world.get_mut::<Progress>(old) {
         progress.successor = Some(new);
     }
-    Ok(Inheritance { parent, start: StartingPoint { index, time, state }, pending, archive })
+    Ok(Inheritance { parent, start: StartingPoint { index, time, state }, pending, shown, archive })
+}
+
+/// Stops a state machine, and shows all that it has done. Otherwise, the app would propose commands again that took effect.
+fn pause(world: &mut World, room: Entity, state: &SharedState) {
+    state.lock().is_paused = true;
+    state.lock().stop_skipping();
+    super::apply::show_waiting(world, room);
+    world.get::<Room>(room).and_then(Room::shared).into_iter().for_each(|shared| shared.wake_app());
 }
 
 /// Returns whether a room is paused while its successor opens. The room resumes if the successor fails to open.
@@ -54,20 +71,23 @@ pub(super) fn is_paused(world: &World, room: Entity) -> bool {
 /// Called once a room's store is open. If the room continues an old one, this despawns the old room and proposes its
 /// unsettled commands again in the new room. Each command keeps its `Proposal`.
 pub(super) fn finish(world: &mut World, room: Entity) {
-    let Some(old) = world.get_mut::<Progress>(room).and_then(|mut progress| progress.continues.take()) else {
+    let Some((old, shown)) = world.get_mut::<Progress>(room).and_then(|mut progress| progress.continues.take()) else {
         return;
     };
-    let Some((new, former)) = world.get::<Room>(room).zip(world.get::<Room>(old)) else { return };
-    let Some((mut pending, mut former)) = new.pending().zip(former.pending()) else { return };
-    let inherited = pending.inherit(&mut former);
-    let reads = former.reads();
-    drop((pending, former));
-    for (proposal, body) in inherited {
-        new.request(Request::Propose { ticket: proposal.0, body });
+    if let Some((new, former)) = world.get::<Room>(room).zip(world.get::<Room>(old)) {
+        let inherited = new.pending().zip(former.pending()).map(|(mut new, mut former)| new.inherit(&mut former));
+        for (proposal, body) in inherited.into_iter().flatten() {
+            new.request(Request::Propose { ticket: proposal.0, body, lifetime: None });
+        }
     }
-    for read in reads {
-        world.trigger(ReadDone { room: old, read, outcome: Err(ReadError::Closed) });
-        world.flush();
+    if shared_state::is_primary(world, old) {
+        world.resource_mut::<PrimaryRoom>().0 = Some(room);
     }
-    shared_state::hand_over(world, old, room);
+    // The app may have despawned it already.
+    let _ = world.try_despawn(old);
+    world.flush();
+    let changes = shown.changes_since(&shown.without_entities(), world.resource());
+    let mut changes = changes.expect("the app has shown this state");
+    changes.sort_by_key(Change::id);
+    copies::show(world, room, &changes);
 }

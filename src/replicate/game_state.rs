@@ -4,8 +4,8 @@ use super::rejected_commands::Rejections;
 use crate::{
     raft::{LogIndex, SNAPSHOT_BYTES_MAX},
     room::StateError,
-    state::Store,
-    wire::{self, BlobKey, ClusterId, DECODE_BYTES_MAX},
+    state::{Store, StoreHead},
+    wire::{self, BlobKey, ClusterId, DECODE_BYTES_MAX, Rules},
 };
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -51,6 +51,12 @@ impl GameState {
     pub fn open(bytes: &[u8]) -> Result<Self, StateError> {
         let state = wire::decode_canonical::<Self>(bytes, DECODE_BYTES_MAX).map_err(|_| StateError::Malformed)?;
         if state.rejections.is_valid() { Ok(state) } else { Err(StateError::Malformed) }
+    }
+
+    /// Returns the rules in an encoded state, without decoding its entities.
+    pub fn rules(bytes: &[u8]) -> Option<Rules> {
+        let (_, _, head): (Option<Parent>, Rejections, StoreHead) = wire::decode_prefix(bytes)?;
+        head.rules()
     }
 
     /// Returns up to `count` blobs to which an encoded state refers, or `None` if it can't be decoded. That needs none

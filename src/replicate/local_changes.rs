@@ -1,7 +1,7 @@
 //! Warns developers when a normal system changes this app's copy of shared state, because nobody else sees that.
 //! Release builds don't look for it.
 
-use super::shared_state::SharedIn;
+use super::SharedIn;
 use bevy_app::prelude::*;
 use bevy_ecs::{
     change_detection::Tick,
@@ -18,6 +18,12 @@ pub(super) struct UpToDate(Tick);
 
 pub(super) fn note_update(ticks: SystemChangeTick, mut up_to_date: ResMut<UpToDate>) {
     up_to_date.0 = ticks.this_run();
+}
+
+/// Notes that the plugin itself has just changed copies, outside of its usual place in the frame.
+pub(super) fn excuse(world: &mut World) {
+    let now = world.increment_change_tick();
+    world.get_resource_mut::<UpToDate>().into_iter().for_each(|mut up_to_date| up_to_date.0 = now);
 }
 
 /// Looks for changed copies of a component until there is one.

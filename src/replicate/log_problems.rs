@@ -1,9 +1,9 @@
 //! Logs problems with rooms, so that a game needs no code of its own to notice them.
 
-use super::{Room, RoomState, progress::Progress};
+use super::{Room, RoomState, SharedEntities, copies::DespawnedCopy, progress::Progress};
 use crate::{
     raft::{Blocked, Moment},
-    room::RendezvousState,
+    room::{Connection, RendezvousState},
 };
 use bevy_ecs::prelude::*;
 use std::time::Duration;
@@ -12,8 +12,16 @@ use std::time::Duration;
 const PATIENCE: Duration = Duration::from_secs(5);
 
 /// Logs once why a room failed, why new peers can't connect, and why commands have to wait. Logs again when they can.
-pub(super) fn log_problems(mut rooms: Query<(Ref<Room>, Ref<RoomState>, &mut Progress)>) {
-    for (room, state, mut progress) in &mut rooms {
+pub(super) fn log_problems(
+    mut rooms: Query<(Ref<Room>, Ref<RoomState>, Ref<Connection>, &mut Progress)>,
+    copies: Query<&SharedEntities>,
+    mut despawned: ResMut<DespawnedCopy>,
+) {
+    despawned.log(&copies);
+    for (room, state, connection, mut progress) in &mut rooms {
+        if connection.is_changed() && *connection == Connection::NobodyThere {
+            tracing::warn!("{}", *connection);
+        }
         if let Some(now) = room.shared().map(|shared| shared.now())
             && let Some(change) = progress.wait.update(now, room.status().blocked)
         {

@@ -2,13 +2,13 @@
 
 use super::Room;
 use crate::{
-    raft::{MemberChange, NodeId, Permission},
+    raft::{ChangeForbidden, MemberChange, NodeId, Permission},
     room::{MemberError, Request},
 };
 
 /// Methods for managing members.
 ///
-/// Editors can change and remove viewers and other editors. Only owners can do the same with owners; the player who
+/// Editors can change and remove viewers and other editors, unless the room [forbids that](Self::only_owners_remove). Only owners can do the same with owners; the player who
 /// opened the room is its first one. Changes are made one after another, as soon as the room has a majority. A request
 /// is lost if this app closes before then.
 impl Room {
@@ -76,6 +76,10 @@ impl Room {
         let shared = self.shared().ok_or(self.unavailable(MemberError::NotReady, MemberError::Closed))?;
         let own = shared.status().permission.ok_or(MemberError::NotReady)?;
         change.check(Some(own), |node| shared.permission_of(node))?;
+        let concerns_others = self.status().node.is_none_or(|node| change.concerns_others(node));
+        if concerns_others && own < Permission::Owner && shared.only_owners_remove() {
+            return Err(ChangeForbidden::NotOwner.into());
+        }
         if self.request(Request::ChangeMember(change)) { Ok(()) } else { Err(MemberError::Closed) }
     }
 }

@@ -4,25 +4,30 @@ mod app_ext;
 mod app_waker;
 mod apply;
 mod archive;
-mod background_task;
 #[cfg(feature = "assets")]
 mod blob_assets;
 mod blobs;
 mod builder;
 mod command_handlers;
 mod continue_as_new;
+mod copies;
 #[cfg(feature = "playtest")]
 #[doc(hidden)]
 pub mod fuzzing;
 mod game_state;
+mod leaving;
 #[cfg(debug_assertions)]
 mod local_changes;
 mod log_problems;
+mod machine;
 mod members;
+mod outcomes;
 mod peers;
 mod pending;
 mod phase;
 mod plugin;
+mod policies;
+mod private;
 mod progress;
 mod proposal;
 #[cfg(feature = "playtest")]
@@ -30,12 +35,14 @@ mod provocation;
 mod read;
 mod reflect_core_types;
 mod rejected_commands;
+mod reports;
 mod room;
 mod room_handle;
 pub(crate) mod shared_state;
-mod snapshots;
 mod start;
 mod start_options;
+mod state_events;
+mod states;
 mod upgrade;
 mod whisper;
 
@@ -46,30 +53,34 @@ pub use archive::{Archive, ArchivedCommand};
 #[cfg(feature = "assets")]
 pub use blob_assets::BlobAssetPlugin;
 pub use blobs::{BlobError, BlobLoaded, BlobUnavailable};
-#[cfg(feature = "playtest")]
-pub(crate) use command_handlers::CommandContext;
 pub use command_handlers::Committed;
+pub use copies::{SharedEntities, SharedIn};
 pub use game_state::Parent;
 pub use peers::{Leader, LeaderChanged, Learner, LinkStats, Peer, PeerOf, Peers, Permitted, Voter};
 pub use phase::RoomPhase;
 pub use plugin::{QuorumPlugin, QuorumPlugins, QuorumSystems};
+pub use private::{MessageError, Received, Undelivered};
 pub use progress::CaughtUp;
 pub use proposal::{Outcome, Proposal, Restored, Settled};
 #[cfg(feature = "playtest")]
 pub(crate) use provocation::{Provocation, RecentCommands};
 pub use read::{Read, ReadDone};
+#[cfg(feature = "playtest")]
+pub(crate) use reports::show_executed;
 pub use room::{Room, RoomState, WhisperError};
 pub use room_handle::RoomHandle;
-pub use shared_state::{SharedEntities, SharedIn};
-pub use snapshots::StateRestored;
 #[cfg(feature = "playtest")]
 pub(crate) use start::DrivenByHand;
+pub use state_events::{Diverged, Rejoined, StateRestored};
 pub use upgrade::{Upgrade, Upgraded};
 pub use whisper::Whispered;
 #[cfg(feature = "playtest")]
 pub(crate) use whisper::Whispers;
 
-pub use crate::compat::{HasStart, IntoHandler};
+pub use crate::{
+    compat::{HasStart, IntoHandler},
+    room::Connection,
+};
 // Where the first release had it. A hidden path would make `cargo-semver-checks` take the trait for sealed.
 #[doc(no_inline)]
 pub use crate::state::Portable;

@@ -4,7 +4,7 @@ use super::{Room, RoomState, progress::Progress};
 pub use crate::link::LinkStats;
 use crate::{
     raft::{NodeId, Permission, Standing, Term},
-    room::{PeerStatus, RoomStatus, RoomView},
+    room::{Connection, PeerStatus, RoomStatus, RoomView},
 };
 use bevy_ecs::prelude::*;
 use bevy_reflect::Reflect;
@@ -93,10 +93,10 @@ pub(super) fn any_new_view(rooms: Query<(&Room, &Progress)>) -> bool {
 /// Updates the status, the state and the peers of every room from its latest view.
 pub(super) fn reflect_rooms(
     mut commands: Commands,
-    mut rooms: Query<(Entity, &mut Room, &mut RoomState, &mut Progress, Option<&Peers>)>,
+    mut rooms: Query<(Entity, &mut Room, &mut RoomState, &mut Connection, &mut Progress, Option<&Peers>)>,
     peers: Query<(&Peer, Option<&Permitted>)>,
 ) {
-    for (entity, mut room, mut state, mut progress, known) in &mut rooms {
+    for (entity, mut room, mut state, mut connection, mut progress, known) in &mut rooms {
         let Some(view) = room.shared().and_then(|shared| shared.new_view(&mut progress.view)) else { continue };
         let status = &view.status;
         let former = room.status().leader;
@@ -108,6 +108,9 @@ pub(super) fn reflect_rooms(
             commands.trigger(LeaderChanged { room: entity, leader: status.leader, term: status.term });
         }
         advance(&mut state, status);
+        if *connection != Connection::Ended {
+            connection.set_if_neq(view.connection.clone());
+        }
         let known = known.into_iter().flat_map(|known| known.iter());
         let known = known.filter_map(|entity| {
             peers.get(entity).ok().map(|(peer, permitted)| (peer.node, (entity, permitted.copied())))

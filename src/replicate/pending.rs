@@ -64,8 +64,9 @@ impl Pending {
         inherited.into_iter().collect()
     }
 
-    pub fn finish_read(&mut self, read: Read) {
-        self.reads.remove(&read);
+    /// Returns `false` if the read has finished before.
+    pub fn finish_read(&mut self, read: Read) -> bool {
+        self.reads.remove(&read)
     }
 
     /// Returns the unfinished reads, oldest first.
@@ -78,16 +79,14 @@ impl Pending {
         self.by_serial.insert(serial, proposal);
     }
 
-    /// Returns the unsettled proposal with this serial, if this process made it.
-    pub fn find(&self, serial: Serial) -> Option<Proposal> {
-        self.by_serial.get(&serial).copied()
+    /// Settles the proposal with this serial, and returns it if this process made it.
+    pub fn take(&mut self, serial: Serial) -> Option<Proposal> {
+        self.by_serial.remove(&serial).filter(|proposal| self.proposals.remove(proposal).is_some())
     }
 
-    pub fn settle(&mut self, proposal: Proposal, serial: Option<Serial>) {
+    /// Settles a proposal that has no serial.
+    pub fn settle(&mut self, proposal: Proposal) {
         self.proposals.remove(&proposal);
-        if let Some(serial) = serial {
-            self.by_serial.remove(&serial);
-        }
     }
 
     /// Returns the unsettled proposals, oldest first.
@@ -110,10 +109,9 @@ mod tests {
         let mut pending = Pending::default();
         let [first, second] = [(); 2].map(|()| pending.issue_proposal(Bytes::new()).unwrap());
         pending.accept(first, Serial(9));
-        assert_eq!((pending.find(Serial(9)), pending.proposal_count()), (Some(first), 2));
-        pending.settle(first, Some(Serial(9)));
-        pending.settle(second, None);
-        assert_eq!((pending.find(Serial(9)), pending.proposal_count()), (None, 0));
+        assert_eq!((pending.take(Serial(9)), pending.proposal_count()), (Some(first), 1));
+        pending.settle(second);
+        assert_eq!((pending.take(Serial(9)), pending.proposal_count()), (None, 0));
     }
 
     #[test]
@@ -129,7 +127,7 @@ mod tests {
     fn a_continued_room_inherits_unsettled_proposals() {
         let mut former = Pending::default();
         let [settled, unsettled] = [b"a", b"b"].map(|body| former.issue_proposal(Bytes::from_static(body)).unwrap());
-        former.settle(settled, None);
+        former.settle(settled);
         let mut pending = Pending::continuing(&former);
         let new = pending.issue_proposal(Bytes::new()).unwrap();
         let later = former.issue_proposal(Bytes::from_static(b"c")).unwrap();

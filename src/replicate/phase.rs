@@ -7,7 +7,7 @@ use bevy_state::prelude::*;
 /// Whether the app is in a room. With it, systems can run only there, or once when the app enters and leaves.
 ///
 /// To use it, add `init_state::<RoomPhase>()` to the app. If the app is in several rooms, the state follows the one
-/// that it entered first.
+/// that it entered first. It stays `Inside` while the [`Connection`](super::Connection) is lost.
 ///
 /// ```
 /// use bevy::{prelude::*, state::app::StatesPlugin};
@@ -30,7 +30,7 @@ pub enum RoomPhase {
     Outside,
     /// The app doesn't have the room's current state yet.
     Entering,
-    /// The app has [caught up](super::CaughtUp) with the room.
+    /// The app has [caught up](super::CaughtUp) with the room, and a player has [joined](crate::state::Joined) it.
     Inside,
 }
 

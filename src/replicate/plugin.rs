@@ -3,16 +3,15 @@
 #[cfg(debug_assertions)]
 use super::local_changes;
 use super::{
-    Leader, Learner, LinkStats, Peer, PeerOf, Peers, Room, RoomState, Voter,
+    Connection, Leader, Learner, LinkStats, Peer, PeerOf, Peers, Room, RoomState, Voter,
     apply::{self, ApplyBudget},
     blobs,
     command_handlers::CommandEvents,
-    log_problems,
+    copies, leaving, log_problems, outcomes,
     peers::{self, Permitted},
     phase::{self, RoomPhase},
     progress::Progress,
-    shared_state::{self, PrimaryRoom},
-    snapshots::Snapshots,
+    shared_state::PrimaryRoom,
     start,
     whisper::Whispers,
 };
@@ -63,8 +62,10 @@ impl Plugin for QuorumPlugin {
             .init_resource::<CommandEvents>()
             .init_resource::<PrimaryRoom>()
             .init_resource::<Whispers>()
+            .init_resource::<copies::DespawnedCopy>()
             .register_type::<Room>()
             .register_type::<RoomState>()
+            .register_type::<Connection>()
             .register_type::<ApplyBudget>()
             .register_type::<Peer>()
             .register_type::<PeerOf>()
@@ -76,14 +77,15 @@ impl Plugin for QuorumPlugin {
             .register_type::<Permitted>()
             .register_type::<SharedId>()
             .register_required_components::<Room, Progress>()
-            .register_required_components::<Room, Snapshots>()
             .register_required_components::<Room, blobs::References>()
             .add_observer(start_room)
-            .add_observer(shared_state::clean_up)
-            .add_observer(shared_state::attach_to_parent)
+            .add_observer(outcomes::settle_on_leaving)
+            .add_observer(leaving::clean_up)
+            .add_observer(copies::despawn_all)
+            .add_observer(copies::notice_despawn)
             .add_observer(blobs::keep)
             .add_observer(blobs::release)
-            .add_observer(shared_state::detach_from_parent)
+            .add_observer(copies::detach_from_parent)
             .configure_sets(PreUpdate, (QuorumSystems::Reflect, QuorumSystems::Apply).chain())
             .add_systems(
                 PreUpdate,

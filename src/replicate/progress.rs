@@ -1,12 +1,16 @@
 //! An app's progress in its room: the plugin's own bookkeeping, and an event for games.
 
-use super::log_problems::Wait;
-use crate::raft::{LogIndex, LogTime, Moment};
-use bevy_ecs::prelude::*;
+use super::{Room, log_problems::Wait, reports::Showing};
+use crate::{
+    raft::{LogIndex, Moment, Permission},
+    state::Store,
+};
+use bevy_ecs::{component::Mutable, prelude::*};
 
-/// Triggered on the room's entity once the app has applied everything that was committed before it entered the room.
+/// Triggered on the room's entity once the app has applied everything that was committed before it entered the room, and
+/// its own [`Joined`](crate::state::Joined).
 ///
-/// This happens once each time a room is entered. From then on, a newcomer shows the current state. See also
+/// This happens once each time a room is entered. From then on, the app shows the current state. See also
 /// [`Room::is_caught_up`](super::Room::is_caught_up).
 ///
 /// ```
@@ -34,14 +38,13 @@ pub struct CaughtUp {
 pub(super) struct Progress {
     /// The version of the last mirrored view.
     pub view: u64,
-    /// Entries up to this index were committed before this node joined or restarted.
-    pub history: LogIndex,
-    /// Whether `history` is final. This requires the commit index of a leader.
-    pub history_known: bool,
-    /// The log time of the last applied command.
-    pub time: LogTime,
-    /// The room that this one continues, until the old one is left.
-    pub continues: Option<Entity>,
+    /// Whether the app shows everything that was committed before this node joined or restarted.
+    pub has_history: bool,
+    /// Whether it also shows this node's arrival, or expects none because it has no game.
+    pub has_joined: bool,
+    pub showing: Option<Showing>,
+    /// The room that this one continues and its state, until the old one is left.
+    pub continues: Option<(Entity, Store)>,
     /// The room that is about to continue this one.
     pub successor: Option<Entity>,
     pub end: End,
@@ -65,7 +68,16 @@ pub(super) enum End {
 }
 
 impl Progress {
-    pub fn extend_history(&mut self, end: LogIndex) {
-        self.history = self.history.max(end);
+    /// Returns whether `CaughtUp` is due. Viewers never join.
+    pub fn may_enter(&self, room: &Room) -> bool {
+        let is_ready = self.has_history && (self.has_joined || room.status().permission == Some(Permission::Viewer));
+        is_ready && !room.is_caught_up() && self.end == End::Running
+    }
+}
+
+/// Changes a component of a room, if the room still exists.
+pub(super) fn with<C: Component<Mutability = Mutable>>(world: &mut World, room: Entity, change: impl FnOnce(&mut C)) {
+    if let Some(mut component) = world.get_mut::<C>(room) {
+        change(&mut component);
     }
 }

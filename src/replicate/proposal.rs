@@ -57,9 +57,23 @@ pub enum Outcome {
     /// The room failed or was left before the command was settled. A durable store keeps the command, which is
     /// [`Restored`] when the room is entered again.
     Undecided,
+    /// The command had a [time limit](super::Room::propose_within), and didn't reach the log in time. It has no effect.
+    Expired,
+}
+
+impl Outcome {
+    /// Returns the outcome of the command at `index`.
+    pub(crate) fn of(index: LogIndex, result: Result<(), Reject>) -> Self {
+        match result {
+            Ok(()) => Self::Committed(index),
+            Err(reason) if reason == Reject::EXPIRED => Self::Expired,
+            Err(reason) => Self::Rejected { index, reason },
+        }
+    }
 }
 
 /// Triggered on the room's entity for each command that this node proposed before a restart and that is still waiting.
+/// After [`Rejoined`](super::Rejoined), it is also triggered for each that has to be decided again.
 ///
 /// The command will be settled like any other. A game that displays pending commands should display it again.
 ///

@@ -1,9 +1,8 @@
 //! Makes mistakes in a game's handlers show in tests.
 
-use super::command_handlers::CommandContext;
 use crate::{
     raft::{LogIndex, NodeId},
-    state::{Envelope, Reject},
+    state::{CommandInfo, Envelope, Reject},
 };
 use bevy_ecs::prelude::*;
 use std::{collections::VecDeque, fmt};
@@ -19,7 +18,7 @@ pub(crate) struct Provocation {
 }
 
 /// The last commands that an app has carried out, for messages about failures.
-#[derive(Resource, Default)]
+#[derive(Default)]
 pub(crate) struct RecentCommands(VecDeque<RecentCommand>);
 
 struct RecentCommand {
@@ -30,13 +29,13 @@ struct RecentCommand {
 }
 
 impl RecentCommands {
-    pub fn record(&mut self, body: &[u8], context: &CommandContext, result: &Result<(), Reject>) {
+    pub fn record(&mut self, body: &[u8], info: CommandInfo, result: &Result<(), Reject>) {
         if self.0.len() == RECENT_MAX {
             self.0.pop_front();
         }
         let name = Envelope::read(body).map_or("?", |envelope| envelope.name).to_owned();
         let rejection = result.as_ref().err().cloned();
-        self.0.push_back(RecentCommand { name, author: context.author, index: context.index, rejection });
+        self.0.push_back(RecentCommand { name, author: info.author, index: info.index, rejection });
     }
 }
 

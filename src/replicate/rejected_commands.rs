@@ -50,7 +50,7 @@ impl Rejections {
     pub fn outcome(&self, author: NodeId, serial: Serial, index: LogIndex) -> Outcome {
         let rejection = self.recent.get(&author).and_then(|recent| recent.iter().find(|it| it.serial == serial));
         match rejection {
-            Some(rejection) => Outcome::Rejected { index, reason: rejection.reason.clone() },
+            Some(rejection) => Outcome::of(index, Err(rejection.reason.clone())),
             None if index <= self.forgotten => Outcome::Unknown,
             None => Outcome::Committed(index),
         }

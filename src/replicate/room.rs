@@ -1,17 +1,26 @@
 //! The component through which a game uses a room.
 
-use super::{Parent, Proposal, Read, RoomHandle, pending::Pending, start_options::Entry};
+use super::{
+    Parent, Proposal, Read, RoomHandle, pending::Pending, private::Hiding, shared_state::PrimaryRoom,
+    start_options::Entry, whisper,
+};
 use crate::{
     raft::{LogIndex, LogTime, NodeId},
-    room::{LEAVE_TIMEOUT, ProposeError, ReadError, Request, RoomError, RoomStatus, Shared, StateError},
-    state::{self, Portable},
-    wire::{self, Invitation, WHISPER_BYTES_MAX},
+    room::{Connection, LEAVE_TIMEOUT, ProposeError, ReadError, Request, RoomError, RoomStatus, Shared, StateError},
+    state::Portable,
+    wire::{self, Invitation, Secret, WHISPER_BYTES_MAX},
 };
-use bevy_ecs::prelude::*;
+use bevy_ecs::{lifecycle::HookContext, prelude::*, world::DeferredWorld};
 use bevy_reflect::prelude::*;
-use std::sync::{Arc, MutexGuard};
+use std::{
+    sync::{Arc, MutexGuard},
+    time::Duration,
+};
 
 /// A room that this app is in. Spawn a `Room` to enter it and despawn it to leave.
+///
+/// Leaving despawns the app's copies of the room's entities, resets its shared resources to their defaults, and settles
+/// the proposals that are still waiting.
 ///
 /// ```no_run
 /// use bevy_app::prelude::*;
@@ -29,7 +38,8 @@ use std::sync::{Arc, MutexGuard};
 /// ```
 #[derive(Component, Reflect)]
 #[reflect(Component, from_reflect = false)]
-#[require(RoomState)]
+#[require(RoomState, Connection)]
+#[component(on_add = check_plugin)]
 pub struct Room {
     /// How to enter the room. Taken when the room starts.
     #[reflect(ignore)]
@@ -47,10 +57,18 @@ pub struct Room {
     stored: LogIndex,
     caught_up: bool,
     witness: bool,
+    #[reflect(ignore)]
+    hiding: Hiding,
     /// The signaling server that runs with the room.
     #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
     #[reflect(ignore)]
     server: Option<Box<dyn std::any::Any + Send + Sync>>,
+}
+
+fn check_plugin(world: DeferredWorld, _: HookContext) {
+    if !world.contains_resource::<PrimaryRoom>() {
+        tracing::error!("this room won't start, because the app lacks `QuorumPlugins`; add them before you spawn it");
+    }
 }
 
 /// The current stage of a room, on the room's entity.
@@ -140,6 +158,33 @@ impl Room {
         self.handle.as_ref().ok_or(self.unavailable(ProposeError::NotReady, ProposeError::Closed))?.propose(value)
     }
 
+    /// Proposes a command that counts only if it reaches the room's leader within `limit`. Otherwise, it is settled as
+    /// [`Expired`](super::Outcome::Expired) once the room decides again.
+    ///
+    /// Use it for shots, jumps and everything else that must not happen long after the key was pressed. Allow for a round
+    /// trip and an election: half a second suits most games. The command also expires if this app restarts.
+    ///
+    /// A command that has reached the leader in time can still take effect late, if the leader loses its majority just then.
+    ///
+    /// ```
+    /// # use bevy_ecs::prelude::*;
+    /// # use bevy_quorum::prelude::*;
+    /// # use std::time::Duration;
+    /// # #[derive(serde::Serialize, serde::Deserialize, Portable)]
+    /// # struct Shoot;
+    /// fn shoot(room: Single<&Room>) -> Result {
+    ///     room.propose_within(Duration::from_millis(500), &Shoot)?;
+    ///     Ok(())
+    /// }
+    /// ```
+    ///
+    /// # Errors
+    /// Returns the same errors as [`propose`](Self::propose).
+    pub fn propose_within<T: Portable>(&self, limit: Duration, value: &T) -> Result<Proposal, ProposeError> {
+        let handle = self.handle.as_ref().ok_or(self.unavailable(ProposeError::NotReady, ProposeError::Closed))?;
+        handle.propose_within(limit, value)
+    }
+
     /// Requests a linearizable read.
     ///
     /// A peer's own state is consistent, but it may lag behind the room. The [`ReadDone`](super::ReadDone) event is
@@ -168,7 +213,8 @@ impl Room {
         }
     }
 
-    /// Sends a whisper to every linked peer. Whispers are unreliable and never logged, and the newest wins.
+    /// Sends a whisper to every linked peer. Whispers are unreliable and never logged. They arrive in order, so one that is
+    /// overtaken by more than a moment is dropped.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -187,12 +233,16 @@ impl Room {
     /// Returns an error if the value doesn't fit into [`WHISPER_BYTES_MAX`] bytes, or if the room isn't ready yet or is
     /// closed.
     pub fn whisper<T: Portable>(&self, value: &T) -> Result<(), WhisperError> {
+        self.send_whisper(None, value)
+    }
+
+    pub(super) fn send_whisper<T: Portable>(&self, to: Option<NodeId>, value: &T) -> Result<(), WhisperError> {
         let body = wire::encode(value).map_err(|_| WhisperError::Unencodable)?;
         if body.len() > WHISPER_BYTES_MAX {
             return Err(WhisperError::TooLarge { bytes: body.len(), limit: WHISPER_BYTES_MAX });
         }
         let handle = self.handle.as_ref().ok_or(self.unavailable(WhisperError::NotReady, WhisperError::Closed))?;
-        let sent = handle.request(Request::Whisper { kind: state::kind::<T>(), body: body.into() });
+        let sent = handle.request(Request::Whisper { to, kind: whisper::kind::<T>(to.is_some()), body: body.into() });
         sent.then_some(()).ok_or(WhisperError::Closed)
     }
 
@@ -201,9 +251,10 @@ impl Room {
         &self.status
     }
 
-    /// Returns whether the app has applied everything that was committed before it entered the room.
+    /// Returns whether the app has applied everything that was committed before it entered the room, and its own
+    /// [`Joined`](crate::state::Joined).
     ///
-    /// Until then, a newcomer shows an old state. The [`CaughtUp`](super::CaughtUp) event reports the change. From then
+    /// Until then, the app shows no state, or the one in its store. The [`CaughtUp`](super::CaughtUp) event reports the change. From then
     /// on, this stays true, even if the app stalls and falls behind for a while.
     ///
     /// ```
@@ -296,6 +347,7 @@ impl Room {
             stored: LogIndex::default(),
             caught_up: false,
             witness: false,
+            hiding: Hiding::default(),
             #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
             server: None,
         }
@@ -338,8 +390,12 @@ impl Room {
     }
 
     /// Connects the room to its running driver.
-    pub(super) fn connect(&mut self, handle: RoomHandle, parent: Option<Parent>) {
-        (self.handle, self.parent) = (Some(handle), parent);
+    pub(super) fn connect(&mut self, handle: RoomHandle, parent: Option<Parent>, seed: u64) {
+        (self.handle, self.parent, self.hiding.seed) = (Some(handle), parent, seed);
+    }
+
+    pub(super) fn hiding(&self) -> &Hiding {
+        &self.hiding
     }
 
     pub(super) fn shared(&self) -> Option<&Arc<Shared>> {
@@ -357,7 +413,8 @@ impl Room {
     }
 
     /// Called when the store is open.
-    pub(super) fn opened(&mut self, node: NodeId, invitation: Invitation, stored: LogIndex) {
+    pub(super) fn opened(&mut self, node: NodeId, invitation: Invitation, stored: LogIndex, hiding: Secret) {
+        self.hiding.secret = Some(hiding);
         self.status.node = Some(node);
         self.invitation = Some(invitation);
         self.stored = stored;
@@ -366,6 +423,11 @@ impl Room {
     /// Returns the store's commit index when it was opened.
     pub(super) fn stored(&self) -> LogIndex {
         self.stored
+    }
+
+    /// Records that the store's log has been replaced with another branch.
+    pub(super) fn forget_store(&mut self) {
+        self.stored = LogIndex(0);
     }
 
     pub(super) fn invited(&mut self, invitation: Invitation) {
@@ -411,7 +473,7 @@ impl Room {
     }
 
     /// Asks the driver to hand over, flush the store and end.
-    pub(super) fn leave(&self) {
+    pub(crate) fn leave(&self) {
         self.request(Request::Leave);
     }
 

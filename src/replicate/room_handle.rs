@@ -6,15 +6,17 @@ use crate::{
     raft::{COMMAND_BYTES_MAX, NotAccepted},
     room::{AppSide, ProposeError, Request, RoomStatus, Shared},
     state::{self, Portable},
+    wire::Expiring,
 };
 use std::{
     sync::{Arc, Mutex, MutexGuard, mpsc::Sender},
     task::Waker,
+    time::Duration,
 };
 
 /// Proposes commands to a room from anywhere: a thread, a task, or a script on the page.
 ///
-/// Commands are committed even while this app draws no frames, for example in a hidden tab. The app itself applies
+/// Commands are committed even while this app draws no frames, for example in a hidden tab. The app shows
 /// them, and learns their [outcome](super::Settled), in its next frame.
 ///
 /// [`Room::handle`](super::Room::handle) returns a handle. It doesn't keep the room open: once the room is left,
@@ -48,15 +50,31 @@ impl RoomHandle {
     /// Returns an error if the command and its name don't fit into [`COMMAND_BYTES_MAX`] bytes, or if the room is
     /// closed.
     pub fn propose<T: Portable>(&self, value: &T) -> Result<Proposal, ProposeError> {
+        self.send_proposal(value, None)
+    }
+
+    /// Proposes a command that expires, like [`Room::propose_within`](super::Room::propose_within).
+    ///
+    /// # Errors
+    /// Returns the same errors as [`propose`](Self::propose).
+    pub fn propose_within<T: Portable>(&self, limit: Duration, value: &T) -> Result<Proposal, ProposeError> {
+        self.send_proposal(value, Some(limit))
+    }
+
+    fn send_proposal<T: Portable>(&self, value: &T, lifetime: Option<Duration>) -> Result<Proposal, ProposeError> {
         let body = state::seal(value).map_err(|_| ProposeError::Unencodable)?;
-        if body.len() > COMMAND_BYTES_MAX {
-            return Err(NotAccepted::TooLarge { bytes: body.len(), limit: COMMAND_BYTES_MAX }.into());
+        // If another room continues this one, it gets only what is left of a command that expires.
+        let expired = lifetime.map(|_| Expiring::expired());
+        let bytes = body.len() + expired.as_ref().map_or(0, |envelope| envelope.len());
+        if bytes > COMMAND_BYTES_MAX {
+            return Err(NotAccepted::TooLarge { bytes, limit: COMMAND_BYTES_MAX }.into());
         }
-        let proposal = self.pending().issue_proposal(body.clone()).ok_or(ProposeError::Closed)?;
-        if self.request(Request::Propose { ticket: proposal.0, body }) {
+        let proposal = self.pending().issue_proposal(expired.unwrap_or_else(|| body.clone()));
+        let proposal = proposal.ok_or(ProposeError::Closed)?;
+        if self.request(Request::Propose { ticket: proposal.0, body, lifetime }) {
             Ok(proposal)
         } else {
-            self.pending().settle(proposal, None);
+            self.pending().settle(proposal);
             Err(ProposeError::Closed)
         }
     }

@@ -4,36 +4,35 @@ use super::{
     AppWaker, Room, RoomHandle, RoomState, blobs,
     continue_as_new::{self, Inheritance},
     game_state::GameState,
+    leaving,
+    machine::MachineRunner,
     pending::Pending,
-    progress::Progress,
-    shared_state,
-    snapshots::Snapshots,
+    progress::{Progress, with},
+    shared_state::{self, SharedState},
     start_options::Entry,
 };
 use crate::{
-    mutex::lock,
+    raft::Config,
     room::{
-        BlobRequest, ManualDriver, OpenMode, ReferenceReader, Reports, Request, RoomClock, RoomError, StoreLocation,
-        bridge, drive,
+        BlobRequest, Connection, ManualDriver, NodeOptions, OpenMode, ReferenceReader, Reports, Request, RoomClock,
+        RoomError, bridge, drive,
     },
-    state::{self, Build, StateRegistry},
+    state::{self, Archived, Portable, StateRegistry},
 };
 use bevy_ecs::prelude::*;
 use std::{
-    sync::{Mutex, MutexGuard},
+    sync::{Arc, Mutex},
     task::Waker,
 };
 
-/// The driver of a room that a test drives by hand, on the room's entity.
-#[derive(Component)]
-pub(crate) struct DrivenByHand(Mutex<ManualDriver>);
+/// The number of entries from which on a small state is worth a snapshot, in a game with ticks. It keeps joining quick.
+const EARLY_MARK_TICKS: u64 = 256;
+/// The same in other games. Most matches of a turn-based one stay below it, so newcomers get the events of all moves.
+const EARLY_MARK_COMMANDS: u64 = 2_048;
 
-impl DrivenByHand {
-    #[cfg_attr(not(feature = "playtest"), allow(dead_code))]
-    pub fn lock(&self) -> MutexGuard<'_, ManualDriver> {
-        lock(&self.0)
-    }
-}
+/// The driver of a room that a test drives by hand, on the room's entity.
+#[derive(Component, Clone)]
+pub(crate) struct DrivenByHand(#[cfg_attr(not(feature = "playtest"), allow(dead_code))] pub Arc<Mutex<ManualDriver>>);
 
 /// Starts the room on an entity. Its game begins with the state that every room starts with, or with that of the room
 /// it continues.
@@ -41,24 +40,60 @@ pub(super) fn start(world: &mut World, entity: Entity) {
     let Some(mut room) = world.get_mut::<Room>(entity) else { return };
     let Some(entry) = room.take_entry() else { return };
     let is_witness = room.is_witness();
-    let continues = entry.as_ref().ok().and_then(|entry| entry.continues);
-    // A witness doesn't play, so it has no state.
-    let state = if is_witness { Ok(()) } else { shared_state::begin(world, entity) };
-    let inheritance = continues.map(|old| continue_as_new::begin(world, old, entity)).transpose();
-    let inheritance = state.map_err(RoomError::from).and(inheritance);
-    let started = inheritance.and_then(|inheritance| launch(world, entity, entry?, inheritance, is_witness));
-    if let (Ok(()), Some(old)) = (&started, continues) {
-        blobs::hand_over(world, old, entity);
-    }
-    let Ok((mut state, mut snapshots, mut progress)) =
-        world.query::<(&mut RoomState, &mut Snapshots, &mut Progress)>().get_mut(world, entity)
-    else {
-        return;
-    };
-    *snapshots = Snapshots::default();
-    *progress = Progress { continues, ..Progress::default() };
-    *state = started.map_or_else(RoomState::Failed, |()| RoomState::Opening);
+    // The room may replace another one on the same entity.
+    leaving::clear(world, entity);
+    with(world, entity, |progress: &mut Progress| *progress = Progress::default());
+    let started = entry.and_then(|entry| try_start(world, entity, entry, is_witness));
+    let connection = if started.is_ok() { Connection::Connecting } else { Connection::Ended };
+    with(world, entity, |shown: &mut Connection| *shown = connection);
+    with(world, entity, |state: &mut RoomState| {
+        *state = started.map_or_else(RoomState::Failed, |()| RoomState::Opening)
+    });
     shared_state::choose_primary(world);
+}
+
+fn try_start(world: &mut World, entity: Entity, mut entry: Entry, is_witness: bool) -> Result<(), RoomError> {
+    // An observer may have despawned the room while its predecessor was cleared.
+    world.get_entity(entity).map_err(|_| RoomError::Unsupported("the room was despawned"))?;
+    let (state, old) = (shared_state::begin(world, entity, is_witness)?, entry.continues);
+    let inheritance = old.map(|old| continue_as_new::begin(world, old, entity)).transpose()?;
+    if let Some((old, inheritance)) = old.zip(inheritance.as_ref()) {
+        state.lock().continue_from(inheritance.shown.clone(), inheritance.start.index);
+        with(world, entity, |progress: &mut Progress| progress.continues = Some((old, inheritance.shown.clone())));
+    }
+    entry.options.node.blobs = entry.options.store.location.blobs();
+    fit_to_game(&mut entry.options.node, world.resource(), is_witness);
+    let has_joined = entry.options.node.reports.build.is_none();
+    with(world, entity, |progress: &mut Progress| progress.has_joined = has_joined);
+    if state.lock().can_skip() {
+        let runner = MachineRunner::new(Arc::downgrade(&state.0), entry.manual_start.is_some());
+        entry.options.node.runner = Some(Box::new(runner));
+    } else {
+        entry.options.node.early_mark_entries = None;
+    }
+    launch(world, entity, entry, inheritance, &state)?;
+    old.into_iter().for_each(|old| blobs::hand_over(world, old, entity));
+    Ok(())
+}
+
+/// Tells the node what it has to do for this game.
+fn fit_to_game(options: &mut NodeOptions, registry: &StateRegistry, is_witness: bool) {
+    options.config.witness |= is_witness;
+    options.config.makes_snapshots = registry.has_types();
+    options.rules_in_state = GameState::rules;
+    options.references =
+        is_witness.then_some(ReferenceReader { in_state: GameState::blobs, in_command: state::announced });
+    let interval = registry.tick_interval();
+    if registry.plays() && !options.config.witness {
+        options.reports =
+            Reports { build: state::seal(registry.build()).ok(), encode: Some(state::presence), interval };
+    }
+    // Each snapshot ends an archive, and a game may have chosen its own intervals.
+    let (config, default) = (&options.config, Config::default());
+    let has_own_marks = (config.mark_entries, config.mark_bytes) != (default.mark_entries, default.mark_bytes);
+    if !has_own_marks && !registry.handles(Archived::NAME) {
+        options.early_mark_entries = Some(if interval.is_some() { EARLY_MARK_TICKS } else { EARLY_MARK_COMMANDS });
+    }
 }
 
 /// Starts the driver and connects the room to it.
@@ -67,25 +102,10 @@ fn launch(
     entity: Entity,
     entry: Entry,
     inheritance: Option<Inheritance>,
-    is_witness: bool,
+    state: &SharedState,
 ) -> Result<(), RoomError> {
     let Entry { mut options, manual_start, .. } = entry;
-    options.node.config.witness |= is_witness;
-    options.node.references =
-        is_witness.then_some(ReferenceReader { in_state: GameState::blobs, in_command: state::announced });
-    if let StoreLocation::Folder(folder) = &options.store.location {
-        options.node.blobs = Some(folder.join("blobs"));
-    }
-    let registry = world.resource::<StateRegistry>();
-    options.node.config.makes_snapshots = registry.has_types();
-    if registry.has_types() && !is_witness {
-        options.node.reports = Reports {
-            build: state::seal(&Build::of(registry)).ok(),
-            encode: Some(state::presence),
-            interval: registry.tick_interval(),
-        };
-    }
-    let (mut parent, mut pending, mut archive) = (None, Pending::default(), None);
+    let (seed, mut parent, mut pending, mut archive) = (options.node.seed, None, Pending::default(), None);
     if let (OpenMode::Open { rendezvous }, Some(inheritance)) = (&options.store.mode, inheritance) {
         options.store.mode = OpenMode::Continue { rendezvous: rendezvous.clone(), start: inheritance.start };
         (parent, pending, archive) = (Some(inheritance.parent), inheritance.pending, inheritance.archive);
@@ -99,17 +119,18 @@ fn launch(
         Some(now) => {
             let (app, room) = bridge(app, RoomClock::manual(now));
             let (driver, waker) = ManualDriver::start(options, room)?;
-            world.entity_mut(entity).insert(DrivenByHand(Mutex::new(driver)));
+            world.entity_mut(entity).insert(DrivenByHand(Arc::new(Mutex::new(driver))));
             RoomHandle::new(app, pending, waker)
         }
     };
+    state.lock().connect(handle.clone());
     archive.into_iter().for_each(|archive| _ = handle.request(Request::Blob(BlobRequest::Add(archive))));
     #[cfg(feature = "assets")]
     if let Some(rooms) = world.get_resource::<super::blob_assets::OpenRooms>() {
         rooms.add(handle.clone());
     }
     if let Some(mut room) = world.get_mut::<Room>(entity) {
-        room.connect(handle, parent);
+        room.connect(handle, parent, seed);
     }
     Ok(())
 }

@@ -1,13 +1,10 @@
 //! Computes the state of a room that the first release has stored.
 
-use super::{
-    ArchivedCommand, Parent, Room, command_handlers::CommandContext, game_state::GameState,
-    rejected_commands::Rejections, shared_state,
-};
+use super::{ArchivedCommand, Parent, game_state::GameState, rejected_commands::Rejections};
 use crate::{
     raft::{Command, Entry, LogIndex, Payload},
     room::StateError,
-    state::{Change, Envelope, Portable, Reject, SharedId, StateRegistry, Store, UPGRADE, Value},
+    state::{Change, CommandInfo, Envelope, Portable, Reject, SharedId, StateRegistry, Store, UPGRADE, Value},
     wire::{self, DECODE_BYTES_MAX, FormerRoom},
 };
 use bevy_ecs::prelude::*;
@@ -17,7 +14,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 /// Triggered on the room's entity if its store came from the first release, once the app has the old room's state.
 ///
-/// The room has a new [invitation](Room::invitation), and this peer is its only member. Ask the player to send the new
+/// The room has a new [invitation](super::Room::invitation), and this peer is its only member. Ask the player to send the new
 /// link to the others.
 ///
 /// ```
@@ -132,7 +129,7 @@ impl Upgrade {
     }
 }
 
-/// The old commands that an app has yet to carry out.
+/// The old commands that have yet to be carried out.
 #[derive(Default)]
 pub(super) struct Backlog(VecDeque<ArchivedCommand>);
 
@@ -143,31 +140,14 @@ impl From<Upgrade> for Backlog {
 }
 
 impl Backlog {
-    /// Carries out the next command. Returns `false` if there is none.
-    ///
-    /// # Errors
-    /// Returns the same errors as any other command.
-    pub fn carry_out_next(&mut self, world: &mut World, room: Entity) -> Result<bool, StateError> {
-        let Some(ArchivedCommand { index, time, term, command }) = self.0.pop_front() else { return Ok(false) };
-        let Command { author, serial, body } = command;
-        if let Some(Envelope { name, .. }) = Envelope::read(&body)
-            && !world.resource::<StateRegistry>().handles(name)
-        {
+    /// Takes the next command.
+    pub fn next(&mut self, registry: &StateRegistry) -> Option<(Bytes, CommandInfo)> {
+        let ArchivedCommand { index, time, term, command: Command { author, serial, body } } = self.0.pop_front()?;
+        if let Some(Envelope { name, .. }) = Envelope::read(&body).filter(|envelope| !registry.handles(envelope.name)) {
             tracing::warn!(
                 "the stored command `{name}` at index {index} has no handler; register one with `add_command`"
             );
         }
-        let context = CommandContext { room, term, index, author, serial, time, replayed: true, own: None };
-        // Nobody waits for the reason if the command is rejected.
-        shared_state::carry_out(world, &body, context).map(|_| true)
-    }
-}
-
-/// Tells the app about the upgrade if it was this peer's own store. That store ends with the snapshot at `index` only
-/// when it is opened for the first time.
-pub(super) fn announce(world: &mut World, room: Entity, index: LogIndex) {
-    if world.get::<Room>(room).is_some_and(|room| room.stored() == index) {
-        world.trigger(Upgraded { room });
-        world.flush();
+        Some((body, CommandInfo { term, index, author, serial, time, handler: 0 }))
     }
 }

@@ -1,14 +1,18 @@
-//! Whispers: unreliable messages that are never logged. The newest wins.
+//! Delivers what other apps send this one outside of the log: whispers, and reliable messages.
 
+use super::{Received, Room};
 use crate::{
     raft::{NodeId, Permission},
-    room::ReceivedWhisper,
-    state::{self, Portable},
+    room::{ReceivedWhisper, Shared},
+    state::{self, Portable, StateRegistry},
     wire::{self, WHISPER_BYTES_MAX},
 };
 use bevy_app::App;
 use bevy_ecs::prelude::*;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The maximum number of kinds that the log reports as unknown or unreadable.
+const WARNINGS_MAX: usize = 64;
 
 /// A whisper from another peer. Triggered on the room's entity. Whispers that arrive after a newer one are dropped.
 ///
@@ -37,39 +41,90 @@ pub struct Whispered<T: Portable> {
     pub value: T,
 }
 
-type Deliver = fn(&mut World, Entity, &ReceivedWhisper);
+/// Triggers the event of a whisper or a message. Returns `false` if it can't be decoded, even if its decoder panics.
+type Deliver = fn(&mut World, Entity, &ReceivedWhisper) -> bool;
 
-/// An app's whispers with their names, by kind.
+/// An app's whispers and messages with their names, by kind.
 #[derive(Resource, Default)]
-pub(crate) struct Whispers(BTreeMap<u64, (&'static str, Deliver)>);
+pub(crate) struct Whispers {
+    whispers: BTreeMap<u64, (&'static str, Deliver)>,
+    messages: BTreeMap<u64, (&'static str, Deliver)>,
+    /// The kinds that the log has warned about.
+    warned: BTreeSet<u64>,
+}
 
 impl Whispers {
-    /// Triggers a whisper's event. A whisper that this build doesn't know or can't decode is dropped, even if its
-    /// decoder panics.
-    pub fn deliver(&self, world: &mut World, room: Entity, whisper: &ReceivedWhisper) {
-        if let Some((_, deliver)) = self.0.get(&whisper.kind) {
-            deliver(world, room, whisper);
-        }
-    }
-
     #[cfg(feature = "playtest")]
     pub fn names(&self) -> impl Iterator<Item = &'static str> {
-        self.0.values().map(|(name, _)| *name)
+        self.whispers.values().map(|(name, _)| *name).collect::<BTreeSet<_>>().into_iter()
     }
+}
+
+/// Whispers to one member have a kind of their own, because they are numbered separately.
+pub(super) fn kind<T: Portable>(is_private: bool) -> u64 {
+    if is_private { !state::kind::<T>() } else { state::kind::<T>() }
 }
 
 pub(super) fn register<T: Portable>(app: &mut App) {
-    let mut whispers = app.world_mut().get_resource_or_init::<Whispers>();
-    let former = whispers.0.insert(state::kind::<T>(), (T::NAME, deliver::<T>));
-    assert!(former.is_none(), "two whispers have the name {:?}; give each type its own", T::NAME);
+    let deliver: Deliver = |world, room, whisper| {
+        let &ReceivedWhisper { from, permission, .. } = whisper;
+        decode::<T>(whisper).map(|value| world.trigger(Whispered { room, from, permission, value })).is_some()
+    };
+    let mut all = app.world_mut().get_resource_or_init::<Whispers>();
+    for is_private in [false, true] {
+        let former = all.whispers.insert(kind::<T>(is_private), (T::NAME, deliver));
+        assert!(former.is_none(), "two whispers have the name {:?}; give each type its own", T::NAME);
+    }
+    app.world_mut().get_resource_or_init::<StateRegistry>().add_direct::<T>();
 }
 
-fn deliver<T: Portable>(world: &mut World, room: Entity, whisper: &ReceivedWhisper) {
-    let ReceivedWhisper { from, permission, body, .. } = whisper;
+pub(super) fn register_message<T: Portable>(app: &mut App) {
+    let deliver: Deliver = |world, room, message| {
+        let &ReceivedWhisper { from, permission, .. } = message;
+        decode::<T>(message).map(|value| world.trigger(Received { room, from, permission, value })).is_some()
+    };
+    let former =
+        app.world_mut().get_resource_or_init::<Whispers>().messages.insert(state::kind::<T>(), (T::NAME, deliver));
+    assert!(former.is_none(), "two messages have the name {:?}; give each type its own", T::NAME);
+    app.world_mut().get_resource_or_init::<StateRegistry>().add_direct::<T>();
+}
+
+fn decode<T: Portable>(whisper: &ReceivedWhisper) -> Option<T> {
     // A page reloads once per source. Anybody can join with a published link again and again, so viewers count as one.
-    let source = (T::NAME, permission.may_edit().then_some(from));
-    if let Some(Ok(value)) = state::catch_decoding(source, || wire::decode::<T>(body, WHISPER_BYTES_MAX)) {
-        world.trigger(Whispered { room, from: *from, permission: *permission, value });
+    let source = (T::NAME, whisper.permission.may_edit().then_some(whisper.from));
+    state::catch_decoding(source, || wire::decode(&whisper.body, WHISPER_BYTES_MAX))?.ok()
+}
+
+/// Triggers the events of everything that has arrived. What this build doesn't know or can't decode is dropped.
+pub(super) fn deliver_all(world: &mut World, room: Entity, shared: &Shared) {
+    let messages = shared.take_messages().into_iter().map(|message| (true, message));
+    for (is_message, received) in messages.chain(shared.take_whispers().into_iter().map(|whisper| (false, whisper))) {
+        let Some(is_witness) = world.get::<Room>(room).map(Room::is_witness) else { return };
+        let all = world.resource::<Whispers>();
+        let known = if is_message { &all.messages } else { &all.whispers }.get(&received.kind).copied();
+        let is_delivered = known.is_some_and(|(_, deliver)| deliver(world, room, &received));
         world.flush();
+        // Anybody may be a viewer, so only what editors send is worth a warning.
+        if !is_delivered && !is_witness && received.permission.may_edit() {
+            warn_once(world, &received, known.map(|(name, _)| name), is_message);
+        }
+    }
+}
+
+fn warn_once(world: &mut World, received: &ReceivedWhisper, name: Option<&str>, is_message: bool) {
+    let mut all = world.resource_mut::<Whispers>();
+    if all.warned.len() >= WARNINGS_MAX || !all.warned.insert(received.kind) {
+        return;
+    }
+    let (what, method) = if is_message { ("message", "add_private_message") } else { ("whisper", "add_whisper") };
+    match name {
+        Some(name) => tracing::warn!(
+            "the {what} {name:?} from {} can't be decoded; check its serde attributes, and that all builds have the same fields",
+            received.from
+        ),
+        None => tracing::warn!(
+            "{} has sent a {what} that this app doesn't know; register its type with `{method}`, or install the same build",
+            received.from
+        ),
     }
 }

@@ -1,10 +1,12 @@
-//! Updates from the consensus world, in the order in which the main world must process them.
+//! Updates from the consensus world: those for the app, and those for the state machine in log order.
 
-use super::RoomError;
+use super::{RoomError, StateError};
 use crate::blobs::{BlobId, BlobProblem};
 use crate::{
-    raft::{Applied, Blocked, Decision, LogIndex, LogPosition, NodeId, NotAccepted, RECENT_MAX, Serial, Snapshot},
-    wire::Invitation,
+    raft::{
+        Applied, Blocked, Decision, LogIndex, LogPosition, Moment, NodeId, NotAccepted, RECENT_MAX, Serial, Snapshot,
+    },
+    wire::{Invitation, Secret},
 };
 use bytes::Bytes;
 use std::{collections::VecDeque, sync::Arc};
@@ -12,9 +14,7 @@ use std::{collections::VecDeque, sync::Arc};
 /// Identifies a proposal or a read between the two worlds. A proposal has no [`Serial`] before consensus accepts it.
 pub(crate) type Ticket = u64;
 
-/// Something that the consensus world reports to the main world.
-///
-/// The first group is processed as soon as possible, the second in log order.
+/// Something that the app processes as soon as possible.
 pub(crate) enum Update {
     /// The store is open.
     Opened {
@@ -24,11 +24,11 @@ pub(crate) enum Update {
         outbox: Vec<(Serial, Bytes)>,
         /// The commit index in the store.
         stored: LogIndex,
+        /// The secret of this node's hidden values.
+        hiding: Secret,
     },
     /// A new invitation replaces the current one.
     Invited(Invitation),
-    /// Entries up to this index were committed before this node joined or restarted.
-    History(LogIndex),
     /// A proposal is in the outbox, under this serial.
     Accepted {
         ticket: Ticket,
@@ -54,41 +54,69 @@ pub(crate) enum Update {
         blob: BlobId,
         problem: BlobProblem,
     },
+    /// A message wasn't confirmed in time.
+    Undelivered {
+        to: NodeId,
+        name: &'static str,
+    },
+    /// Commands in this part of the log have had other effects on a peer.
+    Diverged {
+        peer: NodeId,
+        first: LogIndex,
+        last: LogIndex,
+    },
+    /// Why the last snapshot failed, or `None` if it didn't.
+    Snapshotted(Option<StateError>),
     Failed(RoomError),
     Closed,
+}
 
+/// Something that the state machine processes in log order.
+pub(crate) enum LogUpdate {
     /// Apply this command.
     Command(Applied),
     /// One of this node's commands is settled without being applied here. The decision is `None` if the outcome is
     /// unknown.
-    Settled {
-        serial: Serial,
-        decision: Option<Decision>,
-    },
+    Settled { serial: Serial, decision: Option<Decision> },
     /// The state has reached the index that a read was waiting for, or the read failed.
-    Read {
-        ticket: Ticket,
-        outcome: Result<LogIndex, Blocked>,
-    },
+    Read { ticket: Ticket, outcome: Result<LogIndex, Blocked> },
     /// Serialize the state as it is at this position, and send it back when it is ready.
     Snapshot(LogPosition),
     /// Replace the state with this one.
     Restore(Arc<Snapshot>),
+    /// Forget the state: the log starts over on another branch.
+    Rejoin(Rejoin),
     /// Every command up to this index has been delivered.
     Delivered(LogIndex),
 }
 
-impl Update {
-    /// Returns whether this update belongs to the second group, which can keep the game's handlers busy for some time.
-    pub fn is_from_log(&self) -> bool {
-        matches!(
-            self,
-            Self::Command(_) | Self::Settled { .. } | Self::Read { .. } | Self::Snapshot(_) | Self::Restore(_)
-        )
-    }
+/// What became of the commands that this node had committed on the branch that it has left.
+#[derive(Default)]
+pub(crate) struct Rejoin {
+    /// These are back in the outbox.
+    pub repeated: Vec<(Serial, Bytes)>,
+    /// The number of those that aren't, because they could expire.
+    pub expired: usize,
+    /// Whether some may be neither, because the log no longer had them.
+    pub has_gap: bool,
+}
 
+/// Which part of the log is old news to this node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Horizon {
+    /// `None` until the store is open.
+    pub node: Option<NodeId>,
+    /// Entries up to this index were committed before this node joined or restarted.
+    pub history: LogIndex,
+    /// Whether `history` is final. This requires the commit index of a leader.
+    pub is_known: bool,
+    /// The app needs only the net result of the entries up to this index, which are on their way.
+    pub catch_up: LogIndex,
+}
+
+impl LogUpdate {
     /// Returns the log index of a command or of a snapshot request.
-    fn index(&self) -> Option<LogIndex> {
+    pub fn index(&self) -> Option<LogIndex> {
         match self {
             Self::Command(applied) => Some(applied.index),
             Self::Snapshot(position) => Some(position.index),
@@ -97,71 +125,82 @@ impl Update {
     }
 }
 
-/// The updates that the main world hasn't taken yet.
+/// The updates that haven't been taken yet.
 #[derive(Default)]
 pub(super) struct Inbox {
-    /// Updates of the first group.
-    notices: VecDeque<Update>,
-    /// Updates of the second group.
-    log: VecDeque<Update>,
+    pub updates: VecDeque<Update>,
+    pub horizon: Horizon,
+    /// Comes before everything in `log`.
+    rejoin: Option<Rejoin>,
+    log: VecDeque<LogUpdate>,
     /// Every update up to this index is in `log` or has been taken. `None` once this index has been taken too.
     delivered: Option<LogIndex>,
+    /// Since when the state machine has had work, without a frame that works on it.
+    pub waiting_since: Option<Moment>,
 }
 
 impl Inbox {
-    pub fn notify(&mut self, notice: Update) {
-        self.notices.push_back(notice);
-    }
-
     /// Adds `updates` in log order. These are all the updates up to `delivered`.
-    pub fn deliver(&mut self, updates: &mut Vec<Update>, delivered: LogIndex) {
+    pub fn deliver(&mut self, updates: &mut Vec<LogUpdate>, delivered: LogIndex, now: Moment) {
         for update in updates.drain(..) {
-            if matches!(update, Update::Restore(_)) {
+            if matches!(update, LogUpdate::Restore(_)) {
                 // The restored state includes what the waiting commands would have done.
-                self.log.retain(|earlier| matches!(earlier, Update::Read { .. } | Update::Settled { .. }));
+                self.log.retain(|earlier| matches!(earlier, LogUpdate::Read { .. } | LogUpdate::Settled { .. }));
                 self.log.push_front(update);
             } else {
                 self.log.push_back(update);
             }
         }
         self.delivered = Some(delivered);
+        self.waiting_since.get_or_insert(now);
     }
 
-    /// Takes the oldest update. Notices come first: the main world must know a proposal's serial before it applies the
-    /// command.
-    pub fn next(&mut self) -> Option<Update> {
-        let update = self.notices.pop_front().or_else(|| self.log.pop_front());
-        update.or_else(|| self.delivered.take().map(Update::Delivered))
+    /// Returns whether the state machine has taken everything that concerns the current branch.
+    pub fn is_drained(&self) -> bool {
+        self.log.is_empty() && self.rejoin.is_none()
+    }
+
+    /// Starts the log over. The inbox must be drained.
+    pub fn rejoin(&mut self, rejoin: Rejoin, horizon: Horizon) {
+        (self.rejoin, self.horizon, self.delivered) = (Some(rejoin), horizon, None);
+    }
+
+    /// Takes the oldest update for the state machine.
+    pub fn next_from_log(&mut self) -> Option<LogUpdate> {
+        let update = self.rejoin.take().map(LogUpdate::Rejoin).or_else(|| self.log.pop_front());
+        let update = update.or_else(|| self.delivered.take().map(LogUpdate::Delivered));
+        self.waiting_since = self.waiting_since.filter(|_| update.is_some());
+        update
     }
 
     /// Replaces the waiting commands that `snapshot` includes with the snapshot, if there are any. This node's commands
     /// among them are settled with the outcomes in the snapshot.
     pub fn skip_to(&mut self, snapshot: &Arc<Snapshot>, node: NodeId) {
         let end = snapshot.position.index;
-        let is_behind = self.log.iter().find_map(Update::index).is_some_and(|first| first <= end);
+        let is_behind = self.log.iter().find_map(LogUpdate::index).is_some_and(|first| first <= end);
         if !is_behind {
             return;
         }
         let count = self.log.iter().take_while(|update| update.index().is_none_or(|index| index <= end)).count();
         let skipped: Vec<_> = self.log.drain(..count).collect();
-        let own_serial = |update: &Update| match update {
-            Update::Command(Applied { command, .. }) if command.author == node => Some(command.serial),
+        let own_serial = |update: &LogUpdate| match update {
+            LogUpdate::Command(Applied { command, .. }) if command.author == node => Some(command.serial),
             _ => None,
         };
         let last = skipped.iter().filter_map(own_serial).max().unwrap_or_default();
         for update in skipped.into_iter().rev() {
             match update {
-                Update::Command(applied) if applied.command.author == node => {
+                LogUpdate::Command(applied) if applied.command.author == node => {
                     let serial = applied.command.serial;
                     let decision = Decision { index: applied.index, rejection: applied.rejection };
                     // A snapshot contains the outcomes of only the latest commands.
                     let decision = (serial.0 + RECENT_MAX as u64 > last.0).then_some(decision);
-                    self.log.push_front(Update::Settled { serial, decision });
+                    self.log.push_front(LogUpdate::Settled { serial, decision });
                 }
-                Update::Settled { .. } | Update::Read { .. } => self.log.push_front(update),
+                LogUpdate::Settled { .. } | LogUpdate::Read { .. } => self.log.push_front(update),
                 _ => {}
             }
         }
-        self.log.push_front(Update::Restore(snapshot.clone()));
+        self.log.push_front(LogUpdate::Restore(snapshot.clone()));
     }
 }

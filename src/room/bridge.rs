@@ -1,8 +1,8 @@
 //! The bridge between the main world and the consensus world: requests go one way, updates the other.
 
 use super::{
-    BlobRequest, RoomClock, RoomError, RoomStatus, RoomView,
-    app_updates::{Inbox, Ticket, Update},
+    BlobRequest, Connection, Fingerprints, OutgoingMessage, RoomClock, RoomError, RoomStatus, RoomView,
+    app_updates::{Horizon, Inbox, LogUpdate, Rejoin, Ticket, Update},
 };
 use crate::{
     blobs::{BlobId, BlobProgress},
@@ -13,7 +13,7 @@ use bytes::Bytes;
 use std::{
     collections::{BTreeMap, VecDeque},
     sync::{
-        Arc, Condvar, Mutex,
+        Arc, Condvar, Mutex, MutexGuard,
         atomic::{AtomicBool, AtomicU64, Ordering},
         mpsc::{Receiver, Sender, channel},
     },
@@ -23,6 +23,11 @@ use std::{
 
 /// The maximum number of whispers waiting for a stalled main world. Beyond that, the oldest is dropped.
 const WHISPERS_WAITING_MAX: usize = 1_024;
+/// The maximum number of reliable messages waiting for it. Beyond that, their senders have to repeat them. Viewers may use
+/// only half of this.
+const MESSAGES_WAITING_MAX: usize = 4_096;
+/// How long updates wait for a frame before the state machine runs without one.
+pub(crate) const FRAME_PATIENCE: Duration = Duration::from_millis(250);
 /// How long a sleeping app stays asleep after its room has lost its leader. In a browser, frames run on the driver's
 /// thread and would delay the election, which is usually over by then.
 pub(crate) const ELECTION_GRACE: Duration = Duration::from_millis(250);
@@ -32,8 +37,13 @@ pub(crate) enum Request {
     Propose {
         ticket: Ticket,
         body: Bytes,
+        /// After this time, the command expires.
+        lifetime: Option<Duration>,
     },
+    Message(OutgoingMessage),
     Whisper {
+        /// `None` for everybody.
+        to: Option<NodeId>,
         kind: u64,
         body: Bytes,
     },
@@ -44,9 +54,11 @@ pub(crate) enum Request {
     Blob(BlobRequest),
     /// Tells the room something in a command that nobody waits for.
     Announce(Bytes),
-    /// The app has carried out everything that was committed before it entered the room.
+    /// The state machine has carried out everything that was committed before this node entered the room.
     CaughtUp,
-    /// The state that [`Update::Snapshot`] asked for, in canonical bytes.
+    /// The app has said which blobs that state refers to.
+    KnowsReferences,
+    /// The state that [`LogUpdate::Snapshot`] asked for, in canonical bytes.
     Snapshotted {
         index: LogIndex,
         state: Bytes,
@@ -54,7 +66,7 @@ pub(crate) enum Request {
     Leave,
 }
 
-/// A whisper from another node.
+/// A whisper or a reliable message from another node.
 pub(crate) struct ReceivedWhisper {
     pub from: NodeId,
     /// What its sender may do.
@@ -80,11 +92,13 @@ pub(crate) struct RoomSide {
 struct Views {
     latest: RoomView,
     seen: RoomStatus,
+    seen_connection: Connection,
 }
 
 impl Views {
     fn see(&mut self) -> &RoomView {
         self.seen.clone_from(&self.latest.status);
+        self.seen_connection.clone_from(&self.latest.connection);
         &self.latest
     }
 }
@@ -93,6 +107,8 @@ impl Views {
 pub(crate) struct Shared {
     inbox: Mutex<Inbox>,
     whispers: Mutex<VecDeque<ReceivedWhisper>>,
+    messages: Mutex<VecDeque<ReceivedWhisper>>,
+    fingerprints: Mutex<Fingerprints>,
     /// Whether something may be waiting for the main world.
     has_updates: AtomicBool,
     views: Mutex<Views>,
@@ -109,8 +125,8 @@ pub(crate) struct Shared {
 
 impl Shared {
     /// Sends an update that doesn't wait for its turn in the log.
-    pub fn notify(&self, notice: Update) {
-        lock(&self.inbox).notify(notice);
+    pub fn notify(&self, update: Update) {
+        lock(&self.inbox).updates.push_back(update);
         self.wake_app();
     }
 
@@ -120,8 +136,27 @@ impl Shared {
     }
 
     /// Sends updates in log order. These are all the updates up to `delivered`.
-    pub fn deliver(&self, updates: &mut Vec<Update>, delivered: LogIndex) {
-        lock(&self.inbox).deliver(updates, delivered);
+    pub fn deliver(&self, updates: &mut Vec<LogUpdate>, delivered: LogIndex) {
+        lock(&self.inbox).deliver(updates, delivered, self.now());
+        self.wake_app();
+    }
+
+    /// Says which updates are old news. Call this before delivering them.
+    pub fn set_horizon(&self, horizon: Horizon) {
+        lock(&self.inbox).horizon = horizon;
+        self.wake_app();
+    }
+
+    /// Returns whether the state machine has taken all updates.
+    pub fn is_log_drained(&self) -> bool {
+        lock(&self.inbox).is_drained()
+    }
+
+    /// Tells the state machine that the log starts over. It must have taken all updates.
+    pub fn rejoin(&self, rejoin: Rejoin, horizon: Horizon) {
+        lock(&self.inbox).rejoin(rejoin, horizon);
+        *self.fingerprints() = Fingerprints::after(LogIndex(0));
+        self.clock.start_over();
         self.wake_app();
     }
 
@@ -133,7 +168,39 @@ impl Shared {
 
     /// Takes the next update for the main world.
     pub fn next(&self) -> Option<Update> {
-        lock(&self.inbox).next()
+        lock(&self.inbox).updates.pop_front()
+    }
+
+    /// Takes the next update for the state machine.
+    pub fn next_from_log(&self) -> (Option<LogUpdate>, Horizon) {
+        let mut inbox = lock(&self.inbox);
+        (inbox.next_from_log(), inbox.horizon)
+    }
+
+    /// Returns since when the state machine has had work, without a frame that works on it.
+    pub fn waiting_since(&self) -> Option<Moment> {
+        lock(&self.inbox).waiting_since
+    }
+
+    pub fn fingerprints(&self) -> MutexGuard<'_, Fingerprints> {
+        lock(&self.fingerprints)
+    }
+
+    /// Passes a reliable message to the main world. Returns `false` if too many are waiting.
+    pub fn pass_message(&self, message: ReceivedWhisper) -> bool {
+        let mut messages = lock(&self.messages);
+        if messages.len() >= MESSAGES_WAITING_MAX / if message.permission.may_edit() { 1 } else { 2 } {
+            return false;
+        }
+        messages.push_back(message);
+        drop(messages);
+        self.wake_app();
+        true
+    }
+
+    /// Takes all waiting messages, oldest first.
+    pub fn take_messages(&self) -> VecDeque<ReceivedWhisper> {
+        std::mem::take(&mut *lock(&self.messages))
     }
 
     /// Passes a received whisper to the main world.
@@ -165,6 +232,7 @@ impl Shared {
     /// Must be called before taking the updates, so that any that arrive in the meantime are noticed.
     pub fn begin_taking_updates(&self) {
         self.has_updates.store(false, Ordering::Release);
+        lock(&self.inbox).waiting_since.iter_mut().for_each(|since| *since = self.now());
     }
 
     /// Publishes a new view of the room, which the app reads in its next frame.
@@ -179,9 +247,13 @@ impl Shared {
     /// Returns how long a sleeping app may stay asleep after its room's status has changed, or `None` if it hasn't.
     /// Link statistics alone are no reason to wake.
     pub fn wake_delay(&self) -> Option<Duration> {
-        let Views { latest, seen } = &*lock(&self.views);
+        let Views { latest, seen, seen_connection } = &*lock(&self.views);
         let lost_leader = seen.leader.is_some() && latest.status.leader != seen.leader;
-        (latest.status != *seen).then_some(if lost_leader { ELECTION_GRACE } else { Duration::ZERO })
+        (latest.status != *seen || latest.connection != *seen_connection).then_some(if lost_leader {
+            ELECTION_GRACE
+        } else {
+            Duration::ZERO
+        })
     }
 
     /// Wakes a sleeping app to look at the status.
@@ -192,8 +264,13 @@ impl Shared {
 
     /// Returns what a member may do, or `None` if there is no such member, by the latest published view.
     pub fn permission_of(&self, node: NodeId) -> Option<Permission> {
-        let RoomView { status, peers } = &lock(&self.views).latest;
+        let RoomView { status, peers, .. } = &lock(&self.views).latest;
         if status.node == Some(node) { status.permission } else { peers.get(&node)?.permission }
+    }
+
+    /// Returns whether the room's rules let only owners remove members, by the latest published view.
+    pub fn only_owners_remove(&self) -> bool {
+        lock(&self.views).latest.only_owners_remove
     }
 
     /// Returns the latest published status.
@@ -250,6 +327,11 @@ impl Shared {
         self.clock.log_time()
     }
 
+    /// Returns the same, unless it may be far behind the leader's.
+    pub fn reliable_log_time(&self) -> Option<LogTime> {
+        self.clock.reliable_log_time()
+    }
+
     /// Adjusts the log time to the newest entry in the log.
     pub fn follow_log_time(&self, newest: (LogIndex, LogTime), has_leader: bool) {
         self.clock.follow(newest, has_leader);
@@ -275,6 +357,8 @@ pub(crate) fn bridge(app: Waker, clock: RoomClock) -> (AppSide, RoomSide) {
     let shared = Arc::new(Shared {
         inbox: Mutex::default(),
         whispers: Mutex::default(),
+        messages: Mutex::default(),
+        fingerprints: Mutex::new(Fingerprints::after(LogIndex(0))),
         has_updates: AtomicBool::new(false),
         views: Mutex::default(),
         view_version: AtomicU64::new(0),

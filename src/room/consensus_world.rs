@@ -1,22 +1,29 @@
 //! One node's consensus world, which a driver steps.
 
 use super::{
-    NodeOptions, RoomError, RoomOptions, RoomSide, Update, set_invitation,
+    Horizon, NodeOptions, Rejoin, RoomError, RoomOptions, RoomSide, Update, set_invitation,
     systems::{
-        self, BLOBS_BYTES_MAX, Blobs, Bridge, Clock, ConsensusNode, Effects, FETCH_BYTES_MIN, History, Members,
-        References, Reporter, Sessions, Shutdown, Store, ViewState, WITNESS_BYTES_MAX, WhisperSequences,
+        self, BLOBS_BYTES_MAX, Background, Blobs, Branches, Bridge, Clock, Comparison, ConsensusNode, Contact, Effects,
+        Expiry, FETCH_BYTES_MIN, History, Members, Messages, Notices, References, Reporter, RoomRules, Seats, Sessions,
+        Shutdown, Store, ViewState, WITNESS_BYTES_MAX, Whispers, withdraw_stored,
     },
 };
 use crate::{
     link::{Credentials, PeerSessions},
-    raft::{Config, LogIndex, Moment, Node},
-    storage::Opened,
+    raft::{Config, Durable, LogIndex, Moment, Node, WriteId},
+    storage::{Identity, Opened, StorageError},
 };
 use bevy_ecs::{
+    component::Mutable,
     prelude::*,
     schedule::{ScheduleBuildSettings, SingleThreadedExecutor},
 };
-use std::task::Waker;
+use std::{task::Waker, time::Duration};
+
+/// The id of a write that replaces the store. It is higher than those of all writes that may still be in progress.
+const REPLACEMENT: WriteId = WriteId(u64::MAX);
+/// How often to look whether that write has completed. The store wakes the driver sooner.
+const REPLACEMENT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A `World` and a schedule that run one node of a room.
 ///
@@ -25,6 +32,9 @@ pub struct ConsensusWorld {
     world: World,
     schedule: Schedule,
     node: Entity,
+    seed: u64,
+    /// What is being written in place of the store's contents. No system runs until that is durable.
+    replacement: Option<(Durable, Rejoin)>,
 }
 
 impl ConsensusWorld {
@@ -44,60 +54,93 @@ impl ConsensusWorld {
     ) -> Result<Self, RoomError> {
         let invitation = options.update_rendezvous(store.identity.invitation.clone())?;
         set_invitation(&mut store, invitation);
-        let Opened { mut storage, identity, durable } = store;
+        let Opened { mut storage, identity, mut durable } = store;
         let link = options.transport.open(&identity)?;
-        bridge.shared.notify(Update::Opened {
-            node: identity.node(),
-            invitation: identity.invitation.clone(),
-            outbox: durable.outbox.iter().map(|(serial, body)| (*serial, body.clone())).collect(),
-            stored: durable.commit,
-        });
-        // The build comes before all other commands of a new room, so that every command can be checked against it.
+        withdraw_stored(&mut durable.outbox);
+        let history = announce_store(&bridge, &identity, &durable);
         let is_new = durable.commit == LogIndex(1) && durable.snapshot.is_none();
-        let history = History::new(durable.log.last().map_or(durable.base.index, |entry| entry.index));
         storage.wake(waker.clone());
+        let (cluster, seed) = (identity.invitation.cluster, options.seed);
         let blobs_max = if options.references.is_some() { WITNESS_BYTES_MAX } else { BLOBS_BYTES_MAX };
-        let blobs = Blobs::open(options.seed, blobs_max, options.blobs.as_deref(), identity.invitation.cluster, waker);
+        let blobs =
+            Blobs::open(seed, blobs_max, options.blobs.map(|folder| folder(cluster)).as_deref(), cluster, waker);
         let credentials = Credentials::new(identity.key.clone(), &identity.invitation);
-        let mut sessions = PeerSessions::new(link, credentials, nonce_seed(options.seed));
+        let mut sessions = PeerSessions::new(link, credentials, nonce_seed(seed));
         sessions.wake(waker.clone());
 
         let fetch_bytes_min = options.config.fetch_bytes_min.min(FETCH_BYTES_MIN);
         let config = Config { fetch_bytes_min, ..options.config };
-        let mut node = Node::new(identity.node(), config, options.seed, durable, now);
+        let mut node = Node::new(identity.node(), config, seed, durable, now);
         let mut reporter = Reporter::new(options.reports);
-        if is_new {
+        let mut rules = RoomRules::new(options.rules, options.rules_in_state);
+        // The build comes before all other commands of a new room, so that every command can be checked against it.
+        if is_new && node.membership().is_voter(node.id()) {
             reporter.announce_build(now, &mut node);
+            rules.propose(now, &mut node);
         }
 
         let mut world = World::new();
         world.insert_resource(Clock { now, waker: waker.clone() });
-        let node = world
-            .spawn((
-                ConsensusNode(node),
-                Store::new(storage),
-                Sessions::new(sessions),
-                blobs,
-                Effects::default(),
-                Bridge(bridge),
-                ViewState::default(),
-                history,
-                (Members::default(), References::new(options.references)),
-                reporter,
-                WhisperSequences::default(),
-                Shutdown::default(),
-            ))
-            .id();
-        Ok(Self { world, schedule: schedule(), node })
+        let core = (ConsensusNode(node), Store::new(storage), Sessions::new(sessions), blobs, Effects::default());
+        let app = (Bridge(bridge), ViewState::default(), history, Background::new(options.runner), Expiry::default());
+        let members = (Members::default(), Seats::default(), rules, Branches::default(), reporter);
+        let direct = (Whispers::default(), Messages::new(message_run(seed)), Notices::default());
+        let checks = (Contact::new(now, options.join_timeout), Comparison::new(now, options.early_mark_entries));
+        let rest = (References::new(options.references), Shutdown::default());
+        let node = world.spawn((core, app, members, direct, checks, rest)).id();
+        Ok(Self { world, schedule: schedule(), node, seed, replacement: None })
     }
 
     /// Does everything that is due at `now`. Returns when the next step is due if nothing happens before then, or
     /// `None` once the room has ended.
     pub fn step(&mut self, now: Moment) -> Option<Moment> {
         self.world.resource_mut::<Clock>().now = now;
+        let finished = self.finish_replacement(now);
+        if finished.is_ok() && self.replacement.is_some() {
+            return Some(now + REPLACEMENT_CHECK_INTERVAL);
+        }
+        self.fail_on(finished);
         self.schedule.run(&mut self.world);
         self.world.clear_trackers();
+        if let Some((durable, rejoin)) = self.get::<Branches>().replacement.take() {
+            let submitted = self.get::<Store>().lock().replace(REPLACEMENT, &durable);
+            self.replacement = Some((durable, rejoin));
+            self.fail_on(submitted);
+            return Some(now);
+        }
         systems::next_step(&self.world, self.node)
+    }
+
+    /// Replaces the node once its new store is durable. Its links stay open.
+    fn finish_replacement(&mut self, now: Moment) -> Result<(), StorageError> {
+        if self.replacement.is_none() || self.get::<Store>().lock().poll()? != Some(REPLACEMENT) {
+            return Ok(());
+        }
+        let Some((durable, rejoin)) = self.replacement.take() else { return Ok(()) };
+        let (id, config) = (self.node().id(), self.node().config().clone());
+        let mut node = Node::new(id, config, self.seed ^ durable.ballot.term.0, durable, now);
+        node.take_priority_of(self.node());
+        self.get::<Seats>().link_again(now, &mut node);
+        self.get::<Members>().start_over();
+        self.get::<RoomRules>().start_over();
+        self.get::<Reporter>().start_over();
+        // The app keeps what it shows until the other branch has arrived.
+        let horizon = Horizon { node: Some(id), catch_up: LogIndex(u64::MAX), ..Horizon::default() };
+        self.get::<Bridge>().0.shared.rejoin(rejoin, horizon);
+        let fresh = (ConsensusNode(node), Effects::default(), History::new(horizon, LogIndex(0)));
+        self.world.entity_mut(self.node).insert(fresh);
+        Ok(())
+    }
+
+    fn fail_on(&mut self, result: Result<(), StorageError>) {
+        if let Err(error) = result {
+            self.replacement = None;
+            self.get::<Shutdown>().failure.get_or_insert(error.into());
+        }
+    }
+
+    fn get<C: Component<Mutability = Mutable>>(&mut self) -> Mut<'_, C> {
+        self.world.get_mut(self.node).expect("the node's entity has all of its components")
     }
 
     /// Passes the node an input that doesn't come from the app, the store or a link.
@@ -133,6 +176,17 @@ impl ConsensusWorld {
     }
 }
 
+/// Tells the app what the store contains.
+fn announce_store(bridge: &RoomSide, identity: &Identity, durable: &Durable) -> History {
+    let (node, stored) = (identity.node(), durable.commit);
+    let horizon = Horizon { node: Some(node), history: stored, is_known: false, catch_up: stored };
+    bridge.shared.set_horizon(horizon);
+    let outbox = durable.outbox.iter().map(|(serial, body)| (*serial, body.clone())).collect();
+    let (invitation, hiding) = (identity.invitation.clone(), identity.hiding_secret());
+    bridge.shared.notify(Update::Opened { node, invitation, outbox, stored, hiding });
+    History::new(horizon, durable.log.last().map_or(durable.base.index, |entry| entry.index))
+}
+
 /// Creates a schedule that runs the stages of a step in order, on one thread. Ambiguous system orders are an error.
 fn schedule() -> Schedule {
     let mut schedule = Schedule::default();
@@ -148,4 +202,10 @@ fn schedule() -> Schedule {
 /// Derives the seed for the nonces in handshakes, because the node uses `seed` itself.
 fn nonce_seed(seed: u64) -> [u8; 32] {
     blake3::derive_key("bevy_quorum 2026-11 nonces of a room", &seed.to_le_bytes())
+}
+
+/// Derives the number that tells this run's messages from those of earlier ones. Peers see it, unlike `seed`.
+fn message_run(seed: u64) -> u64 {
+    let hash = blake3::derive_key("bevy_quorum 2026-12 run of a room's messages", &seed.to_le_bytes());
+    u64::from_le_bytes(*hash.first_chunk().expect("a hash has 32 bytes"))
 }

@@ -6,7 +6,7 @@ use crate::{
     storage::StorageError,
     wire::{ClusterId, InvitationError},
 };
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 /// Why a room can't be entered or can't continue. Each message is one line that players can read.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -56,6 +56,20 @@ pub enum RoomError {
     /// The build lacks a feature, or the platform doesn't support it.
     #[error("rooms can't run here: {0}")]
     Unsupported(&'static str),
+    /// The room has its [maximum number of players](crate::replicate::Room::max_players).
+    #[error("the room is full: it is for {players} players; try again when somebody has left")]
+    #[non_exhaustive]
+    Full {
+        /// The maximum.
+        players: usize,
+    },
+    /// Nobody let this node in before its [timeout](crate::replicate::Room::timeout).
+    #[error("nobody let you into the room within {after:?}; the game may have ended, so ask for a new link")]
+    #[non_exhaustive]
+    TimedOut {
+        /// The timeout.
+        after: Duration,
+    },
 }
 
 impl From<StorageError> for RoomError {
@@ -165,6 +179,16 @@ pub enum StateError {
     /// The bytes are not the state of a game.
     #[error("the room's state is unreadable; it is damaged, or belongs to another game")]
     Malformed,
+    /// This build and that of a player who was here first have the same version of a type, but with other fields.
+    #[error(
+        "the others play another version of the game: {name:?} has other fields or variants there; \
+         install the version that they have, and raise a type's version whenever it changes"
+    )]
+    #[non_exhaustive]
+    OtherLayout {
+        /// The type's name.
+        name: Arc<str>,
+    },
 }
 
 fn shown(version: Option<u16>) -> String {

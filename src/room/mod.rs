@@ -10,25 +10,29 @@
 
 mod app_updates;
 mod bridge;
+mod connection;
 mod consensus_world;
 mod driver;
 mod error;
+mod fingerprints;
 mod options;
 mod status;
 mod store;
 mod systems;
 mod time;
 
-pub(crate) use app_updates::{Ticket, Update};
+pub(crate) use app_updates::{Horizon, LogUpdate, Rejoin, Ticket, Update};
 pub(crate) use bridge::*;
+pub use connection::Connection;
 pub use consensus_world::ConsensusWorld;
 pub(crate) use driver::*;
 pub use error::{MemberError, ProposeError, ReadError, RoomError, StateError};
+pub(crate) use fingerprints::{Difference, Fingerprints};
 pub(crate) use options::*;
 pub(crate) use status::RoomView;
 pub use status::{PeerStatus, RendezvousState, RoomStatus};
 pub(crate) use store::*;
-pub(crate) use systems::{BlobReply, BlobRequest, ReferenceReader};
+pub(crate) use systems::{ABSENCE_MIN, BlobReply, BlobRequest, MISSED_MAX, OutgoingMessage, ReferenceReader, Runner};
 pub use systems::{LEAVE_TIMEOUT, RoomSystems};
 pub(crate) use time::*;
 

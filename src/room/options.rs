@@ -1,11 +1,11 @@
 //! Everything that is decided before a room starts.
 
-use super::{OpenMode, ReferenceReader, RoomError, add_or_replace, in_memory};
+use super::{OpenMode, ReferenceReader, RoomError, Runner, add_or_replace, in_memory};
 use crate::{
     link::{IceServer, Link},
     raft::{Config, NodeId, Term},
     storage::{Identity, Opened},
-    wire::Invitation,
+    wire::{ClusterId, Invitation, Rules},
 };
 use bytes::Bytes;
 use std::{collections::BTreeSet, path::PathBuf, time::Duration};
@@ -29,6 +29,9 @@ pub(crate) enum StoreLocation {
     /// In a folder on disk, or under a name in a browser.
     #[cfg_attr(not(feature = "disk"), allow(dead_code))]
     Folder(PathBuf),
+    /// In a player's profile, which keeps many rooms.
+    #[cfg_attr(not(feature = "disk"), allow(dead_code))]
+    Profile(PathBuf),
     /// Where a test wants it.
     #[cfg_attr(not(feature = "playtest"), allow(dead_code))]
     Custom(Box<dyn FnOnce(OpenMode) -> Result<Opened, RoomError> + Send + Sync>),
@@ -44,20 +47,31 @@ pub(crate) struct NodeOptions {
     pub own_rendezvous: Option<String>,
     pub transport: Transport,
     /// Where to keep blobs, or `None` to keep them only in memory.
-    pub blobs: Option<PathBuf>,
+    pub blobs: Option<BlobFolder>,
     /// Finds out which blobs to keep. `None` if the app says so.
     pub references: Option<ReferenceReader>,
     pub config: Config,
     pub seed: u64,
     pub reports: Reports,
+    /// The rules to set if this node owns the room.
+    pub rules: Rules,
+    /// Reads the rules in a snapshot's state.
+    pub rules_in_state: fn(&[u8]) -> Option<Rules>,
+    pub join_timeout: Option<Duration>,
+    /// The number of entries from which on a small state is worth a snapshot. `None` if only `config` decides.
+    pub early_mark_entries: Option<u64>,
+    pub runner: Option<Box<dyn Runner>>,
 }
+
+/// Returns the folder for a room's blobs.
+pub(crate) type BlobFolder = Box<dyn FnOnce(ClusterId) -> PathBuf + Send + Sync>;
 
 /// What a node reports to the room's game.
 #[derive(Clone, Default)]
 pub(crate) struct Reports {
     /// A command that says which build of the game this node plays with.
     pub build: Option<Bytes>,
-    /// Encodes a leader's report about who is connected. `None` if the game shares no state.
+    /// Encodes a leader's report about who is connected. `None` if the app has no game.
     pub encode: Option<fn(Term, &BTreeSet<NodeId>) -> Bytes>,
     /// The longest time between two entries of the log, so that log time passes for the game.
     pub interval: Option<Duration>,
@@ -89,7 +103,32 @@ impl RoomOptions {
                 config: Config::default(),
                 seed: getrandom::u64().expect("the operating system provides randomness"),
                 reports: Reports::default(),
+                rules: Rules::default(),
+                rules_in_state: |_| None,
+                join_timeout: None,
+                early_mark_entries: None,
+                runner: None,
             },
+        }
+    }
+}
+
+impl StoreLocation {
+    /// Returns where the room's blobs are kept, if they are.
+    pub fn blobs(&self) -> Option<BlobFolder> {
+        match self {
+            Self::Memory | Self::Custom(_) => None,
+            #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
+            Self::Profile(folder) => {
+                let folder = folder.clone();
+                Some(Box::new(move |room| crate::storage::Profile(&folder).room(room).join("blobs")))
+            }
+            #[cfg(not(all(feature = "disk", not(target_arch = "wasm32"))))]
+            Self::Profile(name) => Self::Folder(name.clone()).blobs(),
+            Self::Folder(folder) => {
+                let folder = folder.join("blobs");
+                Some(Box::new(|_| folder))
+            }
         }
     }
 }
@@ -102,10 +141,14 @@ impl StoreOptions {
             StoreLocation::Custom(open) => open(self.mode),
             #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
             StoreLocation::Folder(folder) => super::on_disk(&folder, self.mode),
+            #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
+            StoreLocation::Profile(folder) => super::in_profile(&folder, self.mode),
             #[cfg(all(feature = "disk", target_arch = "wasm32"))]
-            StoreLocation::Folder(_) => Err(RoomError::Unsupported("a browser can't open a store synchronously")),
+            StoreLocation::Folder(_) | StoreLocation::Profile(_) => {
+                Err(RoomError::Unsupported("a browser can't open a store synchronously"))
+            }
             #[cfg(not(feature = "disk"))]
-            StoreLocation::Folder(_) => {
+            StoreLocation::Folder(_) | StoreLocation::Profile(_) => {
                 Err(RoomError::Unsupported("this build can't store rooms; enable the feature `disk`"))
             }
         }
@@ -116,7 +159,9 @@ impl StoreOptions {
     pub async fn open_later(self) -> Result<Opened, RoomError> {
         match self.location {
             #[cfg(feature = "disk")]
-            StoreLocation::Folder(name) => super::in_browser(&name.display().to_string(), self.mode).await,
+            StoreLocation::Folder(name) => super::in_browser(&name.display().to_string(), false, self.mode).await,
+            #[cfg(feature = "disk")]
+            StoreLocation::Profile(name) => super::in_browser(&name.display().to_string(), true, self.mode).await,
             location => Self { location, ..self }.open(),
         }
     }

@@ -1,6 +1,6 @@
 //! The status of a room as the app sees it.
 
-use super::StateError;
+use super::{Connection, StateError};
 use crate::{
     link::{LinkError, LinkStats, Rendezvous},
     raft::{Blocked, LogIndex, Member, NodeId, Permission, Role, Standing, Term, Trouble},
@@ -114,4 +114,6 @@ impl PeerStatus {
 pub(crate) struct RoomView {
     pub status: RoomStatus,
     pub peers: BTreeMap<NodeId, PeerStatus>,
+    pub connection: Connection,
+    pub only_owners_remove: bool,
 }

@@ -32,13 +32,17 @@ struct LogClock {
     since: Option<Moment>,
     /// The latest time returned.
     returned: LogTime,
+    /// Whether this node has had a leader ever since the newest entry arrived. If not, the room's time may have gone on.
+    is_reliable: bool,
 }
 
 impl LogClock {
     fn follow(&mut self, newest: (LogIndex, LogTime), has_leader: bool, now: Moment) {
         if newest != self.newest {
             (self.newest, self.base, self.since) = (newest, newest.1, has_leader.then_some(now));
+            self.is_reliable = has_leader;
         } else if has_leader != self.since.is_some() {
+            self.is_reliable = false;
             (self.base, self.since) = (self.estimate(now), has_leader.then_some(now));
         }
     }
@@ -85,6 +89,17 @@ impl RoomClock {
 
     pub fn log_time(&self) -> LogTime {
         lock(&self.log).now(self.now())
+    }
+
+    /// Returns the log time, unless it may be far behind the leader's.
+    pub fn reliable_log_time(&self) -> Option<LogTime> {
+        let log = lock(&self.log);
+        log.is_reliable.then(|| log.estimate(self.now()))
+    }
+
+    /// Forgets the log time, because another branch of the log has its own.
+    pub fn start_over(&self) {
+        *lock(&self.log) = LogClock::default();
     }
 
     pub fn follow(&self, newest: (LogIndex, LogTime), has_leader: bool) {

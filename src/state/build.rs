@@ -1,12 +1,22 @@
 //! What the builds of a game know, so that different versions can play together where that is possible.
 
-use super::{
-    Archived, Portable, StateRegistry,
-    inputs::{RESERVED, UPGRADE},
+use super::{Archived, Layout, Portable, StateRegistry, inputs::UPGRADE};
+use crate::{
+    raft::COMMAND_BYTES_MAX,
+    room::StateError,
+    wire::{Expiring, RESERVED, Rules},
 };
-use crate::raft::COMMAND_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, sync::Arc};
+
+/// What a type is used for. Its number begins the name under which a build lists the type's layout.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Usage {
+    Value = 1,
+    Command = 2,
+    /// A whisper or a message.
+    Direct = 3,
+}
 
 /// The names and versions that one build of a game knows. Every member tells the room about its build.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -14,6 +24,9 @@ pub(crate) struct Build {
     /// The shared components and resources.
     values: BTreeMap<Arc<str>, u16>,
     /// The earliest and the latest version of each command that this build can read.
+    ///
+    /// The hashes of layouts are here too, in two halves, under names that begin with a [`Usage`]. So the encoding has no
+    /// field for them, and builds that don't compare layouts take them for commands that nobody uses.
     commands: BTreeMap<Arc<str>, (u16, u16)>,
     /// The intervals of ticks in milliseconds.
     ticks: Vec<u64>,
@@ -23,11 +36,20 @@ pub(crate) struct Build {
 
 /// A difference between two builds that would make their states differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Conflict {
-    pub name: Arc<str>,
+pub(crate) enum Conflict {
     /// The versions in both builds. `None` if a build doesn't have it.
-    pub own: Option<u16>,
-    pub other: Option<u16>,
+    Version { name: Arc<str>, own: Option<u16>, other: Option<u16> },
+    /// Both have the same version of this type, but with other fields.
+    Layout(Arc<str>),
+}
+
+impl From<Conflict> for StateError {
+    fn from(conflict: Conflict) -> Self {
+        match conflict {
+            Conflict::Version { name, own, other } => Self::Incompatible { name, own, other },
+            Conflict::Layout(name) => Self::OtherLayout { name },
+        }
+    }
 }
 
 impl Portable for Build {
@@ -38,14 +60,24 @@ impl Build {
     pub fn of(registry: &StateRegistry) -> Self {
         // Builds without a handler for upgrades would take it for a conflict, even in a room that was never upgraded.
         let commands = registry.commands().filter(|(name, _)| *name != UPGRADE);
-        let build = Self {
+        let commands = commands.chain([Expiring::NAME, Rules::NAME].map(|name| (name, (0, 0))));
+        let plain = Self {
             values: registry.types().map(|(_, kind)| (kind.name.into(), kind.version)).collect(),
             commands: commands.map(|(name, versions)| (name.into(), versions)).collect(),
             ticks: registry.ticks().collect(),
             is_unlisted: false,
         };
-        if super::seal(&build).is_ok_and(|command| command.len() <= COMMAND_BYTES_MAX) {
+        let mut build = plain.clone();
+        build.commands.extend(registry.layouts().filter_map(listed_layout));
+        let fits = |build: &Self| super::seal(build).is_ok_and(|command| command.len() <= COMMAND_BYTES_MAX);
+        if fits(&build) {
             return build;
+        }
+        if fits(&plain) {
+            tracing::warn!(
+                "the game has too many types to compare their fields with other builds; shorten their names"
+            );
+            return plain;
         }
         tracing::warn!("the game has too many types and commands to tell other builds about them; shorten their names");
         Self { is_unlisted: true, ..Self::default() }
@@ -65,7 +97,7 @@ impl Build {
         }
         let values = self.values.iter().find_map(|(name, own)| {
             let other = other.values.get(name).copied().filter(|other| other != own)?;
-            Some(Conflict { name: name.clone(), own: Some(*own), other: Some(other) })
+            Some(Conflict::Version { name: name.clone(), own: Some(*own), other: Some(other) })
         });
         let is_input = |name: &&Arc<str>| name.starts_with(RESERVED) && ***name != *Archived::NAME;
         let inputs = self.commands.keys().chain(other.commands.keys()).filter(is_input);
@@ -75,14 +107,27 @@ impl Build {
         values
             .or_else(|| {
                 let (name, own, other) = inputs.min()?;
-                Some(Conflict { name: name.clone(), own, other })
+                Some(Conflict::Version { name: name.clone(), own, other })
             })
             .or_else(|| {
                 let own = u16::try_from(self.ticks.len()).ok();
                 let other_ticks = u16::try_from(other.ticks.len()).ok();
-                (self.ticks != other.ticks).then(|| Conflict { name: "ticks".into(), own, other: other_ticks })
+                (self.ticks != other.ticks).then(|| Conflict::Version { name: "ticks".into(), own, other: other_ticks })
             })
+            .or_else(|| self.other_layout(other))
     }
+
+    fn other_layout(&self, other: &Self) -> Option<Conflict> {
+        let mut layouts = self.commands.iter().take_while(|(key, _)| key.starts_with(char::is_control));
+        let (key, _) = layouts.find(|(key, own)| other.commands.get(*key).is_some_and(|other| other != *own))?;
+        Some(Conflict::Layout(key.get(1..)?.rsplit_once('@')?.0.into()))
+    }
+}
+
+/// Returns the entry for a layout. Its name contains the version, because other versions are meant to differ.
+fn listed_layout((usage, name, version, layout): (Usage, &str, u16, &Layout)) -> Option<(Arc<str>, (u16, u16))> {
+    let hash = layout.hash.filter(|_| !name.starts_with(RESERVED))?;
+    Some((format!("{}{name}@{version}", char::from(usage as u8)).into(), ((hash >> 16) as u16, hash as u16)))
 }
 
 #[cfg(test)]
@@ -103,10 +148,10 @@ mod tests {
         assert_eq!((old.conflict(&new), new.conflict(&old)), (None, None));
         assert!(new.understands("take", 0) && !old.understands("take", 1) && !old.understands("light", 0));
         let changed = build(&[("coin", 1)], &[("take", 0)]);
-        let conflict = Conflict { name: "coin".into(), own: Some(0), other: Some(1) };
+        let conflict = Conflict::Version { name: "coin".into(), own: Some(0), other: Some(1) };
         assert_eq!(old.conflict(&changed), Some(conflict));
         let greets = build(&[("coin", 0)], &[("take", 0), ("room:joined", 0)]);
-        let conflict = Conflict { name: "room:joined".into(), own: Some(0), other: None };
+        let conflict = Conflict::Version { name: "room:joined".into(), own: Some(0), other: None };
         assert_eq!(greets.conflict(&old), Some(conflict));
         assert!(old.conflict(&greets).is_some());
         let archives = build(&[("coin", 0)], &[("take", 0), ("room:archived", 0)]);

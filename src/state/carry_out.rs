@@ -4,12 +4,16 @@ use super::{
     Archived, Build, Change, Conflict, Envelope, Joined, Left, OrReject, Portable, Presence, Reject, SharedId,
     StateWorld, Tick,
     handler::CommandValue,
-    inputs::RESERVED,
     panics,
-    recorder::{Entities, Operation, Recorder},
+    recorded_changes::log_unsuitable,
+    recorder::{Entities, Operation, Recorder, Trigger},
     seal,
 };
-use crate::raft::{LogIndex, LogTime, NodeId, Serial, Term};
+use crate::{
+    raft::{LogIndex, LogTime, NodeId, Serial, Term},
+    room::StateError,
+    wire::{Expiring, RESERVED, Rules},
+};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The maximum number of ticks of one kind that are made up for at once.
@@ -24,24 +28,34 @@ pub(crate) struct CommandInfo {
     pub author: NodeId,
     pub serial: Serial,
     pub time: LogTime,
+    /// Which of an input's handlers runs. Zero for commands.
+    pub handler: u32,
+}
+
+impl CommandInfo {
+    /// Describes an input without an author.
+    fn of_room(index: LogIndex, time: LogTime) -> Self {
+        Self { term: Term(0), index, author: NodeId(0), serial: Serial(0), time, handler: 0 }
+    }
 }
 
 /// The effects of an entry in the log.
 pub(crate) struct Effects {
-    /// What the room's own inputs have changed before the command.
-    pub inputs: Vec<Accepted>,
-    /// The command's effects, or why it is rejected.
-    pub command: Result<Accepted, Reject>,
-    /// Whether all other builds know the command, but not this one. Then its state is wrong from here on.
-    pub is_unknown: bool,
+    /// What the room's own inputs have done, and then the command if it is accepted.
+    pub accepted: Vec<Accepted>,
+    /// Why the command is rejected.
+    pub result: Result<(), Reject>,
 }
 
-/// A command or an input that its handler has accepted.
+/// A command or an input that a handler has accepted.
 pub(crate) struct Accepted {
     pub name: &'static str,
-    pub value: CommandValue,
+    pub info: CommandInfo,
+    /// The value for the app's event. If an input has several handlers, only the last has it.
+    pub value: Option<CommandValue>,
     /// What has changed.
     pub changes: Vec<Change>,
+    pub triggers: Vec<Trigger>,
 }
 
 /// Identifies a handler: by the command's name, or by the tick's number.
@@ -53,38 +67,56 @@ enum HandlerId<'a> {
 
 impl StateWorld {
     /// Carries out a command, and the ticks that are due before it. If one of them is rejected, it changes nothing.
-    pub fn carry_out(&mut self, body: &[u8], info: CommandInfo) -> Effects {
-        let mut inputs = self.run_ticks(info);
-        let command = match Envelope::read(body) {
-            None => Err(Reject::because("the command can't be decoded")),
-            Some(envelope) if envelope.name == Presence::NAME => {
-                // A report that was delayed until another leader took over doesn't count.
-                let report = envelope.open().filter(|report: &Presence| report.term == info.term);
-                inputs.extend(report.into_iter().flat_map(|report| self.update_presence(report.nodes, info)));
-                Ok(Accepted { name: Presence::NAME, value: Arc::new(()), changes: Vec::new() })
+    ///
+    /// # Errors
+    /// Returns an error if all other builds know the command, but not this one. Its state would be wrong from here on.
+    pub fn carry_out(&mut self, body: &[u8], info: CommandInfo) -> Result<Effects, StateError> {
+        let mut accepted = self.run_ticks(info);
+        let body = match Expiring::open(body).filter(|_| self.is_known_to_all(Expiring::NAME, 0)) {
+            Some(expiring) if expiring.is_over(info.time) => {
+                return Ok(Effects { accepted, result: Err(Reject::EXPIRED) });
             }
-            Some(envelope) if envelope.name == Build::NAME => {
+            Some(expiring) => expiring.command,
+            None => body,
+        };
+        if let Some(Envelope { name, version, .. }) = self.unhandled(body)
+            && self.store.current_builds().next().is_some()
+            && self.is_known_to_all(name, version)
+        {
+            return Err(StateError::Outdated { command: name.into() });
+        }
+        let result = self.decide(body, info, &mut accepted);
+        Ok(Effects { accepted, result })
+    }
+
+    fn decide(&mut self, body: &[u8], info: CommandInfo, accepted: &mut Vec<Accepted>) -> Result<(), Reject> {
+        let envelope = Envelope::read(body).or_reject("the command can't be decoded")?;
+        match envelope.name {
+            Presence::NAME => {
+                // A report that was delayed until another leader took over doesn't count.
+                if let Some(report) = envelope.open().filter(|report: &Presence| report.term == info.term) {
+                    self.update_presence(report.nodes, info, accepted);
+                }
+            }
+            Build::NAME => {
                 if let Some(build) = envelope.open() {
                     self.store.set_build(info.author, info.index, build);
                     let mut present = self.store.present.clone();
                     present.insert(info.author);
-                    inputs.extend(self.update_presence(present, info));
+                    self.update_presence(present, info, accepted);
                 }
-                Ok(Accepted { name: Build::NAME, value: Arc::new(()), changes: Vec::new() })
             }
+            Rules::NAME => self.store.set_rules(Rules::open(body).or_reject("the rules can't be decoded")?),
             // This includes announcements of blobs, which only witnesses need.
-            Some(envelope) if envelope.name.starts_with(RESERVED) => {
-                Err(Reject::because("only the room itself can give this command"))
+            name if name.starts_with(RESERVED) => {
+                return Err(Reject::because("only the room itself can give this command"));
             }
-            Some(Envelope { name, version, .. }) if !self.is_known_to_all(name, version) => {
-                Err(Reject::because("somebody plays a version of the game that doesn't know this yet"))
+            name if !self.is_known_to_all(name, envelope.version) => {
+                return Err(Reject::because("somebody plays a version of the game that doesn't know this yet"));
             }
-            Some(envelope) => self.run(HandlerId::Command(envelope.name), envelope, info),
-        };
-        let is_unknown = self.unhandled(body).is_some_and(|Envelope { name, version, .. }| {
-            self.store.current_builds().next().is_some() && self.is_known_to_all(name, version)
-        });
-        Effects { inputs, command, is_unknown }
+            name => accepted.push(self.run(HandlerId::Command(name), envelope, info)?),
+        }
+        Ok(())
     }
 
     /// Tells the game where its old commands are, unless somebody plays a version that can't handle this.
@@ -92,8 +124,7 @@ impl StateWorld {
         if !self.is_known_to_all(Archived::NAME, Archived::VERSION) {
             return None;
         }
-        let time = self.store.time;
-        let info = CommandInfo { term: Term(0), index, author: NodeId(0), serial: Serial(0), time };
+        let info = CommandInfo::of_room(index, self.store.time);
         self.run_input(HandlerId::Command(Archived::NAME), archived, info)
     }
 
@@ -103,7 +134,7 @@ impl StateWorld {
     /// Returns the reason if the game's handler rejects them.
     pub fn upgrade(&mut self, upgrade: &impl Portable, index: LogIndex, time: LogTime) -> Result<(), Reject> {
         self.store.time = time;
-        let info = CommandInfo { term: Term(0), index, author: NodeId(0), serial: Serial(0), time };
+        let info = CommandInfo::of_room(index, time);
         let body = seal(upgrade).expect("inputs contain only numbers and bytes");
         let envelope = Envelope::read(&body).expect("it was just sealed");
         self.run(HandlerId::Command(envelope.name), envelope, info).map(drop)
@@ -111,7 +142,9 @@ impl StateWorld {
 
     /// Returns the command if this app has no handler for it.
     pub fn unhandled<'a>(&self, body: &'a [u8]) -> Option<Envelope<'a>> {
-        let has_handler = |name: &str| name.starts_with(RESERVED) || self.handlers.commands.contains_key(name);
+        let is_rooms = |name: &str| name.starts_with(RESERVED) || name == Rules::NAME || name == Expiring::NAME;
+        let has_handler = |name: &str| self.handlers.commands.contains_key(name) || is_rooms(name);
+        let body = Expiring::open(body).map_or(body, |expiring| expiring.command);
         Envelope::read(body).filter(|envelope| !has_handler(envelope.name))
     }
 
@@ -126,7 +159,7 @@ impl StateWorld {
         let since = self.store.builds.get(&own)?.since;
         let earlier =
             self.store.current_builds().filter(|(node, member)| member.since < since && connected.contains(node));
-        earlier.filter_map(|(_, member)| self.build.conflict(&member.build)).next()
+        earlier.filter_map(|(_, member)| self.registry.build().conflict(&member.build)).next()
     }
 
     /// Runs the ticks that are due since the last command. If there are too many, the earliest are skipped.
@@ -140,27 +173,46 @@ impl StateWorld {
             due.extend((first..=last).map(|number| (number * interval, tick, number)));
         }
         due.sort_unstable();
-        let run = |(time, tick, number)| {
-            let info = CommandInfo { time: LogTime(time), serial: Serial(tick as u64), ..info };
-            self.run_input(HandlerId::Tick(tick), &Tick { number }, info)
-        };
-        due.into_iter().filter_map(run).collect()
+        let mut accepted: Vec<Accepted> = Vec::new();
+        for at_once in due.chunk_by(|one, next| one.0 == next.0) {
+            let mut numbers = Vec::new();
+            for &(time, tick, number) in at_once {
+                let info = CommandInfo { time: LogTime(time), serial: Serial(tick as u64), ..info };
+                let Some(run) = self.run_input(HandlerId::Tick(tick), &Tick { number }, info) else { continue };
+                // Handlers with the same interval share one event.
+                if let Some(&(_, earlier)) = numbers.iter().rfind(|(other, _)| *other == number) {
+                    let earlier: &mut Accepted = &mut accepted[earlier];
+                    earlier.value = None;
+                }
+                numbers.push((number, accepted.len()));
+                accepted.push(run);
+            }
+        }
+        accepted
     }
 
     /// Compares the members that are in the room with those that were there before.
-    fn update_presence(&mut self, nodes: BTreeSet<NodeId>, info: CommandInfo) -> Vec<Accepted> {
+    fn update_presence(&mut self, nodes: BTreeSet<NodeId>, info: CommandInfo, accepted: &mut Vec<Accepted>) {
         let before = self.store.set_present(nodes);
         let nodes = self.store.present.clone();
-        let left = before.difference(&nodes).filter_map(|&node| {
-            let info = CommandInfo { author: node, ..info };
-            self.run_input(HandlerId::Command(Left::NAME), &Left { node }, info)
-        });
-        let mut inputs: Vec<_> = left.collect();
-        inputs.extend(nodes.difference(&before).filter_map(|&node| {
-            let info = CommandInfo { author: node, ..info };
-            self.run_input(HandlerId::Command(Joined::NAME), &Joined { node }, info)
-        }));
-        inputs
+        for &node in before.difference(&nodes) {
+            accepted.extend(self.run_handlers(Left { node }, CommandInfo { author: node, ..info }));
+        }
+        for &node in nodes.difference(&before) {
+            accepted.extend(self.run_handlers(Joined { node }, CommandInfo { author: node, ..info }));
+        }
+    }
+
+    /// Runs all handlers of an input. The app gets one event, even if there are none.
+    fn run_handlers<T: Portable>(&mut self, input: T, info: CommandInfo) -> Vec<Accepted> {
+        let Some(count) = self.handlers.commands.get(T::NAME).map(Vec::len) else {
+            let (changes, triggers) = (Vec::new(), Vec::new());
+            return vec![Accepted { name: T::NAME, info, value: Some(Arc::new(input)), changes, triggers }];
+        };
+        let run = |handler| self.run_input(HandlerId::Command(T::NAME), &input, CommandInfo { handler, ..info });
+        let mut accepted: Vec<_> = (0..count as u32).filter_map(run).collect();
+        accepted.iter_mut().rev().skip(1).for_each(|earlier| earlier.value = None);
+        accepted
     }
 
     /// Runs the handler of an input, if there is one. Nobody waits for the answer if it is rejected.
@@ -184,7 +236,9 @@ impl StateWorld {
         let before = self.world.increment_change_tick();
         self.world.resource::<Recorder>().lock().last_id = self.store.last_id();
         let found = match handler {
-            HandlerId::Command(name) => self.handlers.commands.get_mut(name),
+            HandlerId::Command(name) => {
+                self.handlers.commands.get_mut(name).and_then(|handlers| handlers.get_mut(info.handler as usize))
+            }
             HandlerId::Tick(number) => self.handlers.ticks.get_mut(number).map(|(_, handler)| handler),
         };
         let found = found.or_reject("no handler is registered for this command")?;
@@ -195,7 +249,8 @@ impl StateWorld {
         let lent = self.lent_values(&recording.lent);
         let accepted = result.and_then(|(name, value)| {
             let in_place = self.changes_in_place(&lent, before)?;
-            Ok(Accepted { name, value, changes: self.accept(in_place, recording.operations)? })
+            let changes = self.accept(in_place, recording.operations)?;
+            Ok(Accepted { name, info, value: Some(value), changes, triggers: recording.triggers })
         });
         if accepted.is_err() {
             self.restore_all(&lent, before);
@@ -212,7 +267,12 @@ impl StateWorld {
     ) -> Result<Vec<Change>, Reject> {
         let in_place = changes.len();
         self.add_operations(operations, &mut changes)?;
-        self.apply_all(&mut changes, in_place).or_reject("a value can't be decoded after it is encoded")?;
+        let applied = self.apply_all(&mut changes, in_place);
+        if let Err(StateError::Unreadable { name, .. }) = &applied {
+            log_unsuitable(name, &"it can't be decoded");
+        }
+        applied.or_reject("a value can't be decoded after it is encoded")?;
+        self.arrange_for_app(&mut changes);
         Ok(changes)
     }
 

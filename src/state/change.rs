@@ -49,7 +49,11 @@ impl Change {
         }
     }
 
-    pub fn is_set(&self) -> bool {
-        matches!(self, Self::Set { .. })
+    /// Returns the type of the value that changes.
+    pub fn kind(&self) -> Option<usize> {
+        match self {
+            Self::Set { kind, .. } | Self::Remove { kind, .. } => Some(*kind),
+            Self::Spawn(_) | Self::Despawn(_) => None,
+        }
     }
 }

@@ -6,7 +6,8 @@ use std::{cell::Cell, ops::Deref, sync::Arc};
 
 /// A committed command, as its handler receives it. Every field is the same on every peer.
 ///
-/// It dereferences to its value: `strike.damage` is `strike.value.damage`.
+/// It dereferences to its value: `strike.damage` is `strike.value.damage`. The fields below hide those of the command
+/// that have the same name, and `.0` is the field of Bevy's `In`. Write `play.value.index` and `damage.value.0` for those.
 #[derive(Debug)]
 pub struct Decided<T> {
     /// The command's index in the log.

@@ -50,10 +50,19 @@ impl<T: Portable> RunHandler for HandlerOf<T> {
         // A panic that got any further would make the room rebuild its whole state.
         let value =
             panics::catch(T::NAME, info, || envelope.open::<T>()).or_reject("the command's handler panicked")?;
+        if value.is_none() && envelope.version == T::VERSION {
+            tracing::warn!(
+                "`{}` can't be decoded at index {}; check its serde attributes, and that all builds have the same fields",
+                std::any::type_name::<T>(),
+                info.index
+            );
+        }
         let value = value.or_reject("this version of the game can't decode the command")?;
         let value = Arc::new(value);
-        let CommandInfo { index, author, serial, time, .. } = info;
-        let decided = Decided { index, author, serial, time, value: value.clone(), randoms: Cell::default() };
+        let CommandInfo { index, author, serial, time, handler, .. } = info;
+        // Each handler of the same input gets other random numbers.
+        let randoms = Cell::new(u64::from(handler) << 32);
+        let decided = Decided { index, author, serial, time, value: value.clone(), randoms };
         // Whether a value has changed since the handler's last run depends on when this peer restarted.
         self.0.set_last_run(world.change_tick());
         // The world is intact after a panic: handlers only change values, and these are restored from their bytes.

@@ -18,7 +18,11 @@ use std::any::{TypeId, type_name};
     message = "the handler of a command can't use `{Self}`",
     note = "it may differ between peers; use `Shared`, `Lookup`, `RoomCommands`, or `Res` and `ResMut` of replicated \
             resources",
-    note = "the command itself says who proposed it and when, and observers of `On<Committed<T>>` can use everything"
+    note = "write `Shared` instead of `Query`, `RoomCommands` instead of `Commands`, and `RoomCommands::trigger` instead \
+            of a `MessageWriter`",
+    note = "instead of `Time`, use the `time` of the command or the tick; instead of a struct that derives \
+            `SystemParam`, use a tuple of parameters",
+    note = "observers of `On<Committed<T>>` run in the app, and can use everything"
 )]
 pub trait HandlerParam: SystemParam {
     #[doc(hidden)]
@@ -41,10 +45,10 @@ pub trait SharedData: IterQueryData {
     fn lent(_types: &mut Vec<TypeId>) {}
 }
 
-/// The filter of a [`Shared`] query: [`With`], [`Without`], and tuples of these.
+/// The filter of a [`Shared`] query: [`With`], [`Without`], [`Or`], and tuples of these.
 #[diagnostic::on_unimplemented(
     message = "`Shared` can't filter by `{Self}`",
-    note = "it can filter by `With` and `Without`; changes since the last run differ between peers"
+    note = "it can filter by `With`, `Without` and `Or`; changes since the last run differ between peers"
 )]
 pub trait SharedFilter: QueryFilter {
     #[doc(hidden)]
@@ -131,6 +135,15 @@ impl<T: Component + SharedValue> SharedFilter for With<T> {
 impl<T: Component + SharedValue> SharedFilter for Without<T> {
     fn uses(uses: &mut Vec<TypeUse>) {
         record::<T>(uses, false);
+    }
+}
+
+impl<F: SharedFilter> SharedFilter for Or<F>
+where
+    Self: QueryFilter,
+{
+    fn uses(uses: &mut Vec<TypeUse>) {
+        F::uses(uses);
     }
 }
 

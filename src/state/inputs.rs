@@ -1,13 +1,11 @@
 //! What the room itself tells its game: who comes and goes, that time passes, and where its old commands are.
 
-use super::{Blob, Envelope, Portable};
+use super::{Blob, Portable};
 use crate::raft::{NodeId, Term};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// The names of commands that only the room itself can give begin with this.
-pub(super) const RESERVED: &str = "room:";
 /// The name of [`Upgrade`](crate::replicate::Upgrade).
 pub(crate) const UPGRADE: &str = "room:upgrade";
 
@@ -15,6 +13,11 @@ pub(crate) const UPGRADE: &str = "room:upgrade";
 ///
 /// The member that opens the room gets one too. So does a member that comes back after the others have noticed that it was
 /// gone. Members who may only watch don't count, and neither do witnesses.
+///
+/// Several plugins can each add a handler. These run in the order in which they were added, and one that returns an error
+/// undoes only its own changes. That doesn't keep a player out: see
+/// [`Room::max_players`](crate::replicate::Room::max_players). Observers of `On<Committed<Joined>>` run once, even without
+/// a handler, unless every handler has returned an error.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -42,7 +45,7 @@ pub struct Joined {
     pub node: NodeId,
 }
 
-/// A member has left the room or lost its connection, or was removed. Handle it like a command.
+/// A member has left the room or lost its connection, or was removed. Handle it like [`Joined`].
 ///
 /// ```
 /// # use bevy_ecs::prelude::*;
@@ -129,9 +132,4 @@ impl Portable for Presence {
 /// Encodes a leader's report.
 pub(crate) fn presence(term: Term, nodes: &BTreeSet<NodeId>) -> Bytes {
     super::seal(&Presence { term, nodes: nodes.clone() }).expect("a report contains only numbers")
-}
-
-/// Returns whether a command was given by the room itself, and not by its game.
-pub(crate) fn is_from_room(body: &[u8]) -> bool {
-    Envelope::read(body).is_some_and(|envelope| envelope.name.starts_with(RESERVED))
 }

@@ -7,16 +7,24 @@
 //! decide: after each command, the typed values are decoded from them, so a peer that has seen every command has the
 //! same state as one that has just received a snapshot. A rejected command is undone with the bytes from before.
 
+mod arrival;
 mod blob;
 mod build;
 mod carry_out;
 mod change;
 mod child_of;
 mod decided;
+#[doc(hidden)]
+pub mod derive_support;
+mod fingerprint;
+mod for_app;
+mod generic_names;
 mod handler;
 mod handler_param;
+mod hidden;
 mod id;
 mod inputs;
+mod layout;
 mod lookup;
 #[cfg_attr(target_arch = "wasm32", path = "panics_in_browser.rs")]
 mod panics;
@@ -35,20 +43,24 @@ mod store;
 mod typed_values;
 mod value_type;
 
+pub(crate) use arrival::Arrival;
 pub use bevy_quorum_macros::Portable;
 pub use blob::Blob;
 pub(crate) use blob::{announce, announced};
 pub(crate) use build::{Build, Conflict};
-pub(crate) use carry_out::{Accepted, CommandInfo, Effects};
+pub(crate) use carry_out::{Accepted, CommandInfo};
 pub(crate) use change::{Change, Value, ValueRef};
 pub use child_of::SharedChildOf;
 pub use decided::Decided;
+pub(crate) use fingerprint::fingerprint;
 pub use handler::CommandHandler;
 pub(crate) use handler::CommandValue;
 pub use handler_param::{HandlerParam, SharedData, SharedFilter};
+pub use hidden::{Hidden, HiddenKey};
 pub use id::SharedId;
 pub use inputs::{Archived, Joined, Left, Tick};
-pub(crate) use inputs::{Presence, UPGRADE, is_from_room, presence};
+pub(crate) use inputs::{Presence, UPGRADE, presence};
+pub(crate) use layout::Layout;
 pub use lookup::Lookup;
 pub(crate) use panics::catch_decoding;
 pub(crate) use portable::{Envelope, kind, seal};
@@ -57,9 +69,9 @@ pub use random::Random;
 pub(crate) use registry::StateRegistry;
 pub use reject::{OrReject, REASON_BYTES_MAX, Reject};
 pub use room_commands::RoomCommands;
-pub use shared::{NotShared, Shared};
+pub use shared::{Combinations, NotShared, NotSingle, Shared};
 pub use shared_map::SharedMap;
 pub(crate) use state_world::StateWorld;
-pub(crate) use store::Store;
+pub(crate) use store::{Store, StoreHead};
 pub(crate) use value_type::ValueType;
 pub use value_type::{ReplaceComponent, SharedValue};

@@ -44,7 +44,8 @@ thread_local! {
 
 /// Carries out a command or an input with this name. Returns `None` if that has panicked before.
 pub(super) fn catch<T>(name: &str, info: CommandInfo, run: impl FnOnce() -> T) -> Option<T> {
-    run_unless_noted(Work::Command(hash((name, info.index, info.author, info.serial, info.time))), run)
+    let command = hash((name, info.index, info.author, info.serial, info.time));
+    run_unless_noted(Work::Command(command ^ u64::from(info.handler)), run)
 }
 
 /// Decodes a value outside of a command. Returns `None` if a value from this `source` has panicked before.

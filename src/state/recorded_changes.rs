@@ -48,6 +48,7 @@ impl StateWorld {
         for &LentValue { id, entity, kind } in lent {
             let start = bytes.len();
             let recoded = self.registry.get(kind).access.recode(&mut self.world, entity, before, &mut bytes);
+            let recoded = recoded.inspect_err(|error| log_unsuitable(self.registry.get(kind).name, error));
             if recoded.or_reject("a value can't be encoded and decoded again")? {
                 self.remove_unwanted(id, kind);
                 encoded.push((id, kind, start..bytes.len()));
@@ -148,9 +149,17 @@ impl StateWorld {
 
     fn encode(&self, kind: usize, entity: Entity) -> Result<Option<Value>, Reject> {
         let (kind, mut bytes) = (self.registry.get(kind), Vec::new());
-        let exists = kind.access.encode(&self.world, entity, &mut bytes).or_reject("a value can't be encoded")?;
+        let exists = kind.access.encode(&self.world, entity, &mut bytes);
+        let exists = exists.inspect_err(|error| log_unsuitable(kind.name, error));
+        let exists = exists.or_reject("a value can't be encoded")?;
         Ok(exists.then(|| Value { version: kind.version, bytes: bytes.into() }))
     }
+}
+
+pub(super) fn log_unsuitable(name: &str, error: &impl std::fmt::Display) {
+    tracing::error!(
+        "a command is rejected, because {name:?} doesn't survive its encoding: {error}; check its serde attributes"
+    );
 }
 
 fn gone() -> Reject {

@@ -32,7 +32,11 @@ pub(super) struct Recording {
     /// The entities whose components the handler could change.
     pub lent: Vec<Lent>,
     pub operations: Vec<(SharedId, Operation)>,
+    pub triggers: Vec<Trigger>,
 }
+
+/// Triggers an event in the app's world.
+pub(crate) type Trigger = Box<dyn FnOnce(&mut World) + Send>;
 
 /// An entity whose components a query has lent mutably.
 #[derive(Clone, Copy)]

@@ -1,18 +1,21 @@
 //! The types and handlers that an app has registered.
 
 use super::{
-    Archived, CommandHandler, HandlerParam, Joined, Left, Portable, Tick,
+    Archived, Build, CommandHandler, HandlerParam, Joined, Layout, Left, Portable, Tick,
+    build::Usage,
+    generic_names,
     handler::{HandlerOf, RunHandler},
-    inputs::{RESERVED, UPGRADE},
+    inputs::UPGRADE,
+    layout::Mistake,
     value_type::ValueType,
 };
-use crate::room::StateError;
+use crate::{room::StateError, wire::RESERVED};
 use bevy_ecs::prelude::*;
 use std::{
     any::TypeId,
     collections::{BTreeMap, HashMap},
     marker::PhantomData,
-    sync::Arc,
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 
@@ -23,14 +26,18 @@ pub(crate) struct StateRegistry {
     by_name: BTreeMap<&'static str, usize>,
     by_type: HashMap<TypeId, usize>,
     /// The handlers of commands, each with the earliest and the latest version that it can read.
-    handlers: BTreeMap<&'static str, ((u16, u16), Arc<dyn RegisteredHandler>)>,
+    handlers: BTreeMap<&'static str, ((u16, u16), Vec<Arc<dyn RegisteredHandler>>)>,
     /// The handlers of ticks, each with its interval in milliseconds.
     ticks: Vec<(u64, Arc<dyn RegisteredHandler>)>,
+    /// The layouts of commands, whispers and messages, by name and version.
+    layouts: Arc<BTreeMap<(Usage, &'static str, u16), Layout>>,
+    build: Arc<OnceLock<Build>>,
 }
 
 /// The handlers of a room, in its own world.
 pub(crate) struct Handlers {
-    pub commands: BTreeMap<&'static str, Box<dyn RunHandler>>,
+    /// Only the room's own inputs can have several.
+    pub commands: BTreeMap<&'static str, Vec<Box<dyn RunHandler>>>,
     pub ticks: Vec<(u64, Box<dyn RunHandler>)>,
 }
 
@@ -68,12 +75,27 @@ impl<T: Portable, M: 'static, H: CommandHandler<T, M>> RegisteredHandler for Reg
 impl StateRegistry {
     /// # Panics
     /// Panics if another type has the same name.
-    pub fn add_type(&mut self, new: ValueType) {
-        let number = self.types.len();
-        let former = self.by_name.insert(new.name, number);
-        assert!(former.is_none(), "two shared types have the name {:?}; give each type its own", new.name);
-        self.by_type.insert(new.type_id, number);
-        Arc::make_mut(&mut self.types).push(Arc::new(new));
+    pub fn add_type(&mut self, mut new: ValueType) {
+        self.build = Arc::default();
+        let types = Arc::make_mut(&mut self.types);
+        generic_names::tell_apart(types, &mut new);
+        let is_taken = types.iter().any(|other| other.name == new.name);
+        assert!(!is_taken, "two shared types have the name {:?}; give each type its own", new.name);
+        self.by_type.insert(new.type_id, types.len());
+        types.push(Arc::new(new));
+        self.by_name = types.iter().enumerate().map(|(number, kind)| (kind.name, number)).collect();
+    }
+
+    /// Adds a type that peers send each other outside of the log.
+    pub fn add_direct<T: Portable>(&mut self) {
+        self.add_layout::<T>(Usage::Direct);
+    }
+
+    fn add_layout<T: Portable>(&mut self, usage: Usage) {
+        self.build = Arc::default();
+        if !T::NAME.starts_with(RESERVED) {
+            Arc::make_mut(&mut self.layouts).insert((usage, T::NAME, T::VERSION), Layout::of::<T>());
+        }
     }
 
     /// # Panics
@@ -82,12 +104,35 @@ impl StateRegistry {
         let own = [TypeId::of::<Joined>(), TypeId::of::<Left>(), TypeId::of::<Archived>()];
         let is_own = own.contains(&TypeId::of::<T>()) || T::NAME == UPGRADE;
         assert!(is_own || !T::NAME.starts_with(RESERVED), "names like {:?} are reserved for the room itself", T::NAME);
-        self.handlers.insert(T::NAME, ((T::OLDEST, T::VERSION), Arc::new(Registered::<T, M, _>(handler, PhantomData))));
+        self.add_layout::<T>(Usage::Command);
+        let (_, handlers) = self.handlers.entry(T::NAME).or_insert(((T::OLDEST, T::VERSION), Vec::new()));
+        handlers.push(Arc::new(Registered::<T, M, _>(handler, PhantomData)));
     }
 
     pub fn add_tick<M: 'static>(&mut self, interval: Duration, handler: impl CommandHandler<Tick, M>) {
         let interval = u64::try_from(interval.as_millis()).unwrap_or(u64::MAX).max(1);
+        self.build = Arc::default();
         self.ticks.push((interval, Arc::new(Registered::<Tick, M, _>(handler, PhantomData))));
+    }
+
+    /// Returns what this build of the game tells the others about itself.
+    pub fn build(&self) -> &Build {
+        self.build.get_or_init(|| Build::of(self))
+    }
+
+    pub(super) fn layouts(&self) -> impl Iterator<Item = (Usage, &str, u16, &Layout)> {
+        let values = self.types.iter().map(|kind| (Usage::Value, kind.name, kind.version, &kind.layout));
+        values.chain(self.layouts.iter().map(|((usage, name, version), layout)| (*usage, *name, *version, layout)))
+    }
+
+    /// Logs what is wrong with the game's types.
+    pub fn log_mistakes(&self) {
+        for (usage, _, _, Layout { type_name, mistakes, .. }) in self.layouts() {
+            // Nothing has to agree about a whisper.
+            for mistake in mistakes.iter().filter(|mistake| (usage, **mistake) != (Usage::Direct, Mistake::Unordered)) {
+                tracing::error!("`{type_name}` {mistake}");
+            }
+        }
     }
 
     /// Returns the names of all commands, with the earliest and the latest version that this build can read.
@@ -113,6 +158,11 @@ impl StateRegistry {
     /// Returns whether the app shares any state.
     pub fn has_types(&self) -> bool {
         !self.types.is_empty()
+    }
+
+    /// Returns whether the app has anything that depends on the log.
+    pub fn plays(&self) -> bool {
+        self.has_types() || !self.handlers.is_empty() || !self.ticks.is_empty()
     }
 
     pub fn types(&self) -> impl Iterator<Item = (usize, &ValueType)> {
@@ -156,11 +206,13 @@ impl StateRegistry {
             .find(|used| !self.is_registered(used))
         {
             Some(used) => Err(StateError::Unregistered { command: name, type_name: used.type_name }),
-            None => Ok(handler.create(world)),
+            None => Ok::<_, StateError>(handler.create(world)),
         };
-        let commands = self.handlers.iter().map(|(name, (_, handler))| Ok((*name, create(name, &**handler)?)));
-        let commands = commands.collect::<Result<_, _>>()?;
+        let commands = self.handlers.iter().map(|(name, (_, handlers))| {
+            Ok((*name, handlers.iter().map(|handler| create(name, &**handler)).collect::<Result<_, StateError>>()?))
+        });
+        let commands = commands.collect::<Result<_, StateError>>()?;
         let ticks = self.ticks.iter().map(|(interval, handler)| Ok((*interval, create(Tick::NAME, &**handler)?)));
-        Ok(Handlers { commands, ticks: ticks.collect::<Result<_, _>>()? })
+        Ok(Handlers { commands, ticks: ticks.collect::<Result<_, StateError>>()? })
     }
 }

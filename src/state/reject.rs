@@ -28,6 +28,11 @@ impl Reject {
     }
 }
 
+impl Reject {
+    /// The reason for a command that has expired. Snapshots contain it.
+    pub(crate) const EXPIRED: Self = Self(Cow::Borrowed("the command expired before the room could decide on it"));
+}
+
 /// Turns a missing value or an error into a rejection.
 ///
 /// ```

@@ -70,4 +70,29 @@ impl RoomCommands<'_> {
     pub fn despawn(&mut self, id: SharedId) {
         self.recorder.record(id, Operation::Despawn);
     }
+
+    /// Triggers an event in every app, once the app shows the command's changes. Use it for sounds and effects.
+    ///
+    /// The event is triggered once, and only if the command is accepted. An app that is catching up skips it, so keep
+    /// everything that matters in the shared state.
+    ///
+    /// ```
+    /// # use bevy_ecs::prelude::*;
+    /// # use bevy_quorum::prelude::*;
+    /// # struct Hit { victim: SharedId }
+    /// #[derive(Event)]
+    /// struct Died { victim: SharedId }
+    ///
+    /// fn hit(hit: In<Decided<Hit>>, mut room: RoomCommands) -> Result<(), Reject> {
+    ///     room.trigger(Died { victim: hit.victim });
+    ///     Ok(())
+    /// }
+    ///
+    /// fn play_sound(died: On<Died>) {
+    ///     println!("{} has died", died.victim);
+    /// }
+    /// ```
+    pub fn trigger<E: for<'a> Event<Trigger<'a>: Default>>(&mut self, event: E) {
+        self.recorder.lock().triggers.push(Box::new(move |world| world.trigger(event)));
+    }
 }

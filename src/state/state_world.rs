@@ -1,7 +1,7 @@
 //! A room's own world, in which the handlers of commands run.
 
 use super::{
-    Build, Change, SharedChildOf, SharedId, StateRegistry, Store, catch_decoding, lookup,
+    Change, SharedChildOf, SharedId, StateRegistry, Store, catch_decoding, lookup,
     recorder::{Entities, EntitiesById, Recorder},
     registry::Handlers,
 };
@@ -23,8 +23,6 @@ pub(crate) struct StateWorld {
     pub(super) scratch: Entity,
     /// For each type, the other registered types that its components require. Bevy inserts them automatically.
     pub(super) required: Vec<Vec<usize>>,
-    /// What this build of the game knows.
-    pub(super) build: Build,
 }
 
 impl StateWorld {
@@ -49,9 +47,8 @@ impl StateWorld {
             required.filter_map(|required| registry.by_type(required)).collect()
         });
         let required = required.collect();
-        let build = Build::of(&registry);
         let (entities, store) = (EntitiesById::default(), Store::default());
-        Ok(Self { registry, world, entities, store, handlers, scratch, required, build })
+        Ok(Self { registry, world, entities, store, handlers, scratch, required })
     }
 
     /// Creates a world with this state.
@@ -101,6 +98,23 @@ impl StateWorld {
     /// Returns the state in canonical bytes.
     pub fn store(&self) -> &Store {
         &self.store
+    }
+
+    pub fn registry(&self) -> &StateRegistry {
+        &self.registry
+    }
+
+    /// Returns the names of the resources that have other values in `app` than here.
+    pub fn resources_differing_in(&self, app: &World) -> Vec<&'static str> {
+        let resources = self.registry.types().map(|(_, kind)| kind).filter(|kind| kind.is_resource);
+        let differing = resources.filter(|kind| {
+            let [own, other] = [&self.world, app].map(|world| {
+                let mut bytes = Vec::new();
+                matches!(kind.access.encode(world, self.scratch, &mut bytes), Ok(true)).then_some(bytes)
+            });
+            other.is_some() && own != other
+        });
+        differing.map(|kind| kind.layout.type_name).collect()
     }
 
     /// Returns an entity in the room's world. Resources don't need one, so any will do for the room itself.

@@ -4,7 +4,7 @@ use super::{Blob, Build, Change, Envelope, Portable, SharedId, Value, ValueRef, 
 use crate::{
     raft::{LogIndex, LogTime, MEMBERS_MAX, NodeId},
     room::StateError,
-    wire::BlobKey,
+    wire::{self, BlobKey, Rules},
 };
 use bytes::Bytes;
 use serde::{Deserialize, Deserializer, Serialize, de::Error};
@@ -90,6 +90,19 @@ impl Store {
     pub fn current_builds(&self) -> impl Iterator<Item = (NodeId, &MemberBuild)> {
         let is_current = |build: &MemberBuild| build.left.is_none_or(|left| self.time.0 < left.0 + ABSENCE_MAX_MS);
         self.builds.iter().filter(move |(_, build)| is_current(build)).map(|(member, build)| (*member, build))
+    }
+
+    /// Records the room's rules. They are kept like a resource, but no build registers a type for them.
+    pub fn set_rules(&mut self, rules: Rules) {
+        let bytes = wire::encode(&rules).expect("rules contain only numbers").into();
+        self.set(SharedId::ROOM, Rules::NAME, Some(&Value { version: 0, bytes }));
+    }
+
+    /// Returns only the resources.
+    pub fn without_entities(&self) -> Self {
+        let records: BTreeMap<_, _> = self.records.range(..=SharedId::ROOM).map(|(id, it)| (*id, it.clone())).collect();
+        let bytes = records.values().map(|record| record.0.len() + ENTITY_BYTES).sum();
+        Self { types: self.types.clone(), records, bytes, ..Self::default() }
     }
 
     pub fn last_id(&self) -> u64 {
@@ -248,7 +261,9 @@ impl Store {
             if before.is_some_and(|before| Arc::ptr_eq(&before.0, &record.0)) {
                 continue;
             }
-            let same = |stored: &StoredType, bytes: &[u8]| former.has(*id, &stored.name, stored.version, bytes);
+            let same = |stored: &StoredType, bytes: &[u8]| {
+                *stored.name == *Rules::NAME || former.has(*id, &stored.name, stored.version, bytes)
+            };
             for (number, bytes) in record.values().filter(|(number, bytes)| !same(&self.types[*number], bytes)) {
                 let value = Value { version: self.types[number].version, bytes: Bytes::copy_from_slice(bytes) };
                 changes.push(Change::Set { id: *id, kind: kind(number)?, value });
@@ -329,6 +344,22 @@ impl<'de> Deserialize<'de> for Store {
         let bytes = records.values().map(|record| record.0.len() + ENTITY_BYTES).sum();
         let store = Self { types, last_id, time, present, builds, records, bytes };
         if store.is_valid() { Ok(store) } else { Err(D::Error::custom("not a valid state")) }
+    }
+}
+
+/// The beginning of an encoded [`Store`], up to its first record. That is the room's own, if it has one.
+#[derive(Deserialize)]
+pub(crate) struct StoreHead(Vec<StoredType>, StoreMiddle, SharedId, Record);
+
+/// Everything between the types and the first record, including the number of records.
+type StoreMiddle = (u64, LogTime, BTreeSet<NodeId>, BTreeMap<NodeId, MemberBuild>, u64);
+
+impl StoreHead {
+    pub fn rules(self) -> Option<Rules> {
+        let Self(types, _middle, id, record) = self;
+        let is_rules = |number: usize| types.get(number).is_some_and(|stored| *stored.name == *Rules::NAME);
+        let (_, bytes) = record.values().find(|(number, _)| id == SharedId::ROOM && is_rules(*number))?;
+        wire::decode(bytes, bytes.len()).ok()
     }
 }
 

@@ -62,7 +62,7 @@ impl StateWorld {
     }
 
     /// Returns the components that a new one requires, but that were removed from the entity before.
-    pub fn unwanted(&self, id: SharedId, kind: usize) -> Vec<usize> {
+    pub(super) fn unwanted(&self, id: SharedId, kind: usize) -> Vec<usize> {
         if self.required[kind].is_empty() {
             return Vec::new();
         }

@@ -1,6 +1,6 @@
 //! Moves values of registered types between worlds and bytes.
 
-use super::{Portable, ValueRef};
+use super::{Arrival, Layout, Portable, ValueRef, fingerprint::mix_bytes};
 use crate::wire::{self, DECODE_BYTES_MAX, WireError};
 use bevy_ecs::{
     change_detection::Tick,
@@ -8,7 +8,7 @@ use bevy_ecs::{
     prelude::*,
 };
 use serde::{Serialize, de::DeserializeOwned};
-use std::{any::TypeId, ops::Deref};
+use std::{any::TypeId, ops::Deref, sync::Arc};
 
 /// A component or a resource that can be part of a room's shared state. Implemented for every type that serde can
 /// serialize and deserialize.
@@ -22,13 +22,17 @@ pub trait SharedValue: Serialize + DeserializeOwned + Send + Sync + 'static {}
 impl<T: Serialize + DeserializeOwned + Send + Sync + 'static> SharedValue for T {}
 
 /// A registered type of component or resource.
+#[derive(Clone)]
 pub(crate) struct ValueType {
     pub name: &'static str,
+    /// The same in every build, unlike the type's number in the registry.
+    pub name_hash: u64,
     /// The version that this build writes.
     pub version: u16,
     pub type_id: TypeId,
     pub is_resource: bool,
-    pub access: Box<dyn Access>,
+    pub layout: Layout,
+    pub access: Arc<dyn Access>,
 }
 
 /// Reads and writes the values of one type in a world. For resources, `entity` doesn't matter.
@@ -42,6 +46,8 @@ pub(crate) trait Access: Send + Sync {
     fn recode(&self, world: &mut World, entity: Entity, since: Tick, bytes: &mut Vec<u8>) -> Result<bool, WireError>;
     /// Replaces a value. Returns `false` and changes nothing if the new one can't be decoded.
     fn set(&self, world: &mut World, entity: Entity, value: ValueRef) -> bool;
+    /// Gives an app's entity a component, together with others. Does nothing if the value can't be decoded.
+    fn arrive(&self, _arrival: &mut Arrival, _value: ValueRef) {}
     /// Removes a component, or resets a resource to its default.
     fn remove(&self, world: &mut World, entity: Entity);
     /// Returns whether the value is encoded the same way again after it is decoded.
@@ -97,8 +103,13 @@ impl ValueType {
         Self::new::<T>(T::NAME, T::VERSION, true, Resources::<T>(decode))
     }
 
-    fn new<T: 'static>(name: &'static str, version: u16, is_resource: bool, access: impl Access + 'static) -> Self {
-        Self { name, version, type_id: TypeId::of::<T>(), is_resource, access: Box::new(access) }
+    fn new<T: SharedValue>(name: &'static str, version: u16, is_resource: bool, access: impl Access + 'static) -> Self {
+        let (type_id, layout, access) = (TypeId::of::<T>(), Layout::of::<T>(), Arc::new(access));
+        Self { name, name_hash: 0, version, type_id, is_resource, layout, access }.named(name)
+    }
+
+    pub(super) fn named(self, name: &'static str) -> Self {
+        Self { name, name_hash: mix_bytes(0, name.as_bytes()), ..self }
     }
 }
 
@@ -163,6 +174,17 @@ impl<T: Component<Mutability: ReplaceComponent<T>> + SharedValue> Access for Com
             None => _ = entity.insert(value),
         }
         true
+    }
+
+    fn arrive(&self, arrival: &mut Arrival, value: ValueRef) {
+        let Some(value) = (self.0)(value) else { return };
+        if let Some(mut entity) = arrival.entity()
+            && let Some(mut component) = T::Mutability::borrow(&mut entity)
+        {
+            *component = value;
+        } else {
+            arrival.add(value);
+        }
     }
 
     fn remove(&self, world: &mut World, entity: Entity) {

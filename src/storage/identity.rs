@@ -2,7 +2,7 @@
 
 use crate::{
     raft::NodeId,
-    wire::{Invitation, node_id_of, random_bytes},
+    wire::{Invitation, Secret, node_id_of, random_bytes},
 };
 use ed25519_dalek::SigningKey;
 
@@ -28,6 +28,12 @@ impl Identity {
     #[must_use]
     pub fn generate(invitation: Invitation) -> Self {
         Self { key: SigningKey::from_bytes(&random_bytes()), invitation }
+    }
+
+    /// Returns the secret from which the keys of this node's hidden values are derived.
+    pub(crate) fn hiding_secret(&self) -> Secret {
+        let key = Secret::from_bytes(self.key.to_bytes());
+        Secret::from_bytes(key.derive("bevy_quorum 2026-12 secret of hidden values", &self.invitation.cluster.0))
     }
 
     /// Returns the node's id.

@@ -3,7 +3,7 @@
 #[cfg(feature = "disk")]
 use crate::raft::LogIndex;
 use crate::{
-    raft::{Write, WriteId},
+    raft::{Serial, Write, WriteId},
     wire::Invitation,
 };
 
@@ -19,13 +19,15 @@ pub(super) const HINT_DELAY: std::time::Duration = std::time::Duration::from_mil
 pub(super) enum Job {
     Write(WriteId, Write),
     Invitation(Invitation),
+    /// Empties the store except for its identity, then makes the write and sets the last serial.
+    Replace(WriteId, Write, Serial),
 }
 
 #[cfg(feature = "disk")]
 impl Job {
     pub fn id(&self) -> Option<WriteId> {
         match self {
-            Self::Write(id, _) => Some(*id),
+            Self::Write(id, _) | Self::Replace(id, ..) => Some(*id),
             Self::Invitation(_) => None,
         }
     }
@@ -33,7 +35,7 @@ impl Job {
     /// Returns the write's approximate size, in bytes.
     #[cfg(target_arch = "wasm32")]
     pub fn bytes(&self) -> usize {
-        let Self::Write(_, write) = self else { return 0 };
+        let (Self::Write(_, write) | Self::Replace(_, write, _)) = self else { return 0 };
         let snapshot = write.snapshot.as_ref().map_or(0, |snapshot| snapshot.state.len());
         let entries: usize = write.entries.iter().map(crate::raft::Entry::bytes).sum();
         let outbox: usize = write.outbox_put.iter().map(|(_, body)| body.len()).sum();

@@ -154,6 +154,11 @@ impl Platter {
                     last = Some(id);
                 }
                 Job::Invitation(invitation) => identity.invitation = invitation,
+                Job::Replace(id, write, last_serial) => {
+                    *durable = Durable::default();
+                    apply(durable, write);
+                    (durable.last_serial, last) = (last_serial, Some(id));
+                }
             }
         }
         self.progress.advance(last?)
@@ -213,6 +218,12 @@ impl Storage for MemoryStorage {
     fn set_invitation(&mut self, invitation: &Invitation) {
         self.extent.admit_invitation(invitation);
         self.queue(Job::Invitation(invitation.clone()));
+    }
+
+    fn replace(&mut self, id: WriteId, durable: &Durable) -> Result<(), StorageError> {
+        let job = self.extent.replace(id, durable);
+        self.queue(job);
+        Ok(())
     }
 
     fn poll(&mut self) -> Result<Option<WriteId>, StorageError> {

@@ -29,6 +29,8 @@ pub(crate) use browser::ask_to_keep;
 pub use browser::{BrowserPlace, BrowserStorage};
 #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
 pub use disk::DiskStorage;
+#[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
+pub(crate) use disk::Profile;
 pub use error::{Damage, StorageError};
 pub use identity::Identity;
 pub use memory::{MemoryDisk, MemoryStorage};
@@ -58,6 +60,18 @@ pub trait Storage: Send + 'static {
     /// # Panics
     /// Panics if the invitation is for another room.
     fn set_invitation(&mut self, invitation: &Invitation);
+
+    /// Queues a write that replaces everything but the identity, atomically. Submit nothing else until it has completed.
+    /// After that, the ids of writes start over.
+    ///
+    /// # Errors
+    /// Returns an error if the store can't do this. All of this crate's stores can.
+    ///
+    /// # Panics
+    /// Panics if `durable` is inconsistent.
+    fn replace(&mut self, _id: WriteId, _durable: &Durable) -> Result<(), StorageError> {
+        Err(StorageError::io("this store".as_ref(), std::io::ErrorKind::Unsupported.into()))
+    }
 
     /// Returns the last completed write, if any have completed since the previous call.
     ///

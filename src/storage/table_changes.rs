@@ -55,6 +55,7 @@ impl<T: Tables> Writer<T> {
             match job {
                 Job::Write(_, write) => self.apply(write)?,
                 Job::Invitation(invitation) => self.invitation(invitation)?,
+                Job::Replace(_, write, last_serial) => self.replace(write, *last_serial)?,
             }
         }
         self.groups(groups)
@@ -64,11 +65,24 @@ impl<T: Tables> Writer<T> {
     fn initialize(&mut self, identity: &Identity) -> Result<(), T::Error> {
         self.put(VERSION, &STORE_VERSION)?;
         self.put(KEY, identity.key.as_bytes())?;
+        self.start_log()?;
+        self.invitation(&identity.invitation)
+    }
+
+    fn start_log(&mut self) -> Result<(), T::Error> {
         self.put(BASE, &LogPosition::default())?;
         self.put(ROOM, &None::<&[u8]>)?;
         self.put(STATE_BYTES, &0_u64)?;
-        self.put(SESSION, &None::<LogIndex>)?;
-        self.invitation(&identity.invitation)
+        self.put(SESSION, &None::<LogIndex>)
+    }
+
+    fn replace(&mut self, write: &Write, last_serial: Serial) -> Result<(), T::Error> {
+        for table in [Table::Log, Table::State, Table::Outbox] {
+            self.0.remove(table, 0..=u64::MAX)?;
+        }
+        self.start_log()?;
+        self.apply(write)?;
+        self.last_serial(last_serial)
     }
 
     fn invitation(&mut self, invitation: &Invitation) -> Result<(), T::Error> {

@@ -1,6 +1,6 @@
 //! Checks that every write follows from the ones before it.
 
-use super::Identity;
+use super::{Identity, job::Job};
 use crate::{
     raft::{Durable, LogIndex, LogPosition, SNAPSHOT_BYTES_MAX, Serial, Write, WriteId},
     wire::{ClusterId, Invitation},
@@ -22,7 +22,10 @@ pub(super) struct Extent {
 impl Extent {
     /// Returns the extent of a store that has just been opened.
     pub fn of(identity: &Identity, durable: &Durable) -> Self {
-        let cluster = identity.invitation.cluster;
+        Self::in_room(identity.invitation.cluster, durable)
+    }
+
+    fn in_room(cluster: ClusterId, durable: &Durable) -> Self {
         let base = durable.base.index;
         Self {
             cluster,
@@ -41,6 +44,19 @@ impl Extent {
     /// # Panics
     /// Panics if `founding` is inconsistent.
     pub fn founding_write(identity: &Identity, founding: &Durable) -> Write {
+        Self::first_write(identity.invitation.cluster, founding)
+    }
+
+    /// Returns the job that replaces the store's contents. Later writes are numbered from the start again.
+    ///
+    /// # Panics
+    /// Panics if `durable` is inconsistent.
+    pub fn replace(&mut self, id: WriteId, durable: &Durable) -> Job {
+        *self = Self::in_room(self.cluster, durable);
+        Job::Replace(id, Self::first_write(self.cluster, durable), durable.last_serial)
+    }
+
+    fn first_write(cluster: ClusterId, founding: &Durable) -> Write {
         let write = Write {
             ballot: Some(founding.ballot),
             snapshot: founding.snapshot.clone(),
@@ -51,7 +67,7 @@ impl Extent {
             outbox_put: founding.outbox.clone().into_iter().collect(),
             ..Write::default()
         };
-        let mut extent = Self::of(identity, &Durable::default());
+        let mut extent = Self::in_room(cluster, &Durable::default());
         extent.admit(WriteId(0), &write);
         assert!(extent.last_serial <= founding.last_serial, "serial {} is beyond the last one", extent.last_serial);
         write

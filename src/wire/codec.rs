@@ -76,6 +76,11 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8], limit: usize) -> Result<T, Wire
     }
 }
 
+/// Decodes a value from the front of `bytes`, and ignores the rest.
+pub(crate) fn decode_prefix<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
+    T::deserialize(&mut Decoder::new(bytes)).ok()
+}
+
 /// Like [`decode`], but accepts only the bytes that [`encode`] produces for the value.
 ///
 /// Use it for values that are hashed, compared or stored, so that each has exactly one encoding.

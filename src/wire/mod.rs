@@ -9,7 +9,9 @@ mod former_room;
 mod frame;
 mod ids;
 mod invitation;
+mod notice;
 mod outdated_link;
+mod room_commands;
 mod secret;
 mod signaling_address;
 
@@ -17,8 +19,8 @@ pub use blob::{
     BLOB_BYTES_MAX, BlobId, BlobIdError, BlobKey, BlobMessage, CHUNK_BYTES, GROUP_CHUNKS, GROUPS_MAX, GroupSet,
     PIECE_BYTES, SOUGHT_MAX,
 };
-pub(crate) use codec::encode_onto;
 pub use codec::{DECODE_BYTES_MAX, decode, decode_canonical, encode};
+pub(crate) use codec::{decode_prefix, encode_onto};
 pub use error::{InvitationError, WireError};
 pub(crate) use former_room::FormerRoom;
 pub use frame::{
@@ -27,8 +29,13 @@ pub use frame::{
 };
 pub use ids::{ClusterId, node_id_of};
 pub use invitation::{INVITATION_BYTES_MAX, INVITATION_CHARS_MAX, Invitation};
+pub use notice::MESSAGE_BYTES_MAX;
+pub(crate) use notice::{Branch, Notice, NumberedMessage};
 pub use outdated_link::OutdatedLink;
+pub(crate) use room_commands::{Expiring, RESERVED, Rules, is_from_room};
 pub use secret::Secret;
+#[cfg(feature = "playtest")]
+pub(crate) use secret::SeededSecrets;
 pub(crate) use secret::random_bytes;
 #[cfg(all(test, target_os = "linux"))]
 pub(crate) use secret::tests;

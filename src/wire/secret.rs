@@ -34,7 +34,7 @@ impl Secret {
 
     /// Derives a key for one purpose, named by `context`. The derived key reveals neither the secret nor the key for
     /// any other purpose.
-    pub(super) fn derive(&self, context: &str, material: &[u8]) -> [u8; 32] {
+    pub(crate) fn derive(&self, context: &str, material: &[u8]) -> [u8; 32] {
         let mut hasher = blake3::Hasher::new_derive_key(context);
         hasher.update(&self.0).update(material);
         *hasher.finalize().as_bytes()
@@ -61,8 +61,39 @@ impl fmt::Debug for Secret {
 /// Panics if the system provides none: a key made without them wouldn't be secret.
 pub(crate) fn random_bytes<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
+    #[cfg(feature = "playtest")]
+    if SEEDED.with_borrow_mut(|seeded| seeded.as_mut().map(|seeded| seeded.fill(&mut bytes))).is_some() {
+        return bytes;
+    }
     getrandom::fill(&mut bytes).expect("the system provides random bytes; without them no key is secret");
     bytes
+}
+
+#[cfg(feature = "playtest")]
+thread_local! {
+    static SEEDED: std::cell::RefCell<Option<blake3::OutputReader>> = const { std::cell::RefCell::new(None) };
+}
+
+/// Makes the keys and ids that this thread generates follow from a seed, until it is dropped. They aren't secret then,
+/// so only simulated rooms may be started meanwhile. Real ones generate theirs on their own thread.
+#[cfg(feature = "playtest")]
+pub(crate) struct SeededSecrets(Option<blake3::OutputReader>);
+
+#[cfg(feature = "playtest")]
+impl SeededSecrets {
+    /// Each `use_count` gives other secrets.
+    pub fn new(seed: u64, use_count: u64) -> Self {
+        let mut hasher = blake3::Hasher::new();
+        hasher.update(&seed.to_le_bytes()).update(&use_count.to_le_bytes());
+        Self(SEEDED.replace(Some(hasher.finalize_xof())))
+    }
+}
+
+#[cfg(feature = "playtest")]
+impl Drop for SeededSecrets {
+    fn drop(&mut self) {
+        SEEDED.set(self.0.take());
+    }
 }
 
 #[cfg(all(test, target_os = "linux"))]

@@ -5,12 +5,17 @@
 
 #[cfg(feature = "playtest")]
 mod lab;
+#[cfg(all(feature = "webrtc", feature = "disk", feature = "signaling", unix))]
+#[path = "../support/program.rs"]
+mod program;
 #[cfg(feature = "disk")]
 mod rooms;
 #[cfg(feature = "playtest")]
 mod stories;
 
 mod blobs;
+#[cfg(all(feature = "webrtc", feature = "disk", feature = "signaling", unix))]
+mod cards;
 #[cfg(feature = "playtest")]
 mod exhaustive;
 mod invitation;

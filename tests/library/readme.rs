@@ -1,8 +1,6 @@
 //! The program in the README does what the README says.
 
-#[path = "../support/program.rs"]
-mod program;
-
+use crate::program;
 use std::{
     fs,
     io::{BufRead, BufReader, Lines},

@@ -3,7 +3,7 @@
 //! If another tab uses the room's store, this tab becomes a second peer with a store of its own, which it uses again
 //! after a reload.
 
-use super::open_mode::OpenMode;
+use super::{browser_profile, open_mode::OpenMode};
 use crate::{
     room::RoomError,
     storage::{BrowserPlace, Opened, StorageError, ask_to_keep},
@@ -16,20 +16,23 @@ const RELOAD_TIMEOUT: Duration = Duration::from_secs(2);
 /// The maximum number of tabs that one browser can have in the same room. Each has its own store.
 const TABS_MAX: u32 = 16;
 
-/// Opens or creates a store under `name`.
-pub(crate) async fn in_browser(name: &str, mode: OpenMode) -> Result<Opened, RoomError> {
+/// Opens or creates a store under `name`. The rooms of a profile share one key.
+pub(crate) async fn in_browser(name: &str, is_profile: bool, mode: OpenMode) -> Result<Opened, RoomError> {
     let opened = match mode {
-        OpenMode::Join(invitation) => join(name, invitation).await?,
+        OpenMode::Join(invitation) => join(name, is_profile, invitation).await?,
         OpenMode::Return(link) => return_to(name, link).await?,
-        OpenMode::OpenOrResume { .. } | OpenMode::Resume { .. } => resume(name, mode).await?,
-        OpenMode::Open { .. } | OpenMode::Continue { .. } => create(name, mode).await?,
+        OpenMode::OpenOrResume { .. } | OpenMode::Resume { .. } => resume(name, is_profile, mode).await?,
+        OpenMode::Open { .. } | OpenMode::Continue { .. } => create(name, is_profile, mode).await?,
     };
+    if is_profile {
+        browser_profile::enter(name, opened.identity.invitation.cluster);
+    }
     ask_to_keep();
     Ok(opened)
 }
 
-async fn create(name: &str, mode: OpenMode) -> Result<Opened, RoomError> {
-    let (identity, durable) = mode.create()?;
+async fn create(name: &str, is_profile: bool, mode: OpenMode) -> Result<Opened, RoomError> {
+    let (identity, durable) = mode.create_as(if is_profile { browser_profile::key(name, None)? } else { None })?;
     let cluster = identity.invitation.cluster;
     let place = BrowserPlace::take(&database(name, cluster, 0), RELOAD_TIMEOUT).await?;
     let opened = place.create(&identity, &durable).await?;
@@ -38,7 +41,7 @@ async fn create(name: &str, mode: OpenMode) -> Result<Opened, RoomError> {
 }
 
 /// Uses the store that this tab had before, or else the first free one.
-async fn join(name: &str, invitation: Invitation) -> Result<Opened, RoomError> {
+async fn join(name: &str, is_profile: bool, invitation: Invitation) -> Result<Opened, RoomError> {
     let cluster = invitation.cluster;
     let first = tab(name, cluster);
     let mut timeout = RELOAD_TIMEOUT;
@@ -48,34 +51,33 @@ async fn join(name: &str, invitation: Invitation) -> Result<Opened, RoomError> {
             Err(error) => return Err(error.into()),
             Ok(place) => {
                 remember(name, cluster, tab);
-                return open(place, OpenMode::Join(invitation)).await;
+                let mode = OpenMode::Join(invitation);
+                if place.holds_a_room() {
+                    return mode.resume(place.open()?);
+                }
+                // Further tabs are players of their own.
+                let key = if is_profile && tab == 0 { browser_profile::key(name, Some(cluster))? } else { None };
+                let (identity, durable) = mode.create_as(key)?;
+                return Ok(place.create(&identity, &durable).await?);
             }
         }
     }
     Err(StorageError::InUse { path: PathBuf::from(format!("this browser ({TABS_MAX} tabs)")) }.into())
 }
 
-async fn open(place: BrowserPlace, mode: OpenMode) -> Result<Opened, RoomError> {
-    if mode.resumes(place.holds_a_room()) {
-        return mode.resume(place.open()?);
-    }
-    let (identity, durable) = mode.create()?;
-    Ok(place.create(&identity, &durable).await?)
-}
-
 /// Resumes the most recently used room under this name.
-async fn resume(name: &str, mode: OpenMode) -> Result<Opened, RoomError> {
+async fn resume(name: &str, is_profile: bool, mode: OpenMode) -> Result<Opened, RoomError> {
     let Some(cluster) = last_room(name) else {
         if mode.resumes(false) {
             return Err(StorageError::NotFound { path: PathBuf::from(format!("this browser ({name})")) }.into());
         }
-        return create(name, mode).await;
+        return create(name, is_profile, mode).await;
     };
     let place = BrowserPlace::take(&database(name, &cluster, tab(name, &cluster)), RELOAD_TIMEOUT).await?;
     // The browser may have deleted the room's database. A new room gets one under its own id.
     if !mode.resumes(place.holds_a_room()) {
         drop(place);
-        return create(name, mode).await;
+        return create(name, is_profile, mode).await;
     }
     mode.resume(open_or_upgrade(name, place).await?)
 }

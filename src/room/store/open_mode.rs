@@ -7,6 +7,7 @@ use crate::{
     wire::{Invitation, OutdatedLink, RENDEZVOUS_MAX},
 };
 use bytes::Bytes;
+use ed25519_dalek::SigningKey;
 
 /// How a node enters its room. This decides whether the store must be new.
 #[derive(Clone, Debug)]
@@ -49,14 +50,23 @@ impl OpenMode {
 
     /// Creates the identity and the durable state of a new store.
     pub fn create(self) -> Result<(Identity, Durable), RoomError> {
+        self.create_as(None)
+    }
+
+    /// Does the same for a player that has a key already.
+    pub fn create_as(self, key: Option<SigningKey>) -> Result<(Identity, Durable), RoomError> {
+        let identity = |invitation| match key {
+            Some(key) => Identity { key, invitation },
+            None => Identity::generate(invitation),
+        };
         let (rendezvous, start) = match self {
             Self::Open { rendezvous } | Self::OpenOrResume { rendezvous } => (rendezvous, None),
             Self::Continue { rendezvous, start } => (rendezvous, Some(start)),
-            Self::Join(invitation) => return Ok((Identity::generate(invitation), Durable::default())),
+            Self::Join(invitation) => return Ok((identity(invitation), Durable::default())),
             Self::Return(link) => return Err(link.error().into()),
             Self::Resume { .. } => return Err(RoomError::Unsupported("an in-memory store has no room to resume")),
         };
-        let identity = Identity::generate(Invitation::new([rendezvous], Permission::Editor)?);
+        let identity = identity(Invitation::new([rendezvous], Permission::Editor)?);
         let (node, key, invitations) = (identity.node(), identity.public_key(), identity.invitation.keys());
         let durable = match start {
             None => Durable::founding(node, key, invitations),

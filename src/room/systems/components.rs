@@ -3,13 +3,13 @@
 use crate::{
     link::PeerSessions,
     mutex::lock,
-    raft::{LogIndex, Message, Moment, Node, NodeId, Write, WriteId},
-    room::{RendezvousState, RoomError, RoomSide, Update},
+    raft::{LogIndex, Message, Moment, Node, NodeId, Permission, Write, WriteId},
+    room::{LogUpdate, RendezvousState, RoomError, RoomSide},
     storage::Storage,
+    wire::Notice,
 };
 use bevy_ecs::prelude::*;
 use std::{
-    collections::BTreeMap,
     sync::{Mutex, MutexGuard},
     task::Waker,
     time::Duration,
@@ -21,6 +21,9 @@ use std::{
 /// This allows for a slow peer, such as a page with long frames or a distant machine: of two members, the one that
 /// stays is stuck unless it learns that the other has left.
 pub const LEAVE_TIMEOUT: Duration = Duration::from_secs(6);
+
+/// A peer counts as present until it has been silent for this long.
+const PRESENCE_TIMEOUT: Duration = Duration::from_millis(2_500);
 
 /// The time of the current step, and the driver's waker, which requests another step immediately.
 #[derive(Resource)]
@@ -60,6 +63,11 @@ impl Sessions {
     }
 }
 
+/// Returns whether a peer has been heard from in the last few seconds.
+pub fn is_present(sessions: &PeerSessions, peer: NodeId, now: Moment) -> bool {
+    sessions.stats(peer).is_some_and(|link| now - link.heard_at <= PRESENCE_TIMEOUT)
+}
+
 /// The core's effects, sorted by destination. Every step empties the buffers, and the next one reuses them.
 #[derive(Component, Default)]
 pub struct Effects {
@@ -67,7 +75,7 @@ pub struct Effects {
     pub messages: Vec<(NodeId, Message)>,
     /// Nodes whose links have to be closed.
     pub unlinked: Vec<NodeId>,
-    pub updates: Vec<Update>,
+    pub updates: Vec<LogUpdate>,
     /// The commit index that the main world knows.
     pub delivered: LogIndex,
 }
@@ -97,23 +105,6 @@ impl ViewState {
     }
 }
 
-/// The part of the log that was committed before this node joined or restarted, which the app replays.
-#[derive(Component)]
-pub struct History {
-    /// The end of the log when the store was opened.
-    pub stored: LogIndex,
-    /// The commit index in the first message from a leader.
-    pub committed: Option<LogIndex>,
-    /// Whether the main world knows where the history ends.
-    pub reported: bool,
-}
-
-impl History {
-    pub fn new(stored: LogIndex) -> Self {
-        Self { stored, committed: None, reported: false }
-    }
-}
-
 /// Whether the node is shutting down, and why.
 #[derive(Component, Default)]
 pub struct Shutdown {
@@ -139,14 +130,12 @@ impl Shutdown {
     }
 }
 
-/// The last sequence number of each kind of whisper that this node has sent.
+/// The notices that have arrived in this step, with their senders.
 #[derive(Component, Default)]
-pub struct WhisperSequences(pub BTreeMap<u64, u32>);
+pub struct Notices(pub Vec<(NodeId, Permission, Notice)>);
 
 /// A linked node.
 #[derive(Component)]
 pub struct RemoteNode {
     pub node: NodeId,
-    /// The newest sequence number of each kind of whisper received over the current link.
-    pub whispers: BTreeMap<u64, u32>,
 }

@@ -1,6 +1,6 @@
 //! Applies committed changes of the membership to the sessions, and requests the changes that the app wants.
 
-use super::components::*;
+use super::{components::*, rules::RoomRules};
 use crate::{
     raft::{LogIndex, MemberChange, MembershipRequest, Moment, Role},
     room::Update,
@@ -35,6 +35,11 @@ impl Members {
         }
     }
 
+    /// Follows the configurations from the start of the log again.
+    pub fn start_over(&mut self) {
+        self.known = LogIndex(0);
+    }
+
     pub fn deadline(&self) -> Moment {
         let retry_at = if self.wanted.is_empty() { Moment::NEVER } else { self.retry_at };
         self.renew_at.map_or(retry_at, |renew_at| renew_at.min(retry_at))
@@ -61,8 +66,8 @@ impl Members {
 }
 
 /// Asks the leader for the next change, and again until it is committed.
-pub fn request_changes(clock: Res<Clock>, mut nodes: Query<(&mut ConsensusNode, &Sessions, &mut Members)>) {
-    for (mut node, sessions, mut members) in &mut nodes {
+pub fn request_changes(clock: Res<Clock>, mut nodes: Query<(&mut ConsensusNode, &Sessions, &RoomRules, &mut Members)>) {
+    for (mut node, sessions, rules, mut members) in &mut nodes {
         let valid = node.0.committed_membership().1.invitations.epoch;
         let is_missing = node.0.role() == Role::Leader && sessions.lock().invitation().epoch < valid;
         members.replace_missing_invitation(clock.now, is_missing);
@@ -71,7 +76,8 @@ pub fn request_changes(clock: Res<Clock>, mut nodes: Query<(&mut ConsensusNode, 
             let epoch = membership.invitations.epoch;
             let invitation = members.invitation_after(epoch, sessions.lock().invitation());
             let request = invitation.map(|it| MembershipRequest { change, invitations: it.keys() });
-            let is_possible = membership.check_request(node.0.id(), change).is_ok();
+            let is_possible =
+                membership.check_request(node.0.id(), change).is_ok() && rules.allow(membership, node.0.id(), change);
             match request.filter(|request| is_possible && !membership.includes(request)) {
                 None => drop(members.wanted.pop_front()),
                 Some(_) if clock.now < members.retry_at => break,

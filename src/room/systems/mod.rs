@@ -1,27 +1,50 @@
 //! The systems of a room. They move data between components and the core, which makes the decisions.
 
+mod background;
 mod blobs;
+mod comparison;
 mod components;
+mod connection;
+mod expiry;
+mod history;
 mod members;
+mod messages;
 mod publish;
 mod receive;
 mod references;
 mod report;
+mod rules;
+mod seats;
 mod send;
 mod snapshots;
 mod step;
+mod survivor;
+mod whispers;
 
 use crate::raft::Moment;
+pub(super) use background::Background;
+pub(crate) use background::Runner;
 use bevy_ecs::prelude::*;
 pub(super) use blobs::{BLOBS_BYTES_MAX, Blobs};
 pub(crate) use blobs::{BlobReply, BlobRequest};
+pub(super) use comparison::Comparison;
 pub use components::LEAVE_TIMEOUT;
 pub(super) use components::*;
+pub(super) use connection::Contact;
+pub(super) use expiry::{Expiry, withdraw_stored};
+pub(super) use history::History;
+pub(crate) use history::{ABSENCE_MIN, MISSED_MAX};
 pub(super) use members::Members;
+pub(super) use messages::Messages;
+pub(crate) use messages::OutgoingMessage;
 pub(crate) use references::ReferenceReader;
 pub(super) use references::{References, WITNESS_BYTES_MAX};
 pub(super) use report::Reporter;
+pub(super) use rules::RoomRules;
+pub(super) use seats::Seats;
 pub(super) use snapshots::FETCH_BYTES_MIN;
+pub(super) use survivor::Branches;
+pub(super) use whispers::Whispers;
 
 /// The stages of one step of a room, in order.
 #[derive(SystemSet, Debug, Clone, PartialEq, Eq, Hash)]
@@ -45,7 +68,13 @@ pub(super) fn add_to(schedule: &mut Schedule) {
     schedule.add_systems((
         (receive::take_requests, receive::take_completions, receive::take_events).chain().in_set(Receive),
         (
+            rules::follow,
+            expiry::withdraw,
             step::check_timers,
+            survivor::go_on_alone,
+            seats::review,
+            whispers::release,
+            comparison::compare,
             snapshots::exchange,
             references::follow,
             blobs::check_timers,
@@ -57,14 +86,17 @@ pub(super) fn add_to(schedule: &mut Schedule) {
             .chain()
             .in_set(Step),
         send::submit_writes.in_set(Persist),
-        (send::send_messages, blobs::carry_out_effects).chain().in_set(Send),
+        (send::send_messages, messages::exchange, blobs::carry_out_effects).chain().in_set(Send),
         (
-            publish::report_history,
+            history::report,
             publish::follow_log_time,
             publish::deliver_updates,
+            background::run,
+            connection::follow,
             publish::publish_view,
             publish::wake_app,
             publish::shut_down,
+            survivor::follow,
         )
             .chain()
             .in_set(Publish),
@@ -73,19 +105,25 @@ pub(super) fn add_to(schedule: &mut Schedule) {
 
 /// Returns when the next step is due, or `None` once the room has ended.
 pub(super) fn next_step(world: &World, entity: Entity) -> Option<Moment> {
-    let exists = "the node's entity exists as long as its world";
-    let shutdown = world.get::<Shutdown>(entity).expect(exists);
-    if shutdown.done {
-        return None;
+    fn get<C: Component>(node: EntityRef<'_>) -> &C {
+        node.get().expect("the node's entity has all of its components")
     }
-    let node = world.get::<ConsensusNode>(entity).expect(exists);
-    let sessions = world.get::<Sessions>(entity).expect(exists);
-    let view = world.get::<ViewState>(entity).expect(exists);
-    let members = world.get::<Members>(entity).expect(exists);
-    let reporter = world.get::<Reporter>(entity).expect(exists);
-    let blobs = world.get::<Blobs>(entity).expect(exists);
-    let shutdown = shutdown.deadline(blobs.lock().transfers.needed_until());
-    let (node, sessions, blobs) = (node.0.deadline(), sessions.lock().deadline(), blobs.lock().deadline());
-    let due = [node, sessions, blobs, members.deadline(), reporter.deadline(), shutdown, view.deadline()];
-    due.into_iter().min()
+    let node = world.entity(entity);
+    let (shutdown, blobs) = (get::<Shutdown>(node), get::<Blobs>(node).lock());
+    let due = [
+        get::<ConsensusNode>(node).0.deadline(),
+        get::<Sessions>(node).lock().deadline(),
+        blobs.deadline(),
+        get::<Members>(node).deadline(),
+        get::<Reporter>(node).deadline(),
+        get::<Whispers>(node).deadline(),
+        get::<Messages>(node).deadline(),
+        get::<Expiry>(node).deadline(),
+        get::<Comparison>(node).deadline(),
+        get::<Background>(node).deadline(),
+        get::<Contact>(node).deadline(),
+        get::<ViewState>(node).deadline(),
+        shutdown.deadline(blobs.transfers.needed_until()),
+    ];
+    due.into_iter().min().filter(|_| !shutdown.done)
 }

@@ -1,33 +1,18 @@
 //! Publishes committed commands and the room's status to the main world.
 
-use super::components::*;
+use super::{components::*, connection::Contact, rules::RoomRules};
 use crate::{
     link::PeerSessions,
-    raft::{Moment, Node, NodeId, Role},
+    raft::{Moment, Node, NodeId},
     room::{PeerStatus, RoomStatus, RoomView, Update},
 };
 use bevy_ecs::prelude::*;
 use std::{collections::BTreeMap, time::Duration};
 
-/// A peer counts as present until it has been silent for this long.
-const PRESENCE_TIMEOUT: Duration = Duration::from_millis(2_500);
 /// How long a version mismatch is shown. A refused node retries within this time, even at its longest interval.
 const OTHER_VERSION_SHOWN: Duration = Duration::from_secs(10 * 60);
 /// The shortest time between two views. Changes in between are published together.
 const VIEW_INTERVAL: Duration = Duration::from_millis(8);
-
-/// Reports once which part of the log is history: everything that the first leader this node heard from had committed
-/// by then. If the node becomes leader before it hears from one, history is what was in the node's store.
-pub fn report_history(mut nodes: Query<(&ConsensusNode, &mut History, &Bridge)>) {
-    for (node, mut history, bridge) in &mut nodes {
-        let leads = node.0.role() == Role::Leader;
-        let end = history.committed.or_else(|| leads.then_some(history.stored));
-        if let (Some(end), false) = (end, history.reported) {
-            bridge.0.shared.notify(Update::History(end));
-            history.reported = true;
-        }
-    }
-}
 
 /// Runs before commands are delivered, so that an app never sees a command from the future.
 pub fn follow_log_time(nodes: Query<(&ConsensusNode, &Bridge)>) {
@@ -56,10 +41,10 @@ pub fn deliver_updates(mut nodes: Query<(&ConsensusNode, &mut Effects, &Bridge)>
 
 pub fn publish_view(
     clock: Res<Clock>,
-    mut nodes: Query<(&ConsensusNode, &Sessions, &Bridge, &mut ViewState)>,
+    mut nodes: Query<(&ConsensusNode, &Sessions, &Bridge, &Contact, &RoomRules, &mut ViewState)>,
     remotes: Query<&RemoteNode>,
 ) {
-    for (node, sessions, bridge, mut state) in &mut nodes {
+    for (node, sessions, bridge, contact, rules, mut state) in &mut nodes {
         let earliest = state.published.map_or(clock.now, |published| published + VIEW_INTERVAL);
         if clock.now < earliest {
             state.due = Some(earliest);
@@ -67,7 +52,9 @@ pub fn publish_view(
         }
         state.due = None;
         state.published = Some(clock.now);
-        bridge.0.shared.publish(view(&node.0, &sessions.lock(), &state, &remotes, clock.now));
+        let view = view(&node.0, &sessions.lock(), &state, &remotes, clock.now);
+        let (connection, only_owners_remove) = (contact.connection.clone(), rules.current.only_owners_remove);
+        bridge.0.shared.publish(RoomView { connection, only_owners_remove, ..view });
     }
 }
 
@@ -106,10 +93,10 @@ fn view(
     for remote in remotes {
         peers.entry(remote.node).or_default().link = sessions.stats(remote.node);
     }
-    let present = |peer: &PeerStatus| peer.link.is_some_and(|link| now - link.heard_at <= PRESENCE_TIMEOUT);
+    let present = |node: NodeId, peer: &PeerStatus| peer.link.is_some() && is_present(sessions, node, now);
     let relayed = |peer: &PeerStatus| peer.link.is_some_and(|link| link.relayed == Some(true));
-    let nodes_where = |condition: &dyn Fn(&PeerStatus) -> bool| {
-        peers.iter().filter(|(_, peer)| condition(peer)).map(|(node, _)| *node).collect()
+    let nodes_where = |condition: &dyn Fn(NodeId, &PeerStatus) -> bool| {
+        peers.iter().filter(|(node, peer)| condition(**node, peer)).map(|(node, _)| *node).collect()
     };
     let status = RoomStatus {
         node: Some(node.id()),
@@ -123,7 +110,7 @@ fn view(
         voters: membership.voters().collect(),
         learners: membership.learners().collect(),
         peers: nodes_where(&present),
-        relayed: nodes_where(&|peer| present(peer) && relayed(peer)),
+        relayed: nodes_where(&|node, peer| present(node, peer) && relayed(peer)),
         rendezvous: state.rendezvous.clone(),
         refused_frames: sessions.refusals().total(),
         other_version: state
@@ -135,7 +122,7 @@ fn view(
         trouble: status.trouble,
         ..RoomStatus::default()
     };
-    RoomView { status, peers }
+    RoomView { status, peers, ..RoomView::default() }
 }
 
 /// Ends the room after a failure, or once the node has left. Leaving takes at most [`LEAVE_TIMEOUT`].

@@ -1,14 +1,17 @@
 //! Passes the app's requests, completed writes and received frames to the node.
 
-use super::{blobs::Blobs, components::*, members::Members, report::Reporter};
-use crate::{
-    link::{PeerSessions, SessionEvent},
-    mutex::lock,
-    raft::{Input, Joiner, LogIndex, MessageBody, NodeId, ReadId},
-    room::{ReceivedWhisper, Request, RoomError, Update},
-    wire::{Payload, Whisper},
+use super::{
+    blobs::Blobs, components::*, expiry::Expiry, history::History, members::Members, messages::Messages,
+    report::Reporter, rules::RoomRules, seats::Seats, survivor::Branches, whispers::Whispers,
 };
-use bevy_ecs::prelude::*;
+use crate::{
+    link::SessionEvent,
+    mutex::lock,
+    raft::{Input, Joiner, Message, MessageBody, Moment, NodeId, NotAccepted, Permission, ReadId, Serial},
+    room::{ReceivedWhisper, Request, RoomError, Ticket, Update},
+    wire::{Notice, Payload, Whisper},
+};
+use bevy_ecs::{prelude::*, query::QueryData};
 use bytes::Bytes;
 use std::{collections::BTreeMap, sync::mpsc::TryRecvError};
 
@@ -16,77 +19,93 @@ use std::{collections::BTreeMap, sync::mpsc::TryRecvError};
 const REQUESTS_PER_STEP_MAX: usize = 4_096;
 /// The maximum number of link events handled in one step.
 const EVENTS_PER_STEP_MAX: usize = 4_096;
-/// The maximum number of kinds of whispers accepted from one peer. Others are dropped.
-const WHISPER_KINDS_MAX: usize = 64;
 
-pub fn take_requests(
-    clock: Res<Clock>,
-    mut nodes: Query<(
-        (&mut ConsensusNode, &Bridge, &Sessions, &Blobs),
-        (&mut Members, &mut Reporter, &mut WhisperSequences, &mut Shutdown),
-    )>,
-    remotes: Query<&RemoteNode>,
-) {
-    for ((mut core, bridge, sessions, blobs), (mut members, mut reporter, mut sequences, mut shutdown)) in &mut nodes {
-        let requests = lock(&bridge.0.requests);
+/// Everything that the app's requests concern.
+#[derive(QueryData)]
+#[query_data(mutable)]
+pub struct Requested {
+    node: &'static mut ConsensusNode,
+    bridge: &'static Bridge,
+    sessions: &'static Sessions,
+    blobs: &'static Blobs,
+    history: &'static History,
+    members: &'static mut Members,
+    reporter: &'static mut Reporter,
+    whispers: &'static mut Whispers,
+    messages: &'static mut Messages,
+    expiry: &'static mut Expiry,
+    shutdown: &'static mut Shutdown,
+}
+
+pub fn take_requests(clock: Res<Clock>, mut nodes: Query<Requested>) {
+    for mut room in &mut nodes {
+        let requests = lock(&room.bridge.0.requests);
         for count in 1..=REQUESTS_PER_STEP_MAX {
             match requests.try_recv() {
-                Ok(Request::Propose { ticket, body }) => {
-                    bridge.0.shared.notify(match core.0.propose(clock.now, body) {
-                        Ok(serial) => Update::Accepted { ticket, serial },
-                        Err(reason) => Update::NotAccepted { ticket, reason },
-                    });
-                }
-                Ok(Request::Whisper { kind, body }) => {
-                    whisper(&mut sessions.lock(), &mut sequences, &remotes, kind, &body);
-                }
-                Ok(Request::Read { ticket }) => {
-                    if let Err(reason) = core.0.read(clock.now, ReadId(ticket)) {
-                        bridge.0.shared.notify(Update::ReadNotAccepted { ticket, reason });
-                    }
-                }
-                Ok(Request::Blob(request)) => blobs.lock().handle(clock.now, request),
-                // A node that can't propose now, such as a viewer, has nothing to announce.
-                Ok(Request::Announce(body)) => _ = core.0.propose(clock.now, body),
-                Ok(Request::ChangeMember(change)) => members.request(change),
-                Ok(Request::CaughtUp) => {
-                    reporter.has_caught_up = true;
-                    blobs.lock().transfers.set_knows_references();
-                }
-                Ok(Request::Snapshotted { index, state }) => {
-                    core.0.handle(clock.now, Input::Snapshotted { index, state });
-                }
                 Ok(Request::Leave) | Err(TryRecvError::Disconnected) => {
-                    shutdown.asked_at.get_or_insert(clock.now);
+                    room.shutdown.asked_at.get_or_insert(clock.now);
                     break;
                 }
+                Ok(request) => room.handle(clock.now, request),
                 Err(TryRecvError::Empty) => break,
             }
             if count == REQUESTS_PER_STEP_MAX {
                 clock.waker.wake_by_ref();
             }
         }
-        let is_time = || clock.now >= shutdown.leaves_at(blobs.lock().transfers.needed_until());
-        if shutdown.leaving_since.is_none() && is_time() {
-            shutdown.leaving_since = Some(clock.now);
-            core.0.handle(clock.now, Input::Leave);
+        let is_time = || clock.now >= room.shutdown.leaves_at(room.blobs.lock().transfers.needed_until());
+        if room.shutdown.leaving_since.is_none() && is_time() {
+            room.shutdown.leaving_since = Some(clock.now);
+            room.node.0.handle(clock.now, Input::Leave);
         }
     }
 }
 
-fn whisper(
-    sessions: &mut PeerSessions,
-    sequences: &mut WhisperSequences,
-    remotes: &Query<&RemoteNode>,
-    kind: u64,
-    body: &Bytes,
-) {
-    let sequence = sequences.0.entry(kind).or_default();
-    *sequence = sequence.wrapping_add(1);
-    for remote in remotes {
-        let whisper = Whisper { kind, sequence: *sequence, body: body.clone() };
-        // Whispers are unreliable: the next one replaces a lost one.
-        let _ = sessions.send(remote.node, Payload::Whisper(whisper));
+impl RequestedItem<'_, '_> {
+    fn handle(&mut self, now: Moment, request: Request) {
+        let (node, app) = (&mut self.node.0, &self.bridge.0.shared);
+        match request {
+            Request::Propose { ticket, body, lifetime: None } => app.notify(answer(ticket, node.propose(now, body))),
+            Request::Propose { ticket, body, lifetime: Some(lifetime) } => {
+                let log_time = app.reliable_log_time().filter(|_| node.last() >= self.history.leader_commit);
+                app.notify(answer(ticket, self.expiry.propose((now, log_time), node, &body, lifetime)));
+            }
+            Request::Whisper { to, kind, body } if to == Some(node.id()) => app.whisper(self.own(kind, body)),
+            Request::Whisper { to, kind, body } => self.whispers.send(&mut self.sessions.lock(), to, kind, &body),
+            Request::Message(message) if message.to == node.id() => {
+                if !app.pass_message(self.own(message.kind, message.body)) {
+                    app.notify(Update::Undelivered { to: message.to, name: message.name });
+                }
+            }
+            Request::Message(message) => self.messages.send(now, message, app),
+            Request::Read { ticket } => {
+                if let Err(reason) = node.read(now, ReadId(ticket)) {
+                    app.notify(Update::ReadNotAccepted { ticket, reason });
+                }
+            }
+            Request::Blob(request) => self.blobs.lock().handle(now, request),
+            // A node that can't propose now, such as a viewer, has nothing to announce.
+            Request::Announce(body) => _ = node.propose(now, body),
+            Request::ChangeMember(change) => self.members.request(change),
+            Request::CaughtUp => self.reporter.has_caught_up = true,
+            Request::KnowsReferences => self.blobs.lock().transfers.set_knows_references(),
+            Request::Snapshotted { index, state } => node.handle(now, Input::Snapshotted { index, state }),
+            Request::Leave => unreachable!("`take_requests` stops there"),
+        }
+    }
+
+    /// Returns what this node receives from itself.
+    fn own(&self, kind: u64, body: Bytes) -> ReceivedWhisper {
+        let (from, members) = (self.node.0.id(), &self.node.0.membership().members);
+        let permission = members.get(&from).map_or(Permission::Viewer, |member| member.permission);
+        ReceivedWhisper { from, permission, kind, body }
+    }
+}
+
+fn answer(ticket: Ticket, proposed: Result<Serial, NotAccepted>) -> Update {
+    match proposed {
+        Ok(serial) => Update::Accepted { ticket, serial },
+        Err(reason) => Update::NotAccepted { ticket, reason },
     }
 }
 
@@ -103,104 +122,116 @@ pub fn take_completions(clock: Res<Clock>, mut nodes: Query<(&mut ConsensusNode,
     }
 }
 
+/// Everything that the events of links concern.
+#[derive(QueryData)]
+#[query_data(mutable)]
+pub struct Receiving {
+    node: &'static mut ConsensusNode,
+    sessions: &'static Sessions,
+    store: &'static Store,
+    bridge: &'static Bridge,
+    blobs: &'static Blobs,
+    rules: &'static RoomRules,
+    view: &'static mut ViewState,
+    history: &'static mut History,
+    seats: &'static mut Seats,
+    branches: &'static mut Branches,
+    whispers: &'static mut Whispers,
+    notices: &'static mut Notices,
+    shutdown: &'static mut Shutdown,
+}
+
 pub fn take_events(
     clock: Res<Clock>,
     mut commands: Commands,
-    mut nodes: Query<(
-        (&mut ConsensusNode, &Sessions, &Store, &Bridge, &Blobs),
-        (&mut ViewState, &mut History, &mut Shutdown),
-    )>,
-    mut remotes: Query<(Entity, &mut RemoteNode)>,
+    mut nodes: Query<Receiving>,
+    remotes: Query<(Entity, &RemoteNode)>,
 ) {
-    for ((mut core, sessions, store, bridge, blobs), (mut view, mut history, mut shutdown)) in &mut nodes {
-        let mut sessions = sessions.lock();
-        let mut links = BTreeMap::new();
+    for mut room in &mut nodes {
+        room.notices.0.clear();
+        let (mut sessions, mut links) = (room.sessions.lock(), BTreeMap::new());
         for count in 1..=EVENTS_PER_STEP_MAX {
             let Some(event) = sessions.poll(clock.now) else { break };
-            match event {
-                SessionEvent::Linked { node, key, permission, epoch } => {
-                    links.insert(node, true);
-                    core.0.handle(clock.now, Input::Linked(Joiner { node, key, permission, epoch }));
-                }
-                SessionEvent::Unlinked { node, .. } => {
-                    links.insert(node, false);
-                    core.0.handle(clock.now, Input::Unlinked(node));
-                }
-                SessionEvent::Frame { from, permission, payload: Payload::Consensus(message) } => {
-                    if permission.may_edit() {
-                        history.committed = history.committed.or(leader_commit(&message.body));
-                    }
-                    core.0.handle(clock.now, Input::Receive { from, permission, message });
-                }
-                SessionEvent::Frame { from, permission, payload: Payload::Whisper(whisper) } => {
-                    let Whisper { kind, sequence, body } = whisper;
-                    if is_newest(&mut remotes, from, kind, sequence) {
-                        bridge.0.shared.whisper(ReceivedWhisper { from, permission, kind, body });
-                    }
-                }
-                SessionEvent::Frame { from, payload: Payload::Blob(message), .. } => {
-                    blobs.lock().transfers.receive(clock.now, from, message);
-                }
-                SessionEvent::Invited(invitation) => {
-                    store.lock().set_invitation(&invitation);
-                    bridge.0.shared.notify(Update::Invited(invitation));
-                }
-                SessionEvent::Uninvited => {
-                    shutdown.failure.get_or_insert(RoomError::Uninvited);
-                }
-                SessionEvent::Rendezvous(rendezvous) => view.rendezvous = rendezvous.into(),
-                SessionEvent::Refused { link, node, reason } => {
-                    if let Some(version) = reason.other_version() {
-                        view.other_version = Some((version, clock.now));
-                    }
-                    tracing::warn!(?link, ?node, "refused a frame or a connection: {reason}");
-                }
+            if let SessionEvent::Linked { node, .. } | SessionEvent::Unlinked { node, .. } = event {
+                links.insert(node, matches!(event, SessionEvent::Linked { .. }));
             }
+            room.handle(clock.now, event);
             if count == EVENTS_PER_STEP_MAX {
                 clock.waker.wake_by_ref();
             }
         }
-        update_remotes(&mut commands, &mut remotes, links);
+        update_remotes(&mut commands, &remotes, links);
     }
 }
 
-/// Returns the commit index in a leader's message.
-fn leader_commit(body: &MessageBody) -> Option<LogIndex> {
-    match body {
-        MessageBody::Append { commit, .. } => Some(*commit),
-        MessageBody::CommitUpdate { commit, .. } | MessageBody::Heartbeat { commit, .. } => Some(commit.index),
-        _ => None,
+impl ReceivingItem<'_, '_> {
+    fn handle(&mut self, now: Moment, event: SessionEvent) {
+        match event {
+            SessionEvent::Linked { node, key, permission, epoch } => {
+                self.whispers.link(node);
+                self.seats.link(now, Joiner { node, key, permission, epoch }, &mut self.node.0, self.rules);
+            }
+            SessionEvent::Unlinked { node, .. } => {
+                self.whispers.unlink(node);
+                self.seats.unlink(node);
+                self.node.0.handle(now, Input::Unlinked(node));
+            }
+            SessionEvent::Frame { from, permission, payload } => match payload {
+                Payload::Consensus(message) => self.receive_message(now, from, permission, message),
+                Payload::Whisper(whisper) => self.receive_whisper(now, from, permission, whisper),
+                Payload::Blob(message) => self.blobs.lock().transfers.receive(now, from, message),
+            },
+            SessionEvent::Invited(invitation) => {
+                self.store.lock().set_invitation(&invitation);
+                self.bridge.0.shared.notify(Update::Invited(invitation));
+            }
+            SessionEvent::Uninvited => {
+                self.shutdown.failure.get_or_insert(RoomError::Uninvited);
+            }
+            SessionEvent::Rendezvous(rendezvous) => self.view.rendezvous = rendezvous.into(),
+            SessionEvent::Refused { link, node, reason } => {
+                if let Some(version) = reason.other_version() {
+                    self.view.other_version = Some((version, now));
+                }
+                tracing::warn!(?link, ?node, "refused a frame or a connection: {reason}");
+            }
+        }
     }
-}
 
-/// Returns whether a whisper is newer than all earlier ones of its kind from this link. The sequence numbers may wrap,
-/// so they are compared as in RFC 1982.
-fn is_newest(remotes: &mut Query<(Entity, &mut RemoteNode)>, from: NodeId, kind: u64, sequence: u32) -> bool {
-    let Some((_, mut remote)) = remotes.iter_mut().find(|(_, remote)| remote.node == from) else { return false };
-    let is_newest = match remote.whispers.get(&kind) {
-        Some(newest) => (1..u32::MAX / 2).contains(&sequence.wrapping_sub(*newest)),
-        None => remote.whispers.len() < WHISPER_KINDS_MAX,
-    };
-    if is_newest {
-        remote.whispers.insert(kind, sequence);
+    fn receive_message(&mut self, now: Moment, from: NodeId, permission: Permission, message: Message) {
+        let node = &mut self.node.0;
+        let breaks_rules = matches!(&message.body, MessageBody::ChangeMembership(request)
+            if !self.rules.allow(node.membership(), from, request.change));
+        if breaks_rules
+            || self.seats.keeps_out(from)
+            || !self.branches.admit(node, self.rules, from, permission, message.term)
+        {
+            return;
+        }
+        if permission.may_edit() {
+            self.history.hear(now, &message.body, node);
+        }
+        node.handle(now, Input::Receive { from, permission, message });
     }
-    is_newest
+
+    fn receive_whisper(&mut self, now: Moment, from: NodeId, permission: Permission, whisper: Whisper) {
+        if Notice::is_in(&whisper) {
+            self.notices.0.extend(Notice::read(&whisper).map(|notice| (from, permission, notice)));
+        } else {
+            let (Whisper { kind, sequence, body }, app) = (whisper, &self.bridge.0.shared);
+            self.whispers
+                .receive(now, sequence, ReceivedWhisper { from, permission, kind, body }, |it| app.whisper(it));
+        }
+    }
 }
 
 /// Spawns and despawns the entities of linked nodes, after the last event of each link in this step.
-fn update_remotes(
-    commands: &mut Commands,
-    remotes: &mut Query<(Entity, &mut RemoteNode)>,
-    links: BTreeMap<NodeId, bool>,
-) {
+fn update_remotes(commands: &mut Commands, remotes: &Query<(Entity, &RemoteNode)>, links: BTreeMap<NodeId, bool>) {
     for (node, linked) in links {
-        let known = remotes.iter_mut().find(|(_, remote)| remote.node == node);
-        match (known, linked) {
-            // Whisper sequence numbers start over with each link.
-            (Some((_, mut remote)), true) => remote.whispers.clear(),
+        match (remotes.iter().find(|(_, remote)| remote.node == node), linked) {
             (Some((entity, _)), false) => commands.entity(entity).despawn(),
-            (None, true) => drop(commands.spawn(RemoteNode { node, whispers: BTreeMap::new() })),
-            (None, false) => {}
+            (None, true) => drop(commands.spawn(RemoteNode { node })),
+            (Some(_), true) | (None, false) => {}
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Reports to the room's game, which go through the log: who is connected, which builds they play with, and that time
 //! passes.
 
-use super::components::*;
+use super::{components::*, rules::RoomRules, seats::Seats};
 use crate::{
     raft::{LogIndex, Moment, Node, NodeId, Role},
     room::Reports,
@@ -13,7 +13,8 @@ use std::collections::BTreeSet;
 #[derive(Component, Default)]
 pub struct Reporter {
     reports: Reports,
-    /// Whether the app has carried out everything that was committed before it entered the room.
+    has_announced_build: bool,
+    /// Whether the state machine has carried out everything that was committed before this node entered the room.
     pub has_caught_up: bool,
     /// The members in the last report. `None` if this node hasn't reported in this term.
     reported: Option<BTreeSet<NodeId>>,
@@ -29,8 +30,14 @@ impl Reporter {
 
     /// Tells the room which build of the game this node plays with. If that isn't possible yet, tries again later.
     pub fn announce_build(&mut self, now: Moment, node: &mut Node) {
-        let build = self.reports.build.take();
-        self.reports.build = build.filter(|build| node.propose(now, build.clone()).is_err());
+        if let Some(build) = self.reports.build.as_ref().filter(|_| !self.has_announced_build) {
+            self.has_announced_build = node.propose(now, build.clone()).is_ok();
+        }
+    }
+
+    /// Reports everything again, as after entering the room.
+    pub fn start_over(&mut self) {
+        *self = Self::new(self.reports.clone());
     }
 
     pub fn deadline(&self) -> Moment {
@@ -38,10 +45,14 @@ impl Reporter {
     }
 }
 
-pub fn report(clock: Res<Clock>, mut nodes: Query<(&mut ConsensusNode, &Sessions, &mut Reporter)>) {
-    for (mut node, sessions, mut reporter) in &mut nodes {
+pub fn report(
+    clock: Res<Clock>,
+    mut nodes: Query<(&mut ConsensusNode, &Sessions, &Seats, &mut RoomRules, &mut Reporter)>,
+) {
+    for (mut node, sessions, seats, mut rules, mut reporter) in &mut nodes {
         if reporter.has_caught_up && node.0.committed_membership().1.may_edit(node.0.id()) {
             reporter.announce_build(clock.now, &mut node.0);
+            rules.propose(clock.now, &mut node.0);
         }
         let Some(encode) = reporter.reports.encode else { continue };
         if node.0.role() != Role::Leader {
@@ -52,7 +63,7 @@ pub fn report(clock: Res<Clock>, mut nodes: Query<(&mut ConsensusNode, &Sessions
             reporter.last = node.0.last();
             reporter.due = reporter.reports.interval.map(|interval| clock.now + interval);
         }
-        let present = present(&node.0, sessions.lock().linked());
+        let present = present(&node.0, sessions.lock().linked().filter(|peer| !seats.keeps_out(*peer)));
         let is_due = reporter.due.is_some_and(|due| due <= clock.now);
         if !is_due && reporter.reported.as_ref() == Some(&present) {
             continue;

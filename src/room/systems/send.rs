@@ -1,6 +1,6 @@
 //! Passes writes to the store and messages to the links.
 
-use super::components::*;
+use super::{components::*, seats::Seats};
 use crate::wire::Payload;
 use bevy_ecs::prelude::*;
 
@@ -15,12 +15,12 @@ pub fn submit_writes(mut nodes: Query<(&Store, &mut Effects, &Shutdown)>) {
     }
 }
 
-pub fn send_messages(mut nodes: Query<(&Sessions, &mut Effects, &Shutdown)>) {
-    for (sessions, mut effects, shutdown) in &mut nodes {
+pub fn send_messages(mut nodes: Query<(&Sessions, &mut Effects, &Seats, &Shutdown)>) {
+    for (sessions, mut effects, seats, shutdown) in &mut nodes {
         let mut sessions = sessions.lock();
         effects.unlinked.drain(..).for_each(|node| sessions.refuse_node(node));
         for (to, message) in effects.messages.drain(..) {
-            if shutdown.failure.is_none() {
+            if shutdown.failure.is_none() && !seats.keeps_out(to) {
                 // A message to a node without a link is lost, and the core retries.
                 let _ = sessions.send(to, Payload::Consensus(message));
             }

@@ -3,7 +3,7 @@
 use super::components::*;
 use crate::{
     raft::{Effect, Input},
-    room::Update,
+    room::LogUpdate,
 };
 use bevy_ecs::prelude::*;
 
@@ -30,11 +30,11 @@ pub fn collect_effects(mut nodes: Query<(&mut ConsensusNode, &mut Effects)>) {
                 Effect::Persist { id, write } => effects.writes.push((id, write)),
                 Effect::Send { to, message } => effects.messages.push((to, message)),
                 Effect::Unlink(node) => effects.unlinked.push(node),
-                Effect::Apply(batch) => effects.updates.extend(batch.applied().map(Update::Command)),
-                Effect::Settled { serial, decision } => effects.updates.push(Update::Settled { serial, decision }),
-                Effect::Read { id, outcome } => effects.updates.push(Update::Read { ticket: id.0, outcome }),
-                Effect::Restore(snapshot) => effects.updates.push(Update::Restore(snapshot)),
-                Effect::Snapshot { position } => effects.updates.push(Update::Snapshot(position)),
+                Effect::Apply(batch) => effects.updates.extend(batch.applied().map(LogUpdate::Command)),
+                Effect::Settled { serial, decision } => effects.updates.push(LogUpdate::Settled { serial, decision }),
+                Effect::Read { id, outcome } => effects.updates.push(LogUpdate::Read { ticket: id.0, outcome }),
+                Effect::Restore(snapshot) => effects.updates.push(LogUpdate::Restore(snapshot)),
+                Effect::Snapshot { position } => effects.updates.push(LogUpdate::Snapshot(position)),
             }
         }
     }

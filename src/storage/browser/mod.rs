@@ -137,6 +137,12 @@ impl Storage for BrowserStorage {
         self.queue().add(Job::Invitation(invitation.clone()));
     }
 
+    fn replace(&mut self, id: WriteId, durable: &Durable) -> Result<(), StorageError> {
+        let job = self.extent.replace(id, durable);
+        self.queue().add(job);
+        Ok(())
+    }
+
     fn poll(&mut self) -> Result<Option<WriteId>, StorageError> {
         self.progress().poll()
     }

@@ -15,6 +15,7 @@ mod copy_on_write;
 mod file;
 mod lock;
 mod private;
+mod profile;
 mod tables;
 mod upgrade;
 mod worker;
@@ -28,6 +29,7 @@ use crate::{
     wire::Invitation,
 };
 use lock::Lock;
+pub(crate) use profile::Profile;
 use std::{
     path::Path,
     sync::{
@@ -144,6 +146,12 @@ impl Storage for DiskStorage {
     fn set_invitation(&mut self, invitation: &Invitation) {
         self.extent.admit_invitation(invitation);
         self.queue(Job::Invitation(invitation.clone()));
+    }
+
+    fn replace(&mut self, id: WriteId, durable: &Durable) -> Result<(), StorageError> {
+        let job = self.extent.replace(id, durable);
+        self.queue(job);
+        Ok(())
     }
 
     fn poll(&mut self) -> Result<Option<WriteId>, StorageError> {

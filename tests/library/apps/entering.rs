@@ -1,25 +1,21 @@
 //! Entering a room: what works immediately, and what the errors and the log say.
 
+use crate::log::Log;
 use bevy::log::tracing_subscriber::{self, EnvFilter, layer::SubscriberExt};
 use bevy_app::App;
 use bevy_ecs::prelude::*;
 use bevy_quorum::{LOG_FILTER, prelude::*};
 use serde::{Deserialize, Serialize};
 use std::{
-    fmt::{Debug, Write},
     path::Path,
     sync::{
-        Arc, Mutex, Once,
+        Arc,
         mpsc::{Receiver, Sender, channel},
     },
     task::{Wake, Waker},
     time::{Duration, Instant},
 };
-use tracing::{
-    Event, Level, Metadata, Subscriber,
-    field::{Field, Visit},
-    span,
-};
+use tracing::Level;
 
 /// Nothing takes this long, except in a failing test.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -107,52 +103,6 @@ impl Player {
     fn leave(mut self) {
         self.app.world_mut().despawn(self.room);
     }
-}
-
-/// Collects what this crate logs in this process.
-struct Log;
-
-static LINES: Mutex<Vec<String>> = Mutex::new(Vec::new());
-
-impl Log {
-    fn start() {
-        static START: Once = Once::new();
-        START.call_once(|| tracing::subscriber::set_global_default(Log).unwrap());
-    }
-
-    fn lines_with(text: &str) -> Vec<String> {
-        LINES.lock().unwrap().iter().filter(|line| line.contains(text)).cloned().collect()
-    }
-}
-
-impl Subscriber for Log {
-    fn enabled(&self, metadata: &Metadata<'_>) -> bool {
-        metadata.target().starts_with("bevy_quorum")
-    }
-
-    fn new_span(&self, _: &span::Attributes<'_>) -> span::Id {
-        span::Id::from_u64(1)
-    }
-
-    fn record(&self, _: &span::Id, _: &span::Record<'_>) {}
-
-    fn record_follows_from(&self, _: &span::Id, _: &span::Id) {}
-
-    fn event(&self, event: &Event<'_>) {
-        struct Line(String);
-        impl Visit for Line {
-            fn record_debug(&mut self, _: &Field, value: &dyn Debug) {
-                write!(self.0, " {value:?}").unwrap();
-            }
-        }
-        let mut line = Line(event.metadata().level().to_string());
-        event.record(&mut line);
-        LINES.lock().unwrap().push(line.0);
-    }
-
-    fn enter(&self, _: &span::Id) {}
-
-    fn exit(&self, _: &span::Id) {}
 }
 
 fn resume_or_open(folder: &Path) -> Player {

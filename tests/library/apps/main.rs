@@ -2,6 +2,9 @@
 #![cfg(feature = "playtest")]
 #![allow(clippy::unwrap_used)]
 
+mod coins;
+#[allow(dead_code, reason = "some of its users need sockets")]
+mod log;
 mod number_board;
 
 mod archives;
@@ -11,21 +14,33 @@ mod blob_assets;
 mod blobs;
 mod builds;
 mod catching_up;
+mod connection;
 mod continuing;
 mod decoding_panics;
+mod duels;
 mod ends;
 #[cfg(all(feature = "webrtc", feature = "disk", not(target_arch = "wasm32")))]
 mod entering;
+#[cfg(all(feature = "webrtc", feature = "disk", feature = "signaling", not(target_arch = "wasm32")))]
+mod evenings;
+mod expiry;
 mod forgery;
 mod games;
+mod habits;
 mod hierarchy;
 mod inputs;
 mod large_state;
+mod leaving;
+mod lobby;
 mod members;
+mod mistakes;
 #[cfg(all(feature = "webrtc", feature = "disk", not(target_arch = "wasm32")))]
 mod on_disk;
 mod phase;
+mod present;
+mod private;
 mod reads;
+mod seeded;
 mod shared_entities;
 mod shared_snapshots;
 mod snapshots;

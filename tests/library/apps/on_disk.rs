@@ -177,7 +177,8 @@ fn the_store_is_flushed_before_the_app_exits() {
     let exit = |mut exit: MessageWriter<AppExit>| _ = exit.write(AppExit::Success);
     app.add_systems(Last, (close_window, exit).chain()).update();
     let opened = bevy_quorum::storage::DiskStorage::open(folder.path()).unwrap();
-    assert!(opened.durable.last_serial == Serial(1), "the proposal is stored: {:?}", opened.durable);
+    let is_stored = opened.durable.outbox.values().any(|command| command.ends_with(b"note\0\0\x05"));
+    assert!(is_stored, "the proposal is stored: {:?}", opened.durable);
 }
 
 #[test]

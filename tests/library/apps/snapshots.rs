@@ -282,7 +282,7 @@ fn a_diverged_app_learns_which_state_differs_and_is_repaired() {
     let guests = voters::<3>(&mut party);
     party.app(guests[0]).world().resource::<Faulty>().0.store(true, Ordering::Relaxed);
     write_lines(&mut party, guests[1], "line", 5);
-    party.run_for(Duration::from_secs(1));
+    party.run_for(Duration::from_millis(100));
     party.app(guests[0]).world().resource::<Faulty>().0.store(false, Ordering::Relaxed);
     assert_ne!(board(&mut party, guests[0]), board(&mut party, guests[1]));
     for line in 0..20 {
@@ -344,7 +344,7 @@ fn an_author_learns_the_outcome_of_commands_that_a_snapshot_includes() {
 }
 
 #[test]
-fn a_snapshot_replaces_the_backlog_of_an_app_that_stalled_for_long() {
+fn an_app_that_stalled_for_long_learns_every_outcome() {
     let mut party = Party::new(11, game).config(Config { log_bytes_max: 16 * 1024, ..frequent_snapshots() });
     let guests = voters::<3>(&mut party);
     let stalled = guests[2];
@@ -358,11 +358,9 @@ fn a_snapshot_replaces_the_backlog_of_an_app_that_stalled_for_long() {
     let expected = board(&mut party, guests[0]);
     assert_eq!((board(&mut party, stalled), expected.0.len()), (expected, 440));
     let events = events(&mut party, stalled);
-    assert_eq!(events.restored.len(), 1);
-    assert!(events.effects.len() < 200, "{} commands were applied one by one", events.effects.len());
+    assert_eq!((events.restored.len(), events.effects.len()), (0, 440), "its state has followed the log");
     let settled: Vec<_> = events.settled.iter().map(|(proposal, _)| *proposal).collect();
     assert_eq!(settled, proposals, "each once, in order");
-    let unknown = events.settled.iter().filter(|(_, outcome)| *outcome == Outcome::Unknown).count();
-    assert_eq!(unknown, 8, "the room remembers 32 outcomes");
+    assert!(events.settled.iter().all(|(_, outcome)| matches!(outcome, Outcome::Committed(_))));
     assert_eq!(events.reads, 1);
 }

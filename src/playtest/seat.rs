@@ -1,0 +1,121 @@
+//! One app's place at a party: its frames, its clock, its disk and its room's driver.
+
+use crate::{
+    link::in_process::Address,
+    mutex::lock,
+    raft::Moment,
+    replicate::{DrivenByHand, Room},
+    room::ManualDriver,
+    storage::MemoryDisk,
+};
+use bevy_app::App;
+use bevy_ecs::{prelude::*, schedule::SingleThreadedExecutor};
+use bevy_time::{TimePlugin, TimeUpdateStrategy};
+use std::{sync::MutexGuard, time::Duration};
+
+pub(super) struct Seat {
+    pub disk: MemoryDisk,
+    pub address: Address,
+    /// `None` once it is killed.
+    pub app: Option<App>,
+    pub room: Entity,
+    pub witness: bool,
+    pub frozen_until: Moment,
+    /// Outlives the room's entity until the node has left, as a real driver does.
+    driver: Option<DrivenByHand>,
+    /// The room that this one continues.
+    former: Option<Entity>,
+    next_frame: Moment,
+    /// When the app's clock was last set. `None` if the game sets it itself.
+    clock: Option<Moment>,
+}
+
+impl Seat {
+    /// Starts an app in a room, and runs its first frame.
+    pub fn new(mut app: App, room: Room, disk: MemoryDisk, address: Address, now: Moment) -> Self {
+        if !app.is_plugin_added::<TimePlugin>() {
+            app.add_plugins(TimePlugin);
+        }
+        let mut strategy = app.world_mut().resource_mut::<TimeUpdateStrategy>();
+        let clock = matches!(*strategy, TimeUpdateStrategy::Automatic).then(|| {
+            *strategy = TimeUpdateStrategy::ManualDuration(Duration::ZERO);
+            now
+        });
+        // On one thread, systems always run in the same order. Short frames are faster there, too.
+        for (_, schedule) in app.world_mut().resource_mut::<Schedules>().iter_mut() {
+            schedule.set_executor(SingleThreadedExecutor::new());
+        }
+        let (witness, room) = (room.is_witness(), app.world_mut().spawn(room).id());
+        let driver = app.world().get::<DrivenByHand>(room).cloned();
+        app.update();
+        Self {
+            disk,
+            address,
+            app: Some(app),
+            room,
+            witness,
+            frozen_until: now,
+            driver,
+            former: None,
+            next_frame: now,
+            clock,
+        }
+    }
+
+    pub fn is_in_room(&self) -> bool {
+        self.app.as_ref().is_some_and(|app| app.world().get::<Room>(self.room).is_some())
+    }
+
+    pub fn driver(&self) -> Option<MutexGuard<'_, ManualDriver>> {
+        self.driver.as_ref().map(|driver| lock(&driver.0))
+    }
+
+    /// Follows the app to a room that continues its current one.
+    pub fn move_to(&mut self, room: Entity) {
+        self.former = Some(std::mem::replace(&mut self.room, room));
+        self.driver = self.app.as_ref().and_then(|app| app.world().get::<DrivenByHand>(room)).cloned();
+    }
+
+    pub fn kill(&mut self) {
+        self.disk.crash();
+        (self.app, self.driver) = (None, None);
+    }
+
+    /// Returns when the next step is due.
+    pub fn deadline(&self) -> Moment {
+        let frame = self.app.as_ref().map(|_| self.next_frame.max(self.frozen_until));
+        self.driver().and_then(|driver| driver.deadline()).into_iter().chain(frame).min().unwrap_or(Moment::NEVER)
+    }
+
+    /// Runs consensus, and a frame if one is due.
+    pub fn step(&mut self, now: Moment, frame: Duration) {
+        // The room that another one continues hands things over until it is left.
+        if let Some(former) =
+            self.app.as_ref().zip(self.former).and_then(|(app, it)| app.world().get::<DrivenByHand>(it))
+        {
+            lock(&former.0).step(now);
+        }
+        self.step_consensus(now);
+        if self.next_frame <= now && self.frozen_until <= now {
+            self.update(now);
+            self.next_frame = now + frame;
+            self.step_consensus(now);
+        }
+    }
+
+    fn step_consensus(&mut self, now: Moment) {
+        if self.driver().is_some_and(|mut driver| driver.step(now).is_none()) && !self.is_in_room() {
+            self.driver = None;
+        }
+    }
+
+    fn update(&mut self, now: Moment) {
+        let Some(app) = &mut self.app else { return };
+        let Some(clock) = &mut self.clock else { return app.update() };
+        let pass = |app: &mut App, time| *app.world_mut().resource_mut() = TimeUpdateStrategy::ManualDuration(time);
+        pass(app, now - std::mem::replace(clock, now));
+        app.update();
+        // No time passes in frames that a test runs by itself.
+        pass(app, Duration::ZERO);
+    }
+}

@@ -1,0 +1,235 @@
+//! The app's copies of a room's shared entities and resources.
+
+use super::shared_state::is_primary;
+use crate::{
+    lifecycle::{OnDiscard, OnRemove},
+    state::{Arrival, Change, Portable, SharedChildOf, SharedId, StateRegistry, ValueType},
+    wire,
+};
+use bevy_ecs::{bundle::BundleScratch, entity::EntityHash, prelude::*};
+use std::{collections::HashMap, sync::Arc};
+
+/// The app's copies of a room's shared entities, on the room's entity.
+///
+/// ```
+/// use bevy_ecs::prelude::*;
+/// use bevy_quorum::prelude::*;
+/// # use serde::{Deserialize, Serialize};
+///
+/// #[derive(Component, Serialize, Deserialize)]
+/// struct Follows(SharedId);
+///
+/// fn draw_leashes(pets: Query<(Entity, &Follows)>, room: Single<&SharedEntities>) {
+///     for (pet, follows) in &pets {
+///         println!("{pet} follows {:?}", room.get(follows.0));
+///     }
+/// }
+/// ```
+#[derive(Component, Default)]
+pub struct SharedEntities(HashMap<SharedId, Entity, EntityHash>);
+
+impl SharedEntities {
+    /// Returns the app's copy of a shared entity, or `None` if it doesn't exist.
+    pub fn get(&self, id: SharedId) -> Option<Entity> {
+        self.0.get(&id).copied()
+    }
+
+    /// Returns the number of shared entities.
+    pub fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Returns whether the room has no shared entities.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+/// The room of a shared entity, on the app's copy of it.
+#[derive(Component, Clone, Copy, Debug, PartialEq, Eq)]
+#[component(immutable)]
+pub struct SharedIn(pub Entity);
+
+/// Makes changes in the app's world. They must be ordered by entity, with all despawns last.
+pub(super) fn show(world: &mut World, room: Entity, changes: &[Change]) {
+    if !changes.is_empty() {
+        reserve(world, room, changes);
+        show_reserved(world, room, changes);
+    }
+}
+
+/// Gives each new shared entity an empty copy, so that observers can look up those that come later.
+pub(super) fn reserve(world: &mut World, room: Entity, changes: &[Change]) {
+    for change in changes {
+        if let Change::Spawn(id) = change
+            && world.get::<SharedEntities>(room).is_some()
+        {
+            let copy = world.spawn_empty().id();
+            world.get_mut::<SharedEntities>(room).into_iter().for_each(|mut copies| _ = copies.0.insert(*id, copy));
+        }
+    }
+}
+
+/// Makes changes whose new entities have been [reserved](reserve).
+pub(super) fn show_reserved(world: &mut World, room: Entity, changes: &[Change]) {
+    let (values, despawns) = changes.split_at(changes.partition_point(|change| !matches!(change, Change::Despawn(_))));
+    let Some(copies) = world.get::<SharedEntities>(room) else { return };
+    let entities = values.chunk_by(|one, next| one.id() == next.id());
+    let entities: Vec<_> = entities.map(|changes| (copies.get(changes[0].id()), changes)).collect();
+    let mut writer = CopyWriter::new(world, room);
+    for (copy, changes) in entities {
+        match copy {
+            Some(copy) => writer.write_entity(world, copy, changes),
+            None if changes[0].id() == SharedId::ROOM && is_primary(world, room) => {
+                writer.write_resources(world, changes)
+            }
+            None => {}
+        }
+    }
+    world.flush();
+    writer.parents.sort_unstable();
+    writer.parents.dedup();
+    writer.parents.into_iter().for_each(|parent| sort_children(world, parent));
+    despawn(world, room, despawns);
+}
+
+/// Writes values to the copies of one room.
+struct CopyWriter {
+    room: Entity,
+    types: Arc<Vec<Arc<ValueType>>>,
+    child_of: Option<usize>,
+    scratch: BundleScratch,
+    /// The copies that have received children.
+    parents: Vec<Entity>,
+}
+
+impl CopyWriter {
+    fn new(world: &World, room: Entity) -> Self {
+        let registry = world.resource::<StateRegistry>();
+        let (types, child_of) = (registry.shared_types(), registry.by_name(SharedChildOf::NAME));
+        Self { room, types, child_of, scratch: BundleScratch::default(), parents: Vec::new() }
+    }
+
+    fn write_resources(&self, world: &mut World, changes: &[Change]) {
+        for change in changes {
+            match change {
+                // The room's own world has decoded the same value before.
+                Change::Set { kind, value, .. } => _ = self.types[*kind].access.set(world, self.room, value.as_ref()),
+                Change::Remove { kind, .. } => self.types[*kind].access.remove(world, self.room),
+                Change::Spawn(_) | Change::Despawn(_) => {}
+            }
+        }
+    }
+
+    /// Gives a copy all of its new values before any observer runs.
+    fn write_entity(&mut self, world: &mut World, copy: Entity, changes: &[Change]) {
+        let sorted = (changes.len() > 1).then(|| last_of_each_type(changes));
+        let changes = || sorted.iter().flatten().copied().chain(changes.iter().filter(|_| sorted.is_none()));
+        let parent = changes().find_map(|change| self.new_parent(world, change));
+        let mut arrival = Arrival::new(world, copy, &mut self.scratch);
+        for change in changes() {
+            match change {
+                Change::Spawn(id) => {
+                    arrival.add(*id);
+                    arrival.add(SharedIn(self.room));
+                }
+                Change::Set { kind, value, .. } => self.types[*kind].access.arrive(&mut arrival, value.as_ref()),
+                Change::Remove { .. } | Change::Despawn(_) => {}
+            }
+        }
+        if let Some(parent) = parent {
+            arrival.add(ChildOf(parent));
+            self.parents.push(parent);
+        }
+        arrival.finish();
+        for change in changes() {
+            if let Change::Remove { kind, .. } = change {
+                self.types[*kind].access.remove(world, copy);
+            }
+        }
+    }
+
+    /// Returns the copy of the parent that a change sets.
+    fn new_parent(&self, world: &World, change: &Change) -> Option<Entity> {
+        let Change::Set { kind, value, .. } = change else { return None };
+        let bytes = Some(&value.bytes).filter(|_| Some(*kind) == self.child_of)?;
+        let SharedChildOf(parent) = wire::decode(bytes, bytes.len()).ok()?;
+        world.get::<SharedEntities>(self.room)?.get(parent).filter(|parent| world.get_entity(*parent).is_ok())
+    }
+}
+
+/// Returns the changes of one entity that count, in the order in which the app registers their types.
+fn last_of_each_type(changes: &[Change]) -> Vec<&Change> {
+    let mut changes: Vec<_> = changes.iter().rev().collect();
+    changes.sort_by_key(|change| change.kind());
+    changes.dedup_by_key(|change| change.kind());
+    changes
+}
+
+/// Puts shared children into the order in which they were spawned, which is the same on every peer. The app's own
+/// children come first.
+fn sort_children(world: &mut World, parent: Entity) {
+    let Some(children) = world.get::<Children>(parent) else { return };
+    let ids: HashMap<_, _, EntityHash> =
+        children.iter().map(|child| (child, world.get::<SharedId>(child).copied())).collect();
+    if let Some(mut children) = world.get_mut::<Children>(parent) {
+        children.sort_by_key(|child| ids[child]);
+    }
+}
+
+fn despawn(world: &mut World, room: Entity, despawns: &[Change]) {
+    if despawns.is_empty() {
+        return;
+    }
+    let Some(mut copies) = world.get_mut::<SharedEntities>(room) else { return };
+    // Bevy despawns children with their parent, so all of them are forgotten first.
+    let copies: Vec<_> = despawns.iter().filter_map(|change| copies.0.remove(&change.id())).collect();
+    // The app may have despawned a copy itself.
+    copies.into_iter().for_each(|copy| _ = world.try_despawn(copy));
+    world.flush();
+}
+
+pub(super) fn detach_from_parent(detached: OnRemove<SharedChildOf>, mut commands: Commands) {
+    commands.entity(detached.entity).try_remove::<ChildOf>();
+}
+
+/// Despawns the app's copies of a room's entities when the room goes away.
+pub(super) fn despawn_all(removed: OnDiscard<SharedEntities>, rooms: Query<&SharedEntities>, mut commands: Commands) {
+    let copies = rooms.get(removed.entity).into_iter().flat_map(|copies| copies.0.values());
+    copies.for_each(|copy| commands.entity(*copy).try_despawn());
+}
+
+/// A copy that the app has despawned although its entity exists in the room.
+#[derive(Resource, Default)]
+pub(super) struct DespawnedCopy {
+    /// The room and the entity, until the next frame has looked at them.
+    unchecked: Option<(Entity, SharedId)>,
+    is_logged: bool,
+}
+
+pub(super) fn notice_despawn(
+    despawned: OnRemove<SharedIn>,
+    copies: Query<(&SharedId, &SharedIn)>,
+    rooms: Query<&SharedEntities>,
+    mut noticed: ResMut<DespawnedCopy>,
+) {
+    if let Ok((&id, &SharedIn(room))) = copies.get(despawned.entity)
+        && rooms.get(room).is_ok_and(|copies| copies.get(id) == Some(despawned.entity))
+    {
+        noticed.unchecked = Some((room, id));
+    }
+}
+
+impl DespawnedCopy {
+    /// Warns once. That waits for the next frame, because an app may despawn everything at once, including the room.
+    pub fn log(&mut self, rooms: &Query<&SharedEntities>) {
+        let still_exists = |(room, id): &(Entity, SharedId)| rooms.get(*room).is_ok_and(|it| it.get(*id).is_some());
+        if let Some((_, id)) = self.unchecked.take().filter(|unchecked| !self.is_logged && still_exists(unchecked)) {
+            self.is_logged = true;
+            tracing::warn!(
+                "this app has despawned its copy of the shared entity {id}, which still exists for everybody else; propose \
+                 a command whose handler despawns it"
+            );
+        }
+    }
+}

@@ -1,0 +1,42 @@
+//! Removes what a room has put into the app, once the app leaves it.
+
+use super::{
+    Archive, Leader, Learner, Peers, Room, RoomState, SharedEntities, Voter,
+    blobs::References,
+    progress::Progress,
+    shared_state::{self, SharedState},
+};
+use crate::{lifecycle::OnRemove, room::Connection};
+use bevy_ecs::prelude::*;
+
+/// Cleans up after a room that was despawned, or removed from its entity.
+pub(super) fn clean_up(removed: OnRemove<Room>, mut commands: Commands) {
+    let room = removed.entity;
+    commands.queue(move |world: &mut World| {
+        if world.get::<Room>(room).is_none() {
+            clear(world, room);
+            if let Ok(mut entity) = world.get_entity_mut(room) {
+                entity.remove::<(RoomState, Connection, Progress, References)>();
+            }
+        }
+    });
+}
+
+/// Removes the state and the peers of a former room from its entity, and its resources from the app.
+pub(super) fn clear(world: &mut World, room: Entity) {
+    if let Ok(mut entity) = world.get_entity_mut(room) {
+        entity.despawn_related::<Peers>();
+    }
+    if let Ok(mut entity) = world.get_entity_mut(room) {
+        entity.remove::<(SharedState, SharedEntities, Archive, Voter, Learner, Leader)>();
+    }
+    world.flush();
+    if let Some(mut references) = world.get_mut::<References>(room) {
+        *references = References::default();
+    }
+    #[cfg(feature = "assets")]
+    if let Some(rooms) = world.get_resource::<super::blob_assets::OpenRooms>() {
+        rooms.forget_closed();
+    }
+    shared_state::choose_primary(world);
+}

@@ -1,0 +1,346 @@
+//! A room's state machine: it carries out the log and takes snapshots, without the app's world.
+//!
+//! Usually, the app's frames step it, and show each result before the next step. If they stop, a runner steps it
+//! instead, and the results wait for the app.
+
+mod background_task;
+mod queue;
+mod report;
+mod runner;
+mod snapshots;
+
+#[cfg(feature = "playtest")]
+use super::RecentCommands;
+use super::{Archive, ArchivedCommand, Outcome, Parent, RoomHandle, rejected_commands::Rejections};
+use crate::{
+    compat::{self, HandlerKinds},
+    raft::{Applied, Decision, LogIndex, LogTime, NodeId, Serial},
+    room::{Horizon, LogUpdate, Rejoin, Request, StateError},
+    state::{Change, CommandInfo, Envelope, Reject, StateRegistry, StateWorld, Store, fingerprint},
+    wire::is_from_room,
+};
+use bevy_ecs::prelude::*;
+use queue::Queue;
+pub(crate) use report::{ArchiveChange, Executed, Report, Restoration};
+pub(super) use runner::MachineRunner;
+use snapshots::Snapshots;
+
+/// The state machine of one room.
+pub(crate) struct Machine {
+    state: StateWorld,
+    /// The resources that every room starts with, where they aren't the defaults.
+    start: Vec<Change>,
+    parent: Option<Parent>,
+    rejections: Rejections,
+    archive: Option<Archive>,
+    /// The last entry that has been carried out, and the time of the last command.
+    applied: LogIndex,
+    time: LogTime,
+    /// Commands up to here have been carried out before, until a snapshot replaced the state.
+    repeated: LogIndex,
+    /// `None` until the room has started, and in rehearsals.
+    handle: Option<RoomHandle>,
+    horizon: Horizon,
+    /// An update that was taken, but has to wait for one step.
+    next: Option<LogUpdate>,
+    snapshots: Snapshots,
+    queue: Queue,
+    entrance: Entrance,
+    handlers: HandlerKinds,
+    /// Whether the state stays as it is, because the room has ended or another one is about to continue it.
+    pub is_paused: bool,
+    has_failed: bool,
+    /// Whether a test wants the state to be restored from its bytes after every command.
+    #[cfg(feature = "playtest")]
+    pub restores_always: bool,
+    #[cfg(feature = "playtest")]
+    pub recent: RecentCommands,
+}
+
+/// How far this node has come in entering its room.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Entrance {
+    CatchingUp,
+    Joining,
+    Inside,
+}
+
+/// What a step has done.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Step {
+    /// Something that may have taken a while.
+    Worked,
+    /// Only bookkeeping.
+    Noted,
+    /// Nothing, until a task has finished. That wakes the app.
+    Waiting,
+    /// Nothing, until there are more updates.
+    Idle,
+}
+
+impl Machine {
+    /// Creates the state that every room starts with.
+    ///
+    /// # Errors
+    /// Returns an error if the app's handlers use types that aren't registered.
+    pub fn new(registry: StateRegistry, handlers: HandlerKinds, start: Vec<Change>) -> Result<Self, StateError> {
+        Ok(Self {
+            archive: Archive::for_game(&registry),
+            state: StateWorld::restored(registry.clone(), Store::default().complete(&start, &registry))?,
+            start,
+            parent: None,
+            rejections: Rejections::default(),
+            applied: LogIndex(0),
+            time: LogTime(0),
+            repeated: LogIndex(0),
+            handle: None,
+            horizon: Horizon::default(),
+            next: None,
+            snapshots: Snapshots::default(),
+            queue: Queue::default(),
+            entrance: Entrance::CatchingUp,
+            handlers,
+            is_paused: false,
+            has_failed: false,
+            #[cfg(feature = "playtest")]
+            restores_always: false,
+            #[cfg(feature = "playtest")]
+            recent: RecentCommands::default(),
+        })
+    }
+
+    /// Connects the machine to its room's driver.
+    pub fn connect(&mut self, handle: RoomHandle) {
+        self.handle = Some(handle);
+    }
+
+    /// Notes that the app will show `store` by itself, which is the state at `index` of the room that this one continues.
+    pub fn continue_from(&mut self, store: Store, index: LogIndex) {
+        self.queue.skip(|| store, index);
+    }
+
+    /// Returns whether the app can be given only the net result of many commands. A game without shared state has only
+    /// its commands, and handlers in the app's frame have to see each of them.
+    pub fn can_skip(&self) -> bool {
+        self.state.registry().has_types() && self.handlers == HandlerKinds::InRoom
+    }
+
+    pub fn state(&self) -> &StateWorld {
+        &self.state
+    }
+
+    /// Returns the state that the app shows once it has made the changes that it has taken.
+    pub fn shown(&self) -> &Store {
+        self.queue.shown().unwrap_or(self.state.store())
+    }
+
+    /// Returns the last entry that has been carried out, and the time of the last command.
+    pub fn position(&self) -> (LogIndex, LogTime) {
+        (self.applied, self.time)
+    }
+
+    /// Returns the next report for the app, after one step if there is none yet.
+    ///
+    /// # Errors
+    /// Returns what the step has done if there still is none.
+    pub fn next_report(&mut self, app: &World) -> Result<Report, Step> {
+        if let Some(report) = self.take_report() {
+            return Ok(report);
+        }
+        self.queue.stop_skipping_at(self.applied);
+        let step = self.step(Some(app));
+        self.take_report().ok_or(step)
+    }
+
+    fn take_report(&mut self) -> Option<Report> {
+        self.queue.pop(self.state.registry())
+    }
+
+    /// Lets the app have the state as it is, even if it is incomplete. Returns whether it didn't have it.
+    pub fn stop_skipping(&mut self) -> bool {
+        self.queue.finish_skipping(&self.state, self.archive.as_ref(), self.applied, self.parent)
+    }
+
+    /// Records that a handler in the app's frame has rejected the last command.
+    pub fn reject(&mut self, author: NodeId, serial: Serial, index: LogIndex, reason: Reject) {
+        self.rejections.record(author, serial, index, &Err(reason));
+    }
+
+    /// Processes one update. `app` is `None` outside of its frames.
+    fn step(&mut self, app: Option<&World>) -> Step {
+        if self.is_paused || self.has_failed {
+            return Step::Idle;
+        }
+        self.try_step(app).unwrap_or_else(|error| {
+            self.has_failed = true;
+            self.stop_skipping();
+            self.queue.push(Report::Failed(error));
+            Step::Worked
+        })
+    }
+
+    fn try_step(&mut self, app: Option<&World>) -> Result<Step, StateError> {
+        if let Some(step) = self.work_on_restoring(app)? {
+            return Ok(step);
+        }
+        let update = self.next.take().or_else(|| {
+            let update;
+            (update, self.horizon) = self.handle.as_ref()?.shared().next_from_log();
+            update
+        });
+        let index = update.as_ref().map_or(Some(self.applied.next()), LogUpdate::index);
+        if self.queue.skips_until().zip(index).is_some_and(|(end, index)| index > end.max(self.horizon.catch_up)) {
+            self.next = update;
+            self.stop_skipping();
+            return Ok(Step::Worked);
+        }
+        let Some(update) = update else { return Ok(if self.follow_entrance() { Step::Noted } else { Step::Idle }) };
+        if self.can_skip() && index.is_some_and(|index| index <= self.horizon.catch_up) {
+            self.queue.skip(|| self.state.store().clone(), LogIndex(0));
+        }
+        let step = if matches!(update, LogUpdate::Delivered(_)) { Step::Noted } else { Step::Worked };
+        self.process(update, app)?;
+        self.follow_entrance();
+        Ok(step)
+    }
+
+    fn process(&mut self, update: LogUpdate, app: Option<&World>) -> Result<(), StateError> {
+        if !matches!(update, LogUpdate::Command(_) | LogUpdate::Delivered(_)) {
+            self.adopt_resources(app);
+        }
+        match update {
+            LogUpdate::Command(applied) => self.apply_command(&applied, app)?,
+            LogUpdate::Settled { serial, decision } => self.settle_unapplied(serial, decision),
+            LogUpdate::Read { ticket, outcome } => self.queue.push(Report::Read { ticket, outcome }),
+            LogUpdate::Snapshot(position) => self.take_snapshot(position.index),
+            LogUpdate::Restore(snapshot) => self.begin_restoring(snapshot),
+            LogUpdate::Rejoin(rejoin) => self.start_over(rejoin)?,
+            LogUpdate::Delivered(index) => {
+                self.applied = index;
+                self.queue.push(Report::Applied(index));
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives the room's world what handlers in the app's frame have changed.
+    fn adopt_resources(&mut self, app: Option<&World>) {
+        if let Some(app) = app.filter(|_| self.handlers != HandlerKinds::InRoom) {
+            self.state.adopt(compat::current_resources(app));
+        }
+    }
+
+    fn apply_command(&mut self, applied: &Applied, app: Option<&World>) -> Result<(), StateError> {
+        let &Applied { index, term, time, ref command, rejection } = applied;
+        let (author, serial) = (command.author, command.serial);
+        let info = CommandInfo { term, index, author, serial, time, handler: 0 };
+        let mut executed = match rejection {
+            Some(rejection) => Executed::new(Vec::new(), Err(Reject::because(rejection.to_string()))),
+            None => self.execute(&command.body, info, app)?,
+        };
+        (executed.replayed, executed.command) = (self.is_replayed(index), Some(info));
+        executed.is_own = self.horizon.node == Some(author) && !is_from_room(&command.body);
+        if let Some(archive) = self.archive.as_mut().filter(|_| rejection.is_none()) {
+            let archived = ArchivedCommand { index, time, term, command: command.clone() };
+            archive.add(archived.clone());
+            executed.archive = ArchiveChange::Add(archived);
+        }
+        self.rejections.record(author, serial, index, &executed.result);
+        // The recorded reason is part of snapshots, so it can't depend on this build. Its own app learns more.
+        if executed.is_own
+            && rejection.is_none()
+            && let Some(Envelope { name, .. }) = self.state.unhandled(&command.body)
+        {
+            if !executed.replayed {
+                tracing::error!("this app has no handler for the command `{name}`; register one with `add_command`");
+            }
+            executed.result = Err(Reject::because("no handler is registered for this command"));
+        }
+        (self.applied, self.time) = (index, time);
+        self.report_executed(executed);
+        Ok(())
+    }
+
+    /// Carries out a command, and returns what the app has to show. Nothing else is recorded.
+    ///
+    /// # Errors
+    /// Returns an error if this build can't carry out a command that all others can.
+    pub fn execute(&mut self, body: &[u8], info: CommandInfo, app: Option<&World>) -> Result<Executed, StateError> {
+        if self.handlers == HandlerKinds::Mixed {
+            self.adopt_resources(app);
+        }
+        let effects = self.state.carry_out(body, info)?;
+        #[cfg(feature = "playtest")]
+        {
+            self.recent.record(body, info, &effects.result);
+            if self.restores_always {
+                self.state = self.state.twin();
+            }
+        }
+        Ok(Executed::new(effects.accepted, effects.result))
+    }
+
+    fn report_executed(&mut self, executed: Executed) {
+        if let Some(handle) = &self.handle {
+            let changes = executed.accepted.iter().map(|accepted| &accepted.changes);
+            let hash = changes.fold(0, |hash, changes| fingerprint(hash, changes, self.state.registry()));
+            handle.shared().fingerprints().record(self.applied, hash);
+        }
+        self.queue.push(Report::Executed(executed));
+    }
+
+    fn is_replayed(&self, index: LogIndex) -> bool {
+        index <= self.horizon.history.max(self.repeated)
+    }
+
+    /// Settles one of this node's commands that was never applied here because a snapshot already included it.
+    fn settle_unapplied(&mut self, serial: Serial, decision: Option<Decision>) {
+        let outcome = match (self.horizon.node, decision) {
+            (Some(node), Some(Decision { index, rejection: None })) => self.rejections.outcome(node, serial, index),
+            (_, Some(Decision { index, rejection: Some(rejection) })) => {
+                Outcome::of(index, Err(Reject::because(rejection.to_string())))
+            }
+            _ => Outcome::Unknown,
+        };
+        self.queue.push(Report::Settled { serial, outcome });
+    }
+
+    /// Forgets the state, because the log starts over on another branch. Ids mean other entities there, so the app gets
+    /// new copies of all of them.
+    fn start_over(&mut self, rejoin: Rejoin) -> Result<(), StateError> {
+        let fresh = Self::new(self.state.registry().clone(), self.handlers, self.start.clone())?;
+        self.queue.skip(|| self.state.store().clone(), LogIndex(0));
+        self.queue.forget_branch();
+        self.queue.push(Report::Rejoined(rejoin));
+        (self.state, self.rejections, self.archive) = (fresh.state, fresh.rejections, fresh.archive);
+        (self.snapshots, self.entrance) = (fresh.snapshots, fresh.entrance);
+        (self.applied, self.repeated, self.time) = (fresh.applied, fresh.repeated, fresh.time);
+        if !self.can_skip() {
+            self.stop_skipping();
+        }
+        Ok(())
+    }
+
+    /// Reports when the history has been carried out, and when this node has joined after that. Returns whether either has
+    /// just happened.
+    fn follow_entrance(&mut self) -> bool {
+        let (Horizon { node, history, is_known, .. }, store) = (self.horizon, self.state.store());
+        let has_joined = |node| store.builds.get(&node).is_some_and(|build| build.since > history);
+        let report;
+        (self.entrance, report) = match self.entrance {
+            Entrance::CatchingUp if is_known && self.applied >= history => {
+                self.request(Request::CaughtUp);
+                (Entrance::Joining, Report::CaughtUp)
+            }
+            Entrance::Joining if node.is_some_and(has_joined) => (Entrance::Inside, Report::Joined),
+            _ => return false,
+        };
+        self.queue.push(report);
+        true
+    }
+
+    /// A closed room needs no requests.
+    fn request(&self, request: Request) {
+        self.handle.iter().zip([request]).for_each(|(handle, request)| _ = handle.request(request));
+    }
+}

@@ -1,0 +1,200 @@
+//! Saves a room's state in snapshots and restores it from them. Encoding and decoding run in the background.
+
+use super::{
+    ArchiveChange, Executed, Machine, Report, Restoration, Step,
+    background_task::{Task, Workplace},
+};
+use crate::{
+    blobs::Content,
+    compat,
+    raft::{LogIndex, Snapshot},
+    replicate::{
+        Archive, Parent,
+        game_state::GameState,
+        rejected_commands::Rejections,
+        upgrade::{Backlog, Upgrade},
+    },
+    room::{BlobRequest, Fingerprints, Request, StateError, Update},
+    state::{Archived, Blob, Change, StateRegistry, StateWorld, Store, UPGRADE},
+    wire::FormerRoom,
+};
+use bevy_ecs::prelude::*;
+use bytes::Bytes;
+use std::{collections::VecDeque, sync::Arc};
+
+/// The number of snapshots for which this node remembers its own state.
+const MARKS_MAX: usize = 4;
+/// The number of differences that are reported when this node's state has diverged.
+const DIFFERENCES_MAX: usize = 8;
+
+/// The work on a room's snapshots.
+#[derive(Default)]
+pub(super) struct Snapshots {
+    decoding: Option<(Arc<Snapshot>, Task<Result<Decoded, StateError>>)>,
+    /// A snapshot that has replaced the state, and the old commands in it that have yet to run.
+    restoring: Option<(Restoration, Backlog)>,
+    /// This node's own state at the latest snapshots.
+    marks: VecDeque<(LogIndex, Store)>,
+}
+
+/// The contents of a snapshot.
+struct Decoded {
+    parent: Option<Parent>,
+    rejections: Rejections,
+    state: StateWorld,
+    /// What is left of an upgrade, if the snapshot contains a room of the first release.
+    backlog: Option<Backlog>,
+}
+
+impl Decoded {
+    /// Decodes a snapshot. Resources that it lacks get their values from `start`.
+    fn new(snapshot: &Snapshot, registry: StateRegistry, start: &[Change]) -> Result<Self, StateError> {
+        let index = snapshot.position.index;
+        let (GameState { parent, rejections, shared }, upgrade) = match FormerRoom::open(&snapshot.state) {
+            None => (GameState::open(&snapshot.state)?, None),
+            Some(former) => {
+                let (state, upgrade) = Upgrade::of(former.map_err(|_| StateError::Malformed)?, index, &registry)?;
+                (state, Some(upgrade))
+            }
+        };
+        let (converts, shared) = (registry.handles(UPGRADE), shared.complete(start, &registry));
+        let mut state = StateWorld::restored(registry, shared)?;
+        let backlog = match upgrade {
+            Some(upgrade) if converts => {
+                let converted = state.upgrade(&upgrade, index, snapshot.time);
+                converted.map_err(|reason| StateError::NotUpgraded { reason: reason.to_string().into() })?;
+                Some(Backlog::default())
+            }
+            upgrade => upgrade.map(Backlog::from),
+        };
+        Ok(Self { parent, rejections, state, backlog })
+    }
+}
+
+impl Machine {
+    /// Archives the commands up to a mark, and starts saving the state there. A peer that starts with that snapshot begins
+    /// with an empty archive, so all peers have the same one at the next mark.
+    pub(super) fn take_snapshot(&mut self, index: LogIndex) {
+        self.applied = index;
+        if let Some((commands, content)) = self.archive.as_mut().and_then(|it| std::mem::take(it).finished(index)) {
+            self.request(Request::Blob(BlobRequest::Add(content)));
+            let executed = self.report_archived(commands, index);
+            self.report_executed(Executed { replayed: self.is_replayed(index), ..executed });
+        }
+        let Some((handle, workplace)) = self.handle.clone().zip(self.workplace()) else { return };
+        let (registry, shared) = (self.state.registry().clone(), self.state.store().clone());
+        if self.snapshots.marks.len() == MARKS_MAX {
+            self.snapshots.marks.pop_front();
+        }
+        self.snapshots.marks.push_back((index, shared.clone()));
+        let state = GameState { parent: self.parent, rejections: self.rejections.clone(), shared };
+        Task::begin(workplace, move || {
+            // A mistake in the game's types shows during development. Checking takes as long as decoding everything.
+            let checked = if cfg!(debug_assertions) { state.shared.check_encodings(&registry) } else { Ok(()) };
+            let sent =
+                checked.and_then(|()| state.seal()).map(|state| handle.request(Request::Snapshotted { index, state }));
+            // The room continues as long as other nodes take their snapshots or its log has space.
+            let error = sent
+                .inspect_err(|error| tracing::error!("can't take a snapshot of the room at index {index}: {error}"));
+            handle.shared().notify(Update::Snapshotted(error.err()));
+        });
+    }
+
+    /// Tells the game where its old commands are.
+    pub fn report_archived(&mut self, commands: Blob, index: LogIndex) -> Executed {
+        let accepted = self.state.report_archived(&Archived { commands }, index);
+        Executed { archive: ArchiveChange::Clear, ..Executed::new(accepted.into_iter().collect(), Ok(())) }
+    }
+
+    /// Starts replacing the state with a snapshot's.
+    pub(super) fn begin_restoring(&mut self, snapshot: Arc<Snapshot>) {
+        let Some(workplace) = self.workplace() else { return };
+        let (encoded, registry, start) = (snapshot.clone(), self.state.registry().clone(), self.start.clone());
+        let decoding = Task::begin(workplace, move || Decoded::new(&encoded, registry, &start));
+        self.snapshots.decoding = Some((snapshot, decoding));
+    }
+
+    /// Returns whether a snapshot is about to replace the state.
+    pub fn is_restoring(&self) -> bool {
+        self.snapshots.decoding.is_some() || self.snapshots.restoring.is_some()
+    }
+
+    /// Takes the next step in restoring a snapshot. Returns `None` if there is none.
+    ///
+    /// # Errors
+    /// Returns an error if the snapshot can't be restored.
+    pub(super) fn work_on_restoring(&mut self, app: Option<&World>) -> Result<Option<Step>, StateError> {
+        if let Some((snapshot, decoding)) = self.snapshots.decoding.take() {
+            let Some(decoded) = decoding.result() else {
+                self.snapshots.decoding = Some((snapshot, decoding));
+                return Ok(Some(Step::Waiting));
+            };
+            self.adopt_resources(app);
+            self.restore(&snapshot, decoded?);
+            return Ok(Some(Step::Worked));
+        }
+        let Some((restoration, mut backlog)) = self.snapshots.restoring.take() else { return Ok(None) };
+        match backlog.next(self.state.registry()) {
+            Some((body, info)) => {
+                let executed = self.execute(&body, info, app)?;
+                self.queue.push(Report::Executed(Executed { replayed: true, ..executed }));
+                self.snapshots.restoring = Some((restoration, backlog));
+            }
+            None => self.queue.push(Report::Restored(restoration)),
+        }
+        Ok(Some(Step::Worked))
+    }
+
+    fn restore(&mut self, snapshot: &Snapshot, decoded: Decoded) {
+        let (index, Decoded { parent, rejections, state, backlog }) = (snapshot.position.index, decoded);
+        let differed = self.differences(index, state.store());
+        // The commands that were carried out after the snapshot are delivered again.
+        self.queue.skip(|| self.state.store().clone(), self.applied);
+        self.repeated = self.repeated.max(self.applied);
+        (self.state, self.parent, self.rejections) = (state, parent, rejections);
+        (self.applied, self.time) = (index, snapshot.time);
+        self.archive.iter_mut().for_each(|archive| *archive = Archive::default());
+        self.handle.iter().for_each(|handle| *handle.shared().fingerprints() = Fingerprints::after(index));
+        let restoration = Restoration { index, parent, differed, upgraded: backlog.is_some().then_some(index) };
+        self.snapshots.restoring = Some((restoration, backlog.unwrap_or_default()));
+        if !self.can_skip() {
+            self.stop_skipping();
+        }
+    }
+
+    /// Returns how this node's own state at a mark differed from the agreed one, and logs that.
+    fn differences(&self, index: LogIndex, agreed: &Store) -> Vec<String> {
+        let Some((_, own)) = self.snapshots.marks.iter().find(|(mark, _)| *mark == index) else { return Vec::new() };
+        let differed = compat::differing_resources(self.handlers, self.state.registry(), own, agreed);
+        let differed = differed.unwrap_or_else(|| own.differences(agreed, DIFFERENCES_MAX));
+        if !differed.is_empty() {
+            tracing::error!(
+                "up to index {index}, the same commands produced another state here than on other peers: {}; check that \
+                 the handlers are deterministic",
+                differed.join("; ")
+            );
+        }
+        differed
+    }
+
+    /// Encodes `store` for a room that continues this one. Also returns the archive of the latest commands.
+    ///
+    /// # Errors
+    /// Returns an error if the state is too large.
+    pub fn encode_for_successor(&self, store: Store, parent: Parent) -> Result<(Bytes, Option<Content>), StateError> {
+        let (mut shared, mut archive) = (store, None);
+        if let Some((commands, content)) = self.archive.clone().and_then(|archive| archive.finished(parent.index)) {
+            // This room's own state stays as it is, because it goes on if its successor can't be opened.
+            let mut state = StateWorld::restored(self.state.registry().clone(), shared)?;
+            state.report_archived(&Archived { commands }, parent.index);
+            (shared, archive) = (state.store().clone(), Some(content));
+        }
+        Ok((GameState { parent: Some(parent), rejections: Rejections::default(), shared }.seal()?, archive))
+    }
+
+    /// Where the room's tasks run.
+    fn workplace(&self) -> Option<Workplace> {
+        let shared = self.handle.as_ref()?.shared();
+        Some(if shared.is_driven_by_hand() { Workplace::Here } else { Workplace::Thread(shared.clone()) })
+    }
+}

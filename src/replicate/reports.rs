@@ -1,0 +1,178 @@
+//! Shows the reports of a room's state machine in the app: first the changes, then their events.
+
+use super::{
+    Archive, CaughtUp, Outcome, Read, Rejoined, Room, Settled, StateRestored, Upgraded,
+    command_handlers::{CommandContext, CommandEvents},
+    copies,
+    machine::{ArchiveChange, Executed, Report, Restoration, Step},
+    outcomes::{finish_read, restore_outbox, with_pending},
+    progress::{Progress, with},
+    shared_state::SharedState,
+};
+use crate::{
+    raft::Blocked,
+    room::{ReadError, Rejoin, Request},
+    state::{Accepted, Change, CommandInfo, Reject},
+    wire::RESERVED,
+};
+use bevy_ecs::prelude::*;
+use std::sync::Arc;
+
+/// The number of changes after which the time is checked while the app's copies are updated.
+const SHOWN_AT_ONCE: usize = 200;
+/// The same for reserving their entities, which is much faster.
+const RESERVED_AT_ONCE: usize = 4_000;
+
+/// A difference that the app shows over several frames. No other report is shown in the meantime.
+#[derive(Clone)]
+pub(super) struct Showing {
+    changes: Arc<Vec<Change>>,
+    reserved: usize,
+    shown: usize,
+}
+
+/// Shows a report. Returns whether that may have taken a while.
+pub(super) fn show(world: &mut World, room: Entity, report: Report) -> Step {
+    match report {
+        Report::Executed(executed) => _ = show_executed(world, room, executed),
+        Report::Restored(restoration) => show_restored(world, room, restoration),
+        Report::Rejoined(rejoin) => show_rejoined(world, room, rejoin),
+        Report::Settled { serial, outcome } => {
+            if let Some(proposal) = with_pending(world, room, |pending| pending.take(serial)).flatten() {
+                world.trigger(Settled { room, proposal, outcome });
+                world.flush();
+            }
+        }
+        Report::Read { ticket, outcome } => finish_read(world, room, Read(ticket), outcome.map_err(ReadError::Blocked)),
+        report => {
+            note(world, room, report);
+            return Step::Noted;
+        }
+    }
+    Step::Worked
+}
+
+/// Takes a report that only concerns the plugin's bookkeeping.
+fn note(world: &mut World, room: Entity, report: Report) {
+    match report {
+        Report::Difference { changes, .. } => {
+            let showing = (!changes.is_empty()).then(|| Showing { changes: changes.into(), reserved: 0, shown: 0 });
+            with(world, room, |progress: &mut Progress| progress.showing = showing);
+        }
+        Report::Archive(archive) => with(world, room, |shown: &mut Archive| *shown = archive),
+        Report::Applied(index) => with(world, room, |room: &mut Room| room.applied(index)),
+        Report::CaughtUp => {
+            world.get::<Room>(room).into_iter().for_each(|room| _ = room.request(Request::KnowsReferences));
+            with(world, room, |progress: &mut Progress| progress.has_history = true);
+        }
+        Report::Joined => with(world, room, |progress: &mut Progress| progress.has_joined = true),
+        _ => {}
+    }
+    enter_if_ready(world, room);
+}
+
+/// Triggers `CaughtUp` once the app has everything that it needs to play.
+pub(super) fn enter_if_ready(world: &mut World, room: Entity) {
+    let Some((component, progress)) = world.get::<Room>(room).zip(world.get::<Progress>(room)) else { return };
+    if progress.may_enter(component) {
+        let index = component.status().applied;
+        with(world, room, Room::set_caught_up);
+        world.trigger(CaughtUp { room, index });
+        world.flush();
+    }
+}
+
+/// Shows the next part of a difference, always all components of an entity together. Returns `false` if there is none.
+pub(super) fn show_more(world: &mut World, room: Entity) -> bool {
+    let Some(showing) = world.get::<Progress>(room).and_then(|progress| progress.showing.as_ref()) else {
+        return false;
+    };
+    let Showing { changes, mut reserved, mut shown } = showing.clone();
+    let unreserved = &changes[reserved..changes.len().min(reserved + RESERVED_AT_ONCE)];
+    copies::reserve(world, room, unreserved);
+    reserved += unreserved.len();
+    if reserved == changes.len() {
+        let mut end = changes.len().min(shown + SHOWN_AT_ONCE);
+        end += changes[end..].iter().take_while(|change| change.id() == changes[end - 1].id()).count();
+        copies::show_reserved(world, room, &changes[shown..end]);
+        shown = end;
+    }
+    // An observer may have despawned or replaced the room.
+    with(world, room, |progress: &mut Progress| {
+        let is_unfinished = progress.showing.is_some() && shown < changes.len();
+        progress.showing = is_unfinished.then_some(Showing { changes, reserved, shown });
+    });
+    true
+}
+
+/// Shows what an entry has done, and settles it if it is this app's. Returns why it is rejected.
+pub(crate) fn show_executed(world: &mut World, room: Entity, executed: Executed) -> Result<(), Reject> {
+    let Executed { accepted, mut result, command, is_own, replayed, archive } = executed;
+    // An observer may despawn the room, which would settle the proposal as undecided.
+    let own = command.filter(|_| is_own).and_then(|it| with_pending(world, room, |pending| pending.take(it.serial))?);
+    if matches!(archive, ArchiveChange::Clear) {
+        with(world, room, |archive: &mut Archive| *archive = Archive::default());
+    }
+    for accepted in accepted {
+        let is_input = accepted.name.starts_with(RESERVED);
+        let shown = show_accepted(world, accepted, CommandContext { room, replayed, own: own.filter(|_| !is_input) });
+        // Nobody waits for the answer to an input.
+        if let Some(reason) = shown.err().filter(|_| !is_input) {
+            if let Some((state, info)) = world.get::<SharedState>(room).zip(command) {
+                state.lock().reject(info.author, info.serial, info.index, reason.clone());
+            }
+            result = Err(reason);
+        }
+    }
+    if let ArchiveChange::Add(command) = archive {
+        with(world, room, |archive: &mut Archive| archive.add(command));
+    }
+    let Some(CommandInfo { index, .. }) = command else { return result };
+    with(world, room, |room: &mut Room| room.applied(index));
+    if let Some(proposal) = own {
+        world.trigger(Settled { room, proposal, outcome: Outcome::of(index, result.clone()) });
+        world.flush();
+    }
+    result
+}
+
+fn show_accepted(world: &mut World, accepted: Accepted, context: CommandContext) -> Result<(), Reject> {
+    let Accepted { name, info, value, changes, triggers } = accepted;
+    copies::show(world, context.room, &changes);
+    for trigger in triggers.into_iter().filter(|_| !context.replayed) {
+        trigger(world);
+        world.flush();
+    }
+    value.map_or(Ok(()), |value| CommandEvents::trigger(world, name, value, info, context))
+}
+
+fn show_restored(world: &mut World, room: Entity, restoration: Restoration) {
+    let Restoration { index, parent, differed, upgraded } = restoration;
+    with(world, room, |room: &mut Room| room.restored(index, parent));
+    world.trigger(StateRestored { room, index, differed });
+    world.flush();
+    // This peer's own store ends with the upgraded snapshot only when it is opened for the first time.
+    if world.get::<Room>(room).is_some_and(|room| Some(room.stored()) == upgraded) {
+        world.trigger(Upgraded { room });
+        world.flush();
+    }
+}
+
+fn show_rejoined(world: &mut World, room: Entity, rejoin: Rejoin) {
+    let Rejoin { repeated, expired, has_gap } = rejoin;
+    let rejoined = Rejoined { room, repeated: repeated.len(), expired, has_gap };
+    if rejoined.repeated + expired > 0 || has_gap {
+        tracing::warn!(
+            "the other player went on without this one; {} of its commands are decided again, and {expired} have expired{}",
+            rejoined.repeated,
+            if has_gap { "; earlier ones were no longer in the log, and may be lost" } else { "" },
+        );
+    }
+    for read in with_pending(world, room, |pending| pending.reads()).unwrap_or_default() {
+        finish_read(world, room, read, Err(Blocked::NoLeader.into()));
+    }
+    with(world, room, |room: &mut Room| room.forget_store());
+    world.trigger(rejoined);
+    world.flush();
+    restore_outbox(world, room, repeated);
+}

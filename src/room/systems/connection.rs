@@ -1,0 +1,85 @@
+//! Decides how the player stands with its room, and gives up joining if the game has set a timeout.
+
+use super::components::*;
+use crate::{
+    raft::{Moment, Node, NodeId},
+    room::{Connection, RoomError},
+};
+use bevy_ecs::prelude::*;
+use std::time::Duration;
+
+/// How long the room may lack a leader without the player being told. Most elections are over by then.
+const ELECTION_PATIENCE: Duration = Duration::from_secs(1);
+/// How long the player is told to be patient before it learns whom it waits for.
+const MEMBER_PATIENCE: Duration = Duration::from_secs(5);
+/// How long a newcomer looks for the room before it concludes that nobody is there.
+const NEWCOMER_PATIENCE: Duration = Duration::from_secs(10);
+/// The same for a member that has lost several others at once.
+const OUTAGE_PATIENCE: Duration = Duration::from_secs(60);
+/// How often the connection is looked at while it is lost.
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
+
+/// The node's connection to its room.
+#[derive(Component)]
+pub struct Contact {
+    pub connection: Connection,
+    /// Since when the node hasn't been a member with a leader.
+    lost_since: Option<Moment>,
+    has_connected: bool,
+    join_timeout: Option<Duration>,
+    due: Moment,
+}
+
+impl Contact {
+    pub fn new(now: Moment, join_timeout: Option<Duration>) -> Self {
+        Self { connection: Connection::Connecting, lost_since: Some(now), has_connected: false, join_timeout, due: now }
+    }
+
+    pub fn deadline(&self) -> Moment {
+        self.due
+    }
+
+    /// Returns how a node stands that has had no leader for `lost`. `heard` are the other editors that it hears.
+    fn without_leader(&self, node: &Node, lost: Duration, heard: &[NodeId]) -> Connection {
+        let trying = if self.has_connected { Connection::Reconnecting } else { Connection::Connecting };
+        let others = node.membership().voters().filter(|voter| *voter != node.id());
+        let missing: Vec<_> = others.filter(|voter| !heard.contains(voter)).collect();
+        let is_newcomer = !is_member(node);
+        let has_outage = self.has_connected && heard.is_empty() && missing.len() > 1;
+        match () {
+            () if self.has_connected && lost < ELECTION_PATIENCE => Connection::Connected,
+            () if lost < if is_newcomer { NEWCOMER_PATIENCE } else { MEMBER_PATIENCE } => trying,
+            () if has_outage && lost < OUTAGE_PATIENCE => trying,
+            () if has_outage || (is_newcomer && heard.is_empty()) => Connection::NobodyThere,
+            () if node.leader().is_some() || (missing.is_empty() && !is_newcomer) => trying,
+            () => Connection::WaitingFor(missing),
+        }
+    }
+}
+
+fn is_member(node: &Node) -> bool {
+    node.membership().members.contains_key(&node.id())
+}
+
+pub fn follow(clock: Res<Clock>, mut nodes: Query<(&ConsensusNode, &Sessions, &mut Contact, &mut Shutdown)>) {
+    for (ConsensusNode(node), sessions, mut contact, mut shutdown) in &mut nodes {
+        if node.leader().is_some() && is_member(node) {
+            (contact.connection, contact.due) = (Connection::Connected, Moment::NEVER);
+            (contact.lost_since, contact.has_connected) = (None, true);
+            continue;
+        }
+        let lost = clock.now - *contact.lost_since.get_or_insert(clock.now);
+        let sessions = sessions.lock();
+        // A newcomer doesn't know who may edit.
+        let may_help = |peer: &NodeId| node.membership().may_edit(*peer) || !is_member(node);
+        let heard = sessions.linked().filter(|peer| may_help(peer) && is_present(&sessions, *peer, clock.now));
+        contact.connection = contact.without_leader(node, lost, &heard.collect::<Vec<_>>());
+        // Later changes come with a frame or a ping.
+        let timeout = contact.join_timeout.filter(|_| !contact.has_connected);
+        let is_settled = lost > OUTAGE_PATIENCE.max(timeout.unwrap_or_default());
+        contact.due = if is_settled { Moment::NEVER } else { clock.now + CHECK_INTERVAL };
+        if let Some(after) = timeout.filter(|timeout| lost >= *timeout) {
+            shutdown.failure.get_or_insert(RoomError::TimedOut { after });
+        }
+    }
+}

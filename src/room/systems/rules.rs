@@ -1,0 +1,62 @@
+//! Follows the rules that the room's owner has set. Consensus enforces them, so it reads them from the log itself.
+
+use super::components::*;
+use crate::{
+    raft::{LogIndex, MemberChange, Membership, Moment, Node, NodeId, Permission},
+    wire::Rules,
+};
+use bevy_ecs::prelude::*;
+
+/// The room's rules.
+#[derive(Component)]
+pub struct RoomRules {
+    pub current: Rules,
+    /// The rules that the app has asked for, until they are proposed.
+    wanted: Option<Rules>,
+    /// Reads the rules in a snapshot's state.
+    in_state: fn(&[u8]) -> Option<Rules>,
+    /// Everything up to here has been read.
+    read: LogIndex,
+}
+
+impl RoomRules {
+    pub fn new(wanted: Rules, in_state: fn(&[u8]) -> Option<Rules>) -> Self {
+        let wanted = Some(wanted).filter(|wanted| *wanted != Rules::default());
+        Self { current: Rules::default(), wanted, in_state, read: LogIndex(0) }
+    }
+
+    /// Sets the app's rules if this node owns the room. They hold at once, so that nobody gets in before them.
+    pub fn propose(&mut self, now: Moment, node: &mut Node) {
+        let Some(wanted) = self.wanted else { return };
+        if wanted == self.current || !is_owner(node.committed_membership().1, node.id()) {
+            self.wanted = None;
+        } else if node.propose(now, wanted.seal()).is_ok() {
+            (self.current, self.wanted) = (wanted, None);
+        }
+    }
+
+    /// Reads the log from its start again.
+    pub fn start_over(&mut self) {
+        self.read = LogIndex(0);
+    }
+
+    /// Returns whether the rules let `author` make a change that its permission allows.
+    pub fn allow(&self, membership: &Membership, author: NodeId, change: MemberChange) -> bool {
+        !self.current.only_owners_remove || !change.concerns_others(author) || is_owner(membership, author)
+    }
+}
+
+fn is_owner(membership: &Membership, node: NodeId) -> bool {
+    membership.members.get(&node).is_some_and(|member| member.permission == Permission::Owner)
+}
+
+pub fn follow(mut nodes: Query<(&ConsensusNode, &mut RoomRules)>) {
+    for (ConsensusNode(node), mut rules) in nodes.iter_mut().filter(|(node, rules)| node.0.commit() > rules.read) {
+        if let Some(snapshot) = node.snapshot().filter(|snapshot| snapshot.position.index > rules.read) {
+            (rules.current, rules.read) =
+                ((rules.in_state)(&snapshot.state).unwrap_or_default(), snapshot.position.index);
+        }
+        let set = node.committed_commands_after(rules.read).filter_map(Rules::open);
+        (rules.current, rules.read) = (set.last().unwrap_or(rules.current), node.commit());
+    }
+}

@@ -1,0 +1,126 @@
+//! Keeps a room to its maximum number of players.
+//!
+//! The leader hides a player without a seat from its node. So that player isn't admitted, gets neither the log nor a
+//! vote, and can't propose anything. Voters and connected players hold seats. Viewers and witnesses need none.
+
+use super::{components::*, rules::RoomRules};
+use crate::{
+    raft::{Input, Joiner, Moment, Node, NodeId, Role},
+    room::RoomError,
+    wire::Notice,
+};
+use bevy_ecs::prelude::*;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+/// How long a node waits for a seat before it is turned away. A witness says in the meantime that it needs none.
+const SEAT_PATIENCE: Duration = Duration::from_secs(2);
+/// Nobody is turned away while a player has been silent for this long, because that player may have crashed and returned.
+const SILENCE_DOUBTED: Duration = Duration::from_millis(1_500);
+const NOTICE_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Who plays in the room, as far as this node knows.
+#[derive(Component, Default)]
+pub struct Seats {
+    /// The linked nodes that may edit, each with the time at which it was linked.
+    editors: BTreeMap<NodeId, (Joiner, Moment)>,
+    witnesses: BTreeSet<NodeId>,
+    /// Both are empty unless this node leads a room with a maximum.
+    seated: BTreeSet<NodeId>,
+    waiting: BTreeSet<NodeId>,
+    notices_due: Moment,
+}
+
+impl Seats {
+    /// Returns whether a node is hidden from consensus.
+    pub fn keeps_out(&self, node: NodeId) -> bool {
+        self.waiting.contains(&node)
+    }
+
+    /// Tells `node` about a link, unless the other end has to wait for a seat.
+    pub fn link(&mut self, now: Moment, joiner: Joiner, node: &mut Node, rules: &RoomRules) {
+        if joiner.permission.may_edit() {
+            self.editors.entry(joiner.node).or_insert((joiner, now)).0 = joiner;
+        } else {
+            self.unlink(joiner.node);
+        }
+        if !self.keeps_out(joiner.node) {
+            node.handle(now, Input::Linked(joiner));
+        }
+        self.review(now, node, rules);
+    }
+
+    /// Tells a new node about the links of the one that it replaces.
+    pub fn link_again(&mut self, now: Moment, node: &mut Node) {
+        self.waiting.clear();
+        self.editors.values().for_each(|(joiner, _)| node.handle(now, Input::Linked(*joiner)));
+    }
+
+    pub fn unlink(&mut self, node: NodeId) {
+        self.editors.remove(&node);
+        self.waiting.remove(&node);
+    }
+
+    /// Gives free seats away: first to members, then to newcomers, each in the order in which they were linked.
+    fn review(&mut self, now: Moment, node: &mut Node, rules: &RoomRules) {
+        let players_max = rules.current.players_max.filter(|_| node.role() == Role::Leader).map(usize::from);
+        let mut waiting = BTreeSet::new();
+        self.seated.retain(|player| players_max.is_some() && self.editors.contains_key(player));
+        if let Some(players_max) = players_max {
+            let (membership, me) = (node.membership(), node.id());
+            let plays =
+                |other: &NodeId| if *other == me { !node.config().witness } else { !self.witnesses.contains(other) };
+            self.seated.extend(membership.voters().chain([me]));
+            self.seated.retain(plays);
+            let others = self.editors.iter().filter(|(other, _)| plays(other) && !self.seated.contains(other));
+            let rank = |(other, (_, since)): (&NodeId, &(_, Moment))| (!membership.may_edit(*other), *since, *other);
+            for (.., other) in others.map(rank).collect::<BTreeSet<_>>() {
+                let list = if self.seated.len() < players_max { &mut self.seated } else { &mut waiting };
+                list.insert(other);
+            }
+        }
+        waiting.difference(&self.waiting).for_each(|other| node.handle(now, Input::Unlinked(*other)));
+        let admitted = self.waiting.difference(&waiting).filter_map(|other| self.editors.get(other));
+        admitted.for_each(|(joiner, _)| node.handle(now, Input::Linked(*joiner)));
+        self.waiting = waiting;
+    }
+}
+
+/// Seats players, and turns away those that have waited in vain. Pings wake the driver often enough for this.
+pub fn review(
+    clock: Res<Clock>,
+    mut nodes: Query<(&mut ConsensusNode, &mut Seats, &RoomRules, &Notices, &Sessions, &mut Shutdown)>,
+) {
+    for (node, mut seats, rules, notices, sessions, mut shutdown) in &mut nodes {
+        let (now, node) = (clock.now, &mut node.into_inner().0);
+        for (from, _, notice) in notices.0.iter().filter(|(_, permission, _)| permission.may_edit()) {
+            match *notice {
+                Notice::Witness => _ = seats.witnesses.insert(*from),
+                Notice::Full { players } if !node.config().witness && node.leader().is_none_or(|it| it == *from) => {
+                    shutdown.failure.get_or_insert(RoomError::Full { players: players.into() });
+                }
+                _ => {}
+            }
+        }
+        seats.review(now, node, rules);
+        if now < seats.notices_due {
+            continue;
+        }
+        let (Seats { editors, witnesses, seated, waiting, notices_due }, mut sessions) = (&mut *seats, sessions.lock());
+        *notices_due = now + NOTICE_INTERVAL;
+        witnesses.retain(|witness| editors.contains_key(witness) || node.membership().may_edit(*witness));
+        if node.config().witness && (rules.current.players_max.is_some() || node.leader().is_none()) {
+            editors.keys().for_each(|editor| _ = sessions.send(*editor, Notice::Witness.payload()));
+        }
+        let is_heard = |player: &NodeId| sessions.stats(*player).is_some_and(|it| now < it.heard_at + SILENCE_DOUBTED);
+        if let Some(players) = rules.current.players_max
+            && seated.iter().all(|player| *player == node.id() || is_heard(player))
+        {
+            for other in waiting.iter().filter(|other| now >= editors[*other].1 + SEAT_PATIENCE) {
+                let _ = sessions.send(*other, Notice::Full { players }.payload());
+            }
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! What rooms tell each other outside of consensus. A notice travels as a whisper of a reserved kind, which programs
+//! that don't know it ignore.
+
+use super::{Payload, WHISPER_BYTES_MAX, Whisper, decode, encode};
+use crate::raft::{LogIndex, Serial, Term};
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+/// The largest value of a reliable message, in bytes. Together with its numbers, it fits into one whisper.
+pub const MESSAGE_BYTES_MAX: usize = 950;
+
+/// The kind of the whispers that carry notices.
+const KIND: u64 = u64::from_le_bytes(*b"quorum:n");
+
+/// A notice. It may be lost, so its sender repeats it as long as it applies.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Notice {
+    Message(NumberedMessage),
+    /// All messages of the receiver's `run` before `next` have arrived.
+    Acknowledged {
+        run: u64,
+        next: u64,
+    },
+    /// The sender doesn't play.
+    Witness,
+    /// The leader has no seat for the receiver.
+    Full {
+        players: u16,
+    },
+    /// The running hash of what commands have changed in the sender's state, at some indexes in ascending order.
+    Fingerprints(Vec<(LogIndex, u64)>),
+    /// The sender has heard from a later branch of the log than its own, and wants to follow it.
+    AskForBranch,
+    Branch(Branch),
+}
+
+/// A reliable message from one member's app to another's.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct NumberedMessage {
+    /// Differs each time that the sender enters the room.
+    pub run: u64,
+    /// The sender won't repeat any message before this one.
+    pub oldest: u64,
+    pub number: u64,
+    pub kind: u64,
+    pub body: Bytes,
+}
+
+/// What the leader of a branch knows about a member that is on another one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Branch {
+    /// The leader's term.
+    pub term: Term,
+    /// The branch began no later than this.
+    pub first: LogIndex,
+    /// The member's session, if it has one.
+    pub session: Option<LogIndex>,
+    /// The last command of that session.
+    pub last: Option<Serial>,
+}
+
+impl Notice {
+    pub fn payload(&self) -> Payload {
+        let body = encode(self).expect("a notice contains only numbers and bytes").into();
+        Payload::Whisper(Whisper { kind: KIND, sequence: 0, body })
+    }
+
+    /// Returns whether a whisper carries a notice, whether or not this build can read it.
+    pub fn is_in(whisper: &Whisper) -> bool {
+        whisper.kind == KIND
+    }
+
+    pub fn read(whisper: &Whisper) -> Option<Self> {
+        decode(&whisper.body, WHISPER_BYTES_MAX).ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_largest_message_fits_into_a_whisper() {
+        let (max, body) = (u64::MAX, vec![7; MESSAGE_BYTES_MAX].into());
+        let notice = Notice::Message(NumberedMessage { run: max, oldest: max, number: max, kind: max, body });
+        let Payload::Whisper(whisper) = notice.payload() else { panic!("a notice is a whisper") };
+        assert!(Notice::is_in(&whisper));
+        assert_eq!(Notice::read(&whisper), Some(notice));
+    }
+}

@@ -1,0 +1,105 @@
+//! Commands that both consensus and the shared state read.
+//!
+//! Their envelopes are like those of a game's commands. Every build lists their names, so a build that lacks them is
+//! treated like any other that lacks a command.
+
+use super::{decode, encode};
+use crate::raft::LogTime;
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+/// The names of commands that only the room itself can give begin with this.
+pub(crate) const RESERVED: &str = "room:";
+
+/// What the owner of a room has chosen for it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Rules {
+    pub players_max: Option<u16>,
+    pub only_owners_remove: bool,
+    /// How long the survivor of a pair waits for its leader before it goes on alone.
+    pub alone_after_ms: Option<u32>,
+}
+
+impl Rules {
+    pub const NAME: &str = "quorum:rules";
+
+    /// Encodes the command that sets these rules.
+    pub fn seal(self) -> Bytes {
+        seal(Self::NAME, &encode(&self).expect("rules contain only numbers"))
+    }
+
+    /// Returns the rules that a command sets.
+    pub fn open(command: &[u8]) -> Option<Self> {
+        let body = open(Self::NAME, command)?;
+        decode(body, body.len()).ok()
+    }
+}
+
+/// A game's command that counts only if a leader appends it in time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Expiring<'a> {
+    pub deadline: LogTime,
+    /// Empty once its author has given up on it.
+    pub command: &'a [u8],
+}
+
+impl<'a> Expiring<'a> {
+    pub const NAME: &'static str = "quorum:expiring";
+
+    /// Returns a command without any effect. It takes the place of another one, because serials have no gaps.
+    pub fn expired() -> Bytes {
+        Self { deadline: LogTime(0), command: &[] }.seal()
+    }
+
+    pub fn seal(self) -> Bytes {
+        seal(Self::NAME, &[&self.deadline.0.to_le_bytes(), self.command].concat())
+    }
+
+    pub fn open(command: &'a [u8]) -> Option<Self> {
+        let (deadline, command) = open(Self::NAME, command)?.split_first_chunk()?;
+        Some(Self { deadline: LogTime(u64::from_le_bytes(*deadline)), command })
+    }
+
+    /// Returns whether the command has no effect if it is appended at `time`.
+    pub fn is_over(self, time: LogTime) -> bool {
+        self.command.is_empty() || time > self.deadline
+    }
+}
+
+/// Returns whether the room itself has given a command, and not its game.
+pub(crate) fn is_from_room(command: &[u8]) -> bool {
+    command.get(1..).is_some_and(|name| name.starts_with(RESERVED.as_bytes())) || open(Rules::NAME, command).is_some()
+}
+
+fn seal(name: &str, body: &[u8]) -> Bytes {
+    [&[name.len() as u8], name.as_bytes(), &[0, 0], body].concat().into()
+}
+
+fn open<'a>(name: &str, command: &'a [u8]) -> Option<&'a [u8]> {
+    command.strip_prefix(&[name.len() as u8])?.strip_prefix(name.as_bytes())?.strip_prefix(&[0, 0])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    // Stores and other builds contain these bytes.
+    #[test]
+    fn the_encodings_are_stable() {
+        let rules = Rules { players_max: Some(4), only_owners_remove: true, alone_after_ms: None };
+        assert_eq!(&rules.seal()[..], b"\x0cquorum:rules\0\0\x01\x04\x01\0");
+        assert_eq!(Rules::open(&rules.seal()), Some(rules));
+        let expiring = Expiring { deadline: LogTime(258), command: b"x" };
+        assert_eq!(&expiring.seal()[..], b"\x0fquorum:expiring\0\0\x02\x01\0\0\0\0\0\0x");
+        assert_eq!(Expiring::open(&expiring.seal()), Some(expiring));
+    }
+
+    #[test]
+    fn truncated_commands_are_neither_rules_nor_expiring() {
+        for command in [Rules::default().seal(), Expiring::expired()] {
+            for cut in (0..command.len()).map(|length| &command[..length]) {
+                assert_eq!((Rules::open(cut), Expiring::open(cut)), (None, None));
+            }
+        }
+    }
+}
