@@ -182,8 +182,9 @@ impl PeerSessions {
             return self.handle_uninvited(now, link);
         }
         if reason == ByeReason::Leaving {
-            let node = self.peer_of(link).is_some().then(|| self.connections[&link].claimed_node()).flatten();
-            let links = node.and_then(|node| self.peers.get(&node)).map_or(vec![link], |peer| peer.links());
+            // On any other link, the goodbye may be from an earlier process of a node that is back.
+            let peer = self.peer_of(link).filter(|peer| peer.preferred(Plane::Consensus) == Some(link));
+            let links = peer.map_or(vec![link], |peer| peer.links());
             return links.into_iter().for_each(|link| {
                 self.link.close(link);
                 self.remove(link, UnlinkReason::Left);

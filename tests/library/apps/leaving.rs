@@ -53,3 +53,18 @@ fn a_leader_that_leaves_politely_hands_over_and_can_return() {
     mint(&party, ada, 2);
     assert_eq!(party.agree(worths), [1, 2]);
 }
+
+#[test]
+fn a_late_goodbye_does_not_end_the_links_of_a_player_who_is_back() {
+    for delay in [0, 300, 600] {
+        let mut party = Party::new(7, coins);
+        let [ada, _, cleo] = party.gather();
+        cut_off(&party, cleo);
+        party.leave(cleo);
+        party.run_for(ms(delay));
+        party.network().heal();
+        party.restart(cleo);
+        party.run_for(secs(5));
+        assert_eq!(party.room(ada).status().peers.len(), 2, "after {delay} ms");
+    }
+}
