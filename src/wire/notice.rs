@@ -28,7 +28,10 @@ pub(crate) enum Notice {
         players: u16,
     },
     /// The running hash of what commands have changed in the sender's state, at some indexes in ascending order.
-    Fingerprints(Vec<(LogIndex, u64)>),
+    Fingerprints {
+        branch: u64,
+        sample: Vec<(LogIndex, u64)>,
+    },
     /// The sender has heard from a later branch of the log than its own, and wants to follow it.
     AskForBranch,
     Branch(Branch),

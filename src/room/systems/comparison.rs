@@ -56,7 +56,11 @@ pub fn compare(
     for (node, mut comparison, notices, sessions, bridge) in &mut nodes {
         let (now, node, app) = (clock.now, &mut node.into_inner().0, &bridge.0.shared);
         for (peer, _, notice) in notices.0.iter().filter(|(_, permission, _)| permission.may_edit()) {
-            let Notice::Fingerprints(sample) = notice else { continue };
+            let Notice::Fingerprints { branch, sample } = notice else { continue };
+            // Branches have different commands at the same indexes.
+            if *branch != node.term().branch() {
+                continue;
+            }
             let Some(Difference { first, last }) = app.fingerprints().compare(sample) else { continue };
             comparison.reported.retain(|_, reported| now < *reported + REPORT_INTERVAL);
             if !comparison.reported.contains_key(peer) {
@@ -76,7 +80,7 @@ pub fn compare(
             let (sample, mut sessions) = (app.fingerprints().sample(), sessions.lock());
             let peers: Vec<_> = sessions.linked().filter(|peer| leads || node.leader() == Some(*peer)).collect();
             if !sample.is_empty() && node.membership().may_edit(node.id()) {
-                let payload = Notice::Fingerprints(sample).payload();
+                let payload = Notice::Fingerprints { branch: node.term().branch(), sample }.payload();
                 let members = peers.into_iter().filter(|peer| node.membership().members.contains_key(peer));
                 members.for_each(|peer| _ = sessions.send(peer, payload.clone()));
             }

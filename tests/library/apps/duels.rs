@@ -5,11 +5,12 @@ use bevy_app::App;
 use bevy_ecs::prelude::*;
 use bevy_quorum::{
     playtest::{Guest, Party},
-    replicate::{Connection, Rejoined},
+    replicate::{Connection, Diverged, Rejoined},
 };
 
 fn game(app: &mut App) {
     coins(app);
+    app.add_observer(|_: On<Diverged>, mut notes: ResMut<Notes>| notes.0.push("diverged".into()));
     app.add_observer(|it: On<Rejoined>, mut notes: ResMut<Notes>| {
         notes.0.push(format!("repeated {}, expired {}, gap {}", it.repeated, it.expired, it.has_gap));
     });

@@ -2,7 +2,11 @@
 
 use crate::{OnAdd, coins::*};
 use bevy::{prelude::*, state::app::StatesPlugin};
-use bevy_quorum::{playtest::Party, prelude::*, raft::Config};
+use bevy_quorum::{
+    playtest::{FRAME, Party},
+    prelude::*,
+    raft::Config,
+};
 use serde::{Deserialize, Serialize};
 
 /// A game in which a new bullet replaces the last one in each tick.
@@ -18,16 +22,21 @@ fn bullets(app: &mut App) {
 
 #[test]
 fn a_late_joiner_sees_only_the_bullet_that_is_alive() {
-    for played in [10, 600] {
-        let mut party = Party::new(7, bullets).without_restores().frame(ms(200));
+    let [early, late] = [10, 600].map(|played| {
+        let mut party = Party::new(7, bullets).over(internet(0)).without_restores().frame(ms(200));
         party.gather::<2>();
         party.run_for(secs(played));
-        let (late, before) = (party.join(), party.network().bytes_sent());
+        let mut party = party.frame(FRAME);
+        let (start, before, late) = (party.now(), party.network().bytes_sent(), party.join());
         assert!(party.run_until(secs(30), |party| party.room(late).is_caught_up()));
-        let (spawned, bytes) = (notes(&mut party, late).len(), party.network().bytes_sent() - before);
-        assert!(spawned <= 5 && bytes < 40_000, "after {played} s: {spawned} bullets, {bytes} bytes");
+        let (time, bytes) = (party.now() - start, party.network().bytes_sent() - before);
+        let spawned = notes(&mut party, late).len();
+        println!("after {played} s: {time:.2?} of virtual time, {bytes} bytes, {spawned} bullets");
+        assert!(spawned <= 5 && bytes < 40_000);
         assert_eq!(party.agree(worths), [0]);
-    }
+        time
+    });
+    assert!(late <= 2 * early);
 }
 
 #[test]

@@ -13,6 +13,7 @@ use bevy_quorum::{
 use std::{
     hash::{DefaultHasher, Hasher},
     ops::Range,
+    panic::catch_unwind,
 };
 
 const GUESTS_MAX: usize = 6;
@@ -79,7 +80,7 @@ impl Run {
             run.record();
         }
         run.finish();
-        run.trace
+        std::mem::take(&mut run.trace)
     }
 
     fn disturb(&mut self) {
@@ -87,7 +88,9 @@ impl Run {
         let player = players[self.dice.roll() as usize % players.len()];
         let absent = self.guests.iter().copied().find(|guest| !players.contains(guest));
         let invitation = players.iter().find_map(|player| self.party.room(*player).invitation().cloned());
-        match (self.dice.roll() % 8, absent, invitation) {
+        let action = self.dice.roll() % 8;
+        self.trace.push(format!("action {action} for {player:?}"));
+        match (action, absent, invitation) {
             (0, ..) if players.len() > 1 => self.party.kill(player),
             (1, ..) if players.len() > 1 => self.party.leave(player),
             (2, ..) => cut_off(&self.party, player),
@@ -124,6 +127,18 @@ impl Run {
     }
 }
 
+impl Drop for Run {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            self.trace.iter().for_each(|line| println!("{line}"));
+            for player in self.party.players() {
+                let state: RoomState = of_room(&mut self.party, player);
+                println!("{player:?} ends {state:?} {:?}", self.party.room(player).status());
+            }
+        }
+    }
+}
+
 fn seeds() -> Range<u64> {
     let seeds = std::env::var("PARTY_SEEDS").unwrap_or("10".into());
     let (first, end) = seeds.split_once("..").unwrap_or(("0", &seeds));
@@ -132,14 +147,16 @@ fn seeds() -> Range<u64> {
 
 #[test]
 fn disturbed_parties_end_equal_and_repeat_themselves() {
-    let mut previous = Vec::new();
-    for seed in seeds() {
-        println!("seed {seed}");
+    let play_twice = |seed| {
         let (trace, again) = (Run::play(seed), Run::play(seed));
         assert_eq!(trace.iter().zip(&again).find(|(one, other)| one != other), None, "seed {seed}");
-        assert!(trace == again && trace != previous, "seed {seed}");
-        previous = trace;
-    }
+        assert_eq!(trace.len(), again.len(), "seed {seed}");
+        trace
+    };
+    let traces: Vec<_> = seeds().map(|seed| (seed, catch_unwind(|| play_twice(seed)).ok())).collect();
+    let failed: Vec<_> = traces.iter().filter(|(_, trace)| trace.is_none()).map(|(seed, _)| *seed).collect();
+    assert_eq!(failed, [0; 0], "these seeds have failed");
+    assert!(traces.windows(2).all(|pair| pair[0].1 != pair[1].1), "each seed gives another run");
 }
 
 #[test]
