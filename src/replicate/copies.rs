@@ -74,8 +74,9 @@ pub(super) fn reserve(world: &mut World, room: Entity, changes: &[Change]) {
 pub(super) fn show_reserved(world: &mut World, room: Entity, changes: &[Change]) {
     let (values, despawns) = changes.split_at(changes.partition_point(|change| !matches!(change, Change::Despawn(_))));
     let Some(copies) = world.get::<SharedEntities>(room) else { return };
-    let entities = values.chunk_by(|one, next| one.id() == next.id());
-    let entities: Vec<_> = entities.map(|changes| (copies.get(changes[0].id()), changes)).collect();
+    let mut entities = Vec::with_capacity(values.len());
+    let by_entity = values.chunk_by(|one, next| one.id() == next.id());
+    entities.extend(by_entity.map(|changes| (copies.get(changes[0].id()), changes)));
     let mut writer = CopyWriter::new(world, room);
     for (copy, changes) in entities {
         match copy {
@@ -123,6 +124,13 @@ impl CopyWriter {
 
     /// Gives a copy all of its new values before any observer runs.
     fn write_entity(&mut self, world: &mut World, copy: Entity, changes: &[Change]) {
+        // Most changes are one new value.
+        if let [Change::Set { kind, value, .. }] = changes
+            && Some(*kind) != self.child_of
+        {
+            self.types[*kind].access.set(world, copy, value.as_ref());
+            return;
+        }
         let sorted = (changes.len() > 1).then(|| last_of_each_type(changes));
         let changes = || sorted.iter().flatten().copied().chain(changes.iter().filter(|_| sorted.is_none()));
         let parent = changes().find_map(|change| self.new_parent(world, change));

@@ -10,6 +10,9 @@ use bevy_ecs::{change_detection::Tick, component::ComponentId, prelude::*};
 use bytes::Bytes;
 use std::{any::TypeId, collections::BTreeSet, ptr::fn_addr_eq};
 
+/// The most memory that is reserved for changed values before their size is known.
+const RESERVED_BYTES_MAX: usize = 4 * 1024;
+
 /// A value that a handler could change in place.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct LentValue {
@@ -44,12 +47,16 @@ impl StateWorld {
     /// Encodes the values that an accepted command has changed in place, and decodes them again. What doesn't show in
     /// the bytes isn't part of the state, for example a field that serde skips.
     pub(super) fn changes_in_place(&mut self, lent: &[LentValue], before: Tick) -> Result<Vec<Change>, Reject> {
-        let (mut bytes, mut encoded) = (Vec::new(), Vec::new());
+        let (mut bytes, mut encoded) = (Vec::new(), Vec::with_capacity(lent.len()));
         for &LentValue { id, entity, kind } in lent {
             let start = bytes.len();
             let recoded = self.registry.get(kind).access.recode(&mut self.world, entity, before, &mut bytes);
             let recoded = recoded.inspect_err(|error| log_unsuitable(self.registry.get(kind).name, error));
             if recoded.or_reject("a value can't be encoded and decoded again")? {
+                if encoded.is_empty() {
+                    // The other values probably have about the same size.
+                    bytes.reserve((bytes.len() + 2).saturating_mul(lent.len() - 1).min(RESERVED_BYTES_MAX));
+                }
                 self.remove_unwanted(id, kind);
                 encoded.push((id, kind, start..bytes.len()));
             }

@@ -188,13 +188,12 @@ impl Store {
     }
 
     /// Replaces values, which are ordered by entity. Returns the changes that make a difference.
-    pub fn replace(&mut self, changes: Vec<Change>, registry: &StateRegistry) -> Vec<Change> {
-        let mut different = Vec::with_capacity(changes.len());
+    pub fn replace(&mut self, mut changes: Vec<Change>, registry: &StateRegistry) -> Vec<Change> {
         let mut number = (usize::MAX, 0);
-        let mut records = self.records.range_mut(..);
-        let mut next = records.next();
-        for change in changes {
-            let Change::Set { id, kind, value } = &change else { continue };
+        let mut records = self.records.range_mut(changes.first().map_or(SharedId::ROOM, Change::id)..);
+        let (mut next, mut kept) = (records.next(), 0);
+        for position in 0..changes.len() {
+            let Change::Set { id, kind, value } = &changes[position] else { continue };
             let name = registry.get(*kind).name;
             if number.0 != *kind {
                 number = (*kind, number_of(&mut self.types, name, value.version));
@@ -224,11 +223,13 @@ impl Store {
                     true
                 }
             };
-            if is_different {
-                different.push(change);
+            if is_different && kept < position {
+                changes.swap(kept, position);
             }
+            kept += usize::from(is_different);
         }
-        different
+        changes.truncate(kept);
+        changes
     }
 
     fn set(&mut self, id: SharedId, name: &str, value: Option<&Value>) {

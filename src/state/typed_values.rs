@@ -54,6 +54,9 @@ impl StateWorld {
     }
 
     pub(super) fn remove_unwanted(&mut self, id: SharedId, kind: usize) {
+        if self.required[kind].is_empty() {
+            return;
+        }
         for kind in self.unwanted(id, kind) {
             if let Some(entity) = self.entity(id) {
                 self.registry.get(kind).access.remove(&mut self.world, entity);
@@ -63,9 +66,6 @@ impl StateWorld {
 
     /// Returns the components that a new one requires, but that were removed from the entity before.
     pub(super) fn unwanted(&self, id: SharedId, kind: usize) -> Vec<usize> {
-        if self.required[kind].is_empty() {
-            return Vec::new();
-        }
         let required = self.required[kind].iter().copied();
         required.filter(|kind| !self.store.has_any(id, self.registry.get(*kind).name)).collect()
     }
