@@ -58,8 +58,8 @@
 //! ```
 //!
 //! In the app, the copies are ordinary entities. Add sprites and sounds in observers of their components, for example
-//! `On<Add, Coin>`, and look for changes with `Changed<Coin>`. An entity's components arrive one by one, in the order
-//! in which the app registers them. What the app changes in its copies doesn't reach the others.
+//! `On<Add, Coin>`, and look for changes with `Changed<Coin>`. All components of an entity arrive at once. A player who
+//! joins late sees only what exists by then. What the app changes in its copies doesn't reach the others.
 //!
 //! A real game adds [`QuorumPlugins`](replicate::QuorumPlugins) to its app and spawns a [`Room`](replicate::Room). The
 //! first player opens the room and sends its [invitation](replicate::Room::invitation) to the others, who use it to
@@ -70,10 +70,11 @@
 //! use bevy_quorum::{LOG_FILTER, prelude::*};
 //!
 //! fn enter(mut commands: Commands) {
-//!     commands.spawn(match std::env::args().nth(1) {
-//!         Some(invitation) => Room::join(invitation).store("my-game"),
-//!         None => Room::open_or_resume("wss://signal.example", "my-game"),
-//!     });
+//!     let room = match std::env::args().nth(1) {
+//!         Some(invitation) => Room::join(invitation),
+//!         None => Room::open("wss://signal.example"),
+//!     };
+//!     commands.spawn(room.profile("my-game"));
 //! }
 //!
 //! fn show_invitation(room: Single<(&Room, &RoomState), Changed<RoomState>>) {
@@ -93,9 +94,8 @@
 //! Proposing returns an error in the frame that spawns the room, and after the room has failed or was left. Bevy panics if
 //! a system returns an error, so ignore this one if the game can go on without a room.
 //!
-//! To try this in two windows on one machine, use `Room::open_here()` and `Room::join(invitation)`. To return to the room
-//! after a restart, use `Room::open_or_resume_here(folder)` and `Room::join(invitation).store(folder)`, with a folder for
-//! each window.
+//! To try this in two windows on one machine, use `Room::open_here()` and `Room::join(invitation)`. The
+//! [profile](replicate::Room::profile) is a folder that lets a player return to its rooms, so each window needs its own.
 //!
 //! **Only handlers change shared entities for everybody.** A normal system can change this app's copy of a component, but
 //! nobody else sees it, and the next change from the room replaces it. Development builds log a warning then.
@@ -109,15 +109,21 @@
 //! | enter and leave a room | Spawn and despawn a [`Room`](replicate::Room). |
 //! | let friends join without an external server | [`Room::open_here`](replicate::Room::open_here) |
 //! | return to a room after a restart | [`Room::open_or_resume`](replicate::Room::open_or_resume), [`Room::open_or_resume_here`](replicate::Room::open_or_resume_here) |
+//! | stay the same player in the next match | [`Room::profile`](replicate::Room::profile) |
+//! | limit a lobby | [`Room::max_players`](replicate::Room::max_players), [`Room::only_owners_remove`](replicate::Room::only_owners_remove) |
+//! | tell the player that the connection is lost | [`Connection`](replicate::Connection), [`Room::timeout`](replicate::Room::timeout) |
+//! | keep a duel going when its host crashes | [`Room::go_on_alone_after`](replicate::Room::go_on_alone_after), [`Rejoined`](replicate::Rejoined) |
 //! | share components and resources | [`replicate`](replicate::QuorumAppExt::replicate), [`replicate_as`](replicate::QuorumAppExt::replicate_as) for those of other crates, [`replicate_resource`](replicate::QuorumAppExt::replicate_resource) |
 //! | change them | [`add_command`](replicate::QuorumAppExt::add_command), [`propose`](replicate::Room::propose) |
+//! | drop a command that comes too late | [`propose_within`](replicate::Room::propose_within) |
+//! | let the room drive a Bevy state | [`replicate_state`](replicate::QuorumAppExt::replicate_state), [`drive_state`](replicate::QuorumAppExt::drive_state) |
 //! | write a command's handler | [`Decided`](state::Decided), [`Shared`](state::Shared), [`Lookup`](state::Lookup), [`RoomCommands`](state::RoomCommands), [`Reject`](state::Reject) |
 //! | refer to a shared entity | [`SharedId`](state::SharedId), [`SharedEntities`](replicate::SharedEntities) |
 //! | change many entities with one command | [`SharedMap`](state::SharedMap) |
 //! | react when players come and go | [`Joined`](state::Joined), [`Left`](state::Left) |
 //! | do something every few seconds | [`add_tick`](replicate::QuorumAppExt::add_tick) |
 //! | roll dice | [`Decided::random`](state::Decided::random) |
-//! | play sounds and effects | observers of [`Committed`](replicate::Committed) |
+//! | play sounds and effects | observers of [`Committed`](replicate::Committed), or of a handler's [own events](state::RoomCommands::trigger) |
 //! | learn the outcome of a proposal | observers of [`Settled`](replicate::Settled) and [`Restored`](replicate::Restored) |
 //! | attach one shared entity to another | [`SharedChildOf`](state::SharedChildOf) |
 //! | run systems only while the app is in a room | [`RoomPhase`](replicate::RoomPhase) |
@@ -126,6 +132,8 @@
 //! | read the latest state of the whole room | [`read`](replicate::Room::read), [`ReadDone`](replicate::ReadDone) |
 //! | move something while a key is held | Propose a command when the key changes, and move in [`add_tick`](replicate::QuorumAppExt::add_tick): see `examples/square.rs`. |
 //! | share what changes in every frame, such as cursors | [`add_whisper`](replicate::QuorumAppExt::add_whisper), [`whisper`](replicate::Room::whisper), [`Whispered`](replicate::Whispered) |
+//! | tell one player something | [`send_to`](replicate::Room::send_to), [`whisper_to`](replicate::Room::whisper_to) |
+//! | seal a bid, or keep a hand private | [`Room::hide`](replicate::Room::hide), [`Hidden`](state::Hidden): see `examples/cards.rs`. |
 //! | find out which player this app is | `node` in [`Room::status`](replicate::Room::status) |
 //! | list the other players | [`Peer`](replicate::Peer) entities with [`Voter`](replicate::Voter), [`Learner`](replicate::Learner), [`Leader`](replicate::Leader), [`LinkStats`](replicate::LinkStats) |
 //! | keep the history, to replay it or to see who did what | [`Archived`](state::Archived), [`Archive`](replicate::Archive) |
@@ -158,8 +166,9 @@
 //! A handler that returns an error or panics changes nothing. Web pages can't catch panics, though: the page reloads,
 //! and skips the command from then on. So return errors, and panic only in tests.
 //!
-//! If peers' states differ nevertheless, the minority gets the state of the majority, and the log names the entity, the
-//! component and both values. In tests, `Party` and `Rehearsal` find such handlers sooner: they restore the state from
+//! If peers' states differ nevertheless, they [notice](replicate::Diverged) within seconds. The minority gets the state of
+//! the majority, and the log names the entity, the component and both values.
+//! In tests, `Party` and `Rehearsal` find such handlers sooner: they restore the state from
 //! its bytes after every command and compare.
 //!
 //! **Updates.** Players can have different versions of a game. A new command works once everybody in the room knows it;
@@ -177,8 +186,11 @@
 //! - Proposing never blocks, and slow frames don't delay consensus.
 //! - Without a majority, nothing is committed. Proposals wait until enough voters are back. In a room of two, a player
 //!   whose leader crashes waits for it to return, or continues as a new room.
+//! - A game can choose that this player [goes on alone](replicate::Room::go_on_alone_after) instead. That weakens the
+//!   guarantees above: what the leader has committed alone in the meantime is taken back and decided again.
 //! - Whispers can be lost, but an older one never arrives after a newer one.
 //! - Members who may edit are trusted. Raft tolerates crashes, not cheaters. Those who may only watch need no trust.
+//! - Every member can read all commands and all shared state, except for [hidden values](state::Hidden).
 //!
 //! # Features
 //!
