@@ -10,13 +10,13 @@ use std::time::Duration;
 
 /// How long the room may lack a leader without the player being told. Most elections are over by then.
 const ELECTION_PATIENCE: Duration = Duration::from_secs(1);
-/// How long the player is told to be patient before it learns whom it waits for.
+/// How long the player sees only that it is reconnecting, before it learns whom it waits for.
 const MEMBER_PATIENCE: Duration = Duration::from_secs(5);
 /// How long a newcomer looks for the room before it concludes that nobody is there.
 const NEWCOMER_PATIENCE: Duration = Duration::from_secs(10);
 /// The same for a member that has lost several others at once.
 const OUTAGE_PATIENCE: Duration = Duration::from_secs(60);
-/// How often the connection is looked at while it is lost.
+/// The time between two checks of a lost connection.
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The node's connection to its room.

@@ -21,7 +21,7 @@ const SEAT_PATIENCE: Duration = Duration::from_secs(2);
 const SILENCE_DOUBTED: Duration = Duration::from_millis(1_500);
 const NOTICE_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Who plays in the room, as far as this node knows.
+/// The players in the room, as far as this node knows.
 #[derive(Component, Default)]
 pub struct Seats {
     /// The linked nodes that may edit, each with the time at which it was linked.
