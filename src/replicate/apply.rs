@@ -201,6 +201,7 @@ fn end(world: &mut World, room: Entity, end: RoomState) {
     with(world, room, |connection: &mut Connection| *connection = Connection::Ended);
     with(world, room, |room: &mut Room| room.close());
     with(world, room, |progress: &mut Progress| progress.end = End::Draining);
+    continue_as_new::resume(world, room);
     shared_state::choose_primary(world);
 }
 

@@ -65,7 +65,16 @@ fn pause(world: &mut World, room: Entity, state: &SharedState) {
 /// Returns whether a room is paused while its successor opens. The room resumes if the successor fails to open.
 pub(super) fn is_paused(world: &World, room: Entity) -> bool {
     let successor = world.get::<Progress>(room).and_then(|progress| progress.successor);
-    successor.is_some_and(|successor| matches!(world.get::<RoomState>(successor), Some(RoomState::Opening)))
+    let successor = successor.and_then(|it| world.get::<Progress>(it).zip(world.get::<RoomState>(it)));
+    successor.is_some_and(|(progress, state)| {
+        progress.continues.is_some() && !matches!(state, RoomState::Failed(_) | RoomState::Closed)
+    })
+}
+
+/// Lets the room go on that `failed` was to continue.
+pub(super) fn resume(world: &World, failed: Entity) {
+    let old = world.get::<Progress>(failed).and_then(|progress| world.get::<Room>(progress.continues.as_ref()?.0));
+    old.and_then(Room::shared).into_iter().for_each(|shared| shared.wake_app());
 }
 
 /// Called once a room's store is open. If the room continues an old one, this despawns the old room and proposes its
@@ -83,11 +92,13 @@ pub(super) fn finish(world: &mut World, room: Entity) {
     if shared_state::is_primary(world, old) {
         world.resource_mut::<PrimaryRoom>().0 = Some(room);
     }
-    // The app may have despawned it already.
-    let _ = world.try_despawn(old);
-    world.flush();
     let changes = shown.changes_since(&shown.without_entities(), world.resource());
     let mut changes = changes.expect("the app has shown this state");
     changes.sort_by_key(Change::id);
+    // The app may have despawned it already.
+    world.get::<SharedState>(old).into_iter().for_each(|state| state.lock().state().arrange_for_app(&mut changes));
+    let _ = world.try_despawn(old);
+    world.flush();
+    shared_state::choose_primary(world);
     copies::show(world, room, &changes);
 }

@@ -113,22 +113,29 @@ pub(crate) fn show_executed(world: &mut World, room: Entity, executed: Executed)
     if matches!(archive, ArchiveChange::Clear) {
         with(world, room, |archive: &mut Archive| *archive = Archive::default());
     }
+    let state = world.get::<SharedState>(room).cloned();
+    let is_current = |world: &World| state.as_ref().is_some_and(|state| state.belongs_to(world, room));
     for accepted in accepted {
+        if !is_current(world) {
+            break;
+        }
         let is_input = accepted.name.starts_with(RESERVED);
         let shown = show_accepted(world, accepted, CommandContext { room, replayed, own: own.filter(|_| !is_input) });
         // Nobody waits for the answer to an input.
         if let Some(reason) = shown.err().filter(|_| !is_input) {
-            if let Some((state, info)) = world.get::<SharedState>(room).zip(command) {
+            if let Some((state, info)) = state.as_ref().zip(command) {
                 state.lock().reject(info.author, info.serial, info.index, reason.clone());
             }
             result = Err(reason);
         }
     }
-    if let ArchiveChange::Add(command) = archive {
+    if let (ArchiveChange::Add(command), true) = (archive, is_current(world)) {
         with(world, room, |archive: &mut Archive| archive.add(command));
     }
     let Some(CommandInfo { index, .. }) = command else { return result };
-    with(world, room, |room: &mut Room| room.applied(index));
+    if is_current(world) {
+        with(world, room, |room: &mut Room| room.applied(index));
+    }
     if let Some(proposal) = own {
         world.trigger(Settled { room, proposal, outcome: Outcome::of(index, result.clone()) });
         world.flush();
@@ -172,7 +179,10 @@ fn show_rejoined(world: &mut World, room: Entity, rejoin: Rejoin) {
         finish_read(world, room, read, Err(Blocked::NoLeader.into()));
     }
     with(world, room, |room: &mut Room| room.forget_store());
+    let state = world.get::<SharedState>(room).cloned();
     world.trigger(rejoined);
     world.flush();
-    restore_outbox(world, room, repeated);
+    if state.is_some_and(|state| state.belongs_to(world, room)) {
+        restore_outbox(world, room, repeated);
+    }
 }

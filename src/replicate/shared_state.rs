@@ -1,6 +1,6 @@
 //! Connects a room's state machine with the app, and chooses the room whose resources the app shows.
 
-use super::{Archive, RoomState, SharedEntities, machine::Machine};
+use super::{Archive, RoomState, SharedEntities, machine::Machine, progress::Progress};
 use crate::{
     compat::{self, HandlerKinds},
     mutex::lock,
@@ -18,6 +18,11 @@ impl SharedState {
     /// Waits for at most one step of the machine's runner.
     pub fn lock(&self) -> MutexGuard<'_, Machine> {
         lock(&self.0)
+    }
+
+    /// Returns whether `room` still has this machine. An observer may have despawned the room, or replaced it.
+    pub(super) fn belongs_to(&self, world: &World, room: Entity) -> bool {
+        world.get::<Self>(room).is_some_and(|current| Arc::ptr_eq(&current.0, &self.0))
     }
 }
 
@@ -95,7 +100,9 @@ pub(crate) fn choose_primary(world: &mut World) {
     if current.is_some_and(|(_, state)| is_running(state)) {
         return;
     }
-    match rooms.iter(world).find(|(_, state)| is_running(state)) {
+    // A room that continues another one takes its place once it is open.
+    let has_begun = |room: Entity| world.get::<Progress>(room).is_none_or(|progress| progress.continues.is_none());
+    match rooms.iter(world).find(|(room, state)| is_running(state) && has_begun(*room)) {
         Some((next, _)) => show_resources(world, next),
         None if former.is_some() && current.is_none() => {
             world.resource_mut::<PrimaryRoom>().0 = None;

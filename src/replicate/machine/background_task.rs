@@ -3,7 +3,7 @@
 use crate::mutex::lock;
 use crate::room::Shared;
 use std::{
-    panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
+    panic::{AssertUnwindSafe, catch_unwind},
     sync::{Arc, Mutex},
     thread,
 };
@@ -38,12 +38,8 @@ impl<T: Send + 'static> Task<T> {
         Self(result)
     }
 
-    /// Takes the result. Returns `None` until the task has finished.
-    ///
-    /// # Panics
-    /// Panics if the task panicked, with the same payload.
-    pub fn result(&self) -> Option<T> {
-        let result = lock(&self.0).take()?;
-        Some(result.unwrap_or_else(|panic| resume_unwind(panic)))
+    /// Takes the result, which is an error if the task has panicked. Returns `None` until the task has finished.
+    pub fn result(&self) -> Option<thread::Result<T>> {
+        lock(&self.0).take()
     }
 }

@@ -118,6 +118,11 @@ impl Queue {
         }
     }
 
+    /// Returns whether the app shows a branch of the log that the machine has left.
+    pub fn shows_former_branch(&self) -> bool {
+        self.skipping.as_ref().is_some_and(|skipping| skipping.respawns)
+    }
+
     /// Returns the last index that is skipped in any case, or `None` if nothing is.
     pub fn skips_until(&self) -> Option<LogIndex> {
         self.skipping.as_ref().map(|skipping| if skipping.is_open_ended { LogIndex(u64::MAX) } else { skipping.until })
@@ -152,7 +157,14 @@ impl Queue {
         self.shown = Some(shown);
         let restored = restored.map(|restored| Report::Restored(Restoration { index: applied, parent, ..restored }));
         let rest = archive.cloned().map(Report::Archive).into_iter().chain(restored).chain(held);
-        rest.chain([Report::Applied(applied)]).for_each(|report| self.push(report));
+        for report in rest {
+            // Their observers may look at how much has been applied.
+            if matches!(report, Report::CaughtUp | Report::Joined | Report::Read { .. }) {
+                self.push(Report::Applied(applied));
+            }
+            self.push(report);
+        }
+        self.push(Report::Applied(applied));
         true
     }
 }

@@ -114,9 +114,9 @@ impl Machine {
         self.snapshots.decoding = Some((snapshot, decoding));
     }
 
-    /// Returns whether a snapshot is about to replace the state.
+    /// Returns whether a snapshot or another branch is about to replace the state.
     pub fn is_restoring(&self) -> bool {
-        self.snapshots.decoding.is_some() || self.snapshots.restoring.is_some()
+        self.snapshots.decoding.is_some() || self.snapshots.restoring.is_some() || self.queue.shows_former_branch()
     }
 
     /// Takes the next step in restoring a snapshot. Returns `None` if there is none.
@@ -130,7 +130,7 @@ impl Machine {
                 return Ok(Some(Step::Waiting));
             };
             self.adopt_resources(app);
-            self.restore(&snapshot, decoded?);
+            self.restore(&snapshot, decoded.map_err(|_| StateError::Malformed)??);
             return Ok(Some(Step::Worked));
         }
         let Some((restoration, mut backlog)) = self.snapshots.restoring.take() else { return Ok(None) };

@@ -68,3 +68,29 @@ fn a_late_goodbye_does_not_end_the_links_of_a_player_who_is_back() {
         assert_eq!(party.room(ada).status().peers.len(), 2, "after {delay} ms");
     }
 }
+
+#[test]
+fn a_room_that_an_observer_replaces_passes_nothing_on() {
+    #[derive(Event)]
+    struct MatchOver;
+    let mut party = Party::new(7, |app| {
+        coins(app);
+        app.add_command(|_: In<Decided<Left>>, mut room: RoomCommands| {
+            room.trigger(MatchOver);
+            Ok(())
+        });
+        app.add_command(|_: In<Decided<Left>>, mut total: ResMut<Total>| {
+            total.0 = 99;
+            Ok(())
+        });
+        app.add_observer(|_: On<MatchOver>, room: Single<Entity, With<Room>>, mut commands: Commands| {
+            commands.entity(*room).insert(Room::join("no invitation"));
+        });
+    });
+    let [ada, bob] = party.gather();
+    party.leave(bob);
+    party.run_for(secs(2));
+    assert!(failure(&mut party, ada).is_some());
+    assert_eq!(party.room(ada).status().applied, LogIndex(0));
+    assert_eq!(*party.app(ada).world().resource::<Total>(), Total(0));
+}
