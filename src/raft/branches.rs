@@ -66,6 +66,12 @@ impl Node {
         self.dirty = true;
     }
 
+    /// Returns whether the log has an entry of the current branch. Until then, it may show a configuration from before
+    /// the branch, in which this node could elect itself.
+    pub(super) fn has_reached_branch(&self) -> bool {
+        self.log.term_at(self.last()).is_none_or(|term| term.branch() == self.term().branch())
+    }
+
     /// Returns an index by which this branch had begun, if this node leads it and has applied an entry of its own term.
     pub(crate) fn start_of_branch(&self) -> Option<LogIndex> {
         if self.role() != Role::Leader || self.log.term_at(self.applied) != Some(self.term()) {

@@ -79,6 +79,12 @@ impl Node {
         self.dirty = true;
     }
 
+    /// Returns whether the others could agree on a snapshot although this leader and `peer` have different states.
+    pub(crate) fn can_settle_difference(&self, peer: NodeId) -> bool {
+        let (makers, _) = self.count_digests(LogIndex(0));
+        makers > 2 || !self.membership().is_voter(peer)
+    }
+
     /// Returns the number of entries since the last mark, and their size in bytes.
     pub(crate) fn since_last_mark(&self) -> (u64, u64) {
         let (mark, bytes) = self.log.last_mark();

@@ -188,7 +188,8 @@ impl Node {
     pub(super) fn may_campaign(&self) -> bool {
         let was_voter = || self.membership_at(self.commit).is_voter(self.id);
         let is_left_out = || was_voter() && !self.config.errs(Mutant::LeftOutNeverCampaigns);
-        (self.membership().is_voter(self.id) || is_left_out()) && self.leaving.is_none() && !self.is_viewer()
+        let has_vote = self.membership().is_voter(self.id) || is_left_out();
+        has_vote && self.leaving.is_none() && !self.is_viewer() && self.has_reached_branch()
     }
 
     /// Asks all voters whether they would vote for this node.

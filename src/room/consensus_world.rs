@@ -124,6 +124,7 @@ impl ConsensusWorld {
         self.get::<Members>().start_over();
         self.get::<RoomRules>().start_over();
         self.get::<Reporter>().start_over();
+        self.get::<References>().start_over();
         // The app keeps what it shows until the other branch has arrived.
         let horizon = Horizon { node: Some(id), catch_up: LogIndex(u64::MAX), ..Horizon::default() };
         self.get::<Bridge>().0.shared.rejoin(rejoin, horizon);

@@ -26,6 +26,7 @@ pub(crate) enum Notice {
     /// The leader has no seat for the receiver.
     Full {
         players: u16,
+        branch: u64,
     },
     /// The running hash of what commands have changed in the sender's state, at some indexes in ascending order.
     Fingerprints {

@@ -65,7 +65,8 @@ pub fn compare(
             comparison.reported.retain(|_, reported| now < *reported + REPORT_INTERVAL);
             if !comparison.reported.contains_key(peer) {
                 comparison.reported.insert(*peer, now);
-                comparison.needs_mark = true;
+                // A mark without an agreement would keep the room from ever taking another snapshot.
+                comparison.needs_mark |= node.can_settle_difference(*peer);
                 app.notify(Update::Diverged { peer: *peer, first, last });
             }
         }

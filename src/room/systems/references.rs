@@ -51,6 +51,11 @@ pub fn follow(clock: Res<Clock>, mut nodes: Query<(&ConsensusNode, &Blobs, &mut 
 }
 
 impl References {
+    /// Reads the log from its start again. The blobs stay until that has said which are needed.
+    pub fn start_over(&mut self) {
+        *self = Self { kept: std::mem::take(&mut self.kept), ..Self::new(self.reader.take()) };
+    }
+
     pub fn new(reader: Option<ReferenceReader>) -> Self {
         Self {
             reader,

@@ -26,6 +26,7 @@ const NOTICE_INTERVAL: Duration = Duration::from_millis(500);
 pub struct Seats {
     /// The linked nodes that may edit, each with the time at which it was linked.
     editors: BTreeMap<NodeId, (Joiner, Moment)>,
+    viewers: BTreeMap<NodeId, Joiner>,
     witnesses: BTreeSet<NodeId>,
     /// Both are empty unless this node leads a room with a maximum.
     seated: BTreeSet<NodeId>,
@@ -42,9 +43,11 @@ impl Seats {
     /// Tells `node` about a link, unless the other end has to wait for a seat.
     pub fn link(&mut self, now: Moment, joiner: Joiner, node: &mut Node, rules: &RoomRules) {
         if joiner.permission.may_edit() {
+            self.viewers.remove(&joiner.node);
             self.editors.entry(joiner.node).or_insert((joiner, now)).0 = joiner;
         } else {
             self.unlink(joiner.node);
+            self.viewers.insert(joiner.node, joiner);
         }
         if !self.keeps_out(joiner.node) {
             node.handle(now, Input::Linked(joiner));
@@ -55,11 +58,13 @@ impl Seats {
     /// Tells a new node about the links of the one that it replaces.
     pub fn link_again(&mut self, now: Moment, node: &mut Node) {
         self.waiting.clear();
-        self.editors.values().for_each(|(joiner, _)| node.handle(now, Input::Linked(*joiner)));
+        let joiners = self.editors.values().map(|(joiner, _)| joiner).chain(self.viewers.values());
+        joiners.for_each(|joiner| node.handle(now, Input::Linked(*joiner)));
     }
 
     pub fn unlink(&mut self, node: NodeId) {
         self.editors.remove(&node);
+        self.viewers.remove(&node);
         self.waiting.remove(&node);
     }
 
@@ -98,7 +103,11 @@ pub fn review(
         for (from, _, notice) in notices.0.iter().filter(|(_, permission, _)| permission.may_edit()) {
             match *notice {
                 Notice::Witness => _ = seats.witnesses.insert(*from),
-                Notice::Full { players } if !node.config().witness && node.leader().is_none_or(|it| it == *from) => {
+                // A leader that was cut off hears only this from the survivor that has given its seat away.
+                Notice::Full { players, branch }
+                    if !node.config().witness
+                        && (node.leader().is_none_or(|it| it == *from) || branch > node.term().branch()) =>
+                {
                     shutdown.failure.get_or_insert(RoomError::Full { players: players.into() });
                 }
                 _ => {}
@@ -108,7 +117,8 @@ pub fn review(
         if now < seats.notices_due {
             continue;
         }
-        let (Seats { editors, witnesses, seated, waiting, notices_due }, mut sessions) = (&mut *seats, sessions.lock());
+        let (Seats { editors, witnesses, seated, waiting, notices_due, .. }, mut sessions) =
+            (&mut *seats, sessions.lock());
         *notices_due = now + NOTICE_INTERVAL;
         witnesses.retain(|witness| editors.contains_key(witness) || node.membership().may_edit(*witness));
         if node.config().witness && (rules.current.players_max.is_some() || node.leader().is_none()) {
@@ -119,7 +129,7 @@ pub fn review(
             && seated.iter().all(|player| *player == node.id() || is_heard(player))
         {
             for other in waiting.iter().filter(|other| now >= editors[*other].1 + SEAT_PATIENCE) {
-                let _ = sessions.send(*other, Notice::Full { players }.payload());
+                let _ = sessions.send(*other, Notice::Full { players, branch: node.term().branch() }.payload());
             }
         }
     }

@@ -26,6 +26,7 @@ pub struct Branches {
     ahead: Option<NodeId>,
     ask_at: Moment,
     answer: Option<Branch>,
+    has_warned: bool,
     /// What replaces this node's store. The consensus world takes it after the step.
     pub replacement: Option<(Durable, Rejoin)>,
 }
@@ -34,11 +35,15 @@ impl Branches {
     /// Returns whether the node may see a message with this term.
     pub fn admit(&mut self, node: &Node, rules: &RoomRules, from: NodeId, permission: Permission, term: Term) -> bool {
         let (own, other) = (node.term().branch(), term.branch());
-        if other > own && permission.may_edit() && may_leave_branch(node, rules) {
-            self.ahead = Some(from);
-            return false;
+        if other <= own || !permission.may_edit() {
+            return other >= own;
         }
-        other >= own
+        if may_leave_branch(node, rules) {
+            self.ahead = Some(from);
+        } else if !std::mem::replace(&mut self.has_warned, true) {
+            tracing::warn!("{from} has gone on alone, which this room's rules don't allow; its game is ignored");
+        }
+        false
     }
 }
 
@@ -84,7 +89,9 @@ pub fn follow(
             branches.ask_at = clock.now + ASK_INTERVAL;
             let _ = sessions.lock().send(ahead, Notice::AskForBranch.payload());
         }
-        let start = LazyCell::new(|| (node.0.term().branch() > 0).then(|| node.0.start_of_branch())?);
+        // Whoever gets an answer gives up its log, so a node that is leaving doesn't answer.
+        let is_staying = shutdown.asked_at.is_none() && shutdown.leaving_since.is_none() && !shutdown.done;
+        let start = LazyCell::new(|| (is_staying && node.0.term().branch() > 0).then(|| node.0.start_of_branch())?);
         for (from, permission, notice) in &notices.0 {
             match notice {
                 Notice::AskForBranch => {
@@ -97,7 +104,7 @@ pub fn follow(
         }
         let is_later = |branch: &Branch| branch.term.branch() > node.0.term().branch() && branch.term.is_valid();
         branches.answer = branches.answer.filter(|branch| is_later(branch) && may_leave_branch(&node.0, rules));
-        let Some(branch) = branches.answer.filter(|_| shutdown.asked_at.is_none() && !shutdown.done) else { continue };
+        let Some(branch) = branches.answer.filter(|_| is_staying) else { continue };
         if node.0.last() == LogIndex(0) {
             node.0.enter_branch(clock.now, branch.term);
             clock.waker.wake_by_ref();

@@ -5,6 +5,7 @@ use bevy_app::App;
 use bevy_ecs::prelude::*;
 use bevy_quorum::{
     playtest::{Guest, Party},
+    prelude::RoomError,
     replicate::{Connection, Diverged, Rejoined},
 };
 
@@ -133,4 +134,41 @@ fn one_of_three_never_goes_on_alone() {
     mint(&party, cleo, 1);
     party.run_for(secs(30));
     assert_eq!(outcomes(&mut party, cleo), []);
+}
+
+#[test]
+fn a_founder_that_has_only_the_start_of_the_survivors_log_does_not_elect_itself() {
+    let mut party = Party::new(8, game).over(internet(0)).rooms(|room| room.go_on_alone_after(secs(3)));
+    let [host] = party.gather();
+    (0..1_500).for_each(|_| mint(&party, host, 1));
+    let guest = party.join();
+    party.run_for(secs(5));
+    party.kill(host);
+    party.run_for(secs(6));
+    party.network().limit_uplink(party.address(guest), 20_000);
+    party.restart(host);
+    let has_start = |party: &mut Party| party.node(host, |node| (1..1_000).contains(&node.last().0));
+    assert!(party.run_until(secs(10), has_start));
+    cut_off(&party, host);
+    party.run_for(secs(2));
+    assert!(has_start(&mut party) && party.room(host).status().leader.is_none());
+    party.network().heal();
+    mint(&party, guest, 2);
+    party.run_for(secs(10));
+    assert_eq!(party.agree(|world| world.resource::<Total>().0), 1_502);
+}
+
+#[test]
+fn a_former_leader_whose_seat_is_taken_is_told() {
+    let (mut party, host, guest) = duel(9);
+    cut_off(&party, host);
+    party.run_for(secs(8));
+    let invitation = party.room(guest).invitation().unwrap().clone();
+    let next = party.join_with(&invitation);
+    cut_off(&party, host);
+    party.run_for(secs(5));
+    assert!(party.room(next).is_caught_up());
+    party.network().heal();
+    party.run_for(secs(8));
+    assert!(matches!(failure(&mut party, host), Some(RoomError::Full { .. })));
 }

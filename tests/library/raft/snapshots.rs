@@ -77,7 +77,7 @@ fn a_compacted_log_keeps_some_entries_before_the_snapshot() {
         assert!(kept.contains(&tail), "{tail} entries with a limit of {tail_bytes} bytes");
     }
     let (cluster, _) = compacted(1_000_000);
-    assert_eq!(cluster.log_start(1), LogIndex(1), "the whole log is smaller than that");
+    assert_eq!(cluster.log_start(1), LogIndex(2), "only the first entry goes, so that newcomers get the snapshot");
 }
 
 /// Returns a room that compacted its logs but kept `tail_bytes` bytes of entries, and the snapshot's index.
