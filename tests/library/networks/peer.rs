@@ -178,7 +178,8 @@ fn apply(operation: In<Decided<Operation>>, mut state: ResMut<Registers>) -> Res
 }
 
 fn operation_committed(operation: On<Committed<Operation>>, state: Res<Registers>, mut pending: ResMut<Pending>) {
-    if operation.own.is_some() {
+    // An app that is catching up already shows the effects of later operations.
+    if operation.own.is_some() && !operation.replayed {
         pending.replies.insert(operation.value.number, state.previous);
     }
 }
