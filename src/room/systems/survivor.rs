@@ -89,7 +89,7 @@ pub fn follow(
             branches.ask_at = clock.now + ASK_INTERVAL;
             let _ = sessions.lock().send(ahead, Notice::AskForBranch.payload());
         }
-        // Whoever gets an answer gives up its log, so a node that is leaving doesn't answer.
+        // The asking node gives up its log after an answer, so a node that is leaving sends none.
         let is_staying = shutdown.asked_at.is_none() && shutdown.leaving_since.is_none() && !shutdown.done;
         let start = LazyCell::new(|| (is_staying && node.0.term().branch() > 0).then(|| node.0.start_of_branch())?);
         for (from, permission, notice) in &notices.0 {
