@@ -6,6 +6,7 @@
 
 mod exchange;
 mod line;
+mod peers;
 mod real;
 mod room;
 mod simulated;

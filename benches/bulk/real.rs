@@ -3,36 +3,20 @@
 use super::{
     BYTES_PER_SECOND, DELAY, Download, Laboratory, Traffic, exchange,
     line::{Direction, Lines},
+    peers::Peers,
     room, turn,
 };
 use bevy_quorum::signaling::SignalingServer;
-use std::{
-    env,
-    io::{BufRead, BufReader, Write},
-    net::Ipv4Addr,
-    process::{Child, ChildStdin, Command, Stdio},
-    sync::mpsc::{self, Receiver, Sender},
-    thread,
-    time::{Duration, Instant},
-};
+use std::{net::Ipv4Addr, time::Duration};
 
 const ROOM_PEERS: usize = 3;
 /// How long traffic runs before commits are measured, and how long they are measured.
 const WARM_UP: Duration = Duration::from_secs(2);
 const MEASUREMENT: Duration = Duration::from_secs(8);
-/// The measurement fails if connecting takes longer.
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 pub struct Real {
     lines: Lines,
     _server: turn::Relay,
-}
-
-/// Processes that end when this is dropped, and what they print.
-struct Peers {
-    processes: Vec<Child>,
-    sender: Sender<String>,
-    lines: Receiver<String>,
 }
 
 impl Real {
@@ -60,7 +44,7 @@ impl Laboratory for Real {
             let (number, sources) = (number.to_string(), sources.to_string());
             peers.start(&[exchange::MARK, &format!("{way:?}"), &number, &signaling.url(), &turn, &sources]);
         }
-        let line = peers.lines.recv_timeout(TIMEOUT).expect("the peers connect");
+        let line = peers.wait_for("");
         let bytes_per_second: f64 = line.parse().expect("the receiver prints a number");
         bytes_per_second / BYTES_PER_SECOND
     }
@@ -86,55 +70,5 @@ impl Laboratory for Real {
         peers.tell_all("stop");
         settled.extend(peers.read_for(WARM_UP));
         settled.iter().filter_map(|line| line.strip_prefix("settled ")?.parse().ok()).collect()
-    }
-}
-
-impl Peers {
-    fn new() -> Self {
-        let (sender, lines) = mpsc::channel();
-        Self { processes: Vec::new(), sender, lines }
-    }
-
-    fn start(&mut self, arguments: &[&str]) {
-        let mut process = Command::new(env::current_exe().expect("this program has a path"))
-            .args(arguments)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()
-            .expect("this program can start itself");
-        let (output, sender) = (process.stdout.take().expect("it is piped"), self.sender.clone());
-        thread::spawn(move || {
-            BufReader::new(output).lines().map_while(Result::ok).for_each(|line| drop(sender.send(line)));
-        });
-        self.processes.push(process);
-    }
-
-    fn tell_all(&mut self, order: &str) {
-        let inputs = self.processes.iter_mut().filter_map(|process| process.stdin.as_mut());
-        inputs.for_each(|input: &mut ChildStdin| writeln!(input, "{order}").expect("the peer is running"));
-    }
-
-    /// Waits for a line that begins like this. Returns the rest of it.
-    fn wait_for(&self, start: &str) -> String {
-        loop {
-            let line = self.lines.recv_timeout(TIMEOUT).unwrap_or_else(|_| panic!("no peer prints {start:?}"));
-            if let Some(rest) = line.strip_prefix(start) {
-                return rest.to_owned();
-            }
-        }
-    }
-
-    fn read_for(&self, time: Duration) -> Vec<String> {
-        let end = Instant::now() + time;
-        std::iter::from_fn(|| self.lines.recv_timeout(end.saturating_duration_since(Instant::now())).ok()).collect()
-    }
-}
-
-impl Drop for Peers {
-    fn drop(&mut self) {
-        for process in &mut self.processes {
-            let _ = process.kill();
-            let _ = process.wait();
-        }
     }
 }
