@@ -223,12 +223,15 @@
 
 pub mod blobs;
 mod compat;
+pub mod inspect;
 mod lifecycle;
 pub mod link;
 mod mutex;
 #[cfg(feature = "playtest")]
 pub mod playtest;
 pub mod raft;
+pub mod realtime;
+pub mod replay;
 pub mod replicate;
 pub mod room;
 #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]

@@ -2,8 +2,10 @@
 
 use super::{
     BlobLoaded, BlobUnavailable, Diverged, Outcome, Proposal, Read, Room, RoomState, Undelivered, continue_as_new,
+    inspect,
     machine::{Report, Step},
     outcomes::{finish_read, restore_outbox, settle, settle_rest, with_pending},
+    prediction,
     progress::{End, Progress, with},
     reports,
     shared_state::{self, SharedState},
@@ -45,7 +47,7 @@ pub(super) fn any_updates(rooms: Query<(&Room, &Progress)>) -> bool {
 }
 
 /// Queues the exclusive work as a command. An exclusive system would hold up the frame even with nothing to do.
-pub(super) fn queue_updates(mut commands: Commands) {
+pub(crate) fn queue_updates(mut commands: Commands) {
     commands.run_system_cached(apply_updates);
 }
 
@@ -61,6 +63,8 @@ fn apply_updates(world: &mut World, rooms: &mut QueryState<Entity, With<Room>>) 
         room.state.lock().is_paused = room.end(world).is_none();
         whisper::deliver_all(world, room.entity, &room.shared);
         room.apply_updates(world, frame);
+        prediction::refresh(world, room.entity);
+        inspect::fill_tail(world, room.entity, &room.state);
         if let Some(mut room) = world.get_mut::<Room>(room.entity)
             && room.bypass_change_detection().count_pending()
         {

@@ -103,7 +103,7 @@ impl Room {
         Self::open(rendezvous).with_entry(|entry| entry.continues = Some(old))
     }
 
-    fn enter(mode: OpenMode) -> Self {
+    pub(super) fn enter(mode: OpenMode) -> Self {
         Self::new(Ok(Entry::new(mode)))
     }
 }

@@ -6,6 +6,7 @@ use crate::{
     raft::{LogIndex, LogTime, NodeId, Serial},
     state::{CommandInfo, CommandValue, Envelope, Joined, Left, Portable, Reject, Tick},
 };
+use bevy_app::App;
 use bevy_ecs::prelude::*;
 use std::{any::TypeId, collections::BTreeMap, ops::Deref, sync::Arc};
 
@@ -136,6 +137,11 @@ impl CommandEvents {
             (event.restored)(world, envelope, room, proposal);
         }
     }
+}
+
+/// Gives one of the room's own commands the event [`Committed`].
+pub(crate) fn add_event<T: Portable>(app: &mut App) {
+    app.world_mut().get_resource_or_init::<CommandEvents>().add::<T>();
 }
 
 fn trigger_committed<T: Portable>(

@@ -1,6 +1,6 @@
 //! The app's copies of a room's shared entities and resources.
 
-use super::shared_state::is_primary;
+use super::{prediction::Predicted, shared_state::is_primary};
 use crate::{
     lifecycle::{OnDiscard, OnRemove},
     state::{Arrival, Change, Portable, SharedChildOf, SharedId, StateRegistry, ValueType},
@@ -94,6 +94,14 @@ pub(super) fn show_reserved(world: &mut World, room: Entity, changes: &[Change])
     despawn(world, room, despawns);
 }
 
+/// Gives the copy of a predicted spawn its real id.
+pub(super) fn confirm(world: &mut World, room: Entity, provisional: SharedId, id: SharedId) {
+    let Some(mut copies) = world.get_mut::<SharedEntities>(room) else { return };
+    let Some(copy) = copies.0.remove(&provisional) else { return };
+    copies.0.insert(id, copy);
+    world.get_entity_mut(copy).into_iter().for_each(|mut copy| _ = copy.insert(id));
+}
+
 /// Writes values to the copies of one room.
 struct CopyWriter {
     room: Entity,
@@ -128,17 +136,24 @@ impl CopyWriter {
         if let [Change::Set { kind, value, .. }] = changes
             && Some(*kind) != self.child_of
         {
-            self.types[*kind].access.set(world, copy, value.as_ref());
+            if !self.divert(world, copy, &changes[0]) {
+                self.types[*kind].access.set(world, copy, value.as_ref());
+            }
             return;
         }
-        let sorted = (changes.len() > 1).then(|| last_of_each_type(changes));
+        let mut sorted = (changes.len() > 1).then(|| last_of_each_type(changes));
+        sorted.iter_mut().for_each(|changes| changes.retain(|change| !self.divert(world, copy, change)));
         let changes = || sorted.iter().flatten().copied().chain(changes.iter().filter(|_| sorted.is_none()));
         let parent = changes().find_map(|change| self.new_parent(world, change));
         let mut arrival = Arrival::new(world, copy, &mut self.scratch);
         for change in changes() {
             match change {
                 Change::Spawn(id) => {
-                    arrival.add(*id);
+                    if id.is_provisional() {
+                        arrival.add(Predicted)
+                    } else {
+                        arrival.add(*id)
+                    }
                     arrival.add(SharedIn(self.room));
                 }
                 Change::Set { kind, value, .. } => self.types[*kind].access.arrive(&mut arrival, value.as_ref()),
@@ -155,6 +170,13 @@ impl CopyWriter {
                 self.types[*kind].access.remove(world, copy);
             }
         }
+    }
+
+    /// Passes a new value to the copy's stream, if it has one. Returns `false` if the copy should show it instead.
+    fn divert(&self, world: &mut World, copy: Entity, change: &Change) -> bool {
+        let Change::Set { kind, value, .. } = change else { return false };
+        let ValueType { stream, access, .. } = &*self.types[*kind];
+        stream.as_ref().is_some_and(|stream| stream.divert(world, copy, &|| access.decode(value.as_ref())))
     }
 
     /// Returns the copy of the parent that a change sets.

@@ -3,7 +3,9 @@
 use super::{
     Archive, Leader, Learner, Peers, Room, RoomState, SharedEntities, Voter,
     blobs::References,
+    prediction::Predictions,
     progress::Progress,
+    recording::{Playback, Recorder},
     shared_state::{self, SharedState},
 };
 use crate::{lifecycle::OnRemove, room::Connection};
@@ -29,6 +31,7 @@ pub(super) fn clear(world: &mut World, room: Entity) {
     }
     if let Ok(mut entity) = world.get_entity_mut(room) {
         entity.remove::<(SharedState, SharedEntities, Archive, Voter, Learner, Leader)>();
+        entity.remove::<(Predictions, Recorder, Playback)>();
     }
     world.flush();
     if let Some(mut references) = world.get_mut::<References>(room) {

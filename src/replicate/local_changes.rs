@@ -2,12 +2,14 @@
 //! Release builds don't look for it.
 
 use super::SharedIn;
+use crate::state::{Mine, StateRegistry};
 use bevy_app::prelude::*;
 use bevy_ecs::{
     change_detection::Tick,
     prelude::*,
     system::{SystemChangeTick, SystemParam},
 };
+use std::any::TypeId;
 
 /// The number of copies of each component to look at in a frame, so that large worlds stay fast.
 const COPIES_MAX: usize = 256;
@@ -28,9 +30,12 @@ pub(super) fn excuse(world: &mut World) {
 
 /// Looks for changed copies of a component until there is one.
 pub(super) fn watch_component<T: Component>(app: &mut App, name: &'static str) {
-    let look = move |copies: Query<Ref<T>, With<SharedIn>>, mut watch: Watch| {
-        watch.look(name, copies.iter().take(COPIES_MAX).map(|copy| copy.last_changed()));
-    };
+    let look =
+        move |copies: Query<(Ref<T>, Has<Mine>), With<SharedIn>>, types: Res<StateRegistry>, mut watch: Watch| {
+            let is_streamed = || types.by_type(TypeId::of::<T>()).is_some_and(|kind| types.stream_of(kind).is_some());
+            let copies = copies.iter().take(COPIES_MAX).filter(|(_, is_mine)| !(*is_mine && is_streamed()));
+            watch.look(name, copies.map(|(copy, _)| copy.last_changed()));
+        };
     app.add_systems(Last, look);
 }
 

@@ -15,6 +15,7 @@ mod copies;
 #[doc(hidden)]
 pub mod fuzzing;
 mod game_state;
+pub(crate) mod inspect;
 mod leaving;
 #[cfg(debug_assertions)]
 mod local_changes;
@@ -27,17 +28,20 @@ mod pending;
 mod phase;
 mod plugin;
 mod policies;
+pub(crate) mod prediction;
 mod private;
 mod progress;
 mod proposal;
 #[cfg(feature = "playtest")]
 mod provocation;
 mod read;
+pub(crate) mod recording;
 mod reflect_core_types;
 mod rejected_commands;
 mod reports;
 mod room;
 mod room_handle;
+mod room_internals;
 pub(crate) mod shared_state;
 mod start;
 mod start_options;
@@ -49,15 +53,18 @@ mod whisper;
 pub use app_ext::QuorumAppExt;
 pub use app_waker::AppWaker;
 pub use apply::ApplyBudget;
+pub(crate) use apply::queue_updates;
 pub use archive::{Archive, ArchivedCommand};
 #[cfg(feature = "assets")]
 pub use blob_assets::BlobAssetPlugin;
 pub use blobs::{BlobError, BlobLoaded, BlobUnavailable};
 pub use command_handlers::Committed;
+pub(crate) use command_handlers::add_event;
 pub use copies::{SharedEntities, SharedIn};
 pub use game_state::Parent;
 pub use peers::{Leader, LeaderChanged, Learner, LinkStats, Peer, PeerOf, Peers, Permitted, Voter};
 pub use phase::RoomPhase;
+pub(crate) use plugin::{BeforeExit, leave_at_exit};
 pub use plugin::{QuorumPlugin, QuorumPlugins, QuorumSystems};
 pub use private::{MessageError, Received, Undelivered};
 pub use progress::CaughtUp;

@@ -15,10 +15,18 @@ const ROOM_DISTANCE: u64 = 1 << 32;
 #[derive(Default)]
 pub(super) struct Pending {
     last: u64,
-    proposals: BTreeMap<Proposal, Bytes>,
+    proposals: BTreeMap<Proposal, Proposed>,
     by_serial: BTreeMap<Serial, Proposal>,
     reads: BTreeSet<Read>,
     closed: bool,
+}
+
+/// An unsettled command.
+struct Proposed {
+    /// What a room that continues this one proposes in its place.
+    body: Bytes,
+    /// The command, if the app has proposed it in this room and this process.
+    made: Option<Bytes>,
 }
 
 impl Pending {
@@ -29,9 +37,32 @@ impl Pending {
 
     /// Issues the next number. Returns `None` if the room is closed.
     pub fn issue_proposal(&mut self, body: Bytes) -> Option<Proposal> {
+        self.issue(body, None)
+    }
+
+    /// The same for a command that the app has just made.
+    pub fn issue_new_proposal(&mut self, body: Bytes, command: Bytes) -> Option<Proposal> {
+        self.issue(body, Some(command))
+    }
+
+    fn issue(&mut self, body: Bytes, made: Option<Bytes>) -> Option<Proposal> {
         let proposal = Proposal(self.next()?);
-        self.proposals.insert(proposal, body);
+        self.proposals.insert(proposal, Proposed { body, made });
         Some(proposal)
+    }
+
+    pub fn contains(&self, proposal: Proposal) -> bool {
+        self.proposals.contains_key(&proposal)
+    }
+
+    /// Returns the unsettled commands that the app has made after this one, oldest first.
+    pub fn made_after(&self, last: Proposal) -> impl Iterator<Item = (Proposal, &Bytes)> {
+        self.proposals.range(Proposal(last.0 + 1)..).filter_map(|(proposal, it)| Some((*proposal, it.made.as_ref()?)))
+    }
+
+    /// Returns all unsettled commands, oldest first.
+    pub fn commands(&self) -> impl Iterator<Item = &Bytes> {
+        self.proposals.values().map(|proposed| proposed.made.as_ref().unwrap_or(&proposed.body))
     }
 
     /// Issues the next number. Returns `None` if the room is closed.
@@ -59,9 +90,10 @@ impl Pending {
 
     /// Takes over the unsettled proposals of the room that this one continues, and returns them oldest first.
     pub fn inherit(&mut self, former: &mut Self) -> Vec<(Proposal, Bytes)> {
-        let inherited = std::mem::take(&mut former.proposals);
-        self.proposals.extend(inherited.clone());
-        inherited.into_iter().collect()
+        let inherited = std::mem::take(&mut former.proposals).into_iter().map(|(proposal, it)| (proposal, it.body));
+        let inherited: Vec<_> = inherited.collect();
+        self.proposals.extend(inherited.iter().map(|(it, body)| (*it, Proposed { body: body.clone(), made: None })));
+        inherited
     }
 
     /// Returns `false` if the read has finished before.

@@ -11,6 +11,7 @@ use super::{
     peers::{self, Permitted},
     phase::{self, RoomPhase},
     progress::Progress,
+    recording::{self, Playback},
     shared_state::PrimaryRoom,
     start,
     whisper::Whispers,
@@ -53,7 +54,7 @@ pub enum QuorumSystems {
 
 /// Runs after `Last`, in which Bevy decides to exit once the windows are closed.
 #[derive(ScheduleLabel, Debug, Clone, PartialEq, Eq, Hash)]
-struct BeforeExit;
+pub(crate) struct BeforeExit;
 
 impl Plugin for QuorumPlugin {
     fn build(&self, app: &mut App) {
@@ -90,6 +91,7 @@ impl Plugin for QuorumPlugin {
             .add_systems(
                 PreUpdate,
                 (
+                    recording::play.run_if(any_with_component::<Playback>).before(QuorumSystems::Reflect),
                     peers::reflect_rooms.run_if(peers::any_new_view).in_set(QuorumSystems::Reflect),
                     apply::queue_updates.run_if(apply::any_updates).in_set(QuorumSystems::Apply),
                     phase::follow.run_if(resource_exists::<State<RoomPhase>>).after(QuorumSystems::Apply),
@@ -111,7 +113,7 @@ fn start_room(inserted: OnInsert<Room>, mut commands: Commands) {
 }
 
 /// Leaves every room when the app exits, and waits until each has handed over and flushed its store.
-fn leave_at_exit(rooms: Query<&Room>) {
+pub(crate) fn leave_at_exit(rooms: Query<&Room>) {
     rooms.iter().for_each(Room::leave);
     rooms.iter().for_each(Room::wait_for_end);
 }

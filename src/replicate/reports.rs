@@ -4,8 +4,10 @@ use super::{
     Archive, CaughtUp, Outcome, Read, Rejoined, Room, Settled, StateRestored, Upgraded,
     command_handlers::{CommandContext, CommandEvents},
     copies,
+    inspect::Digested,
     machine::{ArchiveChange, Executed, Report, Restoration, Step},
     outcomes::{finish_read, restore_outbox, with_pending},
+    prediction,
     progress::{Progress, with},
     shared_state::SharedState,
 };
@@ -44,6 +46,10 @@ pub(super) fn show(world: &mut World, room: Entity, report: Report) -> Step {
             }
         }
         Report::Read { ticket, outcome } => finish_read(world, room, Read(ticket), outcome.map_err(ReadError::Blocked)),
+        Report::Digested(index, digest) => {
+            world.trigger(Digested { room, index, digest });
+            world.flush();
+        }
         report => {
             note(world, room, report);
             return Step::Noted;
@@ -55,12 +61,16 @@ pub(super) fn show(world: &mut World, room: Entity, report: Report) -> Step {
 /// Takes a report that only concerns the plugin's bookkeeping.
 fn note(world: &mut World, room: Entity, report: Report) {
     match report {
-        Report::Difference { changes, .. } => {
+        Report::Difference { mut changes, .. } => {
+            prediction::pass_difference(world, room, &mut changes);
             let showing = (!changes.is_empty()).then(|| Showing { changes: changes.into(), reserved: 0, shown: 0 });
             with(world, room, |progress: &mut Progress| progress.showing = showing);
         }
         Report::Archive(archive) => with(world, room, |shown: &mut Archive| *shown = archive),
-        Report::Applied(index) => with(world, room, |room: &mut Room| room.applied(index)),
+        Report::Applied(index) => {
+            with(world, room, |room: &mut Room| room.applied(index));
+            prediction::resume(world, room);
+        }
         Report::CaughtUp => {
             world.get::<Room>(room).into_iter().for_each(|room| _ = room.request(Request::KnowsReferences));
             with(world, room, |progress: &mut Progress| progress.has_history = true);
@@ -135,8 +145,15 @@ pub(crate) fn show_executed(world: &mut World, room: Entity, executed: Executed)
     let Some(CommandInfo { index, .. }) = command else { return result };
     if is_current(world) {
         with(world, room, |room: &mut Room| room.applied(index));
+        // A command that isn't replayed has come after the last difference.
+        if !replayed {
+            prediction::resume(world, room);
+        }
     }
     if let Some(proposal) = own {
+        if result.is_err() && is_current(world) {
+            prediction::show_committed(world, room, Vec::new(), own);
+        }
         world.trigger(Settled { room, proposal, outcome: Outcome::of(index, result.clone()) });
         world.flush();
     }
@@ -145,7 +162,7 @@ pub(crate) fn show_executed(world: &mut World, room: Entity, executed: Executed)
 
 fn show_accepted(world: &mut World, accepted: Accepted, context: CommandContext) -> Result<(), Reject> {
     let Accepted { name, info, value, changes, triggers } = accepted;
-    copies::show(world, context.room, &changes);
+    prediction::show_committed(world, context.room, changes, context.own);
     for trigger in triggers.into_iter().filter(|_| !context.replayed) {
         trigger(world);
         world.flush();

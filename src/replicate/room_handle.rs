@@ -69,9 +69,11 @@ impl RoomHandle {
         if bytes > COMMAND_BYTES_MAX {
             return Err(NotAccepted::TooLarge { bytes, limit: COMMAND_BYTES_MAX }.into());
         }
-        let proposal = self.pending().issue_proposal(expired.unwrap_or_else(|| body.clone()));
+        let proposal = self.pending().issue_new_proposal(expired.unwrap_or_else(|| body.clone()), body.clone());
         let proposal = proposal.ok_or(ProposeError::Closed)?;
         if self.request(Request::Propose { ticket: proposal.0, body, lifetime }) {
+            // The next frame may predict it.
+            self.shared.note_updates();
             Ok(proposal)
         } else {
             self.pending().settle(proposal);

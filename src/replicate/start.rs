@@ -8,6 +8,7 @@ use super::{
     machine::MachineRunner,
     pending::Pending,
     progress::{Progress, with},
+    recording::{self, Recorder},
     shared_state::{self, SharedState},
     start_options::Entry,
 };
@@ -25,7 +26,8 @@ use std::{
     task::Waker,
 };
 
-/// The number of entries from which on a small state is worth a snapshot, in a game with ticks. It keeps joining quick.
+/// The number of entries from which on a small state is worth a snapshot, in a game with ticks or streams. It keeps
+/// joining quick.
 const EARLY_MARK_TICKS: u64 = 256;
 /// The same in other games. Most matches of a turn-based one stay below it, so newcomers get the events of all moves.
 const EARLY_MARK_COMMANDS: u64 = 2_048;
@@ -56,6 +58,9 @@ fn try_start(world: &mut World, entity: Entity, mut entry: Entry, is_witness: bo
     // An observer may have despawned the room while its predecessor was cleared.
     world.get_entity(entity).map_err(|_| RoomError::Unsupported("the room was despawned"))?;
     let (state, old) = (shared_state::begin(world, entity, is_witness)?, entry.continues);
+    if let Some(cue) = entry.replay {
+        return recording::launch(world, entity, cue, &state);
+    }
     let inheritance = old.map(|old| continue_as_new::begin(world, old, entity)).transpose()?;
     if let Some((old, inheritance)) = old.zip(inheritance.as_ref()) {
         state.lock().continue_from(inheritance.shown.clone(), inheritance.start.index);
@@ -92,7 +97,8 @@ fn fit_to_game(options: &mut NodeOptions, registry: &StateRegistry, is_witness: 
     let (config, default) = (&options.config, Config::default());
     let has_own_marks = (config.mark_entries, config.mark_bytes) != (default.mark_entries, default.mark_bytes);
     if !has_own_marks && !registry.handles(Archived::NAME) {
-        options.early_mark_entries = Some(if interval.is_some() { EARLY_MARK_TICKS } else { EARLY_MARK_COMMANDS });
+        options.early_mark_entries =
+            Some(if interval.is_some() || registry.has_streams() { EARLY_MARK_TICKS } else { EARLY_MARK_COMMANDS });
     }
 }
 
@@ -104,7 +110,7 @@ fn launch(
     inheritance: Option<Inheritance>,
     state: &SharedState,
 ) -> Result<(), RoomError> {
-    let Entry { mut options, manual_start, .. } = entry;
+    let Entry { mut options, manual_start, recording, .. } = entry;
     let (seed, mut parent, mut pending, mut archive) = (options.node.seed, None, Pending::default(), None);
     if let (OpenMode::Open { rendezvous }, Some(inheritance)) = (&options.store.mode, inheritance) {
         options.store.mode = OpenMode::Continue { rendezvous: rendezvous.clone(), start: inheritance.start };
@@ -124,6 +130,11 @@ fn launch(
         }
     };
     state.lock().connect(handle.clone());
+    if let Some(sink) = recording {
+        let recorder = Recorder::new(sink, handle.shared().clone(), world.resource::<StateRegistry>().build());
+        state.lock().taps.recorder = Some(recorder.clone());
+        world.entity_mut(entity).insert(recorder);
+    }
     archive.into_iter().for_each(|archive| _ = handle.request(Request::Blob(BlobRequest::Add(archive))));
     #[cfg(feature = "assets")]
     if let Some(rooms) = world.get_resource::<super::blob_assets::OpenRooms>() {

@@ -1,5 +1,6 @@
 //! What a room's builder methods collect before it starts.
 
+use super::recording::{Cue, Sink};
 use crate::{
     raft::Moment,
     room::{OpenMode, RoomOptions},
@@ -13,10 +14,14 @@ pub(super) struct Entry {
     pub continues: Option<Entity>,
     /// The start time of a room that a test drives by hand. `None` if the room gets its own driver.
     pub manual_start: Option<Moment>,
+    /// Where the room is recorded.
+    pub recording: Option<Sink>,
+    /// The recording that plays in place of a room.
+    pub replay: Option<Cue>,
 }
 
 impl Entry {
     pub fn new(mode: OpenMode) -> Self {
-        Self { options: RoomOptions::new(mode), continues: None, manual_start: None }
+        Self { options: RoomOptions::new(mode), continues: None, manual_start: None, recording: None, replay: None }
     }
 }

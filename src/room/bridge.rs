@@ -1,7 +1,7 @@
 //! The bridge between the main world and the consensus world: requests go one way, updates the other.
 
 use super::{
-    BlobRequest, Connection, Fingerprints, OutgoingMessage, RoomClock, RoomError, RoomStatus, RoomView,
+    BlobRequest, Connection, Fingerprints, OutgoingMessage, PacketQueue, RoomClock, RoomError, RoomStatus, RoomView,
     app_updates::{Horizon, Inbox, LogUpdate, Rejoin, Ticket, Update},
 };
 use crate::{
@@ -54,6 +54,10 @@ pub(crate) enum Request {
     Blob(BlobRequest),
     /// Tells the room something in a command that nobody waits for.
     Announce(Bytes),
+    /// The same, but the command expires after this time.
+    AnnounceWithin(Duration, Bytes),
+    /// Packets of streams, each with its receiver.
+    Packets(Vec<(NodeId, Bytes)>),
     /// The state machine has carried out everything that was committed before this node entered the room.
     CaughtUp,
     /// The app has said which blobs that state refers to.
@@ -108,6 +112,7 @@ pub(crate) struct Shared {
     inbox: Mutex<Inbox>,
     whispers: Mutex<VecDeque<ReceivedWhisper>>,
     messages: Mutex<VecDeque<ReceivedWhisper>>,
+    packets: PacketQueue,
     fingerprints: Mutex<Fingerprints>,
     /// Whether something may be waiting for the main world.
     has_updates: AtomicBool,
@@ -219,10 +224,25 @@ impl Shared {
         std::mem::take(&mut *lock(&self.whispers))
     }
 
+    /// Returns the packets of streams that wait for the app.
+    pub fn packets(&self) -> &PacketQueue {
+        &self.packets
+    }
+
+    /// Makes the app's next frame look for updates, without waking it.
+    pub fn note_updates(&self) {
+        self.has_updates.store(true, Ordering::Release);
+    }
+
+    /// Makes a sleeping app draw a frame, although there are no updates for it.
+    pub fn request_frame(&self) {
+        self.app.wake_by_ref();
+    }
+
     /// Wakes a sleeping app, whose next frame then looks for updates.
     pub fn wake_app(&self) {
-        self.has_updates.store(true, Ordering::Release);
-        self.app.wake_by_ref();
+        self.note_updates();
+        self.request_frame();
     }
 
     pub fn has_updates(&self) -> bool {
@@ -358,6 +378,7 @@ pub(crate) fn bridge(app: Waker, clock: RoomClock) -> (AppSide, RoomSide) {
         inbox: Mutex::default(),
         whispers: Mutex::default(),
         messages: Mutex::default(),
+        packets: PacketQueue::default(),
         fingerprints: Mutex::new(Fingerprints::after(LogIndex(0))),
         has_updates: AtomicBool::new(false),
         views: Mutex::default(),

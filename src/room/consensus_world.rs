@@ -55,7 +55,7 @@ impl ConsensusWorld {
         let invitation = options.update_rendezvous(store.identity.invitation.clone())?;
         set_invitation(&mut store, invitation);
         let Opened { mut storage, identity, mut durable } = store;
-        let link = options.transport.open(&identity)?;
+        let link = options.wrappers.into_iter().fold(options.transport.open(&identity)?, |link, wrap| wrap(link));
         withdraw_stored(&mut durable.outbox);
         let history = announce_store(&bridge, &identity, &durable);
         let is_new = durable.commit == LogIndex(1) && durable.snapshot.is_none();

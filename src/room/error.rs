@@ -70,6 +70,9 @@ pub enum RoomError {
         /// The timeout.
         after: Duration,
     },
+    /// A [replay](crate::replicate::Room::replay) can't be played.
+    #[error(transparent)]
+    Replay(super::ReplayError),
 }
 
 impl From<StorageError> for RoomError {

@@ -46,6 +46,8 @@ pub(crate) struct NodeOptions {
     /// The signaling server that runs with the room. It is added even if the invitation is full.
     pub own_rendezvous: Option<String>,
     pub transport: Transport,
+    /// What tools put around the transport's link, innermost first.
+    pub wrappers: Vec<Box<dyn FnOnce(Box<dyn Link>) -> Box<dyn Link> + Send + Sync>>,
     /// Where to keep blobs, or `None` to keep them only in memory.
     pub blobs: Option<BlobFolder>,
     /// Finds out which blobs to keep. `None` if the app says so.
@@ -98,6 +100,7 @@ impl RoomOptions {
                 removed_rendezvous: Vec::new(),
                 own_rendezvous: None,
                 transport: Transport::WebRtc { ice_servers: Vec::new(), relay_only: false },
+                wrappers: Vec::new(),
                 blobs: None,
                 references: None,
                 config: Config::default(),

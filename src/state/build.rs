@@ -1,6 +1,6 @@
 //! What the builds of a game know, so that different versions can play together where that is possible.
 
-use super::{Archived, Layout, Portable, StateRegistry, inputs::UPGRADE};
+use super::{Archived, Layout, Portable, StateRegistry, StreamCommand, inputs::UPGRADE};
 use crate::{
     raft::COMMAND_BYTES_MAX,
     room::StateError,
@@ -61,6 +61,8 @@ impl Build {
         // Builds without a handler for upgrades would take it for a conflict, even in a room that was never upgraded.
         let commands = registry.commands().filter(|(name, _)| *name != UPGRADE);
         let commands = commands.chain([Expiring::NAME, Rules::NAME].map(|name| (name, (0, 0))));
+        let streams = registry.has_streams().then(|| registry.stream_layout());
+        let commands = commands.chain(streams.map(|layout| (StreamCommand::NAME, (layout, layout))));
         let plain = Self {
             values: registry.types().map(|(_, kind)| (kind.name.into(), kind.version)).collect(),
             commands: commands.map(|(name, versions)| (name.into(), versions)).collect(),
@@ -115,6 +117,19 @@ impl Build {
                 (self.ticks != other.ticks).then(|| Conflict::Version { name: "ticks".into(), own, other: other_ticks })
             })
             .or_else(|| self.other_layout(other))
+    }
+
+    /// Names the first thing in which two builds differ at all.
+    pub fn difference(&self, other: &Self) -> Option<String> {
+        fn first<'a, V: PartialEq>(
+            one: &'a BTreeMap<Arc<str>, V>,
+            other: &'a BTreeMap<Arc<str>, V>,
+        ) -> Option<&'a str> {
+            one.keys().chain(other.keys()).find(|name| one.get(*name) != other.get(*name)).map(|name| &**name)
+        }
+        let name = first(&self.values, &other.values).or_else(|| first(&self.commands, &other.commands));
+        let name = name.and_then(|name| name.trim_start_matches(char::is_control).split('@').next());
+        name.map(|name| format!("{name:?}")).or_else(|| (self != other).then(|| "its ticks".to_owned()))
     }
 
     fn other_layout(&self, other: &Self) -> Option<Conflict> {

@@ -2,9 +2,10 @@
 
 use super::{
     Archived, Build, Change, Conflict, Envelope, Joined, Left, OrReject, Portable, Presence, Reject, SharedId,
-    StateWorld, Tick,
+    StateWorld, StreamCommand, Tick,
     handler::CommandValue,
     panics,
+    predicting::Predicting,
     recorded_changes::log_unsuitable,
     recorder::{Entities, Operation, Recorder, Trigger},
     seal,
@@ -107,6 +108,7 @@ impl StateWorld {
                 }
             }
             Rules::NAME => self.store.set_rules(Rules::open(body).or_reject("the rules can't be decoded")?),
+            StreamCommand::NAME => accepted.push(self.run_stream_command(envelope, info)?),
             // This includes announcements of blobs, which only witnesses need.
             name if name.starts_with(RESERVED) => {
                 return Err(Reject::because("only the room itself can give this command"));
@@ -114,7 +116,7 @@ impl StateWorld {
             name if !self.is_known_to_all(name, envelope.version) => {
                 return Err(Reject::because("somebody plays a version of the game that doesn't know this yet"));
             }
-            name => accepted.push(self.run(HandlerId::Command(name), envelope, info)?),
+            _ => accepted.push(self.run_command(envelope, info)?),
         }
         Ok(())
     }
@@ -221,6 +223,11 @@ impl StateWorld {
         self.run(handler, Envelope::read(&body)?, info).ok()
     }
 
+    /// Runs the handler of a game's command.
+    pub(super) fn run_command(&mut self, command: Envelope, info: CommandInfo) -> Result<Accepted, Reject> {
+        self.run(HandlerId::Command(command.name), command, info)
+    }
+
     /// Runs a handler. If it rejects its command, the state stays as it was.
     fn run(&mut self, handler: HandlerId, envelope: Envelope, info: CommandInfo) -> Result<Accepted, Reject> {
         panics::catch(envelope.name, info, || self.try_run(handler, envelope, info)).unwrap_or_else(|| {
@@ -228,13 +235,14 @@ impl StateWorld {
             // the typed values may be incomplete.
             tracing::error!("a type used by {:?} panicked at index {}", envelope.name, info.index);
             self.rebuild();
-            Err(Reject::because("the command's handler panicked"))
+            Err(Reject::PANICKED)
         })
     }
 
     fn try_run(&mut self, handler: HandlerId, envelope: Envelope, info: CommandInfo) -> Result<Accepted, Reject> {
         let before = self.world.increment_change_tick();
-        self.world.resource::<Recorder>().lock().last_id = self.store.last_id();
+        let last_id = self.world.get_resource::<Predicting>().map_or(self.store.last_id(), |it| it.last_id);
+        self.world.resource::<Recorder>().lock().last_id = last_id;
         let found = match handler {
             HandlerId::Command(name) => {
                 self.handlers.commands.get_mut(name).and_then(|handlers| handlers.get_mut(info.handler as usize))
@@ -249,7 +257,7 @@ impl StateWorld {
         let lent = self.lent_values(&recording.lent);
         let accepted = result.and_then(|(name, value)| {
             let in_place = self.changes_in_place(&lent, before)?;
-            let changes = self.accept(in_place, recording.operations)?;
+            let changes = self.accept(in_place, recording.operations, info.index)?;
             Ok(Accepted { name, info, value: Some(value), changes, triggers: recording.triggers })
         });
         if accepted.is_err() {
@@ -264,9 +272,11 @@ impl StateWorld {
         &mut self,
         mut changes: Vec<Change>,
         operations: Vec<(SharedId, Operation)>,
+        index: LogIndex,
     ) -> Result<Vec<Change>, Reject> {
         let in_place = changes.len();
         self.add_operations(operations, &mut changes)?;
+        self.stamp_owners(&mut changes, index);
         let applied = self.apply_all(&mut changes, in_place);
         if let Err(StateError::Unreadable { name, .. }) = &applied {
             log_unsuitable(name, &"it can't be decoded");

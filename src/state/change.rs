@@ -42,6 +42,11 @@ pub(crate) struct ValueRef<'a> {
 }
 
 impl Change {
+    /// Returns the change that sets a value, or that removes it if there is none.
+    pub fn to(id: SharedId, kind: usize, value: Option<Value>) -> Self {
+        value.map_or(Self::Remove { id, kind }, |value| Self::Set { id, kind, value })
+    }
+
     /// Returns the entity that changes.
     pub fn id(&self) -> SharedId {
         match self {

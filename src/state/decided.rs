@@ -2,7 +2,14 @@
 
 use super::Random;
 use crate::raft::{LogIndex, LogTime, NodeId, Serial};
-use std::{cell::Cell, ops::Deref, sync::Arc};
+use std::{
+    cell::Cell,
+    ops::Deref,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+};
 
 /// A committed command, as its handler receives it. Every field is the same on every peer.
 ///
@@ -22,6 +29,8 @@ pub struct Decided<T> {
     pub value: Arc<T>,
     /// How often the handler has asked for random numbers.
     pub(super) randoms: Cell<u64>,
+    /// In a prediction, this is set when it asks.
+    pub(super) asked: Option<Arc<AtomicBool>>,
 }
 
 impl<T> Decided<T> {
@@ -39,6 +48,7 @@ impl<T> Decided<T> {
     /// ```
     pub fn random(&self) -> Random {
         let Self { index, author, serial, time, randoms, .. } = self;
+        self.asked.iter().for_each(|asked| asked.store(true, Ordering::Relaxed));
         let call = randoms.replace(randoms.get() + 1);
         let mut hasher = blake3::Hasher::new_derive_key("bevy_quorum 2026 randomness of a command");
         for part in [index.0, author.0, serial.0, time.0, call] {
@@ -50,7 +60,7 @@ impl<T> Decided<T> {
 
 impl<T> Clone for Decided<T> {
     fn clone(&self) -> Self {
-        Self { value: self.value.clone(), randoms: self.randoms.clone(), ..*self }
+        Self { value: self.value.clone(), randoms: self.randoms.clone(), asked: self.asked.clone(), ..*self }
     }
 }
 
@@ -70,8 +80,15 @@ mod tests {
     fn each_call_and_each_command_gives_other_random_numbers_but_the_same_everywhere() {
         let rolls = |index| {
             let (author, serial, time) = (NodeId(7), Serial(1), LogTime(60));
-            let command =
-                Decided { index: LogIndex(index), author, serial, time, value: Arc::new(()), randoms: Cell::default() };
+            let command = Decided {
+                index: LogIndex(index),
+                author,
+                serial,
+                time,
+                value: Arc::new(()),
+                randoms: Cell::default(),
+                asked: None,
+            };
             [command.random().next_u64(), command.random().next_u64()]
         };
         assert_eq!(rolls(1), rolls(1));

@@ -17,7 +17,7 @@ pub(crate) fn fingerprint(mut hash: u64, changes: &[Change], registry: &StateReg
     hash
 }
 
-pub(super) fn mix_bytes(hash: u64, bytes: &[u8]) -> u64 {
+pub(crate) fn mix_bytes(hash: u64, bytes: &[u8]) -> u64 {
     let (words, rest) = bytes.as_chunks();
     let hash = words.iter().fold(hash, |hash, word| mix(hash, u64::from_le_bytes(*word)));
     mix(hash, rest.iter().fold(1, |word, byte| word << 8 | u64::from(*byte)))

@@ -1,11 +1,15 @@
 //! Runs the handlers of commands.
 
-use super::{CommandInfo, Decided, Envelope, HandlerParam, OrReject, Portable, Reject, panics};
+use super::{CommandInfo, Decided, Envelope, HandlerParam, OrReject, Portable, Reject, panics, predicting::Predicting};
 use bevy_ecs::{
     prelude::*,
     system::{System, SystemParamFunction},
 };
-use std::{any::Any, cell::Cell, sync::Arc};
+use std::{
+    any::Any,
+    cell::Cell,
+    sync::{Arc, atomic::Ordering},
+};
 
 /// The handler of a command: a function that takes `In<Decided<T>>` and any number of [`HandlerParam`]s, and returns
 /// `Result<(), Reject>`.
@@ -48,8 +52,7 @@ impl<T: Portable> HandlerOf<T> {
 impl<T: Portable> RunHandler for HandlerOf<T> {
     fn run(&mut self, world: &mut World, envelope: Envelope, info: CommandInfo) -> Result<NamedValue, Reject> {
         // A panic that got any further would make the room rebuild its whole state.
-        let value =
-            panics::catch(T::NAME, info, || envelope.open::<T>()).or_reject("the command's handler panicked")?;
+        let value = panics::catch(T::NAME, info, || envelope.open::<T>()).ok_or(Reject::PANICKED)?;
         if value.is_none() && envelope.version == T::VERSION {
             tracing::warn!(
                 "`{}` can't be decoded at index {}; check its serde attributes, and that all builds have the same fields",
@@ -62,7 +65,8 @@ impl<T: Portable> RunHandler for HandlerOf<T> {
         let CommandInfo { index, author, serial, time, handler, .. } = info;
         // Each handler of the same input gets other random numbers.
         let randoms = Cell::new(u64::from(handler) << 32);
-        let decided = Decided { index, author, serial, time, value: value.clone(), randoms };
+        let asked = world.get_resource::<Predicting>().map(|it| it.has_asked_for_randomness.clone());
+        let decided = Decided { index, author, serial, time, value: value.clone(), randoms, asked: asked.clone() };
         // Whether a value has changed since the handler's last run depends on when this peer restarted.
         self.0.set_last_run(world.change_tick());
         // The world is intact after a panic: handlers only change values, and these are restored from their bytes.
@@ -71,8 +75,11 @@ impl<T: Portable> RunHandler for HandlerOf<T> {
             // Otherwise, what it has borrowed would only be recorded after the next command.
             self.0.apply_deferred(world);
             tracing::error!("the handler of {:?} panicked at index {index}; the command is rejected", T::NAME);
-            Ok(Err(Reject::because("the command's handler panicked")))
+            Ok(Err(Reject::PANICKED))
         });
+        if asked.is_some_and(|asked| asked.load(Ordering::Relaxed)) {
+            return Err(Reject::UNPREDICTABLE);
+        }
         result.or_reject("the command's handler could not run")??;
         Ok((T::NAME, value))
     }

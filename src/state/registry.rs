@@ -1,12 +1,13 @@
 //! The types and handlers that an app has registered.
 
 use super::{
-    Archived, Build, CommandHandler, HandlerParam, Joined, Layout, Left, Portable, Tick,
+    Archived, Build, CommandHandler, HandlerParam, Joined, Layout, Left, Owner, Portable, Tick,
     build::Usage,
     generic_names,
     handler::{HandlerOf, RunHandler},
     inputs::UPGRADE,
     layout::Mistake,
+    streamed_types::StreamedTypes,
     value_type::ValueType,
 };
 use crate::{room::StateError, wire::RESERVED};
@@ -22,7 +23,8 @@ use std::{
 /// An app's types and handlers. Each of its rooms gets a world of its own with them.
 #[derive(Resource, Clone, Default)]
 pub(crate) struct StateRegistry {
-    types: Arc<Vec<Arc<ValueType>>>,
+    pub(super) types: Arc<Vec<Arc<ValueType>>>,
+    pub(super) streams: StreamedTypes,
     by_name: BTreeMap<&'static str, usize>,
     by_type: HashMap<TypeId, usize>,
     /// The handlers of commands, each with the earliest and the latest version that it can read.
@@ -31,7 +33,7 @@ pub(crate) struct StateRegistry {
     ticks: Vec<(u64, Arc<dyn RegisteredHandler>)>,
     /// The layouts of commands, whispers and messages, by name and version.
     layouts: Arc<BTreeMap<(Usage, &'static str, u16), Layout>>,
-    build: Arc<OnceLock<Build>>,
+    pub(super) build: Arc<OnceLock<Build>>,
 }
 
 /// The handlers of a room, in its own world.
@@ -76,6 +78,12 @@ impl StateRegistry {
     /// # Panics
     /// Panics if another type has the same name.
     pub fn add_type(&mut self, mut new: ValueType) {
+        // A stream registers its type and `Owner`, and the game may do so too.
+        let is_known = |kind: usize| self.stream_of(kind).is_some() || new.type_id == TypeId::of::<Owner>();
+        if let Some(name) = self.by_type(new.type_id).filter(|kind| is_known(*kind)).map(|kind| self.get(kind).name) {
+            let is_same = name.split('<').next() == new.name.split('<').next();
+            return assert!(is_same, "{name:?} can't also be {:?}; call `replicate_as` before `stream`", new.name);
+        }
         self.build = Arc::default();
         let types = Arc::make_mut(&mut self.types);
         generic_names::tell_apart(types, &mut new);
@@ -84,6 +92,7 @@ impl StateRegistry {
         self.by_type.insert(new.type_id, types.len());
         types.push(Arc::new(new));
         self.by_name = types.iter().enumerate().map(|(number, kind)| (kind.name, number)).collect();
+        self.streams = StreamedTypes::among(types);
     }
 
     /// Adds a type that peers send each other outside of the log.

@@ -31,6 +31,9 @@ impl Reject {
 impl Reject {
     /// The reason for a command that has expired. Snapshots contain it.
     pub(crate) const EXPIRED: Self = Self(Cow::Borrowed("the command expired before the room could decide on it"));
+    pub(crate) const PANICKED: Self = Self(Cow::Borrowed("the command's handler panicked"));
+    /// Only predictions are rejected for this reason.
+    pub(crate) const UNPREDICTABLE: Self = Self(Cow::Borrowed("the handler uses random numbers"));
 }
 
 /// Turns a missing value or an error into a rejection.

@@ -84,10 +84,7 @@ impl StateWorld {
 
     /// Gives an entity the typed value of one kind that it has in the store.
     pub(super) fn restore(&mut self, id: SharedId, kind: usize) {
-        let change = match self.store.get(id, self.registry.get(kind).name) {
-            Some(value) => Change::Set { id, kind, value },
-            None => Change::Remove { id, kind },
-        };
+        let change = Change::to(id, kind, self.store.get(id, self.registry.get(kind).name));
         // The same value has been decoded before.
         let _ = self.apply(&change);
         self.remove_unwanted(id, kind);

@@ -1,6 +1,6 @@
 //! Moves values of registered types between worlds and bytes.
 
-use super::{Arrival, Layout, Portable, ValueRef, fingerprint::mix_bytes};
+use super::{Arrival, Layout, Portable, Streamed, ValueRef, fingerprint::mix_bytes};
 use crate::wire::{self, DECODE_BYTES_MAX, WireError};
 use bevy_ecs::{
     change_detection::Tick,
@@ -8,7 +8,11 @@ use bevy_ecs::{
     prelude::*,
 };
 use serde::{Serialize, de::DeserializeOwned};
-use std::{any::TypeId, ops::Deref, sync::Arc};
+use std::{
+    any::{Any, TypeId},
+    ops::Deref,
+    sync::Arc,
+};
 
 /// A component or a resource that can be part of a room's shared state. Implemented for every type that serde can
 /// serialize and deserialize.
@@ -33,6 +37,8 @@ pub(crate) struct ValueType {
     pub is_resource: bool,
     pub layout: Layout,
     pub access: Arc<dyn Access>,
+    /// Set if owners stream it.
+    pub stream: Option<Arc<dyn Streamed>>,
 }
 
 /// Reads and writes the values of one type in a world. For resources, `entity` doesn't matter.
@@ -48,6 +54,10 @@ pub(crate) trait Access: Send + Sync {
     fn set(&self, world: &mut World, entity: Entity, value: ValueRef) -> bool;
     /// Gives an app's entity a component, together with others. Does nothing if the value can't be decoded.
     fn arrive(&self, _arrival: &mut Arrival, _value: ValueRef) {}
+    /// Decodes a component. Returns `None` for resources.
+    fn decode(&self, _value: ValueRef) -> Option<Box<dyn Any>> {
+        None
+    }
     /// Removes a component, or resets a resource to its default.
     fn remove(&self, world: &mut World, entity: Entity);
     /// Returns whether the value is encoded the same way again after it is decoded.
@@ -105,7 +115,7 @@ impl ValueType {
 
     fn new<T: SharedValue>(name: &'static str, version: u16, is_resource: bool, access: impl Access + 'static) -> Self {
         let (type_id, layout, access) = (TypeId::of::<T>(), Layout::of::<T>(), Arc::new(access));
-        Self { name, name_hash: 0, version, type_id, is_resource, layout, access }.named(name)
+        Self { name, name_hash: 0, version, type_id, is_resource, layout, access, stream: None }.named(name)
     }
 
     pub(super) fn named(self, name: &'static str) -> Self {
@@ -185,6 +195,10 @@ impl<T: Component<Mutability: ReplaceComponent<T>> + SharedValue> Access for Com
         } else {
             arrival.add(value);
         }
+    }
+
+    fn decode(&self, value: ValueRef) -> Option<Box<dyn Any>> {
+        Some(Box::new((self.0)(value)?))
     }
 
     fn remove(&self, world: &mut World, entity: Entity) {

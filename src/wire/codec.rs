@@ -50,10 +50,26 @@ pub fn encode<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, WireError> {
 /// Appends an encoded value. If that fails, `bytes` stay as they are.
 pub(crate) fn encode_onto<T: Serialize + ?Sized>(value: &T, bytes: &mut Vec<u8>) -> Result<(), WireError> {
     let before = bytes.len();
-    value.serialize(&mut Encoder(bytes)).map_err(|_| {
+    value.serialize(&mut Encoder(bytes, true)).map_err(|_| {
         bytes.truncate(before);
         WireError::Unencodable { what: type_name::<T>() }
     })
+}
+
+/// Appends an encoded value. Returns `false` if that fails, or if one of its numbers is infinite or not a number.
+pub(crate) fn encode_finite_onto<T: Serialize + ?Sized>(value: &T, bytes: &mut Vec<u8>) -> bool {
+    let mut encoder = Encoder(bytes, true);
+    value.serialize(&mut encoder).is_ok() && encoder.1
+}
+
+/// Returns whether a value can be encoded, and none of its numbers is infinite or not a number.
+pub(crate) fn is_finite<T: Serialize>(value: &T) -> bool {
+    let mut bytes = SCRATCH.take();
+    let is_finite = encode_finite_onto(value, &mut bytes);
+    bytes.clear();
+    bytes.shrink_to(SCRATCH_BYTES_MAX);
+    SCRATCH.set(bytes);
+    is_finite
 }
 
 /// Decodes a value from all of `bytes`, which may be at most `limit` bytes long.

@@ -6,8 +6,8 @@ use serde::ser::{
 };
 use std::fmt;
 
-/// Appends an encoded value to a vector.
-pub(super) struct Encoder<'a>(pub &'a mut Vec<u8>);
+/// Appends an encoded value to a vector. The flag is cleared by a number that isn't finite.
+pub(super) struct Encoder<'a>(pub &'a mut Vec<u8>, pub bool);
 
 /// The value can't be encoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -86,8 +86,14 @@ impl Serializer for &mut Encoder<'_> {
         serialize_i32(value: i32) |encoder| encoder.unsigned(((value << 1) ^ (value >> 31)) as u32 as u64);
         serialize_i64(value: i64) |encoder| encoder.unsigned(((value << 1) ^ (value >> 63)) as u64);
         serialize_i128(value: i128) |encoder| encoder.large(((value << 1) ^ (value >> 127)) as u128);
-        serialize_f32(value: f32) |encoder| encoder.0.extend_from_slice(&value.to_le_bytes());
-        serialize_f64(value: f64) |encoder| encoder.0.extend_from_slice(&value.to_le_bytes());
+        serialize_f32(value: f32) |encoder| {
+            encoder.1 &= value.is_finite();
+            encoder.0.extend_from_slice(&value.to_le_bytes());
+        };
+        serialize_f64(value: f64) |encoder| {
+            encoder.1 &= value.is_finite();
+            encoder.0.extend_from_slice(&value.to_le_bytes());
+        };
         serialize_char(value: char) |encoder| encoder.0.extend_from_slice(value.encode_utf8(&mut [0; 4]).as_bytes());
         serialize_str(value: &str) |encoder| {
             encoder.length(value.len());

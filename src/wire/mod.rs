@@ -14,13 +14,14 @@ mod outdated_link;
 mod room_commands;
 mod secret;
 mod signaling_address;
+pub(crate) mod streams;
 
 pub use blob::{
     BLOB_BYTES_MAX, BlobId, BlobIdError, BlobKey, BlobMessage, CHUNK_BYTES, GROUP_CHUNKS, GROUPS_MAX, GroupSet,
     PIECE_BYTES, SOUGHT_MAX,
 };
 pub use codec::{DECODE_BYTES_MAX, decode, decode_canonical, encode};
-pub(crate) use codec::{decode_prefix, encode_onto};
+pub(crate) use codec::{decode_prefix, encode_finite_onto, encode_onto, is_finite};
 pub use error::{InvitationError, WireError};
 pub(crate) use former_room::FormerRoom;
 pub use frame::{

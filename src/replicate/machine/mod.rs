@@ -8,10 +8,11 @@ mod queue;
 mod report;
 mod runner;
 mod snapshots;
+mod taps;
 
 #[cfg(feature = "playtest")]
 use super::RecentCommands;
-use super::{Archive, ArchivedCommand, Outcome, Parent, RoomHandle, rejected_commands::Rejections};
+use super::{Archive, ArchivedCommand, Outcome, Parent, RoomHandle, recording::Event, rejected_commands::Rejections};
 use crate::{
     compat::{self, HandlerKinds},
     raft::{Applied, Decision, LogIndex, LogTime, NodeId, Serial},
@@ -24,6 +25,7 @@ use queue::Queue;
 pub(crate) use report::{ArchiveChange, Executed, Report, Restoration};
 pub(super) use runner::MachineRunner;
 use snapshots::Snapshots;
+use taps::Taps;
 
 /// The state machine of one room.
 pub(crate) struct Machine {
@@ -50,6 +52,7 @@ pub(crate) struct Machine {
     /// Whether the state stays as it is, because the room has ended or another one is about to continue it.
     pub is_paused: bool,
     has_failed: bool,
+    pub(super) taps: Taps,
     /// Whether a test wants the state to be restored from its bytes after every command.
     #[cfg(feature = "playtest")]
     pub restores_always: bool,
@@ -102,6 +105,7 @@ impl Machine {
             handlers,
             is_paused: false,
             has_failed: false,
+            taps: Taps::default(),
             #[cfg(feature = "playtest")]
             restores_always: false,
             #[cfg(feature = "playtest")]
@@ -257,7 +261,9 @@ impl Machine {
             executed.result = Err(Reject::because("no handler is registered for this command"));
         }
         (self.applied, self.time) = (index, time);
+        self.tap_command(applied, info, &executed.result);
         self.report_executed(executed);
+        self.answer_digest(applied, app);
         Ok(())
     }
 
@@ -315,6 +321,7 @@ impl Machine {
         (self.state, self.rejections, self.archive) = (fresh.state, fresh.rejections, fresh.archive);
         (self.snapshots, self.entrance) = (fresh.snapshots, fresh.entrance);
         (self.applied, self.repeated, self.time) = (fresh.applied, fresh.repeated, fresh.time);
+        self.record_state(true);
         if !self.can_skip() {
             self.stop_skipping();
         }
@@ -330,6 +337,7 @@ impl Machine {
         (self.entrance, report) = match self.entrance {
             Entrance::CatchingUp if is_known && self.applied >= history => {
                 self.request(Request::CaughtUp);
+                node.into_iter().for_each(|node| self.record(|| Event::CaughtUp(node)));
                 (Entrance::Joining, Report::CaughtUp)
             }
             Entrance::Joining if node.is_some_and(has_joined) => (Entrance::Inside, Report::Joined),

@@ -1,7 +1,7 @@
 //! What the state machine has done. A report contains all that the app needs to show it, however much later.
 
 use crate::{
-    raft::{Blocked, LogIndex, Serial},
+    raft::{Blocked, Digest, LogIndex, Serial},
     replicate::{Archive, ArchivedCommand, Outcome, Parent},
     room::{Rejoin, StateError, Ticket},
     state::{Accepted, Change, CommandInfo, Reject},
@@ -30,6 +30,8 @@ pub(crate) enum Report {
         ticket: Ticket,
         outcome: Result<LogIndex, Blocked>,
     },
+    /// The hash of the state at an index.
+    Digested(LogIndex, Digest),
     /// Everything up to this index has been reported.
     Applied(LogIndex),
     /// This includes everything that was committed before this node entered the room.

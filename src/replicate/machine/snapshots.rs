@@ -11,6 +11,7 @@ use crate::{
     replicate::{
         Archive, Parent,
         game_state::GameState,
+        recording::Event,
         rejected_commands::Rejections,
         upgrade::{Backlog, Upgrade},
     },
@@ -76,11 +77,13 @@ impl Machine {
     /// with an empty archive, so all peers have the same one at the next mark.
     pub(super) fn take_snapshot(&mut self, index: LogIndex) {
         self.applied = index;
+        self.archive.iter().for_each(|_| self.record(|| Event::Mark(index)));
         if let Some((commands, content)) = self.archive.as_mut().and_then(|it| std::mem::take(it).finished(index)) {
             self.request(Request::Blob(BlobRequest::Add(content)));
             let executed = self.report_archived(commands, index);
             self.report_executed(Executed { replayed: self.is_replayed(index), ..executed });
         }
+        self.record_state(false);
         let Some((handle, workplace)) = self.handle.clone().zip(self.workplace()) else { return };
         let (registry, shared) = (self.state.registry().clone(), self.state.store().clone());
         if self.snapshots.marks.len() == MARKS_MAX {
@@ -140,7 +143,10 @@ impl Machine {
                 self.queue.push(Report::Executed(Executed { replayed: true, ..executed }));
                 self.snapshots.restoring = Some((restoration, backlog));
             }
-            None => self.queue.push(Report::Restored(restoration)),
+            None => {
+                self.record_state(true);
+                self.queue.push(Report::Restored(restoration));
+            }
         }
         Ok(Some(Step::Worked))
     }

@@ -21,7 +21,9 @@ pub(crate) async fn in_browser(name: &str, is_profile: bool, mode: OpenMode) -> 
     let opened = match mode {
         OpenMode::Join(invitation) => join(name, is_profile, invitation).await?,
         OpenMode::Return(link) => return_to(name, link).await?,
-        OpenMode::OpenOrResume { .. } | OpenMode::Resume { .. } => resume(name, is_profile, mode).await?,
+        OpenMode::OpenOrResume { .. } | OpenMode::Found(_) | OpenMode::Resume { .. } => {
+            resume(name, is_profile, mode).await?
+        }
         OpenMode::Open { .. } | OpenMode::Continue { .. } => create(name, is_profile, mode).await?,
     };
     if is_profile {

@@ -20,6 +20,8 @@ pub(crate) enum OpenMode {
     Continue { rendezvous: String, start: StartingPoint },
     /// Joins a room or returns to it if it is stored.
     Join(Invitation),
+    /// Opens the room of a new invitation, or resumes it.
+    Found(Invitation),
     /// Resumes the stored room if it is the one that this link led to.
     Return(OutdatedLink),
     /// Resumes the stored room, with a different signaling server if one is given.
@@ -43,7 +45,7 @@ impl OpenMode {
     pub fn resumes(&self, exists: bool) -> bool {
         match self {
             Self::Open { .. } | Self::Continue { .. } => false,
-            Self::OpenOrResume { .. } | Self::Join(_) | Self::Return(_) => exists,
+            Self::OpenOrResume { .. } | Self::Join(_) | Self::Found(_) | Self::Return(_) => exists,
             Self::Resume { .. } => true,
         }
     }
@@ -59,14 +61,16 @@ impl OpenMode {
             Some(key) => Identity { key, invitation },
             None => Identity::generate(invitation),
         };
-        let (rendezvous, start) = match self {
-            Self::Open { rendezvous } | Self::OpenOrResume { rendezvous } => (rendezvous, None),
-            Self::Continue { rendezvous, start } => (rendezvous, Some(start)),
+        let invite = |rendezvous| Invitation::new([rendezvous], Permission::Editor);
+        let (invitation, start) = match self {
+            Self::Open { rendezvous } | Self::OpenOrResume { rendezvous } => (invite(rendezvous)?, None),
+            Self::Continue { rendezvous, start } => (invite(rendezvous)?, Some(start)),
+            Self::Found(invitation) => (invitation, None),
             Self::Join(invitation) => return Ok((identity(invitation), Durable::default())),
             Self::Return(link) => return Err(link.error().into()),
             Self::Resume { .. } => return Err(RoomError::Unsupported("an in-memory store has no room to resume")),
         };
-        let identity = identity(Invitation::new([rendezvous], Permission::Editor)?);
+        let identity = identity(invitation);
         let (node, key, invitations) = (identity.node(), identity.public_key(), identity.invitation.keys());
         let durable = match start {
             None => Durable::founding(node, key, invitations),

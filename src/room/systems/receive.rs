@@ -8,12 +8,12 @@ use crate::{
     link::SessionEvent,
     mutex::lock,
     raft::{Input, Joiner, Message, MessageBody, Moment, NodeId, NotAccepted, Permission, ReadId, Serial},
-    room::{ReceivedWhisper, Request, RoomError, Ticket, Update},
-    wire::{Notice, Payload, Whisper},
+    room::{ReceivedPacket, ReceivedWhisper, Request, RoomError, Ticket, Update},
+    wire::{Notice, Payload, Whisper, streams},
 };
 use bevy_ecs::{prelude::*, query::QueryData};
 use bytes::Bytes;
-use std::{collections::BTreeMap, sync::mpsc::TryRecvError};
+use std::{collections::BTreeMap, sync::mpsc::TryRecvError, time::Duration};
 
 /// The maximum number of app requests handled in one step. The rest wait for the next step, which follows immediately.
 const REQUESTS_PER_STEP_MAX: usize = 4_096;
@@ -67,8 +67,13 @@ impl RequestedItem<'_, '_> {
         match request {
             Request::Propose { ticket, body, lifetime: None } => app.notify(answer(ticket, node.propose(now, body))),
             Request::Propose { ticket, body, lifetime: Some(lifetime) } => {
-                let log_time = app.reliable_log_time().filter(|_| node.last() >= self.history.leader_commit);
-                app.notify(answer(ticket, self.expiry.propose((now, log_time), node, &body, lifetime)));
+                let proposed = self.propose_within(now, &body, lifetime);
+                self.bridge.0.shared.notify(answer(ticket, proposed));
+            }
+            Request::Packets(packets) => {
+                let mut sessions = self.sessions.lock();
+                // The next packet replaces a lost one.
+                packets.into_iter().for_each(|(to, packet)| _ = sessions.send(to, streams::payload(packet)));
             }
             Request::Whisper { to, kind, body } if to == Some(node.id()) => app.whisper(self.own(kind, body)),
             Request::Whisper { to, kind, body } => self.whispers.send(&mut self.sessions.lock(), to, kind, &body),
@@ -86,12 +91,19 @@ impl RequestedItem<'_, '_> {
             Request::Blob(request) => self.blobs.lock().handle(now, request),
             // A node that can't propose now, such as a viewer, has nothing to announce.
             Request::Announce(body) => _ = node.propose(now, body),
+            Request::AnnounceWithin(lifetime, body) => _ = self.propose_within(now, &body, lifetime),
             Request::ChangeMember(change) => self.members.request(change),
             Request::CaughtUp => self.reporter.has_caught_up = true,
             Request::KnowsReferences => self.blobs.lock().transfers.set_knows_references(),
             Request::Snapshotted { index, state } => node.handle(now, Input::Snapshotted { index, state }),
             Request::Leave => unreachable!("`take_requests` stops there"),
         }
+    }
+
+    fn propose_within(&mut self, now: Moment, body: &[u8], lifetime: Duration) -> Result<Serial, NotAccepted> {
+        let node = &mut self.node.0;
+        let log_time = self.bridge.0.shared.reliable_log_time().filter(|_| node.last() >= self.history.leader_commit);
+        self.expiry.propose((now, log_time), node, body, lifetime)
     }
 
     /// Returns what this node receives from itself.
@@ -217,6 +229,11 @@ impl ReceivingItem<'_, '_> {
     fn receive_whisper(&mut self, now: Moment, from: NodeId, permission: Permission, whisper: Whisper) {
         if Notice::is_in(&whisper) {
             self.notices.0.extend(Notice::read(&whisper).map(|notice| (from, permission, notice)));
+        } else if streams::is_in(&whisper) {
+            let app = &self.bridge.0.shared;
+            if app.packets().push(ReceivedPacket { from, permission, arrived: now, bytes: whisper.body }) {
+                app.request_frame();
+            }
         } else {
             let (Whisper { kind, sequence, body }, app) = (whisper, &self.bridge.0.shared);
             self.whispers

@@ -6,6 +6,8 @@ mod coins;
 #[allow(dead_code, reason = "some of its users need sockets")]
 mod log;
 mod number_board;
+#[cfg(feature = "transform")]
+mod ships;
 
 mod archives;
 mod basics;
@@ -36,14 +38,21 @@ mod members;
 mod mistakes;
 #[cfg(all(feature = "webrtc", feature = "disk", not(target_arch = "wasm32")))]
 mod on_disk;
+#[cfg(feature = "transform")]
+mod ownership;
 mod phase;
+mod prediction;
 mod present;
 mod private;
 mod reads;
+#[cfg(feature = "transform")]
+mod replays;
 mod seeded;
 mod shared_entities;
 mod shared_snapshots;
 mod snapshots;
+#[cfg(feature = "transform")]
+mod streams;
 mod time;
 mod witness;
 

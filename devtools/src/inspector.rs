@@ -1,0 +1,74 @@
+//! The inspector in a game's own window.
+
+use crate::{
+    figures::{Figures, FiguresPlugin, Measure},
+    panels::{self, Log, Traffic},
+};
+use bevy::prelude::*;
+use bevy_egui::{EguiContexts, EguiPlugin, EguiPrimaryContextPass, egui};
+use bevy_quorum::prelude::NodeId;
+
+/// Shows a room's role, links, traffic and log in the game's window. F3 opens and closes it.
+///
+/// Add it after `DefaultPlugins`, and after `EguiPlugin` if the game has that. It also works on pages.
+pub struct InspectorPlugin;
+
+/// Controls the [inspector](InspectorPlugin).
+#[derive(Resource, Debug)]
+#[non_exhaustive]
+pub struct Inspector {
+    /// Whether it is shown. It begins closed.
+    pub is_open: bool,
+    /// The key that opens and closes it.
+    pub key: Option<KeyCode>,
+}
+
+#[derive(Resource, Default)]
+struct Seen {
+    log: Log,
+    traffic: Traffic,
+}
+
+impl Plugin for InspectorPlugin {
+    fn build(&self, app: &mut App) {
+        if !app.is_plugin_added::<EguiPlugin>() {
+            app.add_plugins(EguiPlugin::default());
+        }
+        FiguresPlugin::add_to(app);
+        app.insert_resource(Inspector { is_open: false, key: Some(KeyCode::F3) })
+            .init_resource::<Seen>()
+            .add_systems(Update, toggle)
+            .add_systems(Last, remember.run_if(resource_changed::<Figures>).after(Measure))
+            .add_systems(EguiPrimaryContextPass, show.run_if(|inspector: Res<Inspector>| inspector.is_open));
+    }
+}
+
+fn toggle(keys: Res<ButtonInput<KeyCode>>, mut inspector: ResMut<Inspector>) {
+    if inspector.key.is_some_and(|key| keys.just_pressed(key)) {
+        inspector.is_open = !inspector.is_open;
+    }
+}
+
+fn remember(figures: Res<Figures>, mut seen: ResMut<Seen>) {
+    seen.log.add(&figures.log);
+    seen.traffic.add([(1, figures.received), (2, figures.sent)]);
+}
+
+fn show(mut contexts: EguiContexts, figures: Res<Figures>, mut seen: ResMut<Seen>, mut inspector: ResMut<Inspector>) {
+    let Some(context) = contexts.ctx_mut().ok().filter(|context| panels::has_font(context)) else { return };
+    let name = |node: NodeId| match node.to_string() {
+        _ if figures.node == Some(node) => egui::RichText::new("this app"),
+        id => egui::RichText::new(&id[..6]),
+    };
+    egui::Window::new("Room").open(&mut inspector.is_open).default_width(380.0).show(context, |ui| {
+        panels::show_role(ui, &figures);
+        panels::show_figures(ui, &figures, &name);
+        ui.separator();
+        ui.horizontal(|ui| {
+            ui.colored_label(panels::color(1), "received");
+            ui.colored_label(panels::color(2), "sent");
+        });
+        seen.traffic.show(ui);
+        seen.log.show(ui, &name);
+    });
+}

@@ -1,0 +1,162 @@
+//! Multiplayer playtests for any game with [`bevy_quorum`]: several players with one command, an inspector, and replays.
+//!
+//! Add [`PlaytestPlugin`] before `DefaultPlugins`:
+//!
+//! ```no_run
+//! use bevy::prelude::*;
+//! use bevy_quorum::prelude::*;
+//! use bevy_quorum_devtools::PlaytestPlugin;
+//!
+//! App::new().add_plugins((PlaytestPlugin, DefaultPlugins, QuorumPlugins)).run();
+//! ```
+//!
+//! | variable | effect |
+//! |---|---|
+//! | `QUORUM_PLAYERS=4` | Starts the game four times, in one room, with a supervisor that can kill, cut off and freeze players. |
+//! | `QUORUM_SCRIPT="5s network mobile, 10s kill-leader, 15s restart"` | Lets the supervisor do that by itself. It then compares the players' states, and exits with 1 if they differ. |
+//! | `QUORUM_RECORD=match.replay` | Records a playtest, or one player's game. |
+//! | `QUORUM_REPLAY=match.replay` | Plays a recording in place of the game's room. |
+//!
+//! Without these variables, and in a browser, the plugin does nothing. `docs/playtests.md` in the repository has the
+//! details.
+
+mod diagnostics;
+mod figures;
+#[cfg(feature = "window")]
+mod inspector;
+#[cfg(feature = "window")]
+mod panels;
+#[cfg(not(target_arch = "wasm32"))]
+mod playtest;
+#[cfg(not(target_arch = "wasm32"))]
+mod replay;
+#[cfg(not(target_arch = "wasm32"))]
+mod settings;
+
+pub use diagnostics::QuorumDiagnosticsPlugin;
+#[cfg(feature = "window")]
+pub use inspector::{Inspector, InspectorPlugin};
+
+use bevy::prelude::*;
+use bevy_quorum::prelude::LogIndex;
+use std::time::Duration;
+
+/// Turns a game into a playtest or a replay if [a variable](crate) says so. Add it before `DefaultPlugins`.
+///
+/// The first `Room` that the game spawns is replaced by the playtest's, with the same rules. The game's own stores and
+/// servers aren't used for it.
+///
+/// In a playtest, the process that you start becomes the supervisor: it never returns from `add_plugins`. The players
+/// are new processes with the same arguments.
+pub struct PlaytestPlugin;
+
+impl Plugin for PlaytestPlugin {
+    #[cfg(target_arch = "wasm32")]
+    fn build(&self, _: &mut App) {}
+
+    #[cfg(not(target_arch = "wasm32"))]
+    fn build(&self, app: &mut App) {
+        use settings::Mode;
+
+        let started = Mode::from_environment().and_then(|mode| match mode {
+            Mode::Off => Ok(()),
+            Mode::Supervise(plan) => playtest::supervise(app, plan),
+            Mode::Play(seat) => playtest::play(app, seat),
+            Mode::Record(path) => replay::record(app, &path),
+            Mode::Replay(path) => replay::watch(app, &path),
+        });
+        if let Err(error) = started {
+            eprintln!("error: {error}");
+            std::process::exit(2);
+        }
+    }
+}
+
+/// Exists in each player of a playtest. A game can look for it to skip its menu, or to let a bot play.
+///
+/// ```
+/// use bevy::prelude::*;
+/// use bevy_quorum::prelude::*;
+/// use bevy_quorum_devtools::Playtest;
+///
+/// fn skip_menu(playtest: Option<Res<Playtest>>, mut commands: Commands) {
+///     if playtest.is_some() {
+///         commands.spawn(Room::open("wss://signal.example"));
+///     }
+/// }
+/// ```
+#[derive(Resource, Debug)]
+pub struct Playtest {
+    number: usize,
+    duration: Option<Duration>,
+    compared_at: Option<LogIndex>,
+}
+
+impl Playtest {
+    /// Returns this player's number, from one. It stays the same after a restart.
+    pub fn number(&self) -> usize {
+        self.number
+    }
+
+    /// Returns the name under which the supervisor shows this player.
+    pub fn name(&self) -> String {
+        name(self.number)
+    }
+
+    /// Asks the supervisor to compare the states and end the playtest this long after all players have entered the room.
+    /// A script that takes longer is finished first.
+    pub fn end_after(&mut self, duration: Duration) {
+        self.duration = Some(duration);
+    }
+
+    /// Returns the index at which the supervisor has compared the states, once it ends the playtest. The game has seen a
+    /// [`Digested`](bevy_quorum::inspect::Digested) for it.
+    pub fn compared_at(&self) -> Option<LogIndex> {
+        self.compared_at
+    }
+}
+
+fn name(number: usize) -> String {
+    format!("Player {number}")
+}
+
+/// The players' colours, in terminals and panels.
+#[cfg(any(feature = "window", not(target_arch = "wasm32")))]
+fn color(number: usize) -> [u8; 3] {
+    const COLORS: [[u8; 3]; 8] = [
+        [77, 208, 255],
+        [255, 110, 160],
+        [140, 235, 110],
+        [255, 200, 70],
+        [185, 140, 255],
+        [255, 140, 80],
+        [90, 240, 205],
+        [225, 225, 235],
+    ];
+    COLORS[number.saturating_sub(1) % COLORS.len()]
+}
+
+/// Lets Bevy's `DefaultPlugins` run without a display and a graphics card while `QUORUM_SCRIPT` drives a playtest. At other
+/// times, it changes nothing.
+///
+/// ```no_run
+/// # use bevy::prelude::*;
+/// use bevy_quorum_devtools::{PlaytestPlugin, headless_in_scripts};
+///
+/// App::new().add_plugins((PlaytestPlugin, headless_in_scripts(DefaultPlugins))).run();
+/// ```
+///
+/// # Panics
+/// Panics in a script if the group lacks `WinitPlugin` or `RenderPlugin`.
+#[cfg(feature = "window")]
+pub fn headless_in_scripts(plugins: impl PluginGroup) -> bevy::app::PluginGroupBuilder {
+    #[cfg(not(target_arch = "wasm32"))]
+    if matches!(settings::Mode::from_environment(), Ok(settings::Mode::Play(seat)) if seat.is_scripted) {
+        use bevy::render::{RenderPlugin, settings::WgpuSettings};
+
+        let render = RenderPlugin { render_creation: WgpuSettings { backends: None, ..default() }.into(), ..default() };
+        let frames = bevy::app::ScheduleRunnerPlugin::run_loop(Duration::from_secs(1) / 60);
+        return plugins.build().set(render).disable::<bevy::winit::WinitPlugin>().add(frames);
+    }
+    plugins.build()
+}

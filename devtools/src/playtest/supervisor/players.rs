@@ -1,0 +1,240 @@
+//! The players of a playtest, and what can be done to them.
+
+use super::{
+    super::{
+        PLAYERS_MAX,
+        network::Network,
+        protocol::{Order, Report, Seat},
+        script::Action,
+    },
+    process::Process,
+    terminal::say,
+};
+use crate::{figures::Figures, settings::StartError};
+use bevy_quorum::{prelude::*, signaling::SignalingServer};
+use std::{
+    fs, io,
+    net::Ipv4Addr,
+    path::{Path, PathBuf},
+    process::ExitStatus,
+};
+use tempfile::TempDir;
+
+/// All players, with their room's server and stores.
+pub struct Players {
+    /// Dropped first, so that nobody uses the rest any longer.
+    pub all: Vec<Player>,
+    pub network: Network,
+    /// What has gone wrong, for the exit code.
+    pub failures: Vec<String>,
+    is_scripted: bool,
+    /// The recordings of all processes so far, if the playtest is recorded.
+    recordings: Option<Vec<PathBuf>>,
+    invitation: Invitation,
+    folder: TempDir,
+    _server: SignalingServer,
+}
+
+/// One player, over all of its restarts.
+#[derive(Default)]
+pub struct Player {
+    pub number: usize,
+    pub process: Option<Process>,
+    /// Why it doesn't run.
+    pub end: Option<End>,
+    /// The last figures of its process.
+    pub figures: Figures,
+    pub node: Option<NodeId>,
+    pub is_cut_off: bool,
+    pub is_frozen: bool,
+    panic: Option<String>,
+}
+
+/// How a player's process has ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum End {
+    Killed,
+    Quit,
+    Crashed(String),
+}
+
+impl Players {
+    pub fn new(is_scripted: bool, is_recorded: bool) -> Result<Self, StartError> {
+        let server =
+            SignalingServer::start((Ipv4Addr::LOCALHOST, 0)).map_err(StartError::system("start its server"))?;
+        let invitation = Invitation::new([server.url()], Permission::Editor).expect("the server's address is valid");
+        let folder = tempfile::Builder::new().prefix("quorum-playtest-").tempdir();
+        let folder = folder.map_err(StartError::system("create a temporary folder"))?;
+        let (all, network, failures) = Default::default();
+        let recordings = is_recorded.then(Vec::new);
+        Ok(Self { all, network, failures, is_scripted, recordings, invitation, folder, _server: server })
+    }
+
+    pub fn running(&self) -> impl Iterator<Item = &Player> {
+        self.all.iter().filter(|player| player.process.is_some())
+    }
+
+    /// Returns the number of the leader. One that is cut off may not know yet that there is a later one.
+    pub fn leader(&self) -> Option<usize> {
+        let term = self.running().map(|player| player.figures.term).max()?;
+        self.running()
+            .find(|player| player.figures.is_leader && player.figures.term == term)
+            .map(|player| player.number)
+    }
+
+    pub fn order_all(&mut self, order: &Order) {
+        self.all.iter_mut().for_each(|player| player.order(order.clone()));
+    }
+
+    pub fn carry_out(&mut self, action: Action) {
+        let chosen =
+            |number: Option<usize>| move |player: &&mut Player| number.is_none_or(|number| number == player.number);
+        match action {
+            Action::Network(network) => {
+                say(&format!("The network is now {}.", network.name()));
+                self.network = network;
+                self.order_all(&Order::Network(network));
+            }
+            Action::KillLeader => {
+                self.leader().into_iter().for_each(|number| self.all[number - 1].kill(" (the leader)"))
+            }
+            Action::Kill(number) => self.all[number - 1].kill(""),
+            Action::Restart(Some(number)) => self.start(number),
+            Action::Restart(None) => (1..=self.all.len()).for_each(|number| {
+                if self.all[number - 1].process.is_none() {
+                    self.start(number);
+                }
+            }),
+            Action::CutOff(number) => self.all[number - 1].set_cut_off(true),
+            Action::Reconnect(number) => {
+                self.all.iter_mut().filter(chosen(number)).for_each(|it| it.set_cut_off(false))
+            }
+            Action::Freeze(number) => self.all[number - 1].set_frozen(true),
+            Action::Thaw(number) => self.all.iter_mut().filter(chosen(number)).for_each(|it| it.set_frozen(false)),
+            Action::Add => self.add(1),
+            Action::End => {}
+        }
+    }
+
+    pub fn add(&mut self, count: usize) {
+        let numbers = self.all.len() + 1..=PLAYERS_MAX.min(self.all.len() + count);
+        self.all.extend(numbers.clone().map(|number| Player { number, ..Player::default() }));
+        self.order_all(&Order::Tile(self.all.len()));
+        numbers.for_each(|number| self.start(number));
+    }
+
+    /// Starts a player's process. If it has one, that is killed first.
+    fn start(&mut self, number: usize) {
+        self.all[number - 1].kill("");
+        let recording = self.recordings.as_ref().map(|all| self.folder.path().join(format!("{}.replay", all.len())));
+        self.recordings.iter_mut().for_each(|all| all.extend(recording.clone()));
+        let (is_scripted, network) = (self.is_scripted, self.network);
+        let (invitation, folder) = (self.invitation.to_string(), self.folder.path().to_owned());
+        let seat =
+            |supervisor, token| Seat { number, is_scripted, supervisor, token, invitation, folder, recording, network };
+        let tiles = self.all.len();
+        let player = &mut self.all[number - 1];
+        *player = Player { number, node: player.node, ..Player::default() };
+        match Process::start(seat) {
+            Ok(process) => {
+                say(&format!("{} starts as process {}.", player.name(), process.id()));
+                player.process.insert(process).order(Order::Tile(tiles));
+            }
+            Err(error) => {
+                let failure = format!("{} can't start: {error}", player.name());
+                player.end = Some(End::Crashed(error.to_string()));
+                self.fail(failure);
+            }
+        }
+    }
+
+    pub fn fail(&mut self, failure: String) {
+        if !self.failures.contains(&failure) {
+            say(&failure);
+            self.failures.push(failure);
+        }
+    }
+
+    /// Notes the players' figures and ends, and returns their reports. `is_ending` excuses a signal to all processes.
+    pub fn poll(&mut self, is_ending: impl Fn() -> bool) -> Vec<(usize, Report)> {
+        let (mut all, mut failures) = (Vec::new(), Vec::new());
+        for player in &mut self.all {
+            let Some((reports, status)) = player.process.as_mut().map(Process::poll) else { continue };
+            failures.extend(reports.iter().filter_map(|report| player.note(report)));
+            all.extend(reports.into_iter().map(|report| (player.number, report)));
+            failures.extend(status.and_then(|status| player.note_end(status, is_ending())));
+        }
+        failures.into_iter().for_each(|failure| self.fail(failure));
+        all
+    }
+
+    /// Copies the recording of the process that has seen most.
+    pub fn save_recording(&self, to: &Path) -> io::Result<()> {
+        let size = |path: &&PathBuf| fs::metadata(path).map_or(0, |file| file.len());
+        let largest = self.recordings.iter().flatten().max_by_key(size).filter(|path| size(path) > 0);
+        fs::copy(largest.ok_or(io::Error::other("no player has entered the room"))?, to).map(drop)
+    }
+}
+
+impl Player {
+    pub fn name(&self) -> String {
+        crate::name(self.number)
+    }
+
+    pub fn order(&mut self, order: Order) {
+        self.process.iter_mut().zip([order]).for_each(|(process, order)| process.order(order));
+    }
+
+    fn kill(&mut self, role: &str) {
+        if self.process.take().is_some() {
+            say(&format!("{}{role} is killed.", self.name()));
+            self.end = Some(End::Killed);
+        }
+    }
+
+    fn set_cut_off(&mut self, is_cut_off: bool) {
+        if self.process.is_some() && std::mem::replace(&mut self.is_cut_off, is_cut_off) != is_cut_off {
+            say(&format!("{} is {}.", self.name(), if is_cut_off { "cut off" } else { "connected again" }));
+            self.order(Order::CutOff(is_cut_off));
+        }
+    }
+
+    fn set_frozen(&mut self, is_frozen: bool) {
+        if self.process.is_some() && std::mem::replace(&mut self.is_frozen, is_frozen) != is_frozen {
+            say(&format!("{} {}.", self.name(), if is_frozen { "is frozen" } else { "draws frames again" }));
+            self.order(Order::Freeze(is_frozen));
+        }
+    }
+
+    /// Returns a failure, if the report is one.
+    fn note(&mut self, report: &Report) -> Option<String> {
+        match report {
+            Report::Figures(figures) => {
+                if figures.is_leader && (!self.figures.is_leader || self.figures.term != figures.term) {
+                    say(&format!("{} leads in term {}.", self.name(), figures.term));
+                }
+                (self.figures, self.node) = ((**figures).clone(), figures.node.or(self.node));
+                let problem = figures.problem.as_ref().filter(|_| figures.has_failed)?;
+                return Some(format!("The room of {} has failed: {problem}", self.name()));
+            }
+            Report::Diverged => {
+                return Some(format!("The states differ: {} has noticed that during the game.", self.name()));
+            }
+            Report::Panic(message) => self.panic = Some(message.clone()),
+            _ => {}
+        }
+        None
+    }
+
+    fn note_end(&mut self, status: ExitStatus, is_ending: bool) -> Option<String> {
+        self.process = None;
+        if status.success() || is_ending {
+            self.end = Some(End::Quit);
+            return None;
+        }
+        let reason =
+            self.panic.take().map_or(format!("has ended with {status}"), |message| format!("panicked: {message}"));
+        self.end = Some(End::Crashed(reason.clone()));
+        Some(format!("{} {reason}", self.name()))
+    }
+}

@@ -1,0 +1,115 @@
+//! What the environment's variables ask for.
+
+use crate::playtest::{PLAYERS_MAX, Script, Seat};
+use bevy_quorum::replay::ReplayError;
+use std::{env, ffi::OsString, io, path::PathBuf};
+
+pub const PLAYERS: &str = "QUORUM_PLAYERS";
+pub const SCRIPT: &str = "QUORUM_SCRIPT";
+pub const RECORD: &str = "QUORUM_RECORD";
+const REPLAY: &str = "QUORUM_REPLAY";
+/// The supervisor sets this for each player.
+pub const SEAT: &str = "QUORUM_SEAT";
+/// The number of players for a script alone. With three, the room goes on when its leader is killed.
+const PLAYERS_DEFAULT: usize = 3;
+
+/// What this process does.
+pub enum Mode {
+    Off,
+    Supervise(Plan),
+    Play(Seat),
+    Record(PathBuf),
+    Replay(PathBuf),
+}
+
+/// A playtest.
+pub struct Plan {
+    pub players: usize,
+    pub script: Option<Script>,
+    pub recording: Option<PathBuf>,
+}
+
+/// Why a playtest or a replay can't start.
+#[derive(Debug, thiserror::Error)]
+pub enum StartError {
+    #[error("{PLAYERS} is {0:?}, but must be a number from 1 to {PLAYERS_MAX}")]
+    Players(String),
+    #[error("{SCRIPT}: {0}")]
+    Script(String),
+    #[error("{REPLAY} can't be combined with {0}; unset one of them")]
+    Combined(&'static str),
+    #[error("{SEAT} is only for the supervisor to set; unset it")]
+    Seat,
+    #[error("{}: {error}", path.display())]
+    Replay { path: PathBuf, error: ReplayError },
+    #[error("can't write the recording {}: {error}", path.display())]
+    Record { path: PathBuf, error: io::Error },
+    #[error("the playtest can't {what}: {error}")]
+    System { what: &'static str, error: io::Error },
+    #[cfg(feature = "window")]
+    #[error("`PlaytestPlugin` comes too late to open the supervisor's window; add it before `DefaultPlugins`")]
+    TooLate,
+}
+
+impl StartError {
+    pub fn system(what: &'static str) -> impl FnOnce(io::Error) -> Self {
+        move |error| Self::System { what, error }
+    }
+}
+
+impl Mode {
+    pub fn from_environment() -> Result<Self, StartError> {
+        Self::from(|name| env::var_os(name))
+    }
+
+    /// An empty variable counts as unset.
+    fn from(variable: impl Fn(&str) -> Option<OsString>) -> Result<Self, StartError> {
+        let variable = |name: &str| variable(name).filter(|value| !value.is_empty());
+        let text = |name: &str| variable(name).map(|value| value.to_string_lossy().into_owned());
+        if let Some(seat) = text(SEAT) {
+            return serde_json::from_str(&seat).map(Self::Play).map_err(|_| StartError::Seat);
+        }
+        if let Some(path) = variable(REPLAY) {
+            let other = [PLAYERS, SCRIPT, RECORD].into_iter().find(|name| variable(name).is_some());
+            return other.map_or(Ok(Self::Replay(path.into())), |other| Err(StartError::Combined(other)));
+        }
+        let recording = variable(RECORD).map(PathBuf::from);
+        if variable(PLAYERS).or(variable(SCRIPT)).is_none() {
+            return Ok(recording.map_or(Self::Off, Self::Record));
+        }
+        let players = text(PLAYERS).map_or(Ok(PLAYERS_DEFAULT), |text| {
+            text.trim().parse().ok().filter(|count| (1..=PLAYERS_MAX).contains(count)).ok_or(StartError::Players(text))
+        })?;
+        let script = text(SCRIPT).map(|text| Script::parse(&text, players)).transpose().map_err(StartError::Script)?;
+        Ok(Self::Supervise(Plan { players, script, recording }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn mode(variables: &[(&str, &str)]) -> Result<Mode, String> {
+        let value = |name: &str| variables.iter().find(|(set, _)| *set == name).map(|(_, value)| value.into());
+        Mode::from(value).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn the_variables_choose_the_mode() {
+        assert!(matches!(mode(&[]), Ok(Mode::Off)) && matches!(mode(&[(PLAYERS, "")]), Ok(Mode::Off)));
+        assert!(matches!(mode(&[(RECORD, "a")]), Ok(Mode::Record(_))));
+        assert!(matches!(mode(&[(SCRIPT, "1s end")]), Ok(Mode::Supervise(Plan { players: 3, script: Some(_), .. }))));
+        let recorded = mode(&[(PLAYERS, " 16"), (RECORD, "a")]);
+        assert!(matches!(recorded, Ok(Mode::Supervise(Plan { players: 16, script: None, recording: Some(_) }))));
+    }
+
+    #[test]
+    fn mistakes_name_their_variable() {
+        for players in ["0", "17", "-1", "four", "99999999999999999999"] {
+            assert!(mode(&[(PLAYERS, players)]).is_err_and(|error| error.contains("QUORUM_PLAYERS is")));
+        }
+        assert!(
+            mode(&[(REPLAY, "a"), (RECORD, "a")]).is_err_and(|error| error.contains("combined with QUORUM_RECORD"))
+        );
+    }
+}

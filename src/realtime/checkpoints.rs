@@ -1,0 +1,123 @@
+//! Commits an app's streamed values now and then, so that handlers, newcomers and the next owner have them.
+
+use super::{
+    Streams,
+    outgoing::{Item, Outgoing},
+};
+use crate::{
+    lifecycle::OnDiscard,
+    raft::LogIndex,
+    replicate::{Committed, Room},
+    room::Request,
+    state::{self, StreamCommand},
+    wire::streams::{self, PacketWriter, StreamHeader},
+};
+use bevy_ecs::prelude::*;
+
+/// A value is committed after it has rested this long, and this often while it changes.
+const REST: f64 = 0.25;
+const INTERVAL: f64 = 1.0;
+/// The maximum size of a checkpoint. A larger one would take the reliable lane, where a loss holds up later commands.
+const BYTES_MAX: usize = 900;
+/// What the entries in it may take. If their ids are far apart, they need a second command.
+const ENTRIES_BYTES_MAX: usize = 800;
+/// A checkpoint counts as lost if the log has gone on without it for this long.
+const PATIENCE: f64 = 3.0;
+
+/// The checkpoints of one room. Only one is on its way at a time, or an outage would fill the outbox.
+#[derive(Default)]
+pub(super) struct Checkpoints {
+    /// When it was sent, how much of the log had been applied, and how many of its commands aren't committed.
+    in_flight: Option<(f64, LogIndex, usize)>,
+    not_before: f64,
+}
+
+impl Checkpoints {
+    /// Proposes a checkpoint if one is due.
+    pub fn save(&mut self, room: &Room, now: f64, header: StreamHeader, all: &mut [Outgoing]) {
+        let applied = room.status().applied;
+        match &mut self.in_flight {
+            // The time counts only once the room decides again.
+            Some((sent, before, _)) if applied == *before => *sent = now,
+            Some((sent, ..)) if now >= *sent + PATIENCE => self.finish(all, false),
+            Some(_) => {}
+            None => {
+                let is_due =
+                    |item: &Item| item.is_unsaved && (now >= item.changed_at + REST || now >= item.saved_at + INTERVAL);
+                if now >= self.not_before
+                    && all.iter().any(|outgoing| outgoing.is_fresh && outgoing.items.iter().any(is_due))
+                {
+                    let is_complete = choose_oldest(now, all);
+                    self.not_before = if is_complete { now + REST } else { now };
+                    self.in_flight = Some((now, applied, propose(room, header, all, |item| item.is_in_flight)));
+                }
+            }
+        }
+    }
+
+    fn finish(&mut self, all: &mut [Outgoing], is_committed: bool) {
+        self.in_flight = None;
+        for item in all.iter_mut().flat_map(|outgoing| &mut outgoing.items) {
+            item.is_unsaved |= std::mem::take(&mut item.is_in_flight) && !is_committed;
+        }
+    }
+}
+
+/// Marks the unsaved values that have waited longest as in flight. Returns whether all of them fit.
+fn choose_oldest(now: f64, all: &mut [Outgoing]) -> bool {
+    let mut unsaved: Vec<_> = all.iter_mut().flat_map(|it| &mut it.items).filter(|item| item.is_unsaved).collect();
+    unsaved.sort_by(|one, other| one.saved_at.total_cmp(&other.saved_at));
+    let mut bytes = 0;
+    unsaved.into_iter().all(|item| {
+        bytes += item.cost();
+        if bytes <= ENTRIES_BYTES_MAX {
+            (item.saved_at, item.is_unsaved, item.is_in_flight) = (now, false, true);
+        }
+        item.is_in_flight
+    })
+}
+
+/// Proposes the chosen values. Returns the number of commands.
+fn propose(room: &Room, header: StreamHeader, all: &[Outgoing], is_chosen: fn(&Item) -> bool) -> usize {
+    let mut writer = PacketWriter::new(header, BYTES_MAX);
+    for outgoing in all {
+        let chosen = outgoing.items.iter().filter(|item| is_chosen(item));
+        chosen.for_each(|item| writer.sample(&outgoing.batch, outgoing.is_sized, outgoing.entry(item)));
+    }
+    let commands =
+        writer.finish().into_iter().filter_map(|packet| state::seal(&StreamCommand::Checkpoint(packet)).ok());
+    commands.map(|command| usize::from(room.request(Request::Announce(command)))).sum()
+}
+
+/// Passes the checkpoints of others on to the streams, and notes this app's own.
+pub(super) fn note_committed(command: On<Committed<StreamCommand>>, mut rooms: Query<(&Room, &mut Streams)>) {
+    let (StreamCommand::Checkpoint(packet), Ok((room, streams))) = (&*command.value, rooms.get_mut(command.room))
+    else {
+        return;
+    };
+    let Streams { checkpoints, outgoing, committed, header, .. } = streams.into_inner();
+    if Some(command.author) != room.status().node {
+        committed.extend((!command.replayed).then(|| (command.author, packet.clone())));
+    } else if let Some((.., missing)) = &mut checkpoints.in_flight
+        && streams::read(packet).is_some_and(|(own, _)| own.run == header.run)
+    {
+        *missing = missing.saturating_sub(1);
+        if *missing == 0 {
+            checkpoints.finish(outgoing, true);
+        }
+    }
+}
+
+/// Commits the last values before the app leaves a room.
+pub(super) fn save_on_leaving(left: OnDiscard<Room>, rooms: Query<(&Room, &Streams)>) {
+    rooms.get(left.entity).into_iter().for_each(save_rest);
+}
+
+/// The same before the app exits.
+pub(super) fn save_all(rooms: Query<(&Room, &Streams)>) {
+    rooms.iter().for_each(save_rest);
+}
+
+fn save_rest((room, streams): (&Room, &Streams)) {
+    propose(room, streams.header, &streams.outgoing, |item| item.is_unsaved);
+}

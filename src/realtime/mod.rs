@@ -1,0 +1,180 @@
+//! Real-time games: owners stream what moves, the log decides what counts, and an app's own commands show at once.
+//!
+//! ```
+//! # #[cfg(feature = "transform")] {
+//! use bevy::prelude::*;
+//! use bevy_quorum::{prelude::*, realtime::*};
+//!
+//! /// Only this app's own ship is `Mine`. The others see it move smoothly.
+//! fn fly(mut ship: Single<&mut Transform, With<Mine>>, time: Res<Time>) {
+//!     ship.translation.x += 100.0 * time.delta_secs();
+//! }
+//!
+//! App::new()
+//!     .add_plugins(QuorumPlugins)
+//!     .stream(Stream::transform_2d(2_048.0))
+//!     .spawn_players(|_| Transform::default())
+//!     .add_systems(Update, fly);
+//! # }
+//! ```
+//!
+//! | To … | use … |
+//! |---|---|
+//! | move something in every frame | [`stream`](RealtimeAppExt::stream), [`Stream`], [`Owner`], [`Mine`] |
+//! | give each player an entity | [`spawn_players`](RealtimeAppExt::spawn_players), [`Player`], [`Away`] |
+//! | hand an entity over | Insert another [`Owner`] in a handler. |
+//! | keep a ball moving when its owner leaves | [`Owner::adoptable`], [`Stale`] |
+//! | jump to another place | Insert [`Teleport`] in the app, or write the component in a handler. |
+//! | send less | [`Stream::rate`], [`Stream::packed`], [`Stream::priority`], [`Focus`], [`StreamBudget`] |
+//! | show a command before it is committed | [`predict`](RealtimeAppExt::predict), [`Predicted`] |
+//!
+//! Streams go straight from the owner to each peer, so they go on during an election. Editors are trusted with their own
+//! entities. Viewers can't move anything.
+
+mod checkpoints;
+mod line;
+mod outgoing;
+mod ownership;
+mod players;
+mod receive;
+mod send;
+mod stream;
+mod streams;
+mod timeline;
+mod track;
+#[cfg(feature = "transform")]
+mod transform;
+
+pub use ownership::Stale;
+pub use players::{Away, Player};
+pub use stream::{Focus, Stream, Teleport};
+pub use streams::{StreamBudget, StreamStats, Streams};
+
+pub use crate::{
+    replicate::prediction::{PREDICTIONS_MAX, Predicted},
+    state::{Mine, Owner},
+    wire::streams::{SAMPLE_BYTES_MAX, STREAMS_MAX},
+};
+
+use crate::{
+    replicate::{self, BeforeExit, QuorumAppExt, QuorumSystems, prediction::PredictedCommands},
+    state::{Portable, SharedValue, StateRegistry, StreamCommand},
+};
+use bevy_app::prelude::*;
+use bevy_ecs::{component::Mutable, prelude::*};
+use std::{any::TypeId, sync::Arc};
+
+/// Registers a game's streams and predictions.
+pub trait RealtimeAppExt {
+    /// Lets the [`Owner`] of a shared entity write this component in every frame. The other apps show it interpolated.
+    /// This also replicates the component and `Owner`.
+    ///
+    /// The owner commits the value once a second while it changes, and when it has come to rest. Handlers, newcomers and
+    /// restarted apps get that value. A handler that writes the component overrules the owner, even with the same value.
+    ///
+    /// Copies get their values in `PreUpdate`, and the owner's are sampled in `Last`.
+    ///
+    /// # Panics
+    /// Panics if the type has a stream already, or if there are more than [`STREAMS_MAX`].
+    fn stream<T: Component<Mutability = Mutable> + SharedValue + Clone>(&mut self, stream: Stream<T>) -> &mut Self;
+
+    /// Spawns a shared entity for each member that joins and may edit. It has a [`Player`], a [fixed](Owner::fixed)
+    /// owner, and these components, which must be replicated.
+    ///
+    /// The entity is [`Away`] while its member is. If a handler despawns it, the member gets a new one when it joins again.
+    /// `components` runs in a handler, so it must give the same result on every peer.
+    ///
+    /// # Panics
+    /// Panics if it is called twice.
+    fn spawn_players<B: Bundle>(&mut self, components: fn(&Player) -> B) -> &mut Self;
+
+    /// Shows this app's own commands of this type in the next frame, before the room has decided them.
+    ///
+    /// Their handlers run on a second copy of the state, and again after each commit. If the room decides otherwise, the
+    /// copies change to that. Copies that show a prediction are [`Predicted`].
+    ///
+    /// - A predicted spawn keeps its `Entity` if the command then spawns the same types of components.
+    /// - A predicted despawn is real. If the command is rejected, the entity gets a new copy.
+    /// - A predicted [`Owner`] makes the entity [`Mine`] at once. Predictions don't write streamed components.
+    /// - Events, including those of [`RoomCommands::trigger`](crate::state::RoomCommands::trigger), wait for the commit.
+    /// - A command whose handler uses [random numbers](crate::state::Decided::random) isn't predicted.
+    ///
+    /// ```
+    /// # use bevy::prelude::*;
+    /// # use bevy_quorum::{prelude::*, realtime::*};
+    /// # use serde::{Deserialize, Serialize};
+    /// #[derive(Serialize, Deserialize, Portable)]
+    /// struct Take { coin: SharedId }
+    ///
+    /// fn take(take: In<Decided<Take>>, mut room: RoomCommands) -> Result<(), Reject> {
+    ///     room.despawn(take.coin);
+    ///     Ok(())
+    /// }
+    ///
+    /// App::new().add_plugins(QuorumPlugins).add_command(take).predict::<Take>();
+    /// ```
+    fn predict<C: Portable>(&mut self) -> &mut Self;
+}
+
+impl RealtimeAppExt for App {
+    fn stream<T: Component<Mutability = Mutable> + SharedValue + Clone>(&mut self, stream: Stream<T>) -> &mut Self {
+        add_plugin(self);
+        let kind = |app: &App| app.world().resource::<StateRegistry>().component(TypeId::of::<T>());
+        if kind(self).is_none() {
+            stream.replicate(self);
+        }
+        let kind = kind(self).expect("the type has just been registered");
+        self.world_mut().resource_mut::<StateRegistry>().add_stream(kind, Arc::new(stream.clone()));
+        track::add_systems(self, stream);
+        self
+    }
+
+    fn spawn_players<B: Bundle>(&mut self, components: fn(&Player) -> B) -> &mut Self {
+        add_plugin(self);
+        players::register(self, components);
+        self
+    }
+
+    fn predict<C: Portable>(&mut self) -> &mut Self {
+        Arc::make_mut(&mut self.world_mut().get_resource_or_init::<PredictedCommands>().0).insert(C::NAME);
+        self
+    }
+}
+
+/// The stages of streams in a frame.
+#[derive(SystemSet, Debug, Clone, PartialEq, Eq, Hash)]
+enum StreamSystems {
+    Receive,
+    Show,
+    Sample,
+}
+
+/// What all streams share. Games without any don't pay for it.
+struct StreamsPlugin;
+
+fn add_plugin(app: &mut App) {
+    if !app.is_plugin_added::<StreamsPlugin>() {
+        app.add_plugins(StreamsPlugin);
+    }
+}
+
+impl Plugin for StreamsPlugin {
+    fn build(&self, app: &mut App) {
+        replicate::add_event::<StreamCommand>(app);
+        let stages = (StreamSystems::Receive, StreamSystems::Show).chain();
+        app.replicate::<Owner>()
+            .init_resource::<StreamBudget>()
+            .add_observer(streams::begin)
+            .add_observer(streams::end)
+            .add_observer(checkpoints::note_committed)
+            .add_observer(checkpoints::save_on_leaving)
+            .add_observer(ownership::unmark)
+            .configure_sets(PreUpdate, stages.in_set(QuorumSystems::Apply).after(replicate::queue_updates))
+            .add_systems(PreUpdate, (receive::receive, ownership::review).chain().in_set(StreamSystems::Receive))
+            .add_systems(Last, send::send.after(StreamSystems::Sample))
+            .add_systems(
+                BeforeExit,
+                checkpoints::save_all.run_if(on_message::<AppExit>).before(replicate::leave_at_exit),
+            );
+    }
+}

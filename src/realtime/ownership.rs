@@ -1,0 +1,148 @@
+//! Marks the copies that this app owns and those whose owners are silent, and adopts what it may.
+
+use super::{Mine, Owner, Streams};
+use crate::{
+    lifecycle::OnRemove,
+    raft::{LogIndex, NodeId},
+    replicate::{Connection, LinkStats, PeerOf, Room, SharedIn},
+    room::Request,
+    state::{self, SharedId, StreamCommand},
+};
+use bevy_ecs::prelude::*;
+use std::{collections::BTreeMap, time::Duration};
+
+/// An owner is silent after this many seconds. `Left` would take five after a crash, and never comes for a hidden tab.
+const SILENCE: f64 = 1.5;
+/// The same for an owner that this app has never heard, because connecting takes a while.
+const FIRST_SILENCE: f64 = 5.0;
+const REVIEW_INTERVAL: f64 = 0.1;
+/// How long this app watches a silence itself before it adopts. It may have been the one that was asleep.
+const CONFIRMATION: f64 = 0.25;
+/// An app that has heard nobody for this long may be the one that is cut off.
+const ISOLATION: Duration = Duration::from_millis(600);
+/// The pause between attempts doubles up to this. Two members that can't reach each other would adopt back and forth.
+const PAUSE_MAX: f64 = 30.0;
+/// An adoption that takes longer than this may be from an app that was cut off itself.
+const LIFETIME: Duration = Duration::from_secs(1);
+/// The number of entities in one command.
+const ADOPTED_AT_ONCE: usize = 128;
+
+/// Marks the copies whose owner has been silent for a second and a half: it has crashed, is cut off, or draws no frames.
+#[derive(Component, Clone, Copy, Debug, Default)]
+#[component(storage = "SparseSet")]
+pub struct Stale;
+
+/// What this app knows about the other owners in a room.
+#[derive(Default)]
+pub(super) struct Owners {
+    all: BTreeMap<NodeId, Watched>,
+    /// This node, if it could own entities in the last review.
+    own: Option<NodeId>,
+    review_due: f64,
+    /// When this app last had a leader and heard somebody, and when it may adopt again after it hasn't.
+    connected_at: f64,
+    settled_at: f64,
+}
+
+struct Watched {
+    /// When it counts as silent unless a packet arrives.
+    silent_at: f64,
+    /// When it was last needed.
+    owned_at: f64,
+    /// When to propose the next adoption, and the pause after that. `None` while it isn't silent.
+    attempt: Option<f64>,
+    pause: f64,
+    orphans: Vec<(SharedId, LogIndex)>,
+}
+
+impl Owners {
+    /// Notes that a checkpoint has been committed, which shows that its author runs even if there is no link to it.
+    pub fn hear(&mut self, node: NodeId, now: f64) {
+        self.all.get_mut(&node).into_iter().for_each(|watched| watched.silent_at = now + SILENCE);
+    }
+}
+
+impl Streams {
+    /// Returns an owner's record if it is silent.
+    fn silent(&mut self, node: NodeId) -> Option<&mut Watched> {
+        let (now, heard_at) = (self.now, self.lines.get(&node).map(|line| line.heard_at));
+        let silent_at = if heard_at.is_some() { now } else { now + FIRST_SILENCE };
+        let new = || Watched { silent_at, owned_at: now, attempt: None, pause: SILENCE, orphans: Vec::new() };
+        let watched = self.owners.all.entry(node).or_insert_with(new);
+        watched.owned_at = now;
+        if heard_at.is_some_and(|heard_at| now < heard_at + SILENCE) {
+            (watched.silent_at, watched.pause) = (now, SILENCE);
+        } else if now >= watched.silent_at {
+            watched.attempt.get_or_insert(now + CONFIRMATION);
+            return Some(watched);
+        }
+        watched.attempt = None;
+        None
+    }
+
+    fn adopt(&mut self, room: &Room, is_connected: bool) {
+        let now = self.now;
+        let outage = if is_connected { now - std::mem::replace(&mut self.owners.connected_at, now) } else { 0.0 };
+        // The longer it was, the longer the other links may take to return.
+        if outage > 2.0 * (REVIEW_INTERVAL + self.delta) {
+            self.owners.settled_at = now + outage.min(FIRST_SILENCE);
+        }
+        let may_adopt = is_connected && now >= self.owners.settled_at;
+        for watched in self.owners.all.values_mut() {
+            let orphans = std::mem::take(&mut watched.orphans);
+            if orphans.is_empty() || !may_adopt || watched.attempt.is_none_or(|attempt| now < attempt) {
+                continue;
+            }
+            (watched.attempt, watched.pause) = (Some(now + watched.pause), (2.0 * watched.pause).min(PAUSE_MAX));
+            let commands =
+                orphans.chunks(ADOPTED_AT_ONCE).filter_map(|it| state::seal(&StreamCommand::Adopt(it.to_vec())).ok());
+            commands.for_each(|command| _ = room.request(Request::AnnounceWithin(LIFETIME, command)));
+        }
+        self.owners.all.retain(|_, watched| now < watched.owned_at + 2.0 * PAUSE_MAX);
+    }
+}
+
+pub(super) fn review(
+    mut rooms: Query<(Entity, &Room, &Connection, &mut Streams)>,
+    changed: Query<(), Changed<Owner>>,
+    copies: Query<(Entity, Option<&SharedId>, &Owner, &SharedIn, Has<Mine>, Has<Stale>)>,
+    links: Query<(&PeerOf, &LinkStats)>,
+    mut commands: Commands,
+) {
+    for (entity, room, connection, mut streams) in &mut rooms {
+        let status = room.status();
+        let may_own = room.is_caught_up() && status.permission.is_some_and(|it| it.may_edit());
+        let own = status.node.filter(|_| may_own && *connection != Connection::Ended);
+        if streams.is_replay
+            || (streams.now < streams.owners.review_due && own == streams.owners.own && changed.is_empty())
+        {
+            continue;
+        }
+        (streams.owners.own, streams.owners.review_due) = (own, streams.now + REVIEW_INTERVAL);
+        for (copy, id, owner, _, was_mine, was_stale) in copies.iter().filter(|(_, _, _, room, ..)| room.0 == entity) {
+            // An entity that this app gives away keeps moving until that is decided.
+            let is_mine = own.is_some_and(|own| owner.node() == own || (was_mine && owner.is_predicted()));
+            let silent = (Some(owner.node()) != status.node).then(|| streams.silent(owner.node())).flatten();
+            set_marker::<Mine>(&mut commands, copy, was_mine, is_mine);
+            set_marker::<Stale>(&mut commands, copy, was_stale, silent.is_some());
+            if let Some((watched, id)) = silent.zip(id).filter(|_| owner.is_adoptable() && !owner.is_predicted()) {
+                watched.orphans.push((*id, owner.since()));
+            }
+        }
+        let hears = links.iter().any(|(of, link)| of.0 == entity && streams.moment - link.heard_at < ISOLATION);
+        let decides_alone = status.voters.len() == 1 && status.leader == own;
+        streams.adopt(room, own.is_some() && status.leader.is_some() && (hears || decides_alone));
+    }
+}
+
+fn set_marker<C: Component + Default>(commands: &mut Commands, copy: Entity, has_it: bool, needs_it: bool) {
+    match (has_it, needs_it) {
+        (false, true) => _ = commands.entity(copy).try_insert(C::default()),
+        (true, false) => _ = commands.entity(copy).try_remove::<C>(),
+        _ => {}
+    }
+}
+
+pub(super) fn unmark(removed: OnRemove<Owner>, mut commands: Commands) {
+    commands.entity(removed.entity).try_remove::<(Mine, Stale)>();
+}

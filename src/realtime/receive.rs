@@ -1,0 +1,113 @@
+//! Takes the packets that have arrived since the last frame, and sorts their contents.
+
+use super::{Focus, StreamBudget, Streams, line::Line, streams::Inbound, timeline::Source};
+use crate::{
+    raft::{MEMBERS_MAX, Moment, NodeId},
+    replay::Playback,
+    replicate::Room,
+    room::ReceivedPacket,
+    state::StateRegistry,
+    wire::streams::{self, Section},
+};
+use bevy_ecs::prelude::*;
+use bevy_time::{Real, Time};
+use bytes::Bytes;
+
+/// A peer is forgotten after this many seconds of silence.
+const MEMORY: f64 = 60.0;
+
+pub(super) fn receive(
+    mut rooms: Query<(&Room, &mut Streams, Option<&mut Playback>)>,
+    registry: Res<StateRegistry>,
+    budget: Res<StreamBudget>,
+    time: Option<Res<Time<Real>>>,
+    mut packets: Local<Vec<ReceivedPacket>>,
+) {
+    for (room, mut streams, playback) in &mut rooms {
+        let Some(shared) = room.shared() else { continue };
+        streams.inbox.clear();
+        if streams.moment == Moment::ZERO {
+            (streams.header.layout, streams.header.run) = (registry.stream_layout(), room.run());
+        }
+        (streams.budget_max, streams.moment, streams.is_replay) = (budget.0.into(), shared.now(), playback.is_some());
+        // Games move things by the time of the frame, so only that gives even samples.
+        let now =
+            time.as_ref().filter(|_| playback.is_none()).map_or(seconds(streams.moment), |it| it.elapsed_secs_f64());
+        (streams.delta, streams.now) = ((now - streams.now).max(0.0), now);
+        shared.packets().take(&mut packets);
+        packets.drain(..).for_each(|packet| streams.receive_packet(&packet));
+        for (author, packet) in std::mem::take(&mut streams.committed) {
+            streams.receive_checkpoint(author, &packet);
+        }
+        if let Some(mut playback) = playback.filter(|_| room.is_caught_up()) {
+            playback.take_samples().for_each(|packet| streams.add_samples(None, packet, false));
+        }
+        streams.lines.retain(|_, line| now < line.heard_at + MEMORY);
+    }
+}
+
+pub(super) fn seconds(moment: Moment) -> f64 {
+    (moment - Moment::ZERO).as_secs_f64()
+}
+
+/// Returns a time as packets carry it.
+pub(super) fn milliseconds(moment: Moment) -> u16 {
+    (moment - Moment::ZERO).as_millis() as u16
+}
+
+impl Streams {
+    fn receive_packet(&mut self, packet: &ReceivedPacket) {
+        let Some((header, sections)) = streams::read(&packet.bytes).filter(|(it, _)| it.layout == self.header.layout)
+        else {
+            return;
+        };
+        let may_edit = packet.permission.may_edit();
+        if self.lines.len() >= MEMBERS_MAX && !may_edit && !self.lines.contains_key(&packet.from) {
+            return;
+        }
+        let line = self.lines.entry(packet.from).or_insert_with(|| Line::new(header.run));
+        if line.run != header.run {
+            *line = Line::new(header.run);
+        }
+        let arrived = self.now - (seconds(self.moment) - seconds(packet.arrived));
+        (line.heard_at, line.may_edit) = (arrived, may_edit);
+        line.lateness.observe(arrived, milliseconds(packet.arrived), header.sent);
+        let source = Some(Source { node: packet.from, run: header.run });
+        for section in sections {
+            match section {
+                Section::Report { time, report } => {
+                    line.clock.observe(arrived, time);
+                    line.budget.adapt(arrived, report.lateness, self.budget_max);
+                    line.focus = report.focus.map(Focus);
+                }
+                Section::Samples { batch, entries } if may_edit => {
+                    line.clock.observe(arrived, batch.time);
+                    self.inbox.push(Inbound {
+                        source,
+                        batch,
+                        entries: packet.bytes.slice_ref(entries),
+                        is_checkpoint: false,
+                    });
+                }
+                Section::Samples { .. } => {}
+            }
+        }
+    }
+
+    /// A checkpoint is one more sample for each entity, if its author's clock is known.
+    fn receive_checkpoint(&mut self, node: NodeId, packet: &Bytes) {
+        self.owners.hear(node, self.now);
+        let source = streams::read(packet).map(|(header, _)| Source { node, run: header.run });
+        if source.is_some_and(|source| self.horizon(source).is_some()) {
+            self.add_samples(source, packet, true);
+        }
+    }
+
+    fn add_samples(&mut self, source: Option<Source>, packet: &Bytes, is_checkpoint: bool) {
+        for section in streams::read(packet).into_iter().flat_map(|(_, sections)| sections) {
+            if let Section::Samples { batch, entries } = section {
+                self.inbox.push(Inbound { source, batch, entries: packet.slice_ref(entries), is_checkpoint });
+            }
+        }
+    }
+}

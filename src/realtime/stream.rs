@@ -1,0 +1,200 @@
+//! How a game wants one type of component to be streamed.
+
+use super::track::Track;
+use crate::{
+    replicate::QuorumAppExt,
+    state::{Portable, SharedValue, Streamed},
+    wire::{self, streams::SAMPLE_BYTES_MAX},
+};
+use bevy_app::App;
+use bevy_ecs::{component::Mutable, prelude::*};
+use std::{any::Any, sync::Arc};
+
+const RATE_DEFAULT: u8 = 30;
+const RATE_MAX: u8 = 120;
+
+/// How a component is [streamed](super::RealtimeAppExt::stream): how it is blended and packed, how often it is sent, and to
+/// whom. All builds in a room need the same packing.
+///
+/// ```
+/// use bevy::prelude::*;
+/// use bevy_quorum::{prelude::*, realtime::*};
+/// use serde::{Deserialize, Serialize};
+///
+/// #[derive(Component, Clone, Serialize, Deserialize, Portable)]
+/// struct Charge(f32);
+///
+/// let stream = Stream::new(|from: &Charge, to, part| Charge(from.0 + (to.0 - from.0) * part))
+///     .rate(10)
+///     .packed(|charge| [(charge.0 * 255.0) as u8], |[byte], charge| charge.0 = f32::from(byte) / 255.0);
+/// App::new().add_plugins(QuorumPlugins).stream(stream);
+/// ```
+#[derive(Clone)]
+pub struct Stream<T> {
+    /// The name under which the component is replicated, and the function that does that.
+    name: &'static str,
+    register: fn(&mut App, &'static str),
+    pub(super) blend: fn(&T, &T, f32) -> T,
+    /// Gives a copy a blended value.
+    pub(super) show: fn(T, &mut T),
+    pub(super) packing: Arc<dyn Packing<T>>,
+    pub(super) interval: f64,
+    pub(super) weigh: Option<Arc<dyn Fn(&T, &Focus) -> f32 + Send + Sync>>,
+    pub(super) is_in_fixed_steps: bool,
+}
+
+/// Where a player looks. Put it on the room's entity, and owners weigh their entities by it: see [`Stream::priority`].
+#[derive(Component, Clone, Copy, Debug, Default, PartialEq)]
+pub struct Focus(pub [f32; 3]);
+
+/// Insert this on an entity that is [`Mine`](super::Mine) when you move it to another place. The others then don't show it
+/// in between. The plugin removes it at the end of the frame.
+#[derive(Component, Clone, Copy, Debug, Default)]
+#[component(storage = "SparseSet")]
+pub struct Teleport;
+
+/// Turns values into the bytes of samples.
+pub(super) trait Packing<T>: Send + Sync {
+    /// Returns the size of each sample, unless they differ.
+    fn size(&self) -> Option<usize>;
+    /// Returns a number that differs between ways of packing, as far as that can be told.
+    fn layout(&self) -> u64 {
+        self.size().unwrap_or_default() as u64
+    }
+    /// Appends a sample. Returns `false` if the value can't be sent.
+    fn pack(&self, value: &T, bytes: &mut Vec<u8>) -> bool;
+    /// Changes the parts of a value that a sample has. Returns `false` if the sample is invalid.
+    fn unpack(&self, bytes: &[u8], value: &mut T) -> bool;
+}
+
+impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Stream<T> {
+    /// Streams a component 30 times a second, in its usual encoding of at most [`SAMPLE_BYTES_MAX`] bytes. `blend` returns
+    /// the value at a part of the way from one sample to the next, between 0 and 1.
+    ///
+    /// Values with a number that is infinite or not a number are neither sent nor shown.
+    pub fn new(blend: fn(&T, &T, f32) -> T) -> Self
+    where
+        T: Portable,
+    {
+        Self { register: |app, _| _ = app.replicate::<T>(), ..Self::foreign(T::NAME, blend) }
+    }
+
+    /// The same for a component of another crate, which is [replicated under this name](QuorumAppExt::replicate_as).
+    pub fn foreign(name: &'static str, blend: fn(&T, &T, f32) -> T) -> Self {
+        Self {
+            name,
+            register: |app, name| _ = app.replicate_as::<T>(name),
+            blend,
+            show: |value, copy| *copy = value,
+            packing: Arc::new(Encoded),
+            interval: 1.0 / f64::from(RATE_DEFAULT),
+            weigh: None,
+            is_in_fixed_steps: false,
+        }
+    }
+
+    /// Sets how often a changing value is sent, from 1 to 120 times a second. The others show it two intervals late.
+    #[must_use]
+    pub fn rate(self, hertz: u8) -> Self {
+        Self { interval: 1.0 / f64::from(hertz.clamp(1, RATE_MAX)), ..self }
+    }
+
+    /// Sends each value as `N` bytes. A value counts as unchanged while they stay the same.
+    ///
+    /// `unpack` changes the committed value, so it can leave fields as they are. It also runs like a handler, so it must
+    /// give the same result on every platform: see [Writing handlers](crate#writing-handlers). If you change the packing,
+    /// give the component a new version.
+    #[must_use]
+    pub fn packed<const N: usize>(self, pack: fn(&T) -> [u8; N], unpack: fn([u8; N], &mut T)) -> Self {
+        const { assert!(N <= SAMPLE_BYTES_MAX, "a packed value has at most 255 bytes") };
+        Self { packing: Arc::new(Packed { pack, unpack }), ..self }
+    }
+
+    /// Weighs each entity for each peer that has a [`Focus`].
+    ///
+    /// An entity of weight 1 is sent at the full rate, and one of weight 0.25 at a quarter of it. At zero, the peer gets
+    /// only the committed values. If the [budget](super::StreamBudget) doesn't suffice, heavier ones are sent more often.
+    #[must_use]
+    pub fn priority(self, weigh: impl Fn(&T, &Focus) -> f32 + Send + Sync + 'static) -> Self {
+        Self { weigh: Some(Arc::new(weigh)), ..self }
+    }
+
+    /// Says that the owner writes the component in `FixedUpdate`. Otherwise, the others would see it judder.
+    #[must_use]
+    pub fn in_fixed_steps(self) -> Self {
+        Self { is_in_fixed_steps: true, ..self }
+    }
+
+    pub(super) fn name(&self) -> &'static str {
+        self.name
+    }
+
+    pub(super) fn replicate(&self, app: &mut App) {
+        (self.register)(app, self.name);
+    }
+
+    /// Returns what a sample makes of a value, or `None` if it is invalid.
+    pub(super) fn unpacked(&self, bytes: &[u8], base: &T) -> Option<T> {
+        let mut value = base.clone();
+        self.packing.unpack(bytes, &mut value).then_some(value)
+    }
+}
+
+impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Streamed for Stream<T> {
+    fn size(&self) -> Option<usize> {
+        self.packing.size()
+    }
+
+    fn layout(&self) -> u64 {
+        self.packing.layout()
+    }
+
+    fn unpack_into(&self, entity: EntityRef, packed: &[u8]) -> Option<Vec<u8>> {
+        wire::encode(&self.unpacked(packed, entity.get()?)?).ok()
+    }
+
+    fn divert(&self, world: &mut World, copy: Entity, decode: &dyn Fn() -> Option<Box<dyn Any>>) -> bool {
+        let Some(mut track) = world.get_mut::<Track<T>>(copy) else { return false };
+        decode().and_then(|value| value.downcast().ok()).into_iter().for_each(|value| track.commit(*value));
+        world.get::<T>(copy).is_some()
+    }
+}
+
+/// The usual encoding.
+struct Encoded;
+
+impl<T: SharedValue> Packing<T> for Encoded {
+    fn size(&self) -> Option<usize> {
+        None
+    }
+
+    fn pack(&self, value: &T, bytes: &mut Vec<u8>) -> bool {
+        let before = bytes.len();
+        wire::encode_finite_onto(value, bytes) && bytes.len() - before <= SAMPLE_BYTES_MAX
+    }
+
+    fn unpack(&self, bytes: &[u8], value: &mut T) -> bool {
+        wire::decode(bytes, SAMPLE_BYTES_MAX).ok().filter(wire::is_finite).map(|decoded| *value = decoded).is_some()
+    }
+}
+
+/// A game's own packing.
+struct Packed<T, const N: usize> {
+    pack: fn(&T) -> [u8; N],
+    unpack: fn([u8; N], &mut T),
+}
+
+impl<T: SharedValue, const N: usize> Packing<T> for Packed<T, N> {
+    fn size(&self) -> Option<usize> {
+        Some(N)
+    }
+
+    fn pack(&self, value: &T, bytes: &mut Vec<u8>) -> bool {
+        bytes.extend_from_slice(&(self.pack)(value));
+        wire::is_finite(value)
+    }
+
+    fn unpack(&self, bytes: &[u8], value: &mut T) -> bool {
+        bytes.try_into().map(|bytes| (self.unpack)(bytes, value)).is_ok() && wire::is_finite(value)
+    }
+}

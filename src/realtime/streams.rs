@@ -1,0 +1,99 @@
+//! The state that all streams of a room share.
+
+use super::{checkpoints::Checkpoints, line::Line, outgoing::Outgoing, ownership::Owners, timeline::Source};
+use crate::{
+    lifecycle::{OnInsert, OnRemove},
+    raft::{Moment, NodeId},
+    replicate::Room,
+    wire::streams::{Batch, StreamHeader},
+};
+use bevy_ecs::prelude::*;
+use bytes::Bytes;
+use std::{collections::BTreeMap, time::Duration};
+
+/// The most that an app streams to each peer, in bytes per second. The default is 32,000, which carries 150 transforms
+/// in 2D at the full rate.
+///
+/// If a peer reports that packets wait on the way, it gets half as much, and then slowly more again. Entities that don't
+/// fit take turns, by their [priority](super::Stream::priority).
+#[derive(Resource, Clone, Copy, Debug, PartialEq, Eq)]
+pub struct StreamBudget(pub u32);
+
+impl Default for StreamBudget {
+    fn default() -> Self {
+        Self(32_000)
+    }
+}
+
+/// A room's streams, on its entity. Games can read their [figures](Self::stats).
+#[derive(Component, Default)]
+pub struct Streams {
+    pub(super) header: StreamHeader,
+    /// The beginning of this frame and the length of the last one, in seconds. In a replay, this is the recorded time.
+    pub(super) now: f64,
+    pub(super) delta: f64,
+    /// The same moment by the driver's clock.
+    pub(super) moment: Moment,
+    pub(super) is_replay: bool,
+    pub(super) budget_max: f64,
+    pub(super) lines: BTreeMap<NodeId, Line>,
+    /// The checkpoints that have been committed in this frame, and all samples that have arrived for it.
+    pub(super) committed: Vec<(NodeId, Bytes)>,
+    pub(super) inbox: Vec<Inbound>,
+    /// This app's samples, and those for its recording, by the stream's number.
+    pub(super) outgoing: Vec<Outgoing>,
+    pub(super) recorded: Vec<Outgoing>,
+    pub(super) report_due: f64,
+    pub(super) checkpoints: Checkpoints,
+    pub(super) owners: Owners,
+}
+
+/// Samples that have arrived.
+pub(super) struct Inbound {
+    /// `None` in a replay.
+    pub source: Option<Source>,
+    pub batch: Batch,
+    pub entries: Bytes,
+    pub is_checkpoint: bool,
+}
+
+/// How streams fare between this app and one peer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StreamStats {
+    /// How much longer the peer's entities are held back because its packets arrive unevenly.
+    pub jitter: Duration,
+    /// What this app may stream to the peer at the moment, in bytes per second.
+    pub budget: u32,
+}
+
+impl Streams {
+    /// Returns the figures for a peer, or `None` if its app hasn't been heard from.
+    pub fn stats(&self, peer: NodeId) -> Option<StreamStats> {
+        let Line { clock, budget, .. } = self.lines.get(&peer)?;
+        Some(StreamStats {
+            jitter: Duration::from_secs_f64(clock.jitter),
+            budget: budget.per_second(self.budget_max) as u32,
+        })
+    }
+
+    /// Returns the time by a source's clock up to which its packets have usually arrived.
+    pub(super) fn horizon(&self, source: Source) -> Option<f64> {
+        self.lines.get(&source.node).filter(|line| line.run == source.run).map(|line| line.clock.horizon(self.now))
+    }
+}
+
+/// Returns the samples of a stream, which may be its first.
+pub(super) fn of_stream(all: &mut Vec<Outgoing>, stream: usize) -> &mut Outgoing {
+    all.resize_with(all.len().max(stream + 1), Outgoing::default);
+    &mut all[stream]
+}
+
+/// Gives each room new streams, even if it replaces another one on the same entity.
+pub(super) fn begin(inserted: OnInsert<Room>, mut commands: Commands) {
+    commands.entity(inserted.entity).try_insert(Streams::default());
+}
+
+pub(super) fn end(removed: OnRemove<Room>, mut commands: Commands) {
+    commands.entity(removed.entity).try_remove::<Streams>();
+}

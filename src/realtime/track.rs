@@ -1,0 +1,304 @@
+//! Connects one streamed component of the app's copies with its samples: shows those of others, and takes this app's.
+
+use super::{
+    Mine, Owner, Stream, StreamSystems, Streams, Teleport,
+    outgoing::Happenings,
+    receive::seconds,
+    streams::{Inbound, of_stream},
+    timeline::{Sample, Timeline},
+};
+use crate::{
+    raft::{LogIndex, NodeId},
+    replicate::{Room, SharedEntities, SharedIn, recording::Recorder},
+    state::{self, SharedId, SharedValue, StateRegistry},
+    wire::streams::{self, Batch, Entry},
+};
+use bevy_app::prelude::*;
+use bevy_ecs::{component::Mutable, prelude::*, system::SystemParam};
+use bevy_time::{Fixed, Time};
+use std::any::TypeId;
+
+/// After this many seconds without a sample, a copy shows a new committed value.
+const QUIET: f64 = 1.5;
+
+/// A component that can be streamed.
+pub(super) trait Streamable: Component<Mutability = Mutable> + SharedValue + Clone {}
+
+impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Streamable for T {}
+
+#[derive(Resource)]
+struct Registered<T: Streamable>(Stream<T>);
+
+/// A type's stream.
+#[derive(SystemParam)]
+struct StreamOf<'w, T: Streamable> {
+    registered: Res<'w, Registered<T>>,
+    registry: Res<'w, StateRegistry>,
+}
+
+impl<T: Streamable> StreamOf<'_, T> {
+    /// Returns the stream and its number.
+    fn get(&self) -> (&Stream<T>, usize) {
+        let number = self.registry.by_type(TypeId::of::<T>()).and_then(|kind| self.registry.stream_of(kind));
+        (&self.registered.0, number.expect("a stream is registered with its systems"))
+    }
+}
+
+/// The stream of one component, on each copy that has it and an owner.
+#[derive(Component)]
+pub(super) struct Track<T: Streamable> {
+    /// The value in the log, and whether nothing has been done about it yet.
+    committed: T,
+    has_news: bool,
+    /// The committed owner, and how much of the log it must have applied.
+    owner: Option<NodeId>,
+    valid_from: LogIndex,
+    overruled: LogIndex,
+    timeline: Timeline<T>,
+    heard_at: f64,
+    was_mine: bool,
+    happenings: Happenings,
+    /// The number of teleports in the samples, and whether there has been one that isn't recorded yet.
+    jumps: u8,
+    has_unrecorded_jump: bool,
+}
+
+pub(super) fn add_systems<T: Streamable>(app: &mut App, stream: Stream<T>) {
+    app.insert_resource(Registered(stream))
+        .add_systems(PreUpdate, (attach::<T>.in_set(StreamSystems::Receive), show::<T>.in_set(StreamSystems::Show)))
+        .add_systems(
+            Last,
+            (sample::<T>, record::<T>.run_if(any_with_component::<Recorder>)).chain().in_set(StreamSystems::Sample),
+        );
+}
+
+impl<T: Streamable> Track<T> {
+    pub fn commit(&mut self, value: T) {
+        (self.committed, self.has_news) = (value, true);
+    }
+
+    /// Follows a change of the owner, or a handler that has overruled it.
+    fn follow_owner(&mut self, owner: &Owner, stream: usize, value: &mut Mut<T>) {
+        let decided = (Some(owner.node()), owner.valid_from(stream));
+        if !owner.is_predicted() && decided != (self.owner, self.valid_from) {
+            ((self.owner, self.valid_from), self.happenings.is_renewed) = (decided, true);
+        }
+        if self.overruled != owner.overruled(stream) {
+            self.overruled = owner.overruled(stream);
+            self.valid_from = self.valid_from.max(self.overruled);
+            self.timeline.forget_before(self.overruled);
+            (self.has_news, self.happenings.has_jumped, self.has_unrecorded_jump) = (false, true, true);
+            **value = self.committed.clone();
+        }
+    }
+
+    /// Adds a sample if it counts.
+    #[inline]
+    fn receive(&mut self, stream: &Stream<T>, inbound: &Inbound, entry: Entry, shown: &T, now: f64) {
+        let Inbound { source, batch: Batch { time, applied, .. }, is_checkpoint, .. } = *inbound;
+        if source.is_some_and(|source| Some(source.node) != self.owner) || applied < self.valid_from {
+            return;
+        }
+        let Some(value) = stream.unpacked(entry.value, &self.committed) else { return };
+        if source != self.timeline.source() {
+            self.timeline.follow(source);
+            self.timeline.fade_from(shown);
+        }
+        self.timeline.add(Sample { time, applied, jumps: entry.jumps, hash: state::mix_bytes(0, entry.value), value });
+        (self.heard_at, self.has_news) = (now, self.has_news && !is_checkpoint);
+    }
+
+    /// Gives a copy its value for this frame.
+    #[inline]
+    fn show(&mut self, stream: &Stream<T>, (room, streams): (&Room, &Streams), is_mine: bool, value: &mut Mut<T>) {
+        let was_mine = std::mem::replace(&mut self.was_mine, is_mine);
+        if self.has_news && !was_mine && streams.now >= self.heard_at + QUIET {
+            self.rest_at_committed(value, room.is_caught_up() && !is_mine && !streams.is_replay);
+        }
+        if is_mine && self.owner == room.status().node {
+            return self.timeline.follow(None);
+        }
+        if was_mine && !is_mine {
+            self.timeline.fade_from(value);
+        }
+        let blended = if streams.is_replay {
+            self.timeline.value_at(streams.now, stream.blend)
+        } else {
+            // Without the sender's clock, it shows the last sample.
+            let horizon = self.timeline.source().and_then(|source| streams.horizon(source));
+            let target = horizon.map_or(f64::MAX, |horizon| horizon - self.timeline.delay());
+            self.timeline.advance(streams.delta, target, value, stream.blend)
+        };
+        self.has_unrecorded_jump |=
+            self.timeline.jumps().is_some_and(|jumps| std::mem::replace(&mut self.jumps, jumps) != jumps);
+        // While a prediction makes it this app's, the samples of its owner are kept in case that is taken back.
+        if let Some(blended) = blended.filter(|_| !is_mine) {
+            (stream.show)(blended, value);
+        }
+    }
+
+    fn rest_at_committed(&mut self, value: &mut Mut<T>, fades: bool) {
+        self.has_news = false;
+        self.timeline.follow(None);
+        if fades {
+            self.timeline.add(Sample {
+                time: 0.0,
+                applied: LogIndex(0),
+                jumps: self.jumps,
+                hash: 0,
+                value: self.committed.clone(),
+            });
+            self.timeline.fade_from(value);
+        } else {
+            **value = self.committed.clone();
+        }
+    }
+
+    /// Returns what has happened since the owner's last sample.
+    fn take_happenings(&mut self, stream: &Stream<T>, value: &T) -> Happenings {
+        let packed =
+            |value: &T| Some(Vec::new()).and_then(|mut bytes| stream.packing.pack(value, &mut bytes).then_some(bytes));
+        // Unpacking and packing again may give other bytes.
+        let as_committed = || packed(&stream.unpacked(&packed(value)?, &self.committed)?);
+        let differs_from_log = std::mem::take(&mut self.has_news) && as_committed() != packed(&self.committed);
+        Happenings { differs_from_log, ..std::mem::take(&mut self.happenings) }
+    }
+}
+
+/// Gives a track to exactly those copies that need one.
+fn attach<T: Streamable>(
+    stream: StreamOf<T>,
+    new: Query<(Entity, &T, &Owner), (With<SharedIn>, Without<Track<T>>)>,
+    mut former: Query<(Entity, &Track<T>, Option<&mut T>), (With<Track<T>>, Or<(Without<T>, Without<Owner>)>)>,
+    mut commands: Commands,
+) {
+    for (copy, value, owner) in &new {
+        let (stream, number) = stream.get();
+        commands.entity(copy).try_insert(Track {
+            committed: value.clone(),
+            has_news: false,
+            owner: Some(owner.node()).filter(|_| !owner.is_predicted()),
+            valid_from: owner.valid_from(number),
+            overruled: owner.overruled(number),
+            timeline: Timeline::new(stream.interval),
+            heard_at: f64::MIN,
+            was_mine: false,
+            happenings: Happenings::default(),
+            jumps: 0,
+            has_unrecorded_jump: false,
+        });
+    }
+    for (copy, track, value) in &mut former {
+        value.into_iter().for_each(|mut value| *value = track.committed.clone());
+        commands.entity(copy).try_remove::<Track<T>>();
+    }
+}
+
+fn show<T: Streamable>(
+    stream: StreamOf<T>,
+    rooms: Query<(Entity, &Room, &Streams, &SharedEntities)>,
+    mut copies: Query<(&mut T, &mut Track<T>, Ref<Owner>, &SharedIn, Has<Mine>)>,
+) {
+    let (stream, number) = stream.get();
+    for (entity, room, streams, by_id) in &rooms {
+        for inbound in streams.inbox.iter().filter(|inbound| inbound.batch.stream == number) {
+            // The game's `unpack` may panic at a bad sample.
+            state::catch_decoding((stream.name(), inbound.source.map(|source| source.node)), || {
+                for entry in streams::entries(&inbound.entries, stream.packing.size()) {
+                    let copy = by_id.get(SharedId(entry.id)).and_then(|copy| copies.get_mut(copy).ok());
+                    let Some((mut value, mut track, owner, ..)) = copy else { continue };
+                    if owner.is_changed() {
+                        track.follow_owner(&owner, number, &mut value);
+                    }
+                    track.receive(stream, inbound, entry, &value, streams.now);
+                }
+            });
+        }
+        for (mut value, mut track, owner, shared_in, is_mine) in &mut copies {
+            if shared_in.0 == entity {
+                let track = track.bypass_change_detection();
+                if owner.is_changed() {
+                    track.follow_owner(&owner, number, &mut value);
+                }
+                track.show(stream, (room, streams), is_mine, &mut value);
+            }
+        }
+    }
+}
+
+/// Takes the samples of this app's entities, if they are due.
+fn sample<T: Streamable>(
+    stream: StreamOf<T>,
+    mut rooms: Query<(Entity, &Room, &mut Streams)>,
+    mut copies: ParamSet<(
+        Query<&mut Track<T>, (With<Mine>, With<Teleport>)>,
+        Query<(&SharedId, &SharedIn, &T, &mut Track<T>), With<Mine>>,
+    )>,
+    fixed: Option<Res<Time<Fixed>>>,
+    mut has_warned: Local<bool>,
+) {
+    let (stream, number) = stream.get();
+    copies
+        .p0()
+        .iter_mut()
+        .for_each(|mut track| (track.happenings.has_jumped, track.has_unrecorded_jump) = (true, true));
+    let age = fixed.filter(|_| stream.is_in_fixed_steps).map_or(0.0, |fixed| fixed.overstep().as_secs_f64());
+    for (entity, room, streams) in &mut rooms {
+        let Streams { now, delta, outgoing, lines, .. } = streams.into_inner();
+        let outgoing = of_stream(outgoing, number);
+        if !outgoing.is_due(*now, *delta, stream.interval) {
+            continue;
+        }
+        let mut copies = copies.p1();
+        let own = copies
+            .iter_mut()
+            .filter(|(_, shared_in, _, track)| shared_in.0 == entity && track.owner == room.status().node);
+        let mut own: Vec<_> =
+            own.map(|(id, _, value, mut track)| (id.0, value, track.take_happenings(stream, value))).collect();
+        own.sort_unstable_by_key(|(id, ..)| *id);
+        let batch = Batch { stream: number, time: *now - age, applied: room.status().applied };
+        outgoing.begin(batch, stream.packing.size().is_some());
+        own.retain(|&(id, value, happenings)| {
+            let is_valid = outgoing.add(id, happenings, |bytes| stream.packing.pack(value, bytes));
+            if !is_valid && !std::mem::replace(&mut *has_warned, true) {
+                tracing::warn!(
+                    "the others don't get {:?} of the entity #{id}: it has a number that isn't finite, is outside of the \
+                     stream's extent, or takes more than 255 bytes",
+                    stream.name()
+                );
+            }
+            is_valid
+        });
+        if let Some(weigh) = &stream.weigh {
+            let focused = lines.iter().filter_map(|(peer, line)| Some((*peer, line.focus?)));
+            let weights = |focus| own.iter().map(|(_, value, _)| weigh(value, &focus)).collect();
+            outgoing.weights.extend(focused.map(|(peer, focus)| (peer, weights(focus))));
+        }
+    }
+}
+
+/// Takes samples of all entities for a recording. So a replay shows what this app has shown, including any stutter.
+fn record<T: Streamable>(
+    stream: StreamOf<T>,
+    mut rooms: Query<(Entity, &Room, &mut Streams), With<Recorder>>,
+    mut copies: Query<(&SharedId, &SharedIn, &T, &mut Track<T>)>,
+) {
+    let (stream, number) = stream.get();
+    for (entity, room, streams) in &mut rooms {
+        let Streams { now, delta, moment, recorded, .. } = streams.into_inner();
+        let recorded = of_stream(recorded, number);
+        if !recorded.is_due(*now, *delta, stream.interval) {
+            continue;
+        }
+        let mut shown: Vec<_> = copies.iter_mut().filter(|(_, shared_in, ..)| shared_in.0 == entity).collect();
+        shown.sort_unstable_by_key(|(id, ..)| **id);
+        let batch = Batch { stream: number, time: seconds(*moment), applied: room.status().applied };
+        recorded.begin(batch, stream.packing.size().is_some());
+        for (id, _, value, mut track) in shown {
+            let has_jumped = std::mem::take(&mut track.has_unrecorded_jump);
+            recorded.add(id.0, Happenings { has_jumped, ..Happenings::default() }, |bytes| {
+                stream.packing.pack(value, bytes)
+            });
+        }
+    }
+}

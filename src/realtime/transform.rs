@@ -1,0 +1,185 @@
+//! Streams for Bevy's `Transform`.
+//!
+//! Checkpoints are unpacked on every peer, so this uses no trigonometry, whose results differ between platforms.
+
+use super::stream::{Packing, Stream};
+use bevy_math::{Quat, Vec3};
+use bevy_transform::components::Transform;
+use std::sync::Arc;
+
+/// Which parts of a transform are packed.
+#[derive(Clone, Copy)]
+struct Parts {
+    /// The largest distance from the origin along each axis.
+    extent: f32,
+    is_3d: bool,
+    has_rotation: bool,
+}
+
+/// Each of these replicates `Transform` under the name `transform`, unless the game has done so before. The parts that
+/// aren't streamed, such as the scale, stay as each app has them.
+///
+/// `extent` is how far the world reaches from the origin along each axis. A position outside of it isn't sent.
+impl Stream<Transform> {
+    /// Streams x and y in steps of `extent` ÷ 32,767, and the rotation around z. A sample has 6 bytes.
+    pub fn transform_2d(extent: f32) -> Self {
+        Self::of(Parts { extent, is_3d: false, has_rotation: true }, |value, copy| {
+            (copy.translation, copy.rotation) = (value.translation.with_z(copy.translation.z), value.rotation);
+        })
+    }
+
+    /// Streams only x and y. A sample has 4 bytes.
+    pub fn position_2d(extent: f32) -> Self {
+        Self::of(Parts { extent, is_3d: false, has_rotation: false }, |value, copy| {
+            copy.translation = value.translation.with_z(copy.translation.z);
+        })
+    }
+
+    /// Streams the position in steps of `extent` ÷ 8,388,607, and the rotation. A sample has 15 bytes.
+    pub fn transform_3d(extent: f32) -> Self {
+        Self::of(Parts { extent, is_3d: true, has_rotation: true }, |value, copy| {
+            (copy.translation, copy.rotation) = (value.translation, value.rotation);
+        })
+    }
+
+    /// Sends entities at the full rate up to `near` from a peer's [`Focus`](super::Focus), and less often from there to
+    /// `far`. Beyond that, the peer gets only the committed values.
+    #[must_use]
+    pub fn interest(self, near: f32, far: f32) -> Self {
+        self.priority(move |transform, focus| {
+            let distance = transform.translation.distance(focus.0.into());
+            if distance <= near { 1.0 } else { ((far - distance) / (far - near).max(f32::MIN_POSITIVE)).max(0.0) }
+        })
+    }
+
+    fn of(parts: Parts, show: fn(Transform, &mut Transform)) -> Self {
+        assert!(parts.extent > 0.0 && parts.extent.is_finite(), "a stream's extent is a positive number");
+        let mut stream = Self::foreign("transform", if parts.has_rotation { blend } else { blend_position });
+        (stream.packing, stream.show) = (Arc::new(parts), show);
+        stream
+    }
+}
+
+fn blend(from: &Transform, to: &Transform, part: f32) -> Transform {
+    Transform { rotation: from.rotation.lerp(to.rotation, part), ..blend_position(from, to, part) }
+}
+
+fn blend_position(from: &Transform, to: &Transform, part: f32) -> Transform {
+    Transform { translation: from.translation.lerp(to.translation, part), ..*to }
+}
+
+impl Packing<Transform> for Parts {
+    fn size(&self) -> Option<usize> {
+        let (position, rotation) = if self.is_3d { (9, 6) } else { (4, 2) };
+        Some(position + rotation * usize::from(self.has_rotation))
+    }
+
+    fn layout(&self) -> u64 {
+        u64::from(self.extent.to_bits()) << 8 | self.size().unwrap_or_default() as u64
+    }
+
+    fn pack(&self, value: &Transform, bytes: &mut Vec<u8>) -> bool {
+        let position = value.translation.to_array().map(|part| f64::from(part) / f64::from(self.extent));
+        let fits = if self.is_3d { put::<3>(&position, bytes) } else { put::<2>(&position[..2], bytes) };
+        if !self.has_rotation {
+            return fits;
+        }
+        // A quaternion and its negative are the same rotation. The one with a positive w projects into the unit ball.
+        let [x, y, z, w] = value.rotation.to_array().map(f64::from);
+        let scale = w.signum() / ((x * x + y * y + z * z + w * w).sqrt() + w.abs());
+        let projected = [x, y, z].map(|part| (part * scale).clamp(-1.0, 1.0));
+        put::<2>(&projected[if self.is_3d { 0 } else { 2 }..], bytes) && fits
+    }
+
+    fn unpack(&self, mut bytes: &[u8], value: &mut Transform) -> bool {
+        if Some(bytes.len()) != self.size() {
+            return false;
+        }
+        let (rest, scale) = (&mut bytes, |part: f64| (part * f64::from(self.extent)) as f32);
+        value.translation = if self.is_3d {
+            Vec3::from_array([(); 3].map(|()| scale(take::<3>(rest))))
+        } else {
+            Vec3::new(scale(take::<2>(rest)), scale(take::<2>(rest)), value.translation.z)
+        };
+        if self.has_rotation {
+            let [x, y, z] = [self.is_3d, self.is_3d, true].map(|is_sent| if is_sent { take::<2>(rest) } else { 0.0 });
+            let square = x * x + y * y + z * z;
+            let parts = [2.0 * x, 2.0 * y, 2.0 * z, 1.0 - square];
+            value.rotation = Quat::from_array(parts.map(|part| (part / (1.0 + square)) as f32));
+        }
+        true
+    }
+}
+
+/// Returns the largest number in `N` bytes with a sign.
+const fn largest<const N: usize>() -> f64 {
+    ((1 << (8 * N - 1)) - 1) as f64
+}
+
+/// Appends numbers between -1 and 1 as `N` bytes each. Returns `false` if one is outside of that.
+fn put<const N: usize>(parts: &[f64], bytes: &mut Vec<u8>) -> bool {
+    for part in parts {
+        let rounded = (part * largest::<N>() + 0.5_f64.copysign(*part)) as i32;
+        bytes.extend_from_slice(&rounded.to_le_bytes()[..N]);
+    }
+    parts.iter().all(|part| part.abs() <= 1.0)
+}
+
+fn take<const N: usize>(rest: &mut &[u8]) -> f64 {
+    let mut bytes = [0; 4];
+    bytes[4 - N..].copy_from_slice(rest.split_off(..N).unwrap_or(&[0; N]));
+    (f64::from(i32::from_le_bytes(bytes) >> (32 - 8 * N)) / largest::<N>()).max(-1.0)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    fn sent(stream: &Stream<Transform>, value: Transform) -> Option<Transform> {
+        let mut bytes = Vec::new();
+        stream.packing.pack(&value, &mut bytes).then(|| stream.unpacked(&bytes, &Transform::default()).unwrap())
+    }
+
+    #[test]
+    fn transforms_arrive_within_half_a_step() {
+        arbtest::arbtest(|u| {
+            let [x, y, z, a, b, c] = u.arbitrary::<[i16; 6]>()?.map(|part| f32::from(part) / 32.768);
+            let flat = Transform::from_xyz(x, y, 0.0).with_rotation(Quat::from_rotation_z(a));
+            let full = Transform::from_xyz(x, y, z).with_rotation(Quat::from_scaled_axis(Vec3::new(a, b, c)));
+            for (stream, value, step) in
+                [(Stream::transform_2d(1e3), flat, 0.031), (Stream::transform_3d(1e3), full, 3e-4)]
+            {
+                let arrived = sent(&stream, value).unwrap();
+                assert!(arrived.translation.abs_diff_eq(value.translation, step / 2.0), "{arrived:?} for {value:?}");
+                assert!((arrived.rotation * Vec3::ONE).abs_diff_eq(value.rotation * Vec3::ONE, 4e-4));
+            }
+            Ok(())
+        });
+        assert_eq!(sent(&Stream::transform_3d(7.0), Transform::IDENTITY), Some(Transform::IDENTITY));
+    }
+
+    #[test]
+    fn what_is_outside_or_no_number_is_not_sent() {
+        let stream = Stream::transform_2d(100.0);
+        for x in [100.1, -1e9, f32::NAN, f32::INFINITY] {
+            assert_eq!(sent(&stream, Transform::from_xyz(x, 0.0, 0.0)), None);
+        }
+        for rotation in [Quat::NAN, Quat::from_array([0.0; 4])] {
+            assert_eq!(sent(&stream, Transform::from_rotation(rotation)), None);
+        }
+        assert_eq!(
+            sent(&stream, Transform::from_xyz(-100.0, 100.0, 1e9)),
+            Some(Transform::from_xyz(-100.0, 100.0, 0.0))
+        );
+    }
+
+    #[test]
+    fn any_bytes_are_a_valid_transform() {
+        arbtest::arbtest(|u| {
+            let value = Stream::transform_3d(9.0).unpacked(&u.arbitrary::<[u8; 15]>()?, &Transform::IDENTITY).unwrap();
+            assert!(value.rotation.is_normalized() && value.translation.abs().max_element() <= 9.0);
+            Ok(())
+        });
+    }
+}

@@ -1,0 +1,287 @@
+//! Shows an app's own commands before the room has decided them.
+//!
+//! The app's copies show the committed state with the predictions on top. Whenever either changes, the predictions are
+//! taken back in a second world and run again, and only the net difference reaches the copies. So nothing flickers.
+
+use super::{
+    Proposal, Room, SharedEntities, copies,
+    progress::{Progress, with},
+    shared_state::SharedState,
+};
+use crate::{
+    raft::{LogIndex, Serial},
+    state::{Change, CommandInfo, Envelope, Owner, Portable, PredictedState, Reject, SharedId, Value},
+};
+use bevy_ecs::prelude::*;
+use bytes::Bytes;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// The maximum number of commands that are predicted at once. Later ones show when there is room for them again.
+pub const PREDICTIONS_MAX: usize = 64;
+
+/// Marks the copies that show the effect of a [predicted](crate::realtime::RealtimeAppExt::predict) command.
+///
+/// A copy that a prediction has spawned gets its [`SharedId`] once the command is committed.
+#[derive(Component, Clone, Copy, Debug, Default)]
+#[component(storage = "SparseSet")]
+pub struct Predicted;
+
+/// The names of the commands that the game wants predicted.
+#[derive(Resource, Clone, Default)]
+pub(crate) struct PredictedCommands(pub Arc<BTreeSet<&'static str>>);
+
+/// An entity, and the number of a type.
+type Key = (SharedId, usize);
+
+/// A room's predictions, on its entity.
+#[derive(Component)]
+pub(super) struct Predictions {
+    state: PredictedState,
+    guesses: Vec<Guess>,
+    /// The last proposal that has been looked at, and the number of guesses so far.
+    seen: Proposal,
+    count: u64,
+    /// What the copies show in place of the committed state: values, new entities, and missing ones.
+    covered: BTreeMap<Key, Option<Value>>,
+    spawned: BTreeSet<SharedId>,
+    hidden: BTreeSet<SharedId>,
+    marked: BTreeSet<SharedId>,
+    /// Whether the guesses have to run again.
+    is_outdated: bool,
+    /// Whether the state may include commands that aren't settled yet, which would then count twice.
+    is_suspended: bool,
+}
+
+/// A predicted command. It gets the same index and time in every run.
+struct Guess {
+    proposal: Proposal,
+    command: Bytes,
+    info: CommandInfo,
+    number: u64,
+    /// What it has spawned in its last run.
+    spawns: Vec<Spawn>,
+}
+
+/// A new entity, and its types.
+type Spawn = (SharedId, BTreeSet<usize>);
+
+fn spawns(changes: &[Change]) -> Vec<Spawn> {
+    let by_entity = changes.chunk_by(|one, next| one.id() == next.id());
+    let new = by_entity.filter(|changes| matches!(changes[0], Change::Spawn(_)));
+    new.map(|changes| (changes[0].id(), changes.iter().filter_map(Change::kind).collect())).collect()
+}
+
+/// Shows what a command has changed, with the predictions on top. `own` is its proposal if this app has made it.
+pub(super) fn show_committed(world: &mut World, room: Entity, mut changes: Vec<Change>, own: Option<Proposal>) {
+    let Some(mut predictions) = world.get_mut::<Predictions>(room) else { return copies::show(world, room, &changes) };
+    let guess = own.and_then(|own| predictions.take(own));
+    let confirmed = guess.as_ref().map(|guess| predictions.confirm(guess, &changes)).unwrap_or_default();
+    let is_urgent = predictions.absorb(&mut changes) || guess.is_some();
+    changes.retain(|change| !matches!(change, Change::Spawn(id) if confirmed.iter().any(|(_, real)| real == id)));
+    if is_urgent {
+        predictions.run_again(&mut changes);
+    }
+    confirmed.into_iter().for_each(|(provisional, id)| copies::confirm(world, room, provisional, id));
+    copies::show(world, room, &changes);
+    mark(world, room);
+}
+
+/// Removes from a difference what predictions cover. They stay as they are until [`resume`].
+pub(super) fn pass_difference(world: &mut World, room: Entity, changes: &mut Vec<Change>) {
+    with(world, room, |predictions: &mut Predictions| {
+        predictions.absorb(changes);
+        predictions.is_suspended = true;
+    });
+}
+
+/// Notes that the commands in the last difference have been settled.
+pub(super) fn resume(world: &mut World, room: Entity) {
+    with(world, room, |predictions: &mut Predictions| predictions.is_suspended = false);
+}
+
+/// Predicts new proposals, and takes back those that have ended. Call this once the app has shown what it can.
+pub(super) fn refresh(world: &mut World, room: Entity) {
+    let Some(wanted) = world.get_resource::<PredictedCommands>().cloned() else { return };
+    begin(world, room);
+    let Ok(mut entity) = world.get_entity_mut(room) else { return };
+    let Ok((component, mut predictions)) = entity.get_components_mut::<(&Room, &mut Predictions)>() else { return };
+    predictions.follow_proposals(component, &wanted);
+    let mut changes = Vec::new();
+    predictions.run_again(&mut changes);
+    copies::show(world, room, &changes);
+    mark(world, room);
+}
+
+/// Creates the second world once the app has caught up.
+fn begin(world: &mut World, entity: Entity) {
+    let Ok(room) = world.get_entity(entity) else { return };
+    let is_ready =
+        room.get().is_some_and(Room::is_caught_up) && room.get().is_some_and(|it: &Progress| it.showing.is_none());
+    let Some(machine) = room.get::<SharedState>().filter(|_| is_ready && !room.contains::<Predictions>()) else {
+        return;
+    };
+    let machine = machine.lock();
+    let state =
+        machine.can_skip().then(|| PredictedState::new(machine.state().registry().clone(), machine.shown().clone()));
+    drop(machine);
+    if let Some(Ok(state)) = state {
+        world.entity_mut(entity).insert(Predictions::new(state));
+    }
+}
+
+/// Gives the marker to exactly those copies that show a prediction.
+fn mark(world: &mut World, room: Entity) {
+    let Some(mut predictions) = world.get_mut::<Predictions>(room) else { return };
+    let marked: BTreeSet<_> =
+        predictions.covered.keys().map(|(id, _)| *id).chain(predictions.spawned.clone()).collect();
+    let former = std::mem::replace(&mut predictions.marked, marked.clone());
+    for id in former.symmetric_difference(&marked) {
+        let copy = world.get::<SharedEntities>(room).and_then(|copies| copies.get(*id));
+        match copy.and_then(|copy| world.get_entity_mut(copy).ok()) {
+            Some(mut copy) if marked.contains(id) => _ = copy.insert_if_new(Predicted),
+            Some(mut copy) => _ = copy.remove::<Predicted>(),
+            None => {}
+        }
+    }
+}
+
+impl Predictions {
+    fn new(state: PredictedState) -> Self {
+        Self {
+            state,
+            guesses: Vec::new(),
+            seen: Proposal(0),
+            count: 0,
+            covered: BTreeMap::new(),
+            spawned: BTreeSet::new(),
+            hidden: BTreeSet::new(),
+            marked: BTreeSet::new(),
+            is_outdated: false,
+            is_suspended: false,
+        }
+    }
+
+    fn follow_proposals(&mut self, room: &Room, wanted: &PredictedCommands) {
+        let (Some(pending), Some(author)) = (room.pending(), room.status().node) else { return };
+        let before = self.guesses.len();
+        self.guesses.retain(|guess| pending.contains(guess.proposal));
+        self.is_outdated |= self.guesses.len() < before;
+        let may_edit = room.status().permission.is_some_and(|permission| permission.may_edit());
+        for (proposal, command) in pending.made_after(self.seen) {
+            if self.guesses.len() == PREDICTIONS_MAX {
+                break;
+            }
+            self.seen = proposal;
+            if may_edit && Envelope::read(command).is_some_and(|command| wanted.0.contains(command.name)) {
+                let index = LogIndex(room.status().applied.0 + 1 + self.guesses.len() as u64);
+                let (term, serial, time) = (room.status().term, Serial(proposal.0), room.time());
+                let info = CommandInfo { term, index, author, serial, time, handler: 0 };
+                self.guesses.push(Guess {
+                    proposal,
+                    command: command.clone(),
+                    info,
+                    number: self.count,
+                    spawns: Vec::new(),
+                });
+                (self.count, self.is_outdated) = (self.count + 1, true);
+            }
+        }
+    }
+
+    fn take(&mut self, proposal: Proposal) -> Option<Guess> {
+        let position = self.guesses.iter().position(|guess| guess.proposal == proposal)?;
+        self.is_outdated = true;
+        Some(self.guesses.remove(position))
+    }
+
+    /// Returns the provisional and the real ids of the spawns that have turned out as predicted.
+    fn confirm(&mut self, guess: &Guess, committed: &[Change]) -> Vec<(SharedId, SharedId)> {
+        let mut confirmed = Vec::new();
+        for ((provisional, predicted), (id, kinds)) in guess.spawns.iter().zip(spawns(committed)) {
+            if *predicted == kinds && self.spawned.remove(provisional) {
+                let values: Vec<_> = self.covered.extract_if(keys_of(*provisional), |_, _| true).collect();
+                self.covered.extend(values.into_iter().map(|((_, kind), value)| ((id, kind), value)));
+                self.marked.insert(id);
+                confirmed.push((*provisional, id));
+            }
+        }
+        confirmed
+    }
+
+    /// Takes committed changes, and removes those from the list that predictions cover. Returns whether there were any.
+    fn absorb(&mut self, changes: &mut Vec<Change>) -> bool {
+        if changes.is_empty() {
+            return false;
+        }
+        self.state.commit(changes);
+        self.is_outdated |= !self.guesses.is_empty();
+        let before = changes.len();
+        changes.retain(|change| match change {
+            Change::Despawn(id) => {
+                self.hidden.remove(id);
+                self.covered.extract_if(keys_of(*id), |_, _| true).for_each(drop);
+                true
+            }
+            _ => change.kind().is_none_or(|kind| !self.covered.contains_key(&(change.id(), kind))),
+        });
+        changes.len() < before
+    }
+
+    /// Runs the guesses if something has changed, and adds what the copies need to show the result.
+    fn run_again(&mut self, changes: &mut Vec<Change>) {
+        if self.is_suspended || !std::mem::take(&mut self.is_outdated) {
+            return;
+        }
+        self.state.undo();
+        self.guesses.retain_mut(|guess| {
+            let Some(command) = Envelope::read(&guess.command) else { return false };
+            let result = self.state.predict(command, guess.info, guess.number);
+            guess.spawns = result.as_deref().map(spawns).unwrap_or_default();
+            // A rejected command may be accepted after the next commit.
+            !result.is_err_and(|reason| reason == Reject::PANICKED || reason == Reject::UNPREDICTABLE)
+        });
+        self.compare_entities(changes);
+        self.compare_values(changes);
+        self.state.predicted().arrange_for_app(changes);
+    }
+
+    fn compare_entities(&mut self, changes: &mut Vec<Change>) {
+        let (committed, predicted) = (self.state.committed(), self.state.predicted());
+        let differing =
+            self.state.touched().0.iter().filter(|id| committed.contains(**id) != predicted.store().contains(**id));
+        let (spawned, hidden): (BTreeSet<_>, BTreeSet<_>) = differing.partition(|id| id.is_provisional());
+        changes.extend(spawned.difference(&self.spawned).map(|id| Change::Spawn(*id)));
+        changes.extend(self.hidden.difference(&hidden).flat_map(|id| committed.spawning(*id, predicted.registry())));
+        changes.extend(
+            self.spawned.difference(&spawned).chain(hidden.difference(&self.hidden)).map(|id| Change::Despawn(*id)),
+        );
+        (self.spawned, self.hidden) = (spawned, hidden);
+    }
+
+    fn compare_values(&mut self, changes: &mut Vec<Change>) {
+        let (committed, predicted) = (self.state.committed(), self.state.predicted());
+        let (registry, predicted) = (predicted.registry(), predicted.store());
+        let exists = |(id, _): &Key| *id == SharedId::ROOM || predicted.contains(*id);
+        // The owner has gone on since the checkpoint that the handler sees, and would be pulled back twice.
+        let is_streamed = |(id, kind): &Key| registry.stream_of(*kind).is_some() && committed.has_any(*id, Owner::NAME);
+        let keys = self.state.touched().1.iter().filter(|key| exists(key) && !is_streamed(key));
+        let covered: BTreeMap<_, _> = keys.map(|key| (*key, predicted.get(key.0, registry.get(key.1).name))).collect();
+        for key in covered.keys().chain(self.covered.keys().filter(|key| exists(key) && !covered.contains_key(key))) {
+            let value = |on_top: &BTreeMap<Key, Option<Value>>| {
+                on_top.get(key).cloned().unwrap_or_else(|| committed.get(key.0, registry.get(key.1).name))
+            };
+            let new = value(&covered);
+            if new != value(&self.covered) {
+                changes.push(Change::to(key.0, key.1, new));
+            }
+        }
+        self.covered = covered;
+    }
+}
+
+fn keys_of(id: SharedId) -> std::ops::RangeInclusive<Key> {
+    (id, 0)..=(id, usize::MAX)
+}

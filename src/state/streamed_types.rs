@@ -1,0 +1,58 @@
+//! Which of a game's types are streamed, and their numbers in packets.
+
+use super::{StateRegistry, Streamed, ValueType, mix_bytes};
+use crate::wire::streams::STREAMS_MAX;
+use std::sync::Arc;
+
+/// The streamed types, ordered by name. So their positions are the same in every build that streams the same.
+#[derive(Clone, Default)]
+pub(super) struct StreamedTypes {
+    /// Their numbers in the registry.
+    kinds: Vec<usize>,
+    layout: u16,
+}
+
+impl StreamedTypes {
+    pub fn among(types: &[Arc<ValueType>]) -> Self {
+        let streams = types.iter().enumerate().filter_map(|(kind, of)| Some((kind, of, of.stream.as_ref()?)));
+        let mut streams: Vec<_> = streams.collect();
+        streams.sort_unstable_by_key(|(_, of, _)| of.name);
+        let parts = streams.iter().flat_map(|(_, of, stream)| [of.name_hash, of.version.into(), stream.layout()]);
+        let hash = parts.fold(0, |hash, part| mix_bytes(hash, &part.to_le_bytes()));
+        Self { kinds: streams.iter().map(|(kind, ..)| *kind).collect(), layout: hash as u16 }
+    }
+}
+
+impl StateRegistry {
+    /// Lets owners stream a registered component.
+    ///
+    /// # Panics
+    /// Panics if it has a stream already, or if there are too many.
+    pub fn add_stream(&mut self, kind: usize, stream: Arc<dyn Streamed>) {
+        assert!(self.streams.kinds.len() < STREAMS_MAX, "a game can stream at most {STREAMS_MAX} types");
+        let types = Arc::make_mut(&mut self.types);
+        let of = Arc::make_mut(&mut types[kind]);
+        assert!(of.stream.replace(stream).is_none(), "{:?} has two streams; call `stream` once for it", of.name);
+        (self.streams, self.build) = (StreamedTypes::among(types), Arc::default());
+    }
+
+    pub fn has_streams(&self) -> bool {
+        !self.streams.kinds.is_empty()
+    }
+
+    /// Returns a hash of the streamed types and of how they are packed.
+    pub fn stream_layout(&self) -> u16 {
+        self.streams.layout
+    }
+
+    /// Returns the number of a type's stream.
+    pub fn stream_of(&self, kind: usize) -> Option<usize> {
+        self.streams.kinds.iter().position(|streamed| *streamed == kind)
+    }
+
+    /// Returns a stream, and the number of its type.
+    pub fn stream(&self, number: usize) -> Option<(usize, &dyn Streamed)> {
+        let kind = *self.streams.kinds.get(number)?;
+        Some((kind, self.get(kind).stream.as_deref()?))
+    }
+}

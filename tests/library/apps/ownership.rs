@@ -1,0 +1,150 @@
+//! The log decides who owns an entity.
+
+use crate::{
+    coins::{cut_off, ms, node, secs},
+    ships::*,
+};
+use bevy::prelude::*;
+use bevy_quorum::{
+    playtest::{FRAME, Guest, Party},
+    prelude::*,
+    realtime::*,
+};
+
+fn owners(party: &mut Party, id: SharedId) -> Vec<Guest> {
+    party.players().into_iter().filter(|guest| copy(party, *guest, id).contains::<Mine>()).collect()
+}
+
+fn predicting(app: &mut App) {
+    ships(app);
+    app.predict::<Grab>();
+}
+
+#[test]
+fn a_transfer_has_no_jump_for_anybody() {
+    for game in [ships, predicting] {
+        let mut party = Party::new(7, game).over(line(50));
+        let guests: [_; 3] = party.gather();
+        let ball = launch(&mut party, guests[0], 1)[0];
+        for next in [1, 2, 0, 2, 1, 0] {
+            party.room(guests[next]).propose(&Grab(ball)).unwrap();
+            for path in paths(&mut party, guests, ball, 120) {
+                assert!(steps(&path).1 < 3.0, "{:?} when {next} takes it", steps(&path));
+            }
+            assert_eq!(owners(&mut party, ball), [guests[next]]);
+        }
+    }
+}
+
+#[test]
+fn the_others_follow_only_the_new_owner_even_if_the_old_one_does_not_know_yet() {
+    let mut party = Party::new(7, ships).over(line(0));
+    let [leader, old, new] = party.gather();
+    party.run_for(secs(2));
+    let ball = launch(&mut party, old, 1)[0];
+    // The old owner learns of the transfer late, and streams until then.
+    party.set_conditions_between(leader, old, bevy_quorum::playtest::Conditions::round_trip(ms(1_400)));
+    set_flying(&mut party, new, false);
+    party.room(new).propose(&Grab(ball)).unwrap();
+    party.run_for(ms(600));
+    assert_eq!(owners(&mut party, ball), [old, new]);
+    let taken = place(&mut party, new, ball);
+    let [seen] = paths(&mut party, [leader], ball, 180);
+    assert!(seen.iter().all(|place| place.distance(taken) < 5.0), "{taken}: {seen:?}");
+    let newcomer = party.join();
+    party.run_for(secs(3));
+    assert!([old, newcomer].iter().all(|guest| place(&mut party, *guest, ball).distance(taken) < 0.03));
+}
+
+#[test]
+fn a_predicted_transfer_is_mine_at_once_and_glides_back_if_it_is_rejected() {
+    let mut party = Party::new(7, predicting).over(line(0));
+    let [owner, taker] = party.gather();
+    let ball = launch(&mut party, owner, 1)[0];
+    set_flying(&mut party, taker, false);
+    party.room(owner).propose(&Lock(ball)).unwrap();
+    party.room(taker).propose(&Grab(ball)).unwrap();
+    party.run_for(FRAME);
+    assert_eq!(owners(&mut party, ball), [owner, taker]);
+    let [own, seen] = paths(&mut party, [owner, taker], ball, 90);
+    assert_eq!(owners(&mut party, ball), [owner]);
+    assert!(steps(&own).0 > 0.99 && steps(&seen).0 == 0.0 && steps(&seen).1 < 2.5, "{:?}", steps(&seen));
+    assert!(behind(&own[60..], &seen[60..]) < 150.0);
+}
+
+#[test]
+#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
+fn one_player_adopts_what_a_silent_owner_had_but_not_its_ship() {
+    let silence: [fn(&mut Party, Guest); 3] =
+        [Party::kill, |party, guest| party.freeze(guest, secs(6)), |party, guest| cut_off(party, guest)];
+    for (way, silence) in silence.into_iter().enumerate() {
+        let mut party = Party::new(7, ships).over(line(20));
+        let [one, two, silent] = party.gather();
+        party.run_for(secs(2));
+        let (things, own) = (launch(&mut party, silent, 200), ship(&mut party, silent));
+        let former = node(&party, silent);
+        silence(&mut party, silent);
+        party.run_for(ms(2_800));
+        for id in [things[0], things[199]] {
+            let adopter = [one, two].map(|guest| copy(&mut party, guest, id).contains::<Mine>());
+            assert!(adopter[0] != adopter[1] && !copy(&mut party, one, id).contains::<Stale>(), "{way}: {adopter:?}");
+        }
+        assert!(copy(&mut party, one, own).contains::<Stale>());
+        assert_eq!(copy(&mut party, one, own).get::<Owner>().unwrap().node(), former);
+        if way > 0 {
+            let adopted = copy(&mut party, one, things[0]).get::<Owner>().cloned();
+            party.run_for(secs(4));
+            party.network().heal();
+            party.run_for(secs(10));
+            assert_eq!(copy(&mut party, silent, things[0]).get::<Owner>().cloned(), adopted, "it takes nothing back");
+            assert_eq!((owners(&mut party, things[0]).len(), owners(&mut party, own)), (1, vec![silent]));
+        }
+    }
+}
+
+#[test]
+#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
+fn a_player_that_was_cut_off_and_a_newcomer_adopt_nothing_from_a_running_owner() {
+    let mut party = Party::new(7, ships).over(line(50));
+    let [owner, _, away] = party.gather();
+    party.run_for(secs(2));
+    let ball = launch(&mut party, owner, 1)[0];
+    let before = copy(&mut party, owner, ball).get::<Owner>().cloned();
+    for seconds in [2, 4, 10] {
+        cut_off(&party, away);
+        party.run_for(secs(seconds));
+        party.network().heal();
+        party.join();
+        party.run_for(secs(8));
+    }
+    assert_eq!(copy(&mut party, away, ball).get::<Owner>().cloned(), before);
+}
+
+#[test]
+fn players_get_the_lowest_free_numbers() {
+    let mut party = Party::new(7, |app| {
+        ships(app);
+        app.add_command(|_: In<Decided<crate::coins::Go>>, away: Shared<&Away>, mut room: RoomCommands| {
+            away.iter().for_each(|(id, _)| room.despawn(id));
+            Ok(())
+        });
+    });
+    let numbers = |world: &mut World| {
+        let mut numbers: Vec<_> = world.query::<&Player>().iter(world).map(|player| player.number).collect();
+        numbers.sort_unstable();
+        numbers
+    };
+    let guests: [_; 3] = party.gather();
+    let has_one = |party: &mut Party, guest: &Guest| {
+        let id = ship(party, *guest);
+        copy(party, *guest, id).get::<Player>().unwrap().number == 1
+    };
+    let second = guests.into_iter().find(|guest| has_one(&mut party, guest)).unwrap();
+    party.leave(second);
+    party.run_for(secs(2));
+    party.room(party.players()[0]).propose(&crate::coins::Go).unwrap();
+    assert_eq!(party.agree(numbers), [0, 2]);
+    party.join();
+    party.run_for(secs(2));
+    assert_eq!(party.agree(numbers), [0, 1, 2]);
+}
