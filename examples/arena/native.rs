@@ -1,0 +1,68 @@
+//! The arena as a program: its command line, and its link.
+
+use bevy::prelude::*;
+use bevy_quorum::prelude::*;
+use bevy_quorum_devtools::Playtest;
+use clap::Parser;
+use std::sync::Mutex;
+
+/// A fight for two to eight players, without a server.
+#[derive(Parser, Resource)]
+#[command(name = "arena")]
+pub struct Options {
+    /// The link of the arena to join. Without one, this opens a new arena.
+    link: Option<String>,
+    /// Opens the arena at this signaling server, such as `wss://example.org`, instead of for the local network.
+    #[arg(long, value_name = "URL", conflicts_with = "link")]
+    server: Option<String>,
+    /// Runs without a window.
+    #[arg(long)]
+    pub headless: bool,
+    /// Lets a bot play for you.
+    #[arg(long)]
+    pub bots: bool,
+    /// Ends after this time in the arena, and prints a line of JSON with the state's digest and the number of hits.
+    #[arg(long, value_name = "N")]
+    pub seconds: Option<u32>,
+}
+
+impl Options {
+    pub fn read() -> Self {
+        Self::parse()
+    }
+
+    pub fn room(&self) -> Room {
+        self.link.as_ref().map_or_else(|| self.new_room(), Room::join)
+    }
+
+    pub fn new_room(&self) -> Room {
+        self.server.as_ref().map_or_else(Room::open_here, Room::open)
+    }
+}
+
+pub fn plugin(app: &mut App) {
+    app.add_plugins(crate::report::plugin).add_observer(print_link);
+}
+
+pub fn window() -> Window {
+    Window { resolution: (1_200, 780).into(), ..default() }
+}
+
+pub fn link(invitation: &Invitation) -> String {
+    invitation.to_string()
+}
+
+/// Returns whether the text is on the clipboard.
+pub fn copy(text: &str) -> bool {
+    // On Linux, the text is gone when the clipboard is dropped.
+    static CLIPBOARD: Mutex<Option<arboard::Clipboard>> = Mutex::new(None);
+    let Ok(mut clipboard) = CLIPBOARD.lock() else { return false };
+    *clipboard = clipboard.take().or_else(|| arboard::Clipboard::new().ok());
+    clipboard.as_mut().is_some_and(|clipboard| clipboard.set_text(text).is_ok())
+}
+
+fn print_link(_: On<CaughtUp>, room: Single<&Room>, playtest: Option<Res<Playtest>>) {
+    if let Some(invitation) = room.invitation().filter(|_| playtest.is_none()) {
+        eprintln!("To join: cargo run --release --example arena '{invitation}'");
+    }
+}
