@@ -1,11 +1,13 @@
-//! One player's process. It sends the machine's time, and prints how old the time is that it sees from the others.
+//! One player's process. It sends the machine's time, as a whisper or as the place of entities on a circle. It prints how
+//! old the time is that it sees from the others.
 
 use super::{PLAYERS, turn};
 use bevy::{prelude::*, time::TimePlugin};
-use bevy_quorum::prelude::*;
+use bevy_quorum::{prelude::*, realtime::*};
 use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeMap,
+    f64::consts::TAU,
     io::{self, BufRead},
     sync::atomic::{AtomicBool, Ordering},
     thread,
@@ -18,6 +20,9 @@ const FRAME: Duration = Duration::from_nanos(16_666_667);
 /// A whisper is sent in every second frame, and a command in every twelfth.
 const WHISPERS_PER_SECOND: usize = 30;
 const FRAMES_PER_COMMAND: u32 = 12;
+/// Entities go round in this many milliseconds.
+const ORBIT: f64 = 16_000.0;
+const RADIUS: f32 = 1_000.0;
 
 static IS_PLAYING: AtomicBool = AtomicBool::new(false);
 
@@ -61,6 +66,13 @@ pub fn run(arguments: &[String]) -> ! {
             since.iter().for_each(|since| println!("commit {}", since.elapsed().as_secs_f64() * 1e3));
         })
         .add_systems(Update, (print_status, play.run_if(|| IS_PLAYING.load(Ordering::Relaxed))));
+    if let Some(count) = amount("entities=") {
+        app.stream(Stream::position_2d(1_024.0)).add_systems(Update, orbit);
+        app.add_command(move |joined: In<Decided<Joined>>, mut room: RoomCommands| {
+            (0..count).for_each(|_| _ = room.spawn((Transform::default(), Owner::fixed(joined.node))));
+            Ok(())
+        });
+    }
     let room = if target.starts_with("ws") { Room::open(target) } else { Room::join(target) };
     let relay = IceServer::relay(server, turn::USERNAME, turn::CREDENTIAL);
     app.world_mut().spawn(room.ice_servers([relay]).relay_only());
@@ -87,6 +99,19 @@ fn play(room: Single<&Room>, mut notes: ResMut<Notes>) -> Result {
     }
     notes.newest.values().for_each(|sent| println!("age {}", now() - sent));
     Ok(())
+}
+
+/// Moves this player's entities, and prints the age of one in ten of the others.
+fn orbit(mut all: Query<(&mut Transform, Has<Mine>)>, time: Res<Time<Real>>) {
+    let frame_began = now() - time.last_update().map_or(0.0, |began| began.elapsed().as_secs_f64() * 1e3);
+    let place = Vec2::from_angle((frame_began % ORBIT / ORBIT * TAU) as f32) * RADIUS;
+    for (number, (mut transform, is_mine)) in all.iter_mut().enumerate() {
+        if is_mine {
+            transform.translation = place.extend(0.0);
+        } else if number.is_multiple_of(10) && IS_PLAYING.load(Ordering::Relaxed) {
+            println!("age {}", f64::from(transform.translation.xy().angle_to(place)).rem_euclid(TAU) / TAU * ORBIT);
+        }
+    }
 }
 
 /// Prints the invitation, that everybody is connected, and each new term.

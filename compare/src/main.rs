@@ -1,10 +1,10 @@
-//! Benchmarks the consensus core against raft-rs and openraft, and shared components against bevy_replicon, in one
-//! process, on one core, in alternating runs.
+//! Benchmarks the consensus core against raft-rs and openraft, shared components against bevy_replicon, and streams
+//! against lightyear and bevy_replicon, in one process, on one core, in alternating runs.
 //!
 //! `cargo run --release --manifest-path compare/Cargo.toml -- core` prints tables and a ratio for each case. `--quick`
 //! takes a few minutes, with a wider spread. `--only "window=1 "` runs only the cases whose names contain this text;
-//! `repair` and `frugality` are names, too. `-- replication` compares shared components. `-- profile CONTENDER ROUNDS`
-//! repeats one case for a profiler.
+//! `repair` and `frugality` are names, too. `-- replication` compares shared components, and `-- streams` streams.
+//! `-- profile CONTENDER ROUNDS` repeats one case for a profiler.
 
 mod allocations;
 mod cases;
@@ -20,6 +20,7 @@ mod repair;
 mod replication;
 mod report;
 mod stepped;
+mod streams;
 mod throughput;
 
 use cases::Scale;
@@ -28,8 +29,8 @@ use cases::Scale;
 static ALLOCATOR: allocations::Counting = allocations::Counting;
 
 const USAGE: &str = "usage: compare core [--quick] [--only TEXT]
-       compare replication [--only TEXT]
-       compare profile core|raft-rs|openraft|shared|replicon ROUNDS";
+       compare replication|streams [--only TEXT]
+       compare profile core|raft-rs|openraft|shared|replicon|streams ROUNDS";
 
 fn main() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -39,8 +40,11 @@ fn main() {
         ["core", "--quick"] => compare(&Scale::QUICK, ""),
         ["core", "--only", text] => compare(&Scale::FULL, text),
         ["core", "--quick", "--only", text] => compare(&Scale::QUICK, text),
-        ["replication"] => compare_replication(""),
-        ["replication", "--only", text] => compare_replication(text),
+        ["replication"] => compare_games(replication::compare, ""),
+        ["replication", "--only", text] => compare_games(replication::compare, text),
+        ["streams"] => compare_games(streams::compare, ""),
+        ["streams", "--only", text] => compare_games(streams::compare, text),
+        ["profile", "streams", rounds] => streams::profile(rounds.parse().expect("a number of rounds")),
         ["profile", contender @ ("shared" | "replicon"), rounds] => {
             replication::profile(contender, rounds.parse().expect("a number of rounds"));
         }
@@ -64,10 +68,10 @@ fn compare(scale: &Scale, only: &str) {
     ratios.iter().for_each(|ratio| println!("{ratio}"));
 }
 
-/// Runs every case of shared components whose name contains `only`.
-fn compare_replication(only: &str) {
+/// Runs every case of shared components or streams whose name contains `only`.
+fn compare_games(compare: fn(&str) -> Vec<report::Ratio>, only: &str) {
     println!("{}", cpu::pin());
-    let ratios = replication::compare(only);
+    let ratios = compare(only);
     println!();
     ratios.iter().for_each(|ratio| println!("{ratio}"));
 }

@@ -21,6 +21,7 @@ pub struct Figures {
     /// Whether it has caught up.
     pub is_inside: bool,
     pub is_leader: bool,
+    pub leader: Option<NodeId>,
     pub role: String,
     /// What keeps it from playing, if anything does.
     pub problem: Option<String>,
@@ -138,6 +139,7 @@ impl Figures {
             node: status.node,
             is_inside: room.is_caught_up(),
             is_leader: status.role == Role::Leader,
+            leader: status.leader,
             role: format!("{:?}", status.role).to_lowercase(),
             problem,
             has_failed: matches!(state, RoomState::Failed(_)),

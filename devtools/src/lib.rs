@@ -43,8 +43,8 @@ use std::time::Duration;
 
 /// Turns a game into a playtest or a replay if [a variable](crate) says so. Add it before `DefaultPlugins`.
 ///
-/// The first `Room` that the game spawns is replaced by the playtest's, with the same rules. The game's own stores and
-/// servers aren't used for it.
+/// The first `Room` that the game spawns is replaced by the playtest's, with the same rules if it is valid. The game's own
+/// stores and servers aren't used for it.
 ///
 /// In a playtest, the process that you start becomes the supervisor: it never returns from `add_plugins`. The players
 /// are new processes with the same arguments.

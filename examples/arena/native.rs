@@ -32,7 +32,12 @@ impl Options {
     }
 
     pub fn room(&self) -> Room {
-        self.link.as_ref().map_or_else(|| self.new_room(), Room::join)
+        match &self.link {
+            // On a local network, each player serves the link that it shows. So it works after the first player has left.
+            Some(link) if link.starts_with("http://") => Room::join(link).serve_signaling(),
+            Some(link) => Room::join(link),
+            None => self.new_room(),
+        }
     }
 
     pub fn new_room(&self) -> Room {

@@ -34,7 +34,7 @@ pub(super) struct Checkpoints {
 
 impl Checkpoints {
     /// Proposes a checkpoint if one is due.
-    pub fn save(&mut self, room: &Room, now: f64, header: StreamHeader, all: &mut [Outgoing]) {
+    pub fn save(&mut self, room: &Room, now: f64, (header, layouts): (StreamHeader, &[u32]), all: &mut [Outgoing]) {
         let applied = room.status().applied;
         match &mut self.in_flight {
             // The time counts only once the room decides again.
@@ -49,7 +49,8 @@ impl Checkpoints {
                 {
                     let is_complete = choose_oldest(now, all);
                     self.not_before = if is_complete { now + REST } else { now };
-                    self.in_flight = Some((now, applied, propose(room, header, all, |item| item.is_in_flight)));
+                    self.in_flight =
+                        Some((now, applied, propose(room, (header, layouts), all, |item| item.is_in_flight)));
                 }
             }
         }
@@ -78,20 +79,27 @@ fn choose_oldest(now: f64, all: &mut [Outgoing]) -> bool {
 }
 
 /// Proposes the chosen values. Returns the number of commands.
-fn propose(room: &Room, header: StreamHeader, all: &[Outgoing], is_chosen: fn(&Item) -> bool) -> usize {
+fn propose(
+    room: &Room,
+    (header, layouts): (StreamHeader, &[u32]),
+    all: &[Outgoing],
+    is_chosen: fn(&Item) -> bool,
+) -> usize {
     let mut writer = PacketWriter::new(header, BYTES_MAX);
     for outgoing in all {
         let chosen = outgoing.items.iter().filter(|item| is_chosen(item));
         chosen.for_each(|item| writer.sample(&outgoing.batch, outgoing.is_sized, outgoing.entry(item)));
     }
-    let commands =
-        writer.finish().into_iter().filter_map(|packet| state::seal(&StreamCommand::Checkpoint(packet)).ok());
+    let commands = writer
+        .finish()
+        .into_iter()
+        .filter_map(|packet| state::seal(&StreamCommand::Checkpoint(packet, layouts.to_vec())).ok());
     commands.map(|command| usize::from(room.request(Request::Announce(command)))).sum()
 }
 
 /// Passes the checkpoints of others on to the streams, and notes this app's own.
 pub(super) fn note_committed(command: On<Committed<StreamCommand>>, mut rooms: Query<(&Room, &mut Streams)>) {
-    let (StreamCommand::Checkpoint(packet), Ok((room, streams))) = (&*command.value, rooms.get_mut(command.room))
+    let (StreamCommand::Checkpoint(packet, _), Ok((room, streams))) = (&*command.value, rooms.get_mut(command.room))
     else {
         return;
     };
@@ -119,5 +127,5 @@ pub(super) fn save_all(rooms: Query<(&Room, &Streams)>) {
 }
 
 fn save_rest((room, streams): (&Room, &Streams)) {
-    propose(room, streams.header, &streams.outgoing, |item| item.is_unsaved);
+    propose(room, (streams.header, &streams.layouts), &streams.outgoing, |item| item.is_unsaved);
 }

@@ -72,7 +72,8 @@ pub trait RealtimeAppExt {
     /// The owner commits the value once a second while it changes, and when it has come to rest. Handlers, newcomers and
     /// restarted apps get that value. A handler that writes the component overrules the owner, even with the same value.
     ///
-    /// Copies get their values in `PreUpdate`, and the owner's are sampled in `Last`.
+    /// Copies get their values in `PreUpdate`, and the owner's are sampled in `Last`. Streams need continuous frames: an app
+    /// that sleeps between events counts as [silent](Stale).
     ///
     /// # Panics
     /// Panics if the type has a stream already, or if there are more than [`STREAMS_MAX`].
@@ -93,9 +94,11 @@ pub trait RealtimeAppExt {
     /// Their handlers run on a second copy of the state, and again after each commit. If the room decides otherwise, the
     /// copies change to that. Copies that show a prediction are [`Predicted`].
     ///
-    /// - A predicted spawn keeps its `Entity` if the command then spawns the same types of components.
+    /// - A predicted spawn keeps its `Entity` if the command then spawns the same types of components, unless the
+    ///   app is catching up at that time.
     /// - A predicted despawn is real. If the command is rejected, the entity gets a new copy.
-    /// - A predicted [`Owner`] makes the entity [`Mine`] at once. Predictions don't write streamed components.
+    /// - A predicted [`Owner`] makes the entity [`Mine`] at once. Apart from spawns, predictions don't write the
+    ///   streamed components of entities with an owner.
     /// - Events, including those of [`RoomCommands::trigger`](crate::state::RoomCommands::trigger), wait for the commit.
     /// - A command whose handler uses [random numbers](crate::state::Decided::random) isn't predicted.
     ///

@@ -27,7 +27,8 @@ const LIFETIME: Duration = Duration::from_secs(1);
 /// The number of entities in one command.
 const ADOPTED_AT_ONCE: usize = 128;
 
-/// Marks the copies whose owner has been silent for a second and a half: it has crashed, is cut off, or draws no frames.
+/// Marks the copies whose owner has been silent for a second and a half: it has crashed, is cut off, draws no frames,
+/// or has become a viewer.
 #[derive(Component, Clone, Copy, Debug, Default)]
 #[component(storage = "SparseSet")]
 pub struct Stale;
@@ -49,8 +50,10 @@ struct Watched {
     silent_at: f64,
     /// When it was last needed.
     owned_at: f64,
-    /// When to propose the next adoption, and the pause after that. `None` while it isn't silent.
-    attempt: Option<f64>,
+    /// Since when this app has watched it being silent.
+    silent_since: Option<f64>,
+    /// When the next adoption may be proposed, and the pause after that. Only a packet from the owner resets these.
+    not_before: f64,
     pause: f64,
     orphans: Vec<(SharedId, LogIndex)>,
 }
@@ -58,25 +61,36 @@ struct Watched {
 impl Owners {
     /// Notes that a checkpoint has been committed, which shows that its author runs even if there is no link to it.
     pub fn hear(&mut self, node: NodeId, now: f64) {
-        self.all.get_mut(&node).into_iter().for_each(|watched| watched.silent_at = now + SILENCE);
+        self.all
+            .get_mut(&node)
+            .into_iter()
+            .for_each(|watched| watched.silent_at = watched.silent_at.max(now + SILENCE));
     }
 }
 
 impl Streams {
     /// Returns an owner's record if it is silent.
     fn silent(&mut self, node: NodeId) -> Option<&mut Watched> {
-        let (now, heard_at) = (self.now, self.lines.get(&node).map(|line| line.heard_at));
-        let silent_at = if heard_at.is_some() { now } else { now + FIRST_SILENCE };
-        let new = || Watched { silent_at, owned_at: now, attempt: None, pause: SILENCE, orphans: Vec::new() };
+        let (now, line) = (self.now, self.lines.get(&node));
+        let silent_at = if line.is_some() { now } else { now + FIRST_SILENCE };
+        let new = || Watched {
+            silent_at,
+            owned_at: now,
+            silent_since: None,
+            not_before: now,
+            pause: SILENCE,
+            orphans: Vec::new(),
+        };
         let watched = self.owners.all.entry(node).or_insert_with(new);
         watched.owned_at = now;
-        if heard_at.is_some_and(|heard_at| now < heard_at + SILENCE) {
-            (watched.silent_at, watched.pause) = (now, SILENCE);
+        // An owner that has become a viewer still reports, but moves nothing.
+        if line.is_some_and(|line| line.may_edit && now < line.heard_at + SILENCE) {
+            (watched.silent_at, watched.not_before, watched.pause) = (now, now, SILENCE);
         } else if now >= watched.silent_at {
-            watched.attempt.get_or_insert(now + CONFIRMATION);
+            watched.silent_since.get_or_insert(now);
             return Some(watched);
         }
-        watched.attempt = None;
+        watched.silent_since = None;
         None
     }
 
@@ -90,10 +104,11 @@ impl Streams {
         let may_adopt = is_connected && now >= self.owners.settled_at;
         for watched in self.owners.all.values_mut() {
             let orphans = std::mem::take(&mut watched.orphans);
-            if orphans.is_empty() || !may_adopt || watched.attempt.is_none_or(|attempt| now < attempt) {
+            let is_due = watched.silent_since.is_some_and(|since| now >= watched.not_before.max(since + CONFIRMATION));
+            if orphans.is_empty() || !may_adopt || !is_due {
                 continue;
             }
-            (watched.attempt, watched.pause) = (Some(now + watched.pause), (2.0 * watched.pause).min(PAUSE_MAX));
+            (watched.not_before, watched.pause) = (now + watched.pause, (2.0 * watched.pause).min(PAUSE_MAX));
             let commands =
                 orphans.chunks(ADOPTED_AT_ONCE).filter_map(|it| state::seal(&StreamCommand::Adopt(it.to_vec())).ok());
             commands.for_each(|command| _ = room.request(Request::AnnounceWithin(LIFETIME, command)));

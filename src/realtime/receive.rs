@@ -7,7 +7,7 @@ use crate::{
     replicate::Room,
     room::ReceivedPacket,
     state::StateRegistry,
-    wire::streams::{self, Section},
+    wire::streams::{self, Section, StreamHeader},
 };
 use bevy_ecs::prelude::*;
 use bevy_time::{Real, Time};
@@ -26,7 +26,8 @@ pub(super) fn receive(
     for (room, mut streams, playback) in &mut rooms {
         let Some(shared) = room.shared() else { continue };
         streams.inbox.clear();
-        if streams.moment == Moment::ZERO {
+        if streams.header == StreamHeader::default() {
+            streams.layouts = registry.stream_layouts().to_vec();
             (streams.header.layout, streams.header.run) = (registry.stream_layout(), room.run());
         }
         (streams.budget_max, streams.moment, streams.is_replay) = (budget.0.into(), shared.now(), playback.is_some());
@@ -40,7 +41,7 @@ pub(super) fn receive(
             streams.receive_checkpoint(author, &packet);
         }
         if let Some(mut playback) = playback.filter(|_| room.is_caught_up()) {
-            playback.take_samples().for_each(|packet| streams.add_samples(None, packet, false));
+            playback.take_samples(room.status().applied).for_each(|packet| streams.add_samples(None, packet, false));
         }
         streams.lines.retain(|_, line| now < line.heard_at + MEMORY);
     }

@@ -47,7 +47,7 @@ pub(super) fn send(
             streams.header.sent = milliseconds(shared.now());
             streams.send_packets(room, is_report_due.then_some(focus.map(|focus| focus.0)));
         }
-        streams.checkpoints.save(room, streams.now, streams.header, &mut streams.outgoing);
+        streams.checkpoints.save(room, streams.now, (streams.header, &streams.layouts), &mut streams.outgoing);
         recorder.into_iter().for_each(|recorder| record(recorder, streams.header, &streams.recorded));
         streams.outgoing.iter_mut().chain(&mut streams.recorded).for_each(|outgoing| outgoing.is_fresh = false);
     }

@@ -103,7 +103,7 @@ impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Stream<T> {
     ///
     /// `unpack` changes the committed value, so it can leave fields as they are. It also runs like a handler, so it must
     /// give the same result on every platform: see [Writing handlers](crate#writing-handlers). If you change the packing,
-    /// give the component a new version.
+    /// give the component a new version. A stored room then skips the old build's checkpoints after its last snapshot.
     #[must_use]
     pub fn packed<const N: usize>(self, pack: fn(&T) -> [u8; N], unpack: fn([u8; N], &mut T)) -> Self {
         const { assert!(N <= SAMPLE_BYTES_MAX, "a packed value has at most 255 bytes") };

@@ -29,6 +29,7 @@ impl Default for StreamBudget {
 #[derive(Component, Default)]
 pub struct Streams {
     pub(super) header: StreamHeader,
+    pub(super) layouts: Vec<u32>,
     /// The beginning of this frame and the length of the last one, in seconds. In a replay, this is the recorded time.
     pub(super) now: f64,
     pub(super) delta: f64,
@@ -89,9 +90,14 @@ pub(super) fn of_stream(all: &mut Vec<Outgoing>, stream: usize) -> &mut Outgoing
     &mut all[stream]
 }
 
-/// Gives each room new streams, even if it replaces another one on the same entity.
-pub(super) fn begin(inserted: OnInsert<Room>, mut commands: Commands) {
-    commands.entity(inserted.entity).try_insert(Streams::default());
+/// Gives each room new streams, even if it replaces another one on the same entity. A witness has none.
+pub(super) fn begin(inserted: OnInsert<Room>, rooms: Query<&Room>, mut commands: Commands) {
+    let mut room = commands.entity(inserted.entity);
+    if rooms.get(inserted.entity).is_ok_and(Room::is_witness) {
+        room.try_remove::<Streams>();
+    } else {
+        room.try_insert(Streams::default());
+    }
 }
 
 pub(super) fn end(removed: OnRemove<Room>, mut commands: Commands) {

@@ -37,10 +37,12 @@ struct StreamOf<'w, T: Streamable> {
 }
 
 impl<T: Streamable> StreamOf<'_, T> {
-    /// Returns the stream and its number.
-    fn get(&self) -> (&Stream<T>, usize) {
-        let number = self.registry.by_type(TypeId::of::<T>()).and_then(|kind| self.registry.stream_of(kind));
-        (&self.registered.0, number.expect("a stream is registered with its systems"))
+    /// Returns the stream, its number in packets, and its key in owners.
+    fn get(&self) -> (&Stream<T>, usize, u32) {
+        let kind = self.registry.by_type(TypeId::of::<T>());
+        let found = kind.and_then(|kind| Some((self.registry.stream_of(kind)?, self.registry.get(kind).key())));
+        let (number, key) = found.expect("a stream is registered with its systems");
+        (&self.registered.0, number, key)
     }
 }
 
@@ -53,10 +55,13 @@ pub(super) struct Track<T: Streamable> {
     /// The committed owner, and how much of the log it must have applied.
     owner: Option<NodeId>,
     valid_from: LogIndex,
+    handed_over: LogIndex,
     overruled: LogIndex,
     timeline: Timeline<T>,
     heard_at: f64,
+    /// Whether the copy was this app's in the last frame, and whether the log said so too.
     was_mine: bool,
+    has_sent: bool,
     happenings: Happenings,
     /// The number of teleports in the samples, and whether there has been one that isn't recorded yet.
     jumps: u8,
@@ -78,13 +83,19 @@ impl<T: Streamable> Track<T> {
     }
 
     /// Follows a change of the owner, or a handler that has overruled it.
-    fn follow_owner(&mut self, owner: &Owner, stream: usize, value: &mut Mut<T>) {
-        let decided = (Some(owner.node()), owner.valid_from(stream));
+    fn follow_owner(&mut self, owner: &Owner, key: u32, value: &mut Mut<T>) {
+        let decided = (Some(owner.node()), owner.valid_from(key));
         if !owner.is_predicted() && decided != (self.owner, self.valid_from) {
+            // The same owner has it back, and this app has missed what another one has done in between.
+            if std::mem::replace(&mut self.handed_over, owner.handed_over()) != self.handed_over
+                && self.owner == decided.0
+            {
+                (self.was_mine, self.heard_at, self.happenings.has_jumped) = (false, f64::MIN, true);
+            }
             ((self.owner, self.valid_from), self.happenings.is_renewed) = (decided, true);
         }
-        if self.overruled != owner.overruled(stream) {
-            self.overruled = owner.overruled(stream);
+        if self.overruled != owner.overruled(key) {
+            self.overruled = owner.overruled(key);
             self.valid_from = self.valid_from.max(self.overruled);
             self.timeline.forget_before(self.overruled);
             (self.has_news, self.happenings.has_jumped, self.has_unrecorded_jump) = (false, true, true);
@@ -112,10 +123,13 @@ impl<T: Streamable> Track<T> {
     #[inline]
     fn show(&mut self, stream: &Stream<T>, (room, streams): (&Room, &Streams), is_mine: bool, value: &mut Mut<T>) {
         let was_mine = std::mem::replace(&mut self.was_mine, is_mine);
-        if self.has_news && !was_mine && streams.now >= self.heard_at + QUIET {
-            self.rest_at_committed(value, room.is_caught_up() && !is_mine && !streams.is_replay);
+        // A prediction has been taken back, and the entity rests: no sample will come to put it in its place.
+        let is_misplaced = was_mine && !is_mine && !self.has_sent && self.timeline.jumps().is_none();
+        if is_misplaced || (self.has_news && !was_mine && streams.now >= self.heard_at + QUIET) {
+            self.rest_at_committed(stream, value, room.is_caught_up() && !is_mine && !streams.is_replay);
         }
-        if is_mine && self.owner == room.status().node {
+        self.has_sent = is_mine && self.owner == room.status().node;
+        if self.has_sent {
             return self.timeline.follow(None);
         }
         if was_mine && !is_mine {
@@ -137,7 +151,7 @@ impl<T: Streamable> Track<T> {
         }
     }
 
-    fn rest_at_committed(&mut self, value: &mut Mut<T>, fades: bool) {
+    fn rest_at_committed(&mut self, stream: &Stream<T>, value: &mut Mut<T>, fades: bool) {
         self.has_news = false;
         self.timeline.follow(None);
         if fades {
@@ -150,7 +164,7 @@ impl<T: Streamable> Track<T> {
             });
             self.timeline.fade_from(value);
         } else {
-            **value = self.committed.clone();
+            (stream.show)(self.committed.clone(), value);
         }
     }
 
@@ -173,23 +187,25 @@ fn attach<T: Streamable>(
     mut commands: Commands,
 ) {
     for (copy, value, owner) in &new {
-        let (stream, number) = stream.get();
+        let (stream, _, key) = stream.get();
         commands.entity(copy).try_insert(Track {
             committed: value.clone(),
             has_news: false,
             owner: Some(owner.node()).filter(|_| !owner.is_predicted()),
-            valid_from: owner.valid_from(number),
-            overruled: owner.overruled(number),
+            valid_from: owner.valid_from(key),
+            handed_over: owner.handed_over(),
+            overruled: owner.overruled(key),
             timeline: Timeline::new(stream.interval),
             heard_at: f64::MIN,
             was_mine: false,
+            has_sent: false,
             happenings: Happenings::default(),
             jumps: 0,
             has_unrecorded_jump: false,
         });
     }
     for (copy, track, value) in &mut former {
-        value.into_iter().for_each(|mut value| *value = track.committed.clone());
+        value.into_iter().for_each(|mut value| (stream.get().0.show)(track.committed.clone(), &mut value));
         commands.entity(copy).try_remove::<Track<T>>();
     }
 }
@@ -199,7 +215,7 @@ fn show<T: Streamable>(
     rooms: Query<(Entity, &Room, &Streams, &SharedEntities)>,
     mut copies: Query<(&mut T, &mut Track<T>, Ref<Owner>, &SharedIn, Has<Mine>)>,
 ) {
-    let (stream, number) = stream.get();
+    let (stream, number, key) = stream.get();
     for (entity, room, streams, by_id) in &rooms {
         for inbound in streams.inbox.iter().filter(|inbound| inbound.batch.stream == number) {
             // The game's `unpack` may panic at a bad sample.
@@ -208,7 +224,7 @@ fn show<T: Streamable>(
                     let copy = by_id.get(SharedId(entry.id)).and_then(|copy| copies.get_mut(copy).ok());
                     let Some((mut value, mut track, owner, ..)) = copy else { continue };
                     if owner.is_changed() {
-                        track.follow_owner(&owner, number, &mut value);
+                        track.follow_owner(&owner, key, &mut value);
                     }
                     track.receive(stream, inbound, entry, &value, streams.now);
                 }
@@ -218,7 +234,7 @@ fn show<T: Streamable>(
             if shared_in.0 == entity {
                 let track = track.bypass_change_detection();
                 if owner.is_changed() {
-                    track.follow_owner(&owner, number, &mut value);
+                    track.follow_owner(&owner, key, &mut value);
                 }
                 track.show(stream, (room, streams), is_mine, &mut value);
             }
@@ -237,7 +253,7 @@ fn sample<T: Streamable>(
     fixed: Option<Res<Time<Fixed>>>,
     mut has_warned: Local<bool>,
 ) {
-    let (stream, number) = stream.get();
+    let (stream, number, _) = stream.get();
     copies
         .p0()
         .iter_mut()
@@ -283,7 +299,7 @@ fn record<T: Streamable>(
     mut rooms: Query<(Entity, &Room, &mut Streams), With<Recorder>>,
     mut copies: Query<(&SharedId, &SharedIn, &T, &mut Track<T>)>,
 ) {
-    let (stream, number) = stream.get();
+    let (stream, number, _) = stream.get();
     for (entity, room, streams) in &mut rooms {
         let Streams { now, delta, moment, recorded, .. } = streams.into_inner();
         let recorded = of_stream(recorded, number);

@@ -17,7 +17,7 @@ struct Parts {
 }
 
 /// Each of these replicates `Transform` under the name `transform`, unless the game has done so before. The parts that
-/// aren't streamed, such as the scale, stay as each app has them.
+/// aren't streamed, such as the scale, stay as each app has them until a handler writes the transform.
 ///
 /// `extent` is how far the world reaches from the origin along each axis. A position outside of it isn't sent.
 impl Stream<Transform> {

@@ -61,6 +61,7 @@ fn apply_updates(world: &mut World, rooms: &mut QueryState<Entity, With<Room>>) 
         }
         room.shared.begin_taking_updates();
         room.state.lock().is_paused = room.end(world).is_none();
+        inspect::fill_tail(world, room.entity, &room.state);
         whisper::deliver_all(world, room.entity, &room.shared);
         room.apply_updates(world, frame);
         prediction::refresh(world, room.entity);

@@ -3,6 +3,7 @@
 use super::{
     Parent, Room, RoomState, copies,
     pending::Pending,
+    prediction,
     progress::Progress,
     shared_state::{self, PrimaryRoom, SharedState},
 };
@@ -89,6 +90,7 @@ pub(super) fn finish(world: &mut World, room: Entity) {
             new.request(Request::Propose { ticket: proposal.0, body, lifetime: None });
         }
     }
+    prediction::take_back(world, old);
     if shared_state::is_primary(world, old) {
         world.resource_mut::<PrimaryRoom>().0 = Some(room);
     }

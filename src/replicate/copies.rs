@@ -100,6 +100,7 @@ pub(super) fn confirm(world: &mut World, room: Entity, provisional: SharedId, id
     let Some(copy) = copies.0.remove(&provisional) else { return };
     copies.0.insert(id, copy);
     world.get_entity_mut(copy).into_iter().for_each(|mut copy| _ = copy.insert(id));
+    world.get::<ChildOf>(copy).map(ChildOf::parent).into_iter().for_each(|parent| sort_children(world, parent));
 }
 
 /// Writes values to the copies of one room.
@@ -197,11 +198,12 @@ fn last_of_each_type(changes: &[Change]) -> Vec<&Change> {
 }
 
 /// Puts shared children into the order in which they were spawned, which is the same on every peer. The app's own
-/// children come first.
+/// children come first, and predicted ones last.
 fn sort_children(world: &mut World, parent: Entity) {
     let Some(children) = world.get::<Children>(parent) else { return };
-    let ids: HashMap<_, _, EntityHash> =
-        children.iter().map(|child| (child, world.get::<SharedId>(child).copied())).collect();
+    let is_predicted = |child| world.get::<SharedIn>(child).is_some() && world.get::<SharedId>(child).is_none();
+    let ids = children.iter().map(|child| (child, (is_predicted(child), world.get::<SharedId>(child).copied())));
+    let ids: HashMap<_, _, EntityHash> = ids.collect();
     if let Some(mut children) = world.get_mut::<Children>(parent) {
         children.sort_by_key(|child| ids[child]);
     }

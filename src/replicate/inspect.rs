@@ -82,7 +82,8 @@ fn name_of(body: &[u8]) -> String {
     inner.or_else(|| Envelope::read(body)).map_or("", |envelope| envelope.name).to_owned()
 }
 
-/// Moves the commands that the state machine has carried out to the room's tail, if it has one.
+/// Moves the commands that the state machine has carried out to the room's tail, if it has one. The machine keeps them
+/// from the first call on.
 pub(super) fn fill_tail(world: &mut World, room: Entity, state: &SharedState) {
     if let Some(mut tail) = world.get_mut::<LogTail>(room) {
         let new = state.lock().taps.tail.replace(LogTail::default());

@@ -3,8 +3,9 @@
 use super::{
     Archive, Leader, Learner, Peers, Room, RoomState, SharedEntities, Voter,
     blobs::References,
+    inspect::LogTail,
     prediction::Predictions,
-    progress::Progress,
+    progress::{Progress, with},
     recording::{Playback, Recorder},
     shared_state::{self, SharedState},
 };
@@ -34,6 +35,7 @@ pub(super) fn clear(world: &mut World, room: Entity) {
         entity.remove::<(Predictions, Recorder, Playback)>();
     }
     world.flush();
+    with(world, room, |tail: &mut LogTail| *tail = LogTail::default());
     if let Some(mut references) = world.get_mut::<References>(room) {
         *references = References::default();
     }

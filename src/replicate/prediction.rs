@@ -5,12 +5,12 @@
 
 use super::{
     Proposal, Room, SharedEntities, copies,
-    progress::{Progress, with},
+    progress::{End, Progress, with},
     shared_state::SharedState,
 };
 use crate::{
     raft::{LogIndex, Serial},
-    state::{Change, CommandInfo, Envelope, Owner, Portable, PredictedState, Reject, SharedId, Value},
+    state::{Change, CommandInfo, Envelope, Owner, Portable, PredictedState, Reject, SharedChildOf, SharedId, Value},
 };
 use bevy_ecs::prelude::*;
 use bytes::Bytes;
@@ -51,8 +51,6 @@ pub(super) struct Predictions {
     marked: BTreeSet<SharedId>,
     /// Whether the guesses have to run again.
     is_outdated: bool,
-    /// Whether the state may include commands that aren't settled yet, which would then count twice.
-    is_suspended: bool,
 }
 
 /// A predicted command. It gets the same index and time in every run.
@@ -79,32 +77,50 @@ pub(super) fn show_committed(world: &mut World, room: Entity, mut changes: Vec<C
     let Some(mut predictions) = world.get_mut::<Predictions>(room) else { return copies::show(world, room, &changes) };
     let guess = own.and_then(|own| predictions.take(own));
     let confirmed = guess.as_ref().map(|guess| predictions.confirm(guess, &changes)).unwrap_or_default();
-    let is_urgent = predictions.absorb(&mut changes) || guess.is_some();
+    let is_urgent = guess.is_some() || predictions.are_affected_by(&changes);
+    predictions.absorb(&mut changes);
     changes.retain(|change| !matches!(change, Change::Spawn(id) if confirmed.iter().any(|(_, real)| real == id)));
-    if is_urgent {
-        predictions.run_again(&mut changes);
+    if is_urgent && !is_settling(world, room) {
+        with(world, room, |predictions: &mut Predictions| predictions.run_again(&mut changes));
     }
     confirmed.into_iter().for_each(|(provisional, id)| copies::confirm(world, room, provisional, id));
     copies::show(world, room, &changes);
     mark(world, room);
 }
 
-/// Removes from a difference what predictions cover. They stay as they are until [`resume`].
+/// Removes from a difference what predictions cover.
 pub(super) fn pass_difference(world: &mut World, room: Entity, changes: &mut Vec<Change>) {
-    with(world, room, |predictions: &mut Predictions| {
-        predictions.absorb(changes);
-        predictions.is_suspended = true;
-    });
+    if world.get::<Predictions>(room).is_some_and(Predictions::change_families) {
+        take_back(world, room);
+    }
+    with(world, room, |predictions: &mut Predictions| predictions.absorb(changes));
 }
 
-/// Notes that the commands in the last difference have been settled.
-pub(super) fn resume(world: &mut World, room: Entity) {
-    with(world, room, |predictions: &mut Predictions| predictions.is_suspended = false);
+/// Returns whether the state may include commands that aren't settled yet. Their predictions would count twice.
+fn is_settling(world: &World, room: Entity) -> bool {
+    world.get::<Progress>(room).is_none_or(|progress| progress.is_settling)
+}
+
+/// Shows the committed state, until the predictions run again.
+pub(super) fn take_back(world: &mut World, room: Entity) {
+    let Some(mut predictions) = world.get_mut::<Predictions>(room) else { return };
+    let mut changes = Vec::new();
+    predictions.state.undo();
+    predictions.compare(&mut changes);
+    predictions.is_outdated = true;
+    copies::show(world, room, &changes);
+    mark(world, room);
 }
 
 /// Predicts new proposals, and takes back those that have ended. Call this once the app has shown what it can.
 pub(super) fn refresh(world: &mut World, room: Entity) {
     let Some(wanted) = world.get_resource::<PredictedCommands>().cloned() else { return };
+    if world.get::<Progress>(room).is_some_and(|progress| progress.end == End::Done) {
+        return take_back(world, room);
+    }
+    if is_settling(world, room) {
+        return;
+    }
     begin(world, room);
     let Ok(mut entity) = world.get_entity_mut(room) else { return };
     let Ok((component, mut predictions)) = entity.get_components_mut::<(&Room, &mut Predictions)>() else { return };
@@ -118,8 +134,7 @@ pub(super) fn refresh(world: &mut World, room: Entity) {
 /// Creates the second world once the app has caught up.
 fn begin(world: &mut World, entity: Entity) {
     let Ok(room) = world.get_entity(entity) else { return };
-    let is_ready =
-        room.get().is_some_and(Room::is_caught_up) && room.get().is_some_and(|it: &Progress| it.showing.is_none());
+    let is_ready = room.get().is_some_and(|room: &Room| room.is_caught_up() && !room.is_witness());
     let Some(machine) = room.get::<SharedState>().filter(|_| is_ready && !room.contains::<Predictions>()) else {
         return;
     };
@@ -127,8 +142,14 @@ fn begin(world: &mut World, entity: Entity) {
     let state =
         machine.can_skip().then(|| PredictedState::new(machine.state().registry().clone(), machine.shown().clone()));
     drop(machine);
-    if let Some(Ok(state)) = state {
-        world.entity_mut(entity).insert(Predictions::new(state));
+    match state {
+        Some(state) => state.into_iter().for_each(|state| _ = world.entity_mut(entity).insert(Predictions::new(state))),
+        None => {
+            tracing::warn!(
+                "nothing is predicted: that needs shared state, and handlers that all take `In<Decided<T>>`"
+            );
+            world.remove_resource::<PredictedCommands>();
+        }
     }
 }
 
@@ -160,7 +181,6 @@ impl Predictions {
             hidden: BTreeSet::new(),
             marked: BTreeSet::new(),
             is_outdated: false,
-            is_suspended: false,
         }
     }
 
@@ -211,14 +231,31 @@ impl Predictions {
         confirmed
     }
 
-    /// Takes committed changes, and removes those from the list that predictions cover. Returns whether there were any.
-    fn absorb(&mut self, changes: &mut Vec<Change>) -> bool {
+    /// Returns whether the copies would be wrong if they got these changes before the guesses have run again. Bevy despawns
+    /// children with their parent, and inserts required components.
+    fn are_affected_by(&self, changes: &[Change]) -> bool {
+        let child_of = self.state.predicted().registry().by_name(SharedChildOf::NAME);
+        let affects = |change: &Change| {
+            let is_in_family = matches!(change, Change::Despawn(_)) || change.kind() == child_of;
+            (child_of.is_some() && is_in_family) || self.covered.range(keys_of(change.id())).next().is_some()
+        };
+        !(self.covered.is_empty() && self.hidden.is_empty()) && changes.iter().any(affects)
+    }
+
+    /// Returns whether a copy may have other children or another parent than its entity has.
+    fn change_families(&self) -> bool {
+        let child_of = self.state.predicted().registry().by_name(SharedChildOf::NAME);
+        child_of
+            .is_some_and(|child_of| !self.hidden.is_empty() || self.covered.keys().any(|(_, kind)| *kind == child_of))
+    }
+
+    /// Takes committed changes, and removes those from the list that predictions cover.
+    fn absorb(&mut self, changes: &mut Vec<Change>) {
         if changes.is_empty() {
-            return false;
+            return;
         }
         self.state.commit(changes);
         self.is_outdated |= !self.guesses.is_empty();
-        let before = changes.len();
         changes.retain(|change| match change {
             Change::Despawn(id) => {
                 self.hidden.remove(id);
@@ -227,12 +264,11 @@ impl Predictions {
             }
             _ => change.kind().is_none_or(|kind| !self.covered.contains_key(&(change.id(), kind))),
         });
-        changes.len() < before
     }
 
     /// Runs the guesses if something has changed, and adds what the copies need to show the result.
     fn run_again(&mut self, changes: &mut Vec<Change>) {
-        if self.is_suspended || !std::mem::take(&mut self.is_outdated) {
+        if !std::mem::take(&mut self.is_outdated) {
             return;
         }
         self.state.undo();
@@ -243,6 +279,11 @@ impl Predictions {
             // A rejected command may be accepted after the next commit.
             !result.is_err_and(|reason| reason == Reject::PANICKED || reason == Reject::UNPREDICTABLE)
         });
+        self.compare(changes);
+    }
+
+    /// Adds what the copies need to show the second world.
+    fn compare(&mut self, changes: &mut Vec<Change>) {
         self.compare_entities(changes);
         self.compare_values(changes);
         self.state.predicted().arrange_for_app(changes);

@@ -43,6 +43,8 @@ pub(super) struct Progress {
     /// Whether it also shows this node's arrival, or expects none because it has no game.
     pub has_joined: bool,
     pub showing: Option<Showing>,
+    /// Whether the events that belong to the last difference are still to come.
+    pub is_settling: bool,
     /// The room that this one continues and its state, until the old one is left.
     pub continues: Option<(Entity, Store)>,
     /// The room that is about to continue this one.

@@ -64,13 +64,11 @@ fn note(world: &mut World, room: Entity, report: Report) {
         Report::Difference { mut changes, .. } => {
             prediction::pass_difference(world, room, &mut changes);
             let showing = (!changes.is_empty()).then(|| Showing { changes: changes.into(), reserved: 0, shown: 0 });
-            with(world, room, |progress: &mut Progress| progress.showing = showing);
+            with(world, room, |progress: &mut Progress| (progress.showing, progress.is_settling) = (showing, true));
         }
         Report::Archive(archive) => with(world, room, |shown: &mut Archive| *shown = archive),
-        Report::Applied(index) => {
-            with(world, room, |room: &mut Room| room.applied(index));
-            prediction::resume(world, room);
-        }
+        Report::Applied(index) => with(world, room, |room: &mut Room| room.applied(index)),
+        Report::DifferenceSettled => with(world, room, |progress: &mut Progress| progress.is_settling = false),
         Report::CaughtUp => {
             world.get::<Room>(room).into_iter().for_each(|room| _ = room.request(Request::KnowsReferences));
             with(world, room, |progress: &mut Progress| progress.has_history = true);
@@ -145,10 +143,6 @@ pub(crate) fn show_executed(world: &mut World, room: Entity, executed: Executed)
     let Some(CommandInfo { index, .. }) = command else { return result };
     if is_current(world) {
         with(world, room, |room: &mut Room| room.applied(index));
-        // A command that isn't replayed has come after the last difference.
-        if !replayed {
-            prediction::resume(world, room);
-        }
     }
     if let Some(proposal) = own {
         if result.is_err() && is_current(world) {

@@ -1,7 +1,12 @@
 //! The component through which a game uses a room.
 
 use super::{
-    Parent, Proposal, Read, RoomHandle, private::Hiding, shared_state::PrimaryRoom, start_options::Entry, whisper,
+    Parent, Proposal, Read, RoomHandle,
+    private::Hiding,
+    recording::{Event, Recorder},
+    shared_state::PrimaryRoom,
+    start_options::Entry,
+    whisper,
 };
 use crate::{
     raft::{LogIndex, LogTime, NodeId},
@@ -11,6 +16,7 @@ use crate::{
 };
 use bevy_ecs::{lifecycle::HookContext, prelude::*, world::DeferredWorld};
 use bevy_reflect::prelude::*;
+use bytes::Bytes;
 use std::time::Duration;
 
 /// A room that this app is in. Spawn a `Room` to enter it and despawn it to leave.
@@ -55,6 +61,8 @@ pub struct Room {
     pub(super) witness: bool,
     #[reflect(ignore)]
     pub(super) hiding: Hiding,
+    #[reflect(ignore)]
+    pub(super) recorder: Option<Recorder>,
     /// The signaling server that runs with the room.
     #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
     #[reflect(ignore)]
@@ -238,7 +246,11 @@ impl Room {
             return Err(WhisperError::TooLarge { bytes: body.len(), limit: WHISPER_BYTES_MAX });
         }
         let handle = self.handle.as_ref().ok_or(self.unavailable(WhisperError::NotReady, WhisperError::Closed))?;
-        let sent = handle.request(Request::Whisper { to, kind: whisper::kind::<T>(to.is_some()), body: body.into() });
+        let (kind, body) = (whisper::kind::<T>(to.is_some()), Bytes::from(body));
+        if let Some((recorder, from)) = self.recorder.as_ref().zip(self.status.node).filter(|_| to.is_none()) {
+            recorder.add(Event::Whisper { from, kind, body: body.clone() });
+        }
+        let sent = handle.request(Request::Whisper { to, kind, body });
         sent.then_some(()).ok_or(WhisperError::Closed)
     }
 

@@ -21,6 +21,7 @@ impl Room {
             caught_up: false,
             witness: false,
             hiding: Hiding::default(),
+            recorder: None,
             #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
             server: None,
         }

@@ -120,6 +120,7 @@ pub(super) fn show_resources(world: &mut World, room: Entity) {
     let Some(resources) = world.get::<SharedState>(room).map(|state| state.lock().shown().without_entities()) else {
         return;
     };
+    super::prediction::take_back(world, room);
     world.resource_mut::<PrimaryRoom>().0 = Some(room);
     write_resources(world, &resources);
 }

@@ -1,6 +1,9 @@
 //! Delivers what other apps send this one outside of the log: whispers, and reliable messages.
 
-use super::{Received, Room};
+use super::{
+    Received, Room,
+    recording::{Event, Recorder},
+};
 use crate::{
     raft::{NodeId, Permission},
     room::{ReceivedWhisper, Shared},
@@ -68,6 +71,11 @@ pub(super) fn kind<T: Portable>(is_private: bool) -> u64 {
 pub(super) fn register<T: Portable>(app: &mut App) {
     let deliver: Deliver = |world, room, whisper| {
         let &ReceivedWhisper { from, permission, .. } = whisper;
+        if let Some(recorder) =
+            world.get::<Recorder>(room).filter(|_| permission.may_edit() && whisper.kind == kind::<T>(false))
+        {
+            recorder.add(Event::Whisper { from, kind: whisper.kind, body: whisper.body.clone() });
+        }
         decode::<T>(whisper).map(|value| world.trigger(Whispered { room, from, permission, value })).is_some()
     };
     let mut all = app.world_mut().get_resource_or_init::<Whispers>();

@@ -108,7 +108,9 @@ impl StateWorld {
                 }
             }
             Rules::NAME => self.store.set_rules(Rules::open(body).or_reject("the rules can't be decoded")?),
-            StreamCommand::NAME => accepted.push(self.run_stream_command(envelope, info)?),
+            StreamCommand::NAME => {
+                accepted.push(self.guard(envelope, info, |state| state.run_stream_command(envelope, info))?);
+            }
             // This includes announcements of blobs, which only witnesses need.
             name if name.starts_with(RESERVED) => {
                 return Err(Reject::because("only the room itself can give this command"));
@@ -171,7 +173,7 @@ impl StateWorld {
         let mut due: Vec<(u64, usize, u64)> = Vec::new();
         for (tick, (interval, _)) in self.handlers.ticks.iter().enumerate() {
             let last = now / interval;
-            let first = (before / interval + 1).max(last.saturating_sub(TICKS_MAX - 1));
+            let first = (before / interval).saturating_add(1).max(last.saturating_sub(TICKS_MAX - 1));
             due.extend((first..=last).map(|number| (number * interval, tick, number)));
         }
         due.sort_unstable();
@@ -230,7 +232,16 @@ impl StateWorld {
 
     /// Runs a handler. If it rejects its command, the state stays as it was.
     fn run(&mut self, handler: HandlerId, envelope: Envelope, info: CommandInfo) -> Result<Accepted, Reject> {
-        panics::catch(envelope.name, info, || self.try_run(handler, envelope, info)).unwrap_or_else(|| {
+        self.guard(envelope, info, |state| state.try_run(handler, envelope, info))
+    }
+
+    fn guard(
+        &mut self,
+        envelope: Envelope,
+        info: CommandInfo,
+        run: impl FnOnce(&mut Self) -> Result<Accepted, Reject>,
+    ) -> Result<Accepted, Reject> {
+        panics::catch(envelope.name, info, || run(self)).unwrap_or_else(|| {
             // The handler's own panics are caught earlier. This was a component's hook or the code that encodes it, so
             // the typed values may be incomplete.
             tracing::error!("a type used by {:?} panicked at index {}", envelope.name, info.index);

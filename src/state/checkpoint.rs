@@ -18,8 +18,8 @@ use std::{
 /// What the apps of a game with streams tell their room.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum StreamCommand {
-    /// A packet of samples.
-    Checkpoint(Bytes),
+    /// A packet of samples, and the layouts of its author's streams. A later build may have more streams.
+    Checkpoint(Bytes, Vec<u32>),
     /// The author takes these entities, unless their [`Owner::since`] has changed.
     Adopt(Vec<(SharedId, LogIndex)>),
 }
@@ -45,10 +45,7 @@ impl StateWorld {
     pub(super) fn run_stream_command(&mut self, envelope: Envelope, info: CommandInfo) -> Result<Accepted, Reject> {
         let command = envelope.open().or_reject("the command can't be decoded")?;
         let mut changes = match &command {
-            StreamCommand::Checkpoint(packet) => {
-                let changes = panics::catch(StreamCommand::NAME, info, || self.checkpoint(packet, info));
-                changes.flatten().or_reject("the checkpoint can't be unpacked")?
-            }
+            StreamCommand::Checkpoint(packet, layouts) => self.checkpoint(packet, layouts, info),
             StreamCommand::Adopt(entities) => self.adoptions(entities, info),
         };
         self.store.fits(&changes, &self.registry).then_some(()).or_reject("the room is full")?;
@@ -57,24 +54,33 @@ impl StateWorld {
         Ok(Accepted { name: StreamCommand::NAME, info, value: Some(Arc::new(command)), changes, triggers: Vec::new() })
     }
 
-    fn checkpoint(&self, packet: &[u8], info: CommandInfo) -> Option<Vec<Change>> {
-        let (_, sections) =
-            streams::read(packet).filter(|(header, _)| header.layout == self.registry.stream_layout())?;
+    fn checkpoint(&self, packet: &[u8], layouts: &[u32], mut info: CommandInfo) -> Vec<Change> {
         let mut changes = Vec::new();
-        for section in sections {
+        for section in streams::read(packet).into_iter().flat_map(|(_, sections)| sections) {
             let Section::Samples { batch, entries } = section else { continue };
-            let (kind, stream) = self.registry.stream(batch.stream)?;
-            let may_write =
-                |owner: &Owner| owner.node() == info.author && batch.applied >= owner.valid_from(batch.stream);
+            let Some((kind, stream)) = layouts.get(batch.stream).and_then(|layout| self.registry.stream(*layout))
+            else {
+                tracing::warn!(
+                    "the checkpoint at index {} is from a build that packs a stream differently; its values are skipped",
+                    info.index
+                );
+                continue;
+            };
+            let of = self.registry.get(kind);
             changes.extend(streams::entries(entries, stream.size()).filter_map(|entry| {
+                // A page remembers which run has panicked, and has to skip the same values as the others.
+                info.handler += 1;
                 let id = SharedId(entry.id);
                 let entity = self.world.get_entity(*self.entities.get(&id)?).ok()?;
-                entity.get().filter(|owner| may_write(owner))?;
-                let bytes = stream.unpack_into(entity, entry.value)?.into();
-                Some(Change::Set { id, kind, value: Value { version: self.registry.get(kind).version, bytes } })
+                entity
+                    .get()
+                    .filter(|it: &&Owner| it.node() == info.author && batch.applied >= it.valid_from(of.key()))?;
+                let bytes =
+                    panics::catch(StreamCommand::NAME, info, || stream.unpack_into(entity, entry.value))??.into();
+                Some(Change::Set { id, kind, value: Value { version: of.version, bytes } })
             }));
         }
-        Some(changes)
+        changes
     }
 
     fn adoptions(&self, entities: &[(SharedId, LogIndex)], info: CommandInfo) -> Vec<Change> {

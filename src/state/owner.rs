@@ -33,10 +33,11 @@ use std::{any::TypeId, collections::BTreeMap};
 pub struct Owner {
     node: NodeId,
     is_adoptable: bool,
-    /// The last entry that has set the owner.
+    /// The last entry that has set the owner, and the last that has set another member.
     taken: LogIndex,
-    /// The last entry in which a handler has written a streamed component, by the stream's number.
-    overruled: BTreeMap<u8, LogIndex>,
+    handed_over: LogIndex,
+    /// The last entry in which a handler has written a streamed component, by its type's key.
+    overruled: BTreeMap<u32, LogIndex>,
     /// Never set in the room's own state.
     is_predicted: bool,
 }
@@ -53,7 +54,14 @@ pub struct Mine;
 impl Owner {
     /// The entity stays where it is while this member is silent. This suits a player's own character.
     pub fn fixed(node: NodeId) -> Self {
-        Self { node, is_adoptable: false, taken: LogIndex(0), overruled: BTreeMap::new(), is_predicted: false }
+        Self {
+            node,
+            is_adoptable: false,
+            taken: LogIndex(0),
+            handed_over: LogIndex(0),
+            overruled: BTreeMap::new(),
+            is_predicted: false,
+        }
     }
 
     /// Another member takes the entity over once this one is [silent](crate::realtime::Stale). This suits balls and
@@ -79,13 +87,17 @@ impl Owner {
         self.overruled.values().copied().fold(self.taken, LogIndex::max)
     }
 
-    pub(crate) fn overruled(&self, stream: usize) -> LogIndex {
-        self.overruled.get(&(stream as u8)).copied().unwrap_or_default()
+    pub(crate) fn overruled(&self, key: u32) -> LogIndex {
+        self.overruled.get(&key).copied().unwrap_or_default()
     }
 
     /// Returns how much of the log the owner must have applied for its samples to count.
-    pub(crate) fn valid_from(&self, stream: usize) -> LogIndex {
-        self.taken.max(self.overruled(stream))
+    pub(crate) fn valid_from(&self, key: u32) -> LogIndex {
+        self.taken.max(self.overruled(key))
+    }
+
+    pub(crate) fn handed_over(&self) -> LogIndex {
+        self.handed_over
     }
 
     pub(crate) fn is_predicted(&self) -> bool {
@@ -98,7 +110,7 @@ impl Owner {
 struct Written {
     /// `Some(None)` if the entity ends up without an owner.
     owner: Option<Option<Owner>>,
-    streams: Vec<u8>,
+    streams: Vec<u32>,
 }
 
 impl StateWorld {
@@ -118,8 +130,8 @@ impl StateWorld {
                 Change::Despawn(_) => None,
                 // Predictions don't move entities.
                 Change::Set { id, kind, .. } if !is_predicted && self.store.contains(*id) => {
-                    let stream = self.registry.stream_of(*kind).into_iter();
-                    stream.for_each(|stream| all.entry(*id).or_default().streams.push(stream as u8));
+                    let of = Some(self.registry.get(*kind)).filter(|of| of.stream.is_some());
+                    of.into_iter().for_each(|of| all.entry(*id).or_default().streams.push(of.key()));
                     return true;
                 }
                 _ => return true,
@@ -131,9 +143,13 @@ impl StateWorld {
         for (id, Written { owner, streams }) in all {
             let former = self.owner(id);
             let overruled = former.map(|former| former.overruled.clone()).unwrap_or_default();
-            let new = |owner: Option<Owner>| Some(Owner { taken: index, overruled, is_predicted, ..owner? });
+            let new = |owner: Option<Owner>| {
+                let owner = owner?;
+                let handed_over = former.filter(|former| former.node == owner.node).map_or(index, Owner::handed_over);
+                Some(Owner { taken: index, handed_over, overruled, is_predicted, ..owner })
+            };
             let Some(mut owner) = owner.map_or_else(|| former.cloned(), new) else { continue };
-            owner.overruled.extend(streams.into_iter().map(|stream| (stream, index)));
+            owner.overruled.extend(streams.into_iter().map(|key| (key, index)));
             changes.push(Change::Set { id, kind, value: owner.encode() });
         }
     }

@@ -81,7 +81,8 @@ impl Store {
 
     /// Returns the builds of the members that are in the room or have left it only recently. They may come back.
     pub fn current_builds(&self) -> impl Iterator<Item = (NodeId, &MemberBuild)> {
-        let is_current = |build: &MemberBuild| build.left.is_none_or(|left| self.time.0 < left.0 + ABSENCE_MAX_MS);
+        let is_current =
+            |build: &MemberBuild| build.left.is_none_or(|left| self.time.0 < left.0.saturating_add(ABSENCE_MAX_MS));
         self.builds.iter().filter(move |(_, build)| is_current(build)).map(|(member, build)| (*member, build))
     }
 

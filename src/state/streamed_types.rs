@@ -9,6 +9,8 @@ use std::sync::Arc;
 pub(super) struct StreamedTypes {
     /// Their numbers in the registry.
     kinds: Vec<usize>,
+    /// A hash of the name, the version and the packing of each, and one of all these.
+    layouts: Vec<u32>,
     layout: u16,
 }
 
@@ -17,9 +19,21 @@ impl StreamedTypes {
         let streams = types.iter().enumerate().filter_map(|(kind, of)| Some((kind, of, of.stream.as_ref()?)));
         let mut streams: Vec<_> = streams.collect();
         streams.sort_unstable_by_key(|(_, of, _)| of.name);
-        let parts = streams.iter().flat_map(|(_, of, stream)| [of.name_hash, of.version.into(), stream.layout()]);
-        let hash = parts.fold(0, |hash, part| mix_bytes(hash, &part.to_le_bytes()));
-        Self { kinds: streams.iter().map(|(kind, ..)| *kind).collect(), layout: hash as u16 }
+        let hash = |parts: &[u64]| parts.iter().fold(0, |hash, part| mix_bytes(hash, &part.to_le_bytes()));
+        let layouts: Vec<_> =
+            streams.iter().map(|(_, of, it)| hash(&[of.name_hash, of.version.into(), it.layout()])).collect();
+        Self {
+            kinds: streams.iter().map(|(kind, ..)| *kind).collect(),
+            layouts: layouts.iter().map(|layout| *layout as u32).collect(),
+            layout: hash(&layouts) as u16,
+        }
+    }
+}
+
+impl ValueType {
+    /// Returns what an [`Owner`](super::Owner) calls this type. Unlike its number, that survives a game's updates.
+    pub fn key(&self) -> u32 {
+        self.name_hash as u32
     }
 }
 
@@ -45,14 +59,19 @@ impl StateRegistry {
         self.streams.layout
     }
 
+    /// Returns such a hash for each stream.
+    pub fn stream_layouts(&self) -> &[u32] {
+        &self.streams.layouts
+    }
+
     /// Returns the number of a type's stream.
     pub fn stream_of(&self, kind: usize) -> Option<usize> {
         self.streams.kinds.iter().position(|streamed| *streamed == kind)
     }
 
-    /// Returns a stream, and the number of its type.
-    pub fn stream(&self, number: usize) -> Option<(usize, &dyn Streamed)> {
-        let kind = *self.streams.kinds.get(number)?;
+    /// Returns the stream with this hash, and the number of its type.
+    pub fn stream(&self, layout: u32) -> Option<(usize, &dyn Streamed)> {
+        let kind = self.streams.kinds[self.streams.layouts.iter().position(|own| *own == layout)?];
         Some((kind, self.get(kind).stream.as_deref()?))
     }
 }

@@ -78,7 +78,7 @@ export async function folder() {
 }
 
 /** A running program and the lines of its standard output. */
-class Program {
+export class Program {
     constructor(path, args, env = {}) {
         this.lines = [];
         this.errors = "";

@@ -13,6 +13,8 @@ mod rooms;
 #[cfg(feature = "playtest")]
 mod stories;
 
+#[cfg(all(feature = "playtest", feature = "transform"))]
+mod arena;
 mod blobs;
 #[cfg(all(feature = "webrtc", feature = "disk", feature = "signaling", unix))]
 mod cards;

@@ -75,7 +75,7 @@ pub fn play(app: &mut App, seat: Seat) -> Result<(), StartError> {
 fn redirect(app: &mut App, seat: &Seat, conditioner: Conditioner) -> Result<(), StartError> {
     let invitation = seat.invitation.parse().map_err(|_| StartError::Seat)?;
     let store = seat.folder.join(seat.number.to_string());
-    let to = if seat.number == 1 { Redirection::open(invitation, store) } else { Redirection::join(invitation, store) };
+    let to = if seat.opens { Redirection::open(invitation, store) } else { Redirection::join(invitation, store) };
     let file = seat.recording.as_ref().map(File::create).transpose().map_err(StartError::system("record"))?;
     change_first_room(app, |room| {
         let room = room.redirect(to).wrap_link(|link| conditioner.wrap(link));
@@ -90,7 +90,10 @@ fn report_panics(supervisor: Supervisor) {
         let message: String =
             info.payload_as_str().unwrap_or("a panic without a message").chars().take(PANIC_CHARS_MAX).collect();
         let place = info.location().map_or(String::new(), |place| format!(" (at {place})"));
-        supervisor.report(&Report::Panic(message + &place));
+        // The library catches these, and connects again.
+        if !place.contains("matchbox_socket") {
+            supervisor.report(&Report::Panic(message + &place));
+        }
         former(info);
     }));
 }

@@ -23,7 +23,9 @@ pub struct Seat {
     /// The player's first message. It differs for each process, and other users of the machine can't guess it.
     pub(super) token: u64,
     pub(super) invitation: String,
-    /// The playtest's temporary folder, and the file in it to record into.
+    /// Whether the room doesn't exist yet, and this player opens it.
+    pub(super) opens: bool,
+    /// The playtest's temporary folder, and the file to record into.
     pub(super) folder: PathBuf,
     pub(super) recording: Option<PathBuf>,
     pub(super) network: Network,

@@ -38,7 +38,8 @@ pub fn plugin(app: &mut App) {
         .add_command(start)
         .add_tick(TICK, keep_time)
         .add_tick(TICK, revive)
-        .add_tick(TICK, make_room);
+        .add_tick(TICK, make_room)
+        .add_tick(TICK, tell_apart);
 }
 
 fn start(
@@ -102,6 +103,18 @@ fn make_room(
     let spare = all.iter().max_by_key(|(_, rank)| *rank).filter(|(_, (is_away, is_bot))| *is_away || *is_bot);
     if let Some((id, _)) = spare.filter(|_| all.iter().len() > FIGHTERS_MAX) {
         room.despawn(id);
+    }
+    Ok(())
+}
+
+/// Gives a player whose colour is taken one that has become free.
+fn tell_apart(_: In<Decided<Tick>>, mut fighters: Shared<&mut Fighter, With<Player>>) -> Result<(), Reject> {
+    let mut numbers: Vec<_> = fighters.iter().map(|(_, fighter)| fighter.number).collect();
+    for (position, (_, mut fighter)) in fighters.iter_mut().enumerate() {
+        let clashes = fighter.number >= FIGHTERS_MAX || numbers[..position].contains(&fighter.number);
+        if let Some(free) = (0..FIGHTERS_MAX).find(|number| clashes && !numbers.contains(number)) {
+            (fighter.number, numbers[position]) = (free, free);
+        }
     }
     Ok(())
 }

@@ -164,6 +164,7 @@ impl Queue {
             }
             self.push(report);
         }
+        self.push(Report::DifferenceSettled);
         self.push(Report::Applied(applied));
         true
     }
@@ -175,7 +176,7 @@ impl Skipping {
         match report {
             Report::Executed(executed) => self.hold_events(executed),
             Report::Difference { is_clearing, .. } => self.respawns |= is_clearing,
-            Report::Archive(_) | Report::Applied(_) => {}
+            Report::Archive(_) | Report::DifferenceSettled | Report::Applied(_) => {}
             Report::Restored(Restoration { differed, upgraded, .. }) => {
                 let restored = self.restored.get_or_insert_default();
                 restored.upgraded = restored.upgraded.or(upgraded);

@@ -16,6 +16,8 @@ pub(crate) enum Report {
         /// Whether this only despawns all entities, and the next difference spawns them again.
         is_clearing: bool,
     },
+    /// All that was held back for the last difference has been reported.
+    DifferenceSettled,
     /// The archive after a difference.
     Archive(Archive),
     /// The commands up to here have no events.

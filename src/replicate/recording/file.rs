@@ -48,6 +48,12 @@ pub(crate) enum Event {
     CaughtUp(NodeId),
     /// A packet with the streamed values that the app has shown.
     Samples(Bytes),
+    /// A whisper from an editor to everybody.
+    Whisper {
+        from: NodeId,
+        kind: u64,
+        body: Bytes,
+    },
     /// An encoded sample of the hashes of what commands have changed.
     Fingerprints(Bytes),
     End,
@@ -163,7 +169,8 @@ impl Event {
     /// Returns whether its numbers are small enough to calculate with.
     fn is_plausible(&self) -> bool {
         match self {
-            Self::State { index, time, .. } | Self::Command { index, time, .. } => index.0.max(time.0) < 1 << 62,
+            Self::State { index, time, .. } => index.0.max(time.0) < 1 << 62,
+            Self::Command { index, time, command, .. } => index.0.max(time.0).max(command.serial.0) < 1 << 62,
             Self::Mark(index) => index.0 < 1 << 62,
             _ => true,
         }
@@ -185,7 +192,7 @@ mod tests {
     // Testers' files contain these bytes.
     #[test]
     fn the_encoding_is_stable() {
-        assert_eq!(&blake3::hash(&file()).to_hex()[..16], "HASH");
+        assert_eq!(&blake3::hash(&file()).to_hex()[..16], "de10175e83511956");
     }
 
     #[test]

@@ -4,10 +4,10 @@ use super::{Event, Recording};
 use crate::{
     mutex::lock,
     raft::{Applied, LogIndex, LogPosition, Moment, NotAccepted, Permission, Snapshot, Term},
-    replicate::{Room, RoomHandle, pending::Pending, shared_state::SharedState},
+    replicate::{AppWaker, Room, RoomHandle, pending::Pending, shared_state::SharedState},
     room::{
-        Connection, Horizon, LogUpdate, OpenMode, RendezvousState, ReplayError, Request, RoomClock, RoomError,
-        RoomSide, RoomStatus, RoomView, Update, bridge,
+        Connection, Horizon, LogUpdate, OpenMode, ReceivedWhisper, RendezvousState, ReplayError, Request, RoomClock,
+        RoomError, RoomSide, RoomStatus, RoomView, Update, bridge,
     },
     state::{Build, StateRegistry},
     wire,
@@ -31,6 +31,8 @@ pub struct Playback {
     /// The next event for the state machine, and for streams.
     next: usize,
     next_samples: usize,
+    /// How much of the log the app had applied when it last took samples.
+    sampled: Option<LogIndex>,
     horizon: Horizon,
     delivered: LogIndex,
     /// The recorded hashes to compare with once the state machine has caught up.
@@ -108,8 +110,13 @@ impl Playback {
         self.cue.recording.start + self.cue.position
     }
 
-    /// Returns the packets that streams need by now and haven't had.
-    pub(crate) fn take_samples(&mut self) -> impl Iterator<Item = &Bytes> {
+    /// Returns the packets that streams need by now and haven't had. After a command, they get the recent ones again,
+    /// because it may have spawned an entity.
+    pub(crate) fn take_samples(&mut self, applied: LogIndex) -> impl Iterator<Item = &Bytes> {
+        if self.sampled.replace(applied) != Some(applied) {
+            self.next_samples =
+                self.cue.recording.events.partition_point(|(time, _)| *time + SAMPLES_AHEAD < self.now());
+        }
         let (events, first, end) = (&self.cue.recording.events, self.next_samples, self.now() + SAMPLES_AHEAD);
         self.next_samples += events[first..].iter().take_while(|(time, _)| *time <= end).count();
         events[first..self.next_samples]
@@ -140,6 +147,9 @@ impl Playback {
                     room.follow_log_time((index, time), true);
                 }
                 Event::Mark(index) => updates.push(LogUpdate::Snapshot(LogPosition { term: Term(0), index })),
+                Event::Whisper { from, kind, body } if self.horizon.is_known => {
+                    room.whisper(ReceivedWhisper { from, permission: Permission::Editor, kind, body });
+                }
                 Event::Fingerprints(sample) => self.unchecked = Some(sample),
                 _ => {}
             }
@@ -195,7 +205,8 @@ pub(in crate::replicate) fn launch(
     if let Some(difference) = recorded.map_or(Some("its types".into()), |recorded: Build| own.difference(&recorded)) {
         return Err(other_build(format!("it differs in {difference}")));
     }
-    let (app, driver) = bridge(Waker::noop().clone(), RoomClock::manual(now));
+    let (app, driver) =
+        bridge(world.get_resource::<AppWaker>().map_or(Waker::noop(), AppWaker::waker).clone(), RoomClock::manual(now));
     let status = RoomStatus {
         node: Some(node),
         permission: Some(Permission::Viewer),
@@ -213,10 +224,9 @@ pub(in crate::replicate) fn launch(
         .for_each(|(mut room, handle)| room.connect(handle, None, 0));
     let past = &events[..events.partition_point(|(time, _)| *time <= now)];
     let next = past.iter().rposition(|(_, event)| matches!(event, Event::State { .. })).unwrap_or(0);
-    let next_samples = past.partition_point(|(time, _)| *time + SAMPLES_AHEAD < now);
-    let (horizon, delivered) = Default::default();
+    let (next_samples, sampled, horizon, delivered, unchecked) = Default::default();
     let mut playback =
-        Playback { cue, has_jumped: false, driver, next, next_samples, horizon, delivered, unchecked: None };
+        Playback { cue, has_jumped: false, driver, next, next_samples, sampled, horizon, delivered, unchecked };
     playback.deliver();
     world.entity_mut(entity).insert(playback);
     Ok(())
@@ -236,6 +246,9 @@ pub(in crate::replicate) fn play(
             let passed = time.as_ref().filter(|_| !cue.is_paused).map_or(Duration::ZERO, |time| time.delta());
             cue.position = (cue.position + passed.mul_f32(cue.speed)).min(cue.recording.duration());
             playback.deliver();
+        }
+        if !playback.cue.is_paused && playback.cue.position < playback.cue.recording.duration() {
+            playback.driver.shared.request_frame();
         }
         if playback.has_jumped {
             commands.entity(entity).insert(Room::replay_at(playback.cue.clone()));

@@ -35,8 +35,8 @@ struct Writer {
 impl Room {
     /// Records what this app sees of the room, from entering it to leaving it. [`Room::replay`] plays that back.
     ///
-    /// A recording has the commands, the shared state and the streamed values. It has no keys and no invitation, and
-    /// neither whispers, private messages nor blobs. Each event is written at once, so a crash loses nothing. If writing
+    /// A recording has the commands, the shared state, the streamed values, and the whispers to everybody. It has no keys,
+    /// no invitation, no private messages and no blobs. Each event is written at once, so a crash loses nothing. If writing
     /// fails, the log says so and the game goes on.
     ///
     /// ```no_run

@@ -1,7 +1,7 @@
 //! The log decides who owns an entity.
 
 use crate::{
-    coins::{cut_off, ms, node, secs},
+    coins::{Go, cut_off, ms, node, secs},
     ships::*,
 };
 use bevy::prelude::*;
@@ -124,7 +124,7 @@ fn a_player_that_was_cut_off_and_a_newcomer_adopt_nothing_from_a_running_owner()
 fn players_get_the_lowest_free_numbers() {
     let mut party = Party::new(7, |app| {
         ships(app);
-        app.add_command(|_: In<Decided<crate::coins::Go>>, away: Shared<&Away>, mut room: RoomCommands| {
+        app.add_command(|_: In<Decided<Go>>, away: Shared<&Away>, mut room: RoomCommands| {
             away.iter().for_each(|(id, _)| room.despawn(id));
             Ok(())
         });
@@ -142,9 +142,78 @@ fn players_get_the_lowest_free_numbers() {
     let second = guests.into_iter().find(|guest| has_one(&mut party, guest)).unwrap();
     party.leave(second);
     party.run_for(secs(2));
-    party.room(party.players()[0]).propose(&crate::coins::Go).unwrap();
+    party.room(party.players()[0]).propose(&Go).unwrap();
     assert_eq!(party.agree(numbers), [0, 2]);
     party.join();
     party.run_for(secs(2));
     assert_eq!(party.agree(numbers), [0, 1, 2]);
+}
+
+#[test]
+fn a_resting_entity_returns_to_its_place_when_a_newcomers_prediction_is_rejected() {
+    let mut party = Party::new(7, predicting).over(line(0));
+    let [owner] = party.gather();
+    let ball = launch(&mut party, owner, 1)[0];
+    set_flying(&mut party, owner, false);
+    party.run_for(secs(1));
+    let taker = party.join();
+    party.run_for(secs(3));
+    party.room(owner).propose(&Lock(ball)).unwrap();
+    party.room(taker).propose(&Grab(ball)).unwrap();
+    let [path] = paths(&mut party, [taker], ball, 90);
+    assert!(steps(&path).1 > 0.9 && path[0] == path[90], "{path:?}");
+}
+
+#[test]
+fn what_an_owner_has_is_adopted_when_it_becomes_a_viewer() {
+    let mut party = Party::new(7, ships);
+    let [host, guest] = party.gather();
+    let ball = launch(&mut party, guest, 1)[0];
+    party.room(host).set_permission(node(&party, guest), Permission::Viewer).unwrap();
+    party.run_for(secs(4));
+    assert_eq!(owners(&mut party, ball), [host]);
+}
+
+#[test]
+fn an_owner_that_has_slept_through_two_transfers_goes_on_from_the_other_owners_value() {
+    let mut party = Party::new(7, |app| {
+        ships(app);
+        app.add_command(|keep: In<Decided<Go>>, things: Shared<&Owner, Without<Player>>, mut room: RoomCommands| {
+            room.insert(things.single()?.0, Owner::fixed(keep.author));
+            Ok(())
+        });
+    });
+    let [other, sleeper] = party.gather();
+    let ball = launch(&mut party, sleeper, 1)[0];
+    let handle = party.room(sleeper).handle().unwrap();
+    set_flying(&mut party, sleeper, false);
+    party.freeze(sleeper, secs(6));
+    party.run_for(secs(4));
+    set_flying(&mut party, other, false);
+    party.run_for(ms(1_900));
+    let moved = place(&mut party, other, ball);
+    assert!(moved.distance(place(&mut party, sleeper, ball)) > 100.0);
+    handle.propose(&Go).unwrap();
+    party.run_for(secs(2));
+    assert_eq!(owners(&mut party, ball), [sleeper]);
+    assert!([other, sleeper].iter().all(|guest| place(&mut party, *guest, ball).distance(moved) < 0.03));
+}
+
+#[test]
+#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
+fn two_players_that_cannot_reach_each_other_adopt_less_and_less_often() {
+    let mut party = Party::new(7, ships);
+    let [leader, one, two] = party.gather();
+    [leader, one, two].into_iter().for_each(|guest| set_flying(&mut party, guest, false));
+    let ball = launch(&mut party, one, 1)[0];
+    party.freeze(leader, secs(100));
+    for (from, to) in [(one, two), (two, one)] {
+        party.set_conditions_between(from, to, line(1_000));
+    }
+    let transfers = (0..90).map(|_| {
+        party.run_for(secs(1));
+        copy(&mut party, one, ball).get::<Owner>().unwrap().since()
+    });
+    let transfers: std::collections::BTreeSet<_> = transfers.collect();
+    assert!((3..=18).contains(&transfers.len()), "{}", transfers.len());
 }

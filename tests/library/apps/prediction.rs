@@ -26,6 +26,10 @@ struct Mark;
 #[derive(Serialize, Deserialize, Portable)]
 struct Gamble;
 
+/// Puts the first coin into the second.
+#[derive(Serialize, Deserialize, Portable)]
+struct Stow(SharedId, SharedId);
+
 #[derive(Event)]
 struct Clink;
 
@@ -49,6 +53,10 @@ fn game(app: &mut App) {
     });
     app.add_command(|gamble: In<Decided<Gamble>>, mut total: ResMut<Total>| {
         total.0 += 1 + gamble.random().below(100) as u32;
+        Ok(())
+    });
+    app.predict::<Stow>().add_command(|stow: In<Decided<Stow>>, mut room: RoomCommands| {
+        room.insert(stow.value.0, SharedChildOf(stow.1));
         Ok(())
     });
     app.add_tick(ms(50), |_: In<Decided<Tick>>| Ok(()));
@@ -198,7 +206,8 @@ fn after_any_mix_of_predictions_every_app_shows_the_committed_state() {
                 (2..=7, _) => party.network().heal(),
                 (8..=20, _) => _ = room.propose(&Nest),
                 (21..=50, Some(&(id, worth))) => _ = room.propose(&Melt(id, worth)),
-                (51..=80, Some(&(id, _))) => _ = room.propose(&Polish(id)),
+                (51..=65, Some(&(id, _))) => _ = room.propose(&Polish(id)),
+                (66..=85, Some(&(id, _))) => _ = room.propose(&Stow(coins[dice() as usize % coins.len()].0, id)),
                 _ => _ = room.propose_within(ms(300), &Mint(dice() as u32 % 9)),
             }
         });
@@ -214,8 +223,32 @@ fn after_any_mix_of_predictions_every_app_shows_the_committed_state() {
             let mut all: Vec<_> =
                 query.iter(world).map(|(id, coin, of)| (id.copied(), coin.map(|it| it.0), parent(of))).collect();
             all.sort();
-            (all, world.resource::<Total>().0)
+            let mut families = world.query::<(&SharedId, &Children)>();
+            let ids =
+                |children: &Children| children.iter().map(|child| world.get::<SharedId>(child).copied()).collect();
+            let families: std::collections::BTreeMap<_, Vec<_>> =
+                families.iter(world).map(|(id, it)| (*id, ids(it))).collect();
+            (all, families, world.resource::<Total>().0)
         });
         assert!(outcomes(&mut party, guests[0]).iter().any(|outcome| matches!(outcome, Outcome::Rejected { .. })));
     }
+}
+
+#[test]
+fn predictions_end_with_their_room() {
+    let (mut party, [host, guest, third]) = party(7, 0);
+    [host, third].into_iter().for_each(|other| party.kill(other));
+    party.room(guest).propose_within(ms(300), &Mint(1_000)).unwrap();
+    party.run_for(secs(2));
+    assert_eq!(total(&mut party, guest), 1_000);
+    party.continue_as_new(guest, bevy_quorum::storage::MemoryDisk::new()).unwrap();
+    party.run_for(secs(3));
+    assert_eq!((total(&mut party, guest), shown(&mut party, guest)), (0, vec![]));
+
+    let (mut party, [host, guest, _]) = self::party(8, 0);
+    party.set_conditions_between(guest, host, internet(1_000));
+    mint(&party, guest, 5);
+    party.room(host).remove(node(&party, guest)).unwrap();
+    let totals = [1, 2].map(|_| sequence(&mut party, |party| total(party, guest))).concat();
+    assert!(failure(&mut party, guest).is_some() && totals.starts_with(&[5]) && totals.ends_with(&[0]), "{totals:?}");
 }

@@ -32,7 +32,11 @@ impl Write for File {
     }
 }
 
+#[derive(serde::Serialize, serde::Deserialize, Portable)]
+struct Say(String);
+
 fn game(app: &mut App) {
+    app.add_whisper::<Say>().add_private_message::<Say>();
     coins(app);
     ships(app);
     app.add_observer(|mint: On<Committed<Mint>>, mut notes: ResMut<Notes>| {
@@ -159,12 +163,16 @@ fn another_build_gets_a_clear_error() {
     };
     let other_packing = error(|app| {
         coins(app);
+        app.add_whisper::<Say>();
         ships_with(app, Stream::transform_2d(9.0));
     });
     assert!(other_packing.contains("another build of the game: it differs in \"room:streams\""), "{other_packing}");
     let other_handler = error(|app| {
         ships(app);
-        app.replicate::<Coin>().replicate_resource::<Total>().add_command(|_: In<Decided<Mint>>| Ok(()));
+        app.add_whisper::<Say>()
+            .replicate::<Coin>()
+            .replicate_resource::<Total>()
+            .add_command(|_: In<Decided<Mint>>| Ok(()));
     });
     assert!(other_handler.contains("have other effects"), "{other_handler}");
 }
@@ -213,4 +221,35 @@ fn tools_see_the_log_and_compare_states_at_one_index() {
     let tail = world.query::<&LogTail>().single(world).unwrap().iter().filter(|command| command.name == "go");
     let reasons: Vec<_> = tail.map(|command| command.rejection.as_ref().map(ToString::to_string)).collect();
     assert_eq!(reasons, [Some("too poor".into()), None]);
+}
+
+#[test]
+fn a_replay_has_new_entities_from_their_first_step_and_only_public_whispers() {
+    let (file, is_first) = (File::default(), Cell::new(true));
+    let sink = file.clone();
+    let mut party =
+        Party::new(7, game).rooms(move |room| if is_first.replace(false) { room.record(sink.clone()) } else { room });
+    let [host, guest] = party.gather();
+    for (from, to) in [(host, guest), (guest, host)] {
+        let (room, to) = (party.room(from), node(&party, to));
+        room.whisper(&Say("in public".into())).unwrap();
+        room.whisper_to(to, &Say("in private".into())).unwrap();
+        room.send_to(to, &Say("in private".into())).unwrap();
+    }
+    let thing = launch(&mut party, host, 1)[0];
+    party.leave(host);
+    let file = file.0.lock().unwrap().clone();
+    assert!(!file.windows(10).any(|window| window == b"in private"));
+
+    let mut app = watch(&file, game);
+    app.add_observer(|said: On<Whispered<Say>>, mut notes: ResMut<Notes>| notes.0.push(said.value.0.clone()));
+    let frame = |_| {
+        app.update();
+        let mut copies = app.world_mut().query::<(&SharedId, &Transform)>();
+        copies.iter(app.world()).find(|(id, _)| **id == thing).map(|(_, transform)| transform.translation.xy())
+    };
+    let path: Vec<_> = (0..200).filter_map(frame).take(60).collect();
+    assert!(path[0].distance(start().translation.xy()) < 3.0 * STEP, "{}", path[0]);
+    assert!(steps(&path[2..]).0 > 0.9 && steps(&path).1 < 1.1, "{:?}", steps(&path));
+    assert_eq!(app.world().resource::<Notes>().0, ["in public"; 2]);
 }

@@ -331,3 +331,19 @@ fn an_outage_queues_one_checkpoint() {
     party.run_for(secs(30) + FRAME);
     assert!((1..=3).contains(&party.node(owner, |node| node.waiting())), "reports of presence may wait too");
 }
+
+#[test]
+fn a_stored_room_keeps_its_places_after_an_update_that_adds_a_stream() {
+    let is_updated = std::cell::Cell::new(false);
+    let mut party = Party::new(7, move |app| if is_updated.replace(true) { heated(app, heat()) } else { ships(app) });
+    let [owner] = party.gather();
+    let id = ship(&mut party, owner);
+    set_flying(&mut party, owner, false);
+    party.run_for(secs(1));
+    let last = place(&mut party, owner, id);
+    party.kill(owner);
+    party.restart(owner);
+    set_flying(&mut party, owner, false);
+    party.run_for(secs(2));
+    assert!(place(&mut party, owner, id).distance(last) < 0.03 && last.y > 100.0);
+}

@@ -1,4 +1,4 @@
-//! The whiteboard with other programs of this machine: a display, an input method and a TURN server.
+//! The examples with other programs of this machine: a display, an input method and a TURN server.
 //!
 //! Tests are ignored if these aren't installed. With `BEVY_QUORUM_DISPLAY=required` and `BEVY_QUORUM_RELAY=required`,
 //! they fail instead. To add a test, list its function in `trials`: this harness doesn't see `#[test]`.
@@ -14,6 +14,8 @@ mod requirement;
 #[path = "../../support/mod.rs"]
 mod support;
 
+#[cfg(unix)]
+mod playtest;
 #[cfg(unix)]
 mod relayed;
 #[cfg(unix)]
@@ -57,6 +59,7 @@ fn trials() -> Vec<Trial> {
         tools::a_window_that_hangs_carries_out_everything_in_order_afterwards,
         tools::a_copied_picture_can_be_pasted_and_people_who_only_look_around_change_nothing,
         tools::a_shape_that_somebody_deletes_during_a_drag_stays_deleted_and_can_return,
+        playtest::the_fight_goes_on_when_the_leader_is_killed_with_its_button,
         windows::three_windows_show_the_same_strokes,
     };
     trials.extend(tests! { input_method: tools::people_write_with_dead_keys_an_input_method_and_the_clipboard, });

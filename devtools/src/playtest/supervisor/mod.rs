@@ -3,6 +3,7 @@
 mod comparison;
 mod players;
 mod process;
+mod recordings;
 mod terminal;
 #[cfg(feature = "window")]
 mod window;
@@ -15,10 +16,10 @@ use crate::settings::{Plan, StartError};
 use bevy::prelude::App;
 use comparison::{Comparison, Verdict};
 use players::{End, Players};
-use signal_hook::consts::{SIGINT, SIGTERM};
+use recordings::Recordings;
+use signal_hook::consts::signal;
 use std::{
-    fs::File,
-    path::PathBuf,
+    process::ExitStatus,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -28,6 +29,10 @@ use std::{
 };
 use terminal::say;
 
+#[cfg(unix)]
+const END_SIGNALS: &[i32] = &[signal::SIGINT, signal::SIGTERM, signal::SIGHUP];
+#[cfg(not(unix))]
+const END_SIGNALS: &[i32] = &[signal::SIGINT, signal::SIGTERM];
 const STEP_INTERVAL: Duration = Duration::from_millis(20);
 /// How long a playtest that ends by itself waits for its players to enter the room, and for a leader to kill.
 const PATIENCE: Duration = Duration::from_secs(90);
@@ -39,7 +44,6 @@ const QUIT_TIMEOUT: Duration = Duration::from_secs(10);
 struct Supervisor {
     players: Players,
     script: Option<Script>,
-    recording: Option<PathBuf>,
     launched: Instant,
     /// When all players had entered the room.
     began: Option<Instant>,
@@ -71,7 +75,7 @@ pub fn supervise(game: &App, plan: Plan) -> Result<(), StartError> {
     supervisor.run_while(|supervisor| supervisor.has_windows.is_none());
     #[cfg(feature = "window")]
     if may_open_window && supervisor.has_windows == Some(true) && !supervisor.is_over {
-        supervisor = window::run(supervisor);
+        window::run(supervisor);
     }
     supervisor.run_while(|_| true);
     std::process::exit(supervisor.finish())
@@ -79,23 +83,18 @@ pub fn supervise(game: &App, plan: Plan) -> Result<(), StartError> {
 
 impl Supervisor {
     fn start(Plan { players: count, script, recording }: Plan) -> Result<Self, StartError> {
-        if let Some(path) = &recording {
-            // A file that is there stays as it is until there is a new recording.
-            let file = File::options().create(true).append(true).open(path);
-            file.map_err(|error| StartError::Record { path: path.clone(), error })?;
-        }
+        let recordings = recording.map(Recordings::new).transpose()?;
         let is_interrupted = Arc::default();
-        for signal in [SIGINT, SIGTERM] {
+        for &signal in END_SIGNALS {
             signal_hook::flag::register(signal, Arc::clone(&is_interrupted))
                 .map_err(StartError::system("handle Ctrl+C"))?;
         }
-        let mut players = Players::new(script.is_some(), recording.is_some())?;
+        let mut players = Players::new(script.is_some(), recordings)?;
         players.add(count);
         Ok(Self {
             players,
             duration: script.as_ref().map(|_| Duration::ZERO),
             script,
-            recording,
             launched: Instant::now(),
             began: None,
             has_windows: None,
@@ -137,7 +136,10 @@ impl Supervisor {
     }
 
     fn take_reports(&mut self) {
-        for (player, report) in self.players.poll(|| self.is_interrupted.load(Ordering::Relaxed)) {
+        // Ctrl+C reaches the players too. In a playtest that ends by itself, one that quits would escape the comparison.
+        let may_quit = self.is_over || self.duration.is_none();
+        let excuse = |status: ExitStatus| (status.success() && may_quit) || self.is_interrupted.load(Ordering::Relaxed);
+        for (player, report) in self.players.poll(excuse) {
             match report {
                 Report::Started { has_window } => _ = self.has_windows.get_or_insert(has_window),
                 Report::EndAfter(duration) => self.duration = self.duration.max(Some(duration)),
@@ -208,8 +210,9 @@ impl Supervisor {
             thread::sleep(STEP_INTERVAL);
         }
         self.players.all.clear();
-        if let Some(path) = &self.recording {
-            match self.players.save_recording(path) {
+        if let Some(recordings) = self.players.recordings.take() {
+            let path = &recordings.target;
+            match recordings.finish() {
                 Ok(()) => say(&format!("The recording is in {0}. Watch it with QUORUM_REPLAY={0}.", path.display())),
                 Err(error) => self.players.fail(format!("The recording {} can't be saved: {error}", path.display())),
             }

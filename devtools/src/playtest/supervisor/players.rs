@@ -8,16 +8,12 @@ use super::{
         script::Action,
     },
     process::Process,
+    recordings::Recordings,
     terminal::say,
 };
 use crate::{figures::Figures, settings::StartError};
 use bevy_quorum::{prelude::*, signaling::SignalingServer};
-use std::{
-    fs, io,
-    net::Ipv4Addr,
-    path::{Path, PathBuf},
-    process::ExitStatus,
-};
+use std::{net::Ipv4Addr, process::ExitStatus};
 use tempfile::TempDir;
 
 /// All players, with their room's server and stores.
@@ -28,8 +24,8 @@ pub struct Players {
     /// What has gone wrong, for the exit code.
     pub failures: Vec<String>,
     is_scripted: bool,
-    /// The recordings of all processes so far, if the playtest is recorded.
-    recordings: Option<Vec<PathBuf>>,
+    pub recordings: Option<Recordings>,
+    has_room: bool,
     invitation: Invitation,
     folder: TempDir,
     _server: SignalingServer,
@@ -59,27 +55,34 @@ pub enum End {
 }
 
 impl Players {
-    pub fn new(is_scripted: bool, is_recorded: bool) -> Result<Self, StartError> {
+    pub fn new(is_scripted: bool, recordings: Option<Recordings>) -> Result<Self, StartError> {
         let server =
             SignalingServer::start((Ipv4Addr::LOCALHOST, 0)).map_err(StartError::system("start its server"))?;
         let invitation = Invitation::new([server.url()], Permission::Editor).expect("the server's address is valid");
         let folder = tempfile::Builder::new().prefix("quorum-playtest-").tempdir();
         let folder = folder.map_err(StartError::system("create a temporary folder"))?;
         let (all, network, failures) = Default::default();
-        let recordings = is_recorded.then(Vec::new);
-        Ok(Self { all, network, failures, is_scripted, recordings, invitation, folder, _server: server })
+        Ok(Self {
+            all,
+            network,
+            failures,
+            is_scripted,
+            recordings,
+            has_room: false,
+            invitation,
+            folder,
+            _server: server,
+        })
     }
 
     pub fn running(&self) -> impl Iterator<Item = &Player> {
         self.all.iter().filter(|player| player.process.is_some())
     }
 
-    /// Returns the number of the leader. One that is cut off may not know yet that there is a later one.
+    /// Returns the number of the leader. A frozen one can't say so itself, and one that is cut off may be outdated.
     pub fn leader(&self) -> Option<usize> {
-        let term = self.running().map(|player| player.figures.term).max()?;
-        self.running()
-            .find(|player| player.figures.is_leader && player.figures.term == term)
-            .map(|player| player.number)
+        let latest = self.running().map(|player| (player.figures.term, player.figures.leader)).max()?;
+        self.running().find(|player| latest.1.is_some() && player.node == latest.1).map(|player| player.number)
     }
 
     pub fn order_all(&mut self, order: &Order) {
@@ -126,12 +129,21 @@ impl Players {
     /// Starts a player's process. If it has one, that is killed first.
     fn start(&mut self, number: usize) {
         self.all[number - 1].kill("");
-        let recording = self.recordings.as_ref().map(|all| self.folder.path().join(format!("{}.replay", all.len())));
-        self.recordings.iter_mut().for_each(|all| all.extend(recording.clone()));
+        let recording = self.recordings.as_mut().map(Recordings::add);
+        let opens = number == 1 && !self.has_room;
         let (is_scripted, network) = (self.is_scripted, self.network);
         let (invitation, folder) = (self.invitation.to_string(), self.folder.path().to_owned());
-        let seat =
-            |supervisor, token| Seat { number, is_scripted, supervisor, token, invitation, folder, recording, network };
+        let seat = |supervisor, token| Seat {
+            number,
+            is_scripted,
+            supervisor,
+            token,
+            invitation,
+            opens,
+            folder,
+            recording,
+            network,
+        };
         let tiles = self.all.len();
         let player = &mut self.all[number - 1];
         *player = Player { number, node: player.node, ..Player::default() };
@@ -155,24 +167,18 @@ impl Players {
         }
     }
 
-    /// Notes the players' figures and ends, and returns their reports. `is_ending` excuses a signal to all processes.
-    pub fn poll(&mut self, is_ending: impl Fn() -> bool) -> Vec<(usize, Report)> {
+    /// Notes the players' figures and ends, and returns their reports. `excuse` says which ends are no failure.
+    pub fn poll(&mut self, excuse: impl Fn(ExitStatus) -> bool) -> Vec<(usize, Report)> {
         let (mut all, mut failures) = (Vec::new(), Vec::new());
         for player in &mut self.all {
             let Some((reports, status)) = player.process.as_mut().map(Process::poll) else { continue };
             failures.extend(reports.iter().filter_map(|report| player.note(report)));
             all.extend(reports.into_iter().map(|report| (player.number, report)));
-            failures.extend(status.and_then(|status| player.note_end(status, is_ending())));
+            failures.extend(status.and_then(|status| player.note_end(status, excuse(status))));
         }
+        self.has_room |= self.all.iter().any(|player| player.figures.is_inside);
         failures.into_iter().for_each(|failure| self.fail(failure));
         all
-    }
-
-    /// Copies the recording of the process that has seen most.
-    pub fn save_recording(&self, to: &Path) -> io::Result<()> {
-        let size = |path: &&PathBuf| fs::metadata(path).map_or(0, |file| file.len());
-        let largest = self.recordings.iter().flatten().max_by_key(size).filter(|path| size(path) > 0);
-        fs::copy(largest.ok_or(io::Error::other("no player has entered the room"))?, to).map(drop)
     }
 }
 
@@ -220,21 +226,21 @@ impl Player {
             Report::Diverged => {
                 return Some(format!("The states differ: {} has noticed that during the game.", self.name()));
             }
-            Report::Panic(message) => self.panic = Some(message.clone()),
+            // The game may survive it, as it does the panic of a handler.
+            Report::Panic(message) if self.panic.is_none() => {
+                self.panic = Some(format!("panicked: {message}"));
+                return Some(format!("{} panicked: {message}", self.name()));
+            }
             _ => {}
         }
         None
     }
 
-    fn note_end(&mut self, status: ExitStatus, is_ending: bool) -> Option<String> {
-        self.process = None;
-        if status.success() || is_ending {
-            self.end = Some(End::Quit);
-            return None;
-        }
-        let reason =
-            self.panic.take().map_or(format!("has ended with {status}"), |message| format!("panicked: {message}"));
-        self.end = Some(End::Crashed(reason.clone()));
-        Some(format!("{} {reason}", self.name()))
+    fn note_end(&mut self, status: ExitStatus, is_excused: bool) -> Option<String> {
+        let reason = self.panic.clone().unwrap_or_else(|| format!("has ended too early, with {status}"));
+        let failure = format!("{} {reason}", self.name());
+        (self.process, self.end) =
+            (None, Some(if is_excused || status.success() { End::Quit } else { End::Crashed(reason) }));
+        (!is_excused).then_some(failure)
     }
 }

@@ -9,6 +9,7 @@ use std::{
     env,
     io::{self, BufReader},
     net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream},
+    path::PathBuf,
     process::{Child, Command, ExitStatus, Stdio},
     sync::mpsc::{Receiver, channel},
     thread::{self, JoinHandle},
@@ -39,7 +40,7 @@ impl Process {
             (TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?, getrandom::u64().map_err(io::Error::other)?);
         listener.set_nonblocking(true)?;
         let seat = seat(listener.local_addr()?, token);
-        let mut command = Command::new(env::current_exe()?);
+        let mut command = Command::new(this_program()?);
         command.args(env::args_os().skip(1)).env(SEAT, serde_json::to_string(&seat)?);
         [PLAYERS, SCRIPT, RECORD].into_iter().for_each(|variable| _ = command.env_remove(variable));
         let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
@@ -95,6 +96,12 @@ impl Process {
         }
         self.readers.clear();
     }
+}
+
+/// Returns the file of this program. On Linux, that works even if the game has been built again since it started.
+fn this_program() -> io::Result<PathBuf> {
+    env::current_exe()
+        .map(|path| if cfg!(target_os = "linux") && !path.exists() { "/proc/self/exe".into() } else { path })
 }
 
 impl Drop for Process {

@@ -21,6 +21,7 @@ use bevy_egui::{
 };
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
+    thread,
     time::{Duration, Instant},
 };
 
@@ -35,14 +36,16 @@ impl Shared {
 }
 
 /// Shows the window until the playtest is over. Closing it ends the playtest.
-pub(super) fn run(supervisor: Supervisor) -> Supervisor {
+pub(super) fn run(supervisor: Supervisor) -> ! {
     let shared = Shared(Arc::new(Mutex::new(Some(supervisor))));
-    // Some systems send no frames to a hidden window, and the script has to go on.
+    // Some systems send no frames to a hidden window, and the playtest has to go on and end all the same.
     let stepper = shared.clone();
-    std::thread::spawn(move || {
+    let stepper = thread::spawn(move || {
         while stepper.lock().as_mut().filter(|it| !it.is_over).map(Supervisor::step).is_some() {
-            std::thread::sleep(super::STEP_INTERVAL);
+            thread::sleep(super::STEP_INTERVAL);
         }
+        let supervisor = stepper.lock().take();
+        signal_hook::low_level::exit(supervisor.map_or(1, Supervisor::finish))
     });
     let resolution = (tiling::SUPERVISOR_WIDTH as u32, 800).into();
     let window = WindowPlugin {
@@ -63,22 +66,15 @@ pub(super) fn run(supervisor: Supervisor) -> Supervisor {
         .add_systems(Update, tiling::place_supervisor)
         .add_systems(EguiPrimaryContextPass, show)
         .run();
-    let mut supervisor = shared.lock().take().expect("only this takes it");
-    supervisor.is_over = true;
-    supervisor
+    shared.lock().iter_mut().for_each(|supervisor| supervisor.is_over = true);
+    // It ends the process, unless it has panicked.
+    let _ = stepper.join();
+    std::process::exit(1)
 }
 
-fn show(
-    mut contexts: EguiContexts,
-    shared: Res<Shared>,
-    mut traffic: Local<(Traffic, Option<Instant>)>,
-    mut exit: MessageWriter<AppExit>,
-) {
+fn show(mut contexts: EguiContexts, shared: Res<Shared>, mut traffic: Local<(Traffic, Option<Instant>)>) {
     let mut supervisor = shared.lock();
-    let Some(supervisor) = supervisor.as_mut().filter(|supervisor| !supervisor.is_over) else {
-        exit.write(AppExit::Success);
-        return;
-    };
+    let Some(supervisor) = supervisor.as_mut() else { return };
     let Some(context) = contexts.ctx_mut().ok().filter(|context| panels::has_font(context)) else { return };
     if traffic.1.is_none_or(|measured| measured.elapsed() + Duration::from_millis(30) >= INTERVAL) {
         let sent = |player: &Player| if player.process.is_some() { player.figures.sent } else { 0.0 };
