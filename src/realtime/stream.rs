@@ -133,6 +133,17 @@ impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Stream<T> {
         (self.register)(app, self.name);
     }
 
+    /// Returns whether a checkpoint with this value would change the committed one.
+    pub(super) fn differs(&self, value: &T, committed: &T) -> bool {
+        // One buffer holds all three. With a vector from a closure for each, Rust 1.95 has freed one twice when optimising.
+        let mut bytes = Vec::new();
+        // Unpacking and packing again may give other bytes.
+        let unpacked = self.packing.pack(value, &mut bytes).then(|| self.unpacked(&bytes, committed)).flatten();
+        bytes.clear();
+        let length = unpacked.is_some_and(|unpacked| self.packing.pack(&unpacked, &mut bytes)).then_some(bytes.len());
+        length.is_some_and(|length| !self.packing.pack(committed, &mut bytes) || bytes[..length] != bytes[length..])
+    }
+
     /// Returns what a sample makes of a value, or `None` if it is invalid.
     pub(super) fn unpacked(&self, bytes: &[u8], base: &T) -> Option<T> {
         let mut value = base.clone();

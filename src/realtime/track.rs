@@ -170,11 +170,7 @@ impl<T: Streamable> Track<T> {
 
     /// Returns what has happened since the owner's last sample.
     fn take_happenings(&mut self, stream: &Stream<T>, value: &T) -> Happenings {
-        let packed =
-            |value: &T| Some(Vec::new()).and_then(|mut bytes| stream.packing.pack(value, &mut bytes).then_some(bytes));
-        // Unpacking and packing again may give other bytes.
-        let as_committed = || packed(&stream.unpacked(&packed(value)?, &self.committed)?);
-        let differs_from_log = std::mem::take(&mut self.has_news) && as_committed() != packed(&self.committed);
+        let differs_from_log = std::mem::take(&mut self.has_news) && stream.differs(value, &self.committed);
         Happenings { differs_from_log, ..std::mem::take(&mut self.happenings) }
     }
 }

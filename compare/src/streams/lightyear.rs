@@ -29,7 +29,8 @@ fn app(setup: Setup, side: impl PluginGroup) -> App {
     let mut app = App::new();
     app.add_plugins((MinimalPlugins, StatesPlugin, side));
     app.insert_resource(TimeUpdateStrategy::ManualDuration(setup.frame()));
-    app.insert_resource(ReplicationMetadata::new(Duration::from_secs(1) / RATE)).add_systems(FixedUpdate, position::fly);
+    app.insert_resource(ReplicationMetadata::new(Duration::from_secs(1) / RATE))
+        .add_systems(FixedUpdate, position::fly);
     app.component::<Position>().replicate().add_interpolation_with(|from, to, part| Position(from.0.lerp(to.0, part)));
     app.component::<Number>().replicate_once();
     app.finish();
@@ -57,7 +58,8 @@ impl Contender for Game {
             let address = SocketAddr::from((Ipv4Addr::LOCALHOST, 1 + number as u16));
             let link = (LinkOf { server: listener }, Link::default(), PeerAddr(address), ReplicationSender);
             let mut client = app(setup, ClientPlugins { tick_duration });
-            let own = client.world_mut().spawn((RawClient, LocalAddr(address), ReplicationReceiver)).insert(Linked).id();
+            let own =
+                client.world_mut().spawn((RawClient, LocalAddr(address), ReplicationReceiver)).insert(Linked).id();
             (client, own, server.world_mut().spawn(link).insert(Linked).id())
         };
         let clients = (0..setup.receivers).map(connect).collect();
@@ -65,7 +67,8 @@ impl Contender for Game {
         // Their clocks have to meet first.
         (0..3 * setup.frames_per_second()).for_each(|_| game.update());
         for number in 0..setup.entities {
-            let targets = (Replicate::to_clients(NetworkTarget::All), InterpolationTarget::to_clients(NetworkTarget::All));
+            let targets =
+                (Replicate::to_clients(NetworkTarget::All), InterpolationTarget::to_clients(NetworkTarget::All));
             game.server.world_mut().spawn((targets, position::entity(number)));
         }
         game

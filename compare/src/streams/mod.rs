@@ -83,13 +83,16 @@ fn compare_with<C: Contender>(contenders: &'static str, setup: Setup, only: &str
     if !name.contains(only) {
         return Vec::new();
     }
-    let (ours, theirs): (Vec<_>, Vec<_>) = (0..RUNS).map(|_| (measure::<room::Game>(setup), measure::<C>(setup))).unzip();
+    let (ours, theirs): (Vec<_>, Vec<_>) =
+        (0..RUNS).map(|_| (measure::<room::Game>(setup), measure::<C>(setup))).unzip();
     let figures = |figure: fn(&Cost) -> f64| [&ours, &theirs].map(|costs| costs.iter().map(figure).collect::<Vec<_>>());
     let (nanos, bytes) = (figures(|cost| cost.nanos), figures(|cost| cost.bytes));
     let [time, their_time] = nanos.each_ref().map(|nanos| Spread::of(nanos).whole());
     let [size, their_size] = bytes.each_ref().map(|bytes| Spread::of(bytes).median);
     println!("{name:<38} {time:>20} {their_time:>20} {size:>8.2} {their_size:>8.2}");
-    let ratio = |figure, [ours, theirs]: [Vec<f64>; 2]| Ratio::of_times(contenders, &format!("{case} {figure}"), &ours, &theirs);
+    let ratio = |figure, [ours, theirs]: [Vec<f64>; 2]| {
+        Ratio::of_times(contenders, &format!("{case} {figure}"), &ours, &theirs)
+    };
     vec![ratio("cpu", nanos), ratio("bytes", bytes)]
 }
 
@@ -121,7 +124,10 @@ fn check(game: &mut impl Contender, setup: Setup) {
         for (receiver, before) in before.iter_mut().enumerate() {
             let now = shown(game.app(receiver));
             assert_eq!(now.len(), setup.entities, "all entities are shown");
-            assert!(now.iter().zip(&own).all(|(shown, own)| shown.distance(*own) < 0.3 * position::SPEED), "they are recent");
+            assert!(
+                now.iter().zip(&own).all(|(shown, own)| shown.distance(*own) < 0.3 * position::SPEED),
+                "they are recent"
+            );
             assert!(now.iter().zip(&*before).all(|(now, before)| now != before), "they move in each frame");
             *before = now;
         }

@@ -29,11 +29,19 @@ fn fill(fill: In<Decided<Fill>>, mut room: RoomCommands) -> Result<(), Reject> {
 impl Contender for Game {
     fn start(setup: Setup) -> Self {
         // Streams always hold samples back. Without interpolation, they only don't blend them.
-        let blend: fn(&Position, &Position, f32) -> Position =
-            if setup.interpolates { |from, to, part| Position(from.0.lerp(to.0, part)) } else { |from, to, part| if part < 0.25 { *from } else { *to } };
+        let blend: fn(&Position, &Position, f32) -> Position = if setup.interpolates {
+            |from, to, part| Position(from.0.lerp(to.0, part))
+        } else {
+            |from, to, part| if part < 0.25 { *from } else { *to }
+        };
         let game = move |app: &mut App| {
-            app.stream(Stream::new(blend).packed(|position| (*position).into(), |bytes, position| *position = bytes.into()));
-            app.insert_resource(StreamBudget(u32::MAX)).replicate::<Number>().add_command(fill).add_systems(Update, position::fly);
+            app.stream(
+                Stream::new(blend).packed(|position| (*position).into(), |bytes, position| *position = bytes.into()),
+            );
+            app.insert_resource(StreamBudget(u32::MAX))
+                .replicate::<Number>()
+                .add_command(fill)
+                .add_systems(Update, position::fly);
         };
         let mut party = Party::new(7, game).without_restores().frame(setup.frame());
         let owner = party.open();
