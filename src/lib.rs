@@ -3,7 +3,7 @@
 //!
 //! All peers in a room apply the same commands in the same order. When the host leaves, the others elect a new leader
 //! and play on. This suits turn-based games, lobbies, inventories, shared boards, and anything else where a change must
-//! happen exactly once and never be lost.
+//! happen exactly once and never be lost. For fast games, [`realtime`] adds smooth movement and prediction.
 //!
 //! # Quick start
 //!
@@ -98,11 +98,12 @@
 //! [profile](replicate::Room::profile) is a folder that lets a player return to its rooms, so each window needs its own.
 //!
 //! **Only handlers change shared entities for everybody.** A normal system can change this app's copy of a component, but
-//! nobody else sees it, and the next change from the room replaces it. Development builds log a warning then.
+//! nobody else sees it, and the next change from the room replaces it. Development builds log a warning then. The exception
+//! is a component that its owner [streams](realtime).
 //!
 //! # Finding what you need
 //!
-//! The [`prelude`] contains what most games need. The rest is in [`replicate`] and [`state`].
+//! The [`prelude`] contains what most games need. The rest is in [`replicate`], [`state`] and [`realtime`].
 //!
 //! | To … | use … |
 //! |---|---|
@@ -130,7 +131,9 @@
 //! | hide the loading screen | [`CaughtUp`](replicate::CaughtUp), [`Room::is_caught_up`](replicate::Room::is_caught_up) |
 //! | show a countdown | [`Room::time`](replicate::Room::time), [`Committed::time`](replicate::Committed::time) |
 //! | read the latest state of the whole room | [`read`](replicate::Room::read), [`ReadDone`](replicate::ReadDone) |
-//! | move something while a key is held | Propose a command when the key changes, and move in [`add_tick`](replicate::QuorumAppExt::add_tick): see `examples/square.rs`. |
+//! | move something in every frame | [`stream`](realtime::RealtimeAppExt::stream), [`Owner`](realtime::Owner), [`Mine`](realtime::Mine): see `examples/arena`. |
+//! | show a command before it is committed | [`predict`](realtime::RealtimeAppExt::predict) |
+//! | let everybody steer one thing | Propose a command when a key changes, and move in [`add_tick`](replicate::QuorumAppExt::add_tick): see `examples/square.rs`. |
 //! | share what changes in every frame, such as cursors | [`add_whisper`](replicate::QuorumAppExt::add_whisper), [`whisper`](replicate::Room::whisper), [`Whispered`](replicate::Whispered) |
 //! | tell one player something | [`send_to`](replicate::Room::send_to), [`whisper_to`](replicate::Room::whisper_to) |
 //! | seal a bid, or keep a hand private | [`Room::hide`](replicate::Room::hide), [`Hidden`](state::Hidden): see `examples/cards.rs`. |
@@ -147,6 +150,8 @@
 //! | keep a room alive while its players are away | [`Room::witness`](replicate::Room::witness) |
 //! | test the handlers | `playtest::Rehearsal`, with the feature `playtest` |
 //! | test a whole game with many players in one process | `playtest::Party`, with the same feature |
+//! | start several players with one command, and kill their leader | the crate `bevy_quorum_devtools` |
+//! | record a match and play it back | [`replay`] |
 //!
 //! # Writing handlers
 //!
@@ -200,12 +205,13 @@
 //! | `disk` | yes | Stores rooms in a folder, or in IndexedDB in a browser. |
 //! | `signaling` | yes | Runs a signaling server inside a game or another program. Native only. |
 //! | `assets` | yes | Lets Bevy's asset loaders load [blobs](state::Blob). |
+//! | `transform` | yes | Adds [streams](realtime::Stream) for Bevy's `Transform`. |
 //! | `playtest` | no | Runs whole games and clusters in one process, reproducibly, for tests. |
 //!
 //! # For games, and internals
 //!
-//! Games use [`prelude`], [`replicate`], [`state`], and for tests `playtest::Party` and `playtest::Rehearsal`. A program
-//! that helps players meet also uses `signaling`.
+//! Games use [`prelude`], [`replicate`], [`state`], [`realtime`] and [`replay`], and for tests `playtest::Party` and
+//! `playtest::Rehearsal`. A program that helps players meet also uses `signaling`, and a tool uses [`inspect`].
 //!
 //! The other modules are the internals. They are public for test tools and benchmarks, and a game needs only these of
 //! their items:

@@ -10,7 +10,7 @@ const JUMP: Duration = Duration::from_secs(5);
 const SPEEDS: [f32; 5] = [0.25, 0.5, 1.0, 2.0, 4.0];
 
 pub fn add(app: &mut App) {
-    app.add_systems(Update, (read_keys, show_title));
+    app.add_systems(Update, (read_keys, pace_game, show_title).chain());
     if app.is_plugin_added::<EguiPlugin>() {
         app.add_systems(EguiPrimaryContextPass, show_slider);
     }
@@ -29,6 +29,11 @@ fn read_keys(keys: Res<ButtonInput<KeyCode>>, mut playback: Single<&mut Playback
             _ => {}
         }
     }
+}
+
+/// What the game animates by itself keeps the replay's pace.
+fn pace_game(playback: Single<&Playback>, mut time: ResMut<Time<Virtual>>) {
+    time.set_relative_speed(if playback.is_paused() { 0.0 } else { playback.speed() });
 }
 
 fn times(playback: &Playback) -> String {
