@@ -21,7 +21,7 @@ const GAP_MAX: f64 = 2.5;
 /// How long it takes to fade from the shown value to another timeline.
 const FADE: f64 = 0.25;
 
-/// Whose clock the samples follow.
+/// The sender whose clock the samples follow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Source {
     pub node: NodeId,

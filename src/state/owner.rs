@@ -1,4 +1,4 @@
-//! Who may move a shared entity. The log decides that.
+//! The owner of a shared entity, which may move it. The log decides who that is.
 
 use super::{Change, Portable, SharedId, StateWorld, Value, predicting::Predicting};
 use crate::{

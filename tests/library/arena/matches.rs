@@ -28,7 +28,7 @@ const TURN: Duration = Duration::from_secs(3);
 #[derive(Default)]
 struct Seen {
     hits: BTreeMap<LogIndex, (NodeId, Serial)>,
-    /// The indexes of the hits that their shooters were told of.
+    /// The indexes of the hits that their shooters have seen committed.
     confirmed: Vec<LogIndex>,
 }
 
@@ -116,7 +116,7 @@ fn play(seed: u64) -> u64 {
     );
     assert_eq!(game.hits, hits.len() as u64, "each committed hit counts once");
     assert_eq!(hits.values().collect::<BTreeSet<_>>().len(), hits.len(), "no hit is committed twice");
-    assert_eq!(confirmed.iter().collect::<BTreeSet<_>>().len(), confirmed.len(), "no shooter is told twice");
+    assert_eq!(confirmed.iter().collect::<BTreeSet<_>>().len(), confirmed.len(), "no shooter sees its hit twice");
     game.hits
 }
 
