@@ -133,6 +133,8 @@ impl<T: Streamable> Track<T> {
             return self.timeline.follow(None);
         }
         if was_mine && !is_mine {
+            // While a prediction has covered the owner, this app may have ignored all that the next one has sent.
+            (self.has_news, self.heard_at) = (!is_misplaced, streams.now);
             self.timeline.fade_from(value);
         }
         let blended = if streams.is_replay {

@@ -217,3 +217,22 @@ fn two_players_that_cannot_reach_each_other_adopt_less_and_less_often() {
     let transfers: std::collections::BTreeSet<_> = transfers.collect();
     assert!((3..=18).contains(&transfers.len()), "{}", transfers.len());
 }
+
+#[test]
+fn an_owner_that_has_ignored_its_successor_because_of_a_prediction_ends_at_the_committed_value() {
+    let mut party = Party::new(7, predicting);
+    let [new, old, _] = party.gather();
+    party.run_for(secs(2));
+    let ball = launch(&mut party, old, 1)[0];
+    set_flying(&mut party, old, false);
+    party.set_conditions_between(old, new, line(1_000));
+    party.room(old).propose_within(ms(300), &Grab(ball)).unwrap();
+    party.room(new).propose(&Grab(ball)).unwrap();
+    party.run_for(ms(300));
+    set_flying(&mut party, new, false);
+    party.run_for(ms(700));
+    party.set_conditions_between(old, new, line(0));
+    party.run_for(secs(4));
+    assert_eq!(owners(&mut party, ball), [new]);
+    assert!(place(&mut party, old, ball).distance(place(&mut party, new, ball)) < 0.03);
+}

@@ -108,6 +108,8 @@ fn play(seed: u64) -> u64 {
     }
     party.run_for(TURN);
     let (game, ..) = party.agree(shown);
+    // An app that has only just caught up is still fading.
+    party.run_for(TURN);
     check_owners(&mut party);
     let Seen { hits, confirmed } = &*seen.lock().unwrap();
     assert!(
