@@ -8,6 +8,8 @@
 mod controls;
 mod game;
 mod hud;
+#[cfg(target_arch = "wasm32")]
+mod loading_screen;
 mod look;
 #[cfg(not(target_arch = "wasm32"))]
 mod native;

@@ -28,7 +28,9 @@ impl Options {
     }
 }
 
-pub fn plugin(_: &mut App) {}
+pub fn plugin(app: &mut App) {
+    app.add_systems(Last, crate::loading_screen::hide);
+}
 
 pub fn window() -> Window {
     Window { canvas: Some("#board".into()), fit_canvas_to_parent: true, ..default() }

@@ -102,6 +102,7 @@ mod platform {
                 listener.forget();
             }
             app.add_message::<DroppedFile>().insert_resource(inbox).add_systems(PreUpdate, forward);
+            app.add_systems(Last, crate::loading_screen::hide);
         }
     }
 

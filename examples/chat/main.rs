@@ -2,6 +2,9 @@
 //! run the command that it prints in a second terminal. Drop files on the window to send them.
 
 mod files;
+#[cfg(target_arch = "wasm32")]
+#[path = "../arena/loading_screen.rs"]
+mod loading_screen;
 
 use bevy::{
     log::{DEFAULT_FILTER, LogPlugin},

@@ -29,6 +29,7 @@ test("a page fights a native bot with keyboard, mouse and fingers", async () => 
         await until(what, hasHit, () => `${native.errors}\n${story.logs.join("\n")}`);
     };
     const pause = (milliseconds) => new Promise((resolve) => setTimeout(resolve, milliseconds));
+    await until("the arena", () => story.page.evaluate(() => document.body.dataset.stage === "running"));
     await until("the bot to hit the page", () => hits("Sky").length > 0, () => native.errors);
     assert.equal(hits("Rose").length, 0, "a page does nothing by itself");
 
