@@ -13,22 +13,18 @@ const VIEWPORT = { width: 640, height: 440, hasTouch: true };
 test("a page fights a native bot with keyboard, mouse and fingers", async () => {
     const host = await Host.start();
     const server = host.url.replace("http", "ws");
-    const native = new Program(ARENA, ["--headless", "--bots", "--server", server], { RUST_LOG: "error,arena=debug" });
+    const native = new Program(ARENA, ["--headless", "--bots", "--server", server], { RUST_LOG: "error,arena=trace" });
     const hash = await until("the link", () => native.errors.match(/To join: .*(#[^']+)'/)?.[1], () => native.errors);
     const story = await Story.open(await chromium(), host.url, `arena/${hash}`, (page) => page.setViewport(VIEWPORT));
     const { keyboard, mouse, touchscreen } = story.page;
 
     // The native player logs each committed hit, with the place at which it sees the shooter.
     const hits = (by) => [...native.errors.matchAll(new RegExp(`${by} hits \\w+ from \\[(-?\\d+), (-?\\d+)\\]`, "g"))];
-    const hitsAgain = async (what, matches = () => true, meanwhile = () => {}) => {
+    const hitsAgain = async (what, matches) => {
         const before = hits("Rose").length;
-        const hasHit = async () => {
-            await meanwhile();
-            return hits("Rose").slice(before).some(([, x, y]) => matches(Number(x), Number(y)));
-        };
+        const hasHit = () => hits("Rose").slice(before).some(([, x, y]) => matches(Number(x), Number(y)));
         await until(what, hasHit, () => `${native.errors}\n${story.logs.join("\n")}`);
     };
-    const pause = (milliseconds) => new Promise((resolve) => setTimeout(resolve, milliseconds));
     await until("the arena", () => story.page.evaluate(() => document.body.dataset.stage === "running"));
     await until("the bot to hit the page", () => hits("Sky").length > 0, () => native.errors);
     assert.equal(hits("Rose").length, 0, "a page does nothing by itself");
@@ -45,15 +41,15 @@ test("a page fights a native bot with keyboard, mouse and fingers", async () => 
     await hitsAgain("a hit from the lower wall", (_, y) => y < -325);
     for (const finger of [stick, trigger]) await finger.end();
 
-    // The mouse doesn't aim by itself, so it sweeps the arena once the last bullets have landed.
-    await pause(3_000);
-    let angle = 0;
-    await mouse.move(320, 300);
+    // The mouse aims. Its places are below and above the arena, wherever the fighter is.
+    const shots = () => [...native.errors.matchAll(/fires towards \[\S+, (\S+)\]/g)].map(([, y]) => Math.sign(Number(y)));
+    await mouse.move(320, 435);
     await mouse.down();
-    await hitsAgain("a hit with the mouse", undefined, async () => {
-        angle += 2.4;
-        await mouse.move(320 + 200 * Math.cos(angle), 240 + 130 * Math.sin(angle));
-        await pause(150);
-    });
+    for (const [y, sign] of [[435, -1], [5, 1]]) {
+        await mouse.move(320, y);
+        const before = shots().length;
+        const hasAimed = () => shots().length >= before + 6 && shots().slice(-6).every((shot) => shot === sign);
+        await until(`shots towards y = ${y}`, hasAimed, () => native.errors);
+    }
     assert.equal(story.logs.find((line) => line.includes("panicked")), undefined);
 });
