@@ -211,7 +211,8 @@
 //! # For games, and internals
 //!
 //! Games use [`prelude`], [`replicate`], [`state`], [`realtime`] and [`replay`], and for tests `playtest::Party` and
-//! `playtest::Rehearsal`. A program that helps players meet also uses `signaling`, and a tool uses [`inspect`].
+//! `playtest::Rehearsal`. A web page also uses `page`, a program that helps players meet uses `signaling`, and a tool uses
+//! [`inspect`].
 //!
 //! The other modules are the internals. They are public for test tools and benchmarks, and a game needs only these of
 //! their items:
@@ -220,7 +221,7 @@
 //! |---|---|---|
 //! | [`room`] | Runs consensus as ECS systems, independent of the game's frames. | [`RoomStatus`](room::RoomStatus) and the errors |
 //! | [`blobs`] | Exchanges large data beside the log. | [`BlobProgress`](blobs::BlobProgress) |
-//! | [`link`] | Authenticates connections between peers. | [`IceServer`](link::IceServer), [`LinkStats`](link::LinkStats) |
+//! | [`link`] | Authenticates connections between peers. | [`IceServer`](link::IceServer), [`LinkStats`](link::LinkStats), [`Route`](link::Route), [`Obstacle`](link::Obstacle), [`NetworkReport`](link::NetworkReport) |
 //! | [`storage`] | Stores a node durably. | [`StorageError`](storage::StorageError) |
 //! | [`wire`] | Encodes frames and invitations. | [`Invitation`](wire::Invitation), [`BlobId`](wire::BlobId), [`decode`](wire::decode) for migrations, [`WHISPER_BYTES_MAX`](wire::WHISPER_BYTES_MAX) |
 //! | [`raft`] | Is the consensus algorithm, as a pure state machine. | the ids, [`Permission`](raft::Permission), [`Config`](raft::Config), [`Blocked`](raft::Blocked), [`NotAccepted`](raft::NotAccepted), [`COMMAND_BYTES_MAX`](raft::COMMAND_BYTES_MAX) |
@@ -233,6 +234,8 @@ pub mod inspect;
 mod lifecycle;
 pub mod link;
 mod mutex;
+#[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
+pub mod page;
 #[cfg(feature = "playtest")]
 pub mod playtest;
 pub mod raft;

@@ -1,7 +1,7 @@
 //! One connection and its handshake.
 
 use super::{
-    ChannelBinding, Lane, RefusalReason,
+    ChannelBinding, Lane, RefusalReason, Route,
     authentication::Transcript,
     authority::{Authority, Grant},
     outstanding::Outstanding,
@@ -38,6 +38,11 @@ pub(super) struct Connection {
     pub(super) hello_due: Moment,
     pub(super) ping_due: Moment,
     pub(super) heard_at: Moment,
+    /// When the oldest ping was sent that no pong has followed.
+    pub(super) unanswered_since: Option<Moment>,
+    /// Whether that is too long ago.
+    pub(super) is_stalled: bool,
+    pub(super) route: Route,
     /// Whether the connection runs through a relay, once the link has reported this.
     pub(super) relayed: Option<bool>,
     pub(super) outstanding: Outstanding,
@@ -54,7 +59,7 @@ pub(super) struct Theirs {
 }
 
 impl Connection {
-    pub(super) fn new(now: Moment, ours: Hello, binding: ChannelBinding) -> Self {
+    pub(super) fn new(now: Moment, ours: Hello, binding: ChannelBinding, route: Route) -> Self {
         Self {
             plane: ours.plane,
             ours,
@@ -68,7 +73,10 @@ impl Connection {
             hello_due: now,
             ping_due: now,
             heard_at: now,
-            relayed: None,
+            unanswered_since: None,
+            is_stalled: false,
+            route,
+            relayed: route.is_tunnel().then_some(true),
             outstanding: Outstanding::default(),
             foreign_frames: 0,
             unproven_bytes: 0,
@@ -78,6 +86,11 @@ impl Connection {
     /// Returns the tag for the connection's frames: [`SessionTag::NONE`] before the peer's hello.
     pub(super) fn tag(&self) -> SessionTag {
         self.theirs.as_ref().map_or(SessionTag::NONE, |theirs| theirs.tag)
+    }
+
+    /// Returns whether the packets of tunnels may be sent on this connection. A forwarded one would carry its own.
+    pub(super) fn carries_tunnels(&self) -> bool {
+        self.route != Route::Forwarded && !self.outstanding.is_full(0)
     }
 
     /// Returns the node that the peer claims to be, proven or not.

@@ -58,6 +58,9 @@ pub enum IceServerError {
     /// Only relays may be used, but none is configured.
     #[error("only relays may be used, but no relay is configured; add a turn: server or allow direct connections")]
     NoRelay,
+    /// Only relays may be used, but a native program can't use any of them.
+    #[error("only relays may be used, but native programs can't use turns: or TCP; add a turn: server for UDP")]
+    NoUdpRelay,
 }
 
 impl IceServer {
@@ -69,6 +72,13 @@ impl IceServer {
     /// Returns whether any of the addresses belongs to a relay.
     pub fn relays(&self) -> bool {
         self.urls.iter().any(|url| is_relay(url))
+    }
+
+    /// Returns whether this program can use any of its relays.
+    #[cfg(feature = "webrtc")]
+    pub(crate) fn relays_here(&self) -> bool {
+        let is_udp = |url: &str| url.starts_with("turn:") && !url.ends_with("=tcp");
+        self.urls.iter().any(|url| is_udp(url) || (cfg!(target_arch = "wasm32") && is_relay(url)))
     }
 
     /// Merges servers into one, because matchbox accepts only one. STUN servers ignore the user name and password, so

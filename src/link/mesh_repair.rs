@@ -2,9 +2,10 @@
 //!
 //! Linked nodes tell each other which nodes they are linked to. This is how a node notices that a neighbour is linked
 //! to a member that the node itself isn't, because a link broke or a newcomer met only some of the members. The two
-//! unlinked nodes then connect by exchanging signals through that neighbour.
+//! unlinked nodes then connect by exchanging signals through that neighbour. Until they succeed, the neighbour also
+//! forwards the packets of a tunnel between them.
 
-use super::Plane;
+use super::{Plane, budget::Budget, forwarding};
 use crate::{
     raft::{Moment, NodeId},
     wire::{FrameBody, NEIGHBOURS_MAX, PassedSignal, SIGNAL_BYTES_MAX},
@@ -50,9 +51,21 @@ pub(super) struct Mesh {
     neighbours: BTreeMap<NodeId, BTreeSet<NodeId>>,
     missing: BTreeMap<(Plane, NodeId), Missing>,
     allowances: BTreeMap<NodeId, Allowance>,
-    announced: BTreeSet<NodeId>,
+    /// What each neighbour may still send in the packets of tunnels.
+    budgets: BTreeMap<NodeId, Budget>,
+    tunnelled: Tunnelled,
+    announced: Vec<NodeId>,
     announce_at: Moment,
     review_at: Moment,
+}
+
+/// The linked nodes that are reached through tunnels.
+#[derive(Default)]
+pub(super) struct Tunnelled {
+    /// Those that answer, so that it is worth trying WebRTC. Calls to a frozen page would use up its connections.
+    pub(super) awake: BTreeSet<NodeId>,
+    /// Those that another member forwards for. They can't forward in turn.
+    pub(super) forwarded: BTreeSet<NodeId>,
 }
 
 struct Missing {
@@ -72,12 +85,17 @@ impl Mesh {
         now >= self.review_at
     }
 
+    pub(super) fn set_tunnelled(&mut self, tunnelled: Tunnelled) {
+        self.tunnelled = tunnelled;
+    }
+
     /// Announces this node's links and repairs missing ones. `linked` maps each linked node to whether it also has a
     /// working bulk connection.
     pub(super) fn tick(&mut self, now: Moment, own: NodeId, linked: &BTreeMap<NodeId, bool>) -> Vec<MeshAction> {
         self.review_at = now + REVIEW_INTERVAL;
         self.neighbours.retain(|neighbour, _| linked.contains_key(neighbour));
         self.allowances.retain(|neighbour, _| linked.contains_key(neighbour));
+        self.budgets.retain(|neighbour, _| linked.contains_key(neighbour));
         let mut actions = Vec::new();
         self.announce(now, linked, &mut actions);
         self.repair(now, own, linked, &mut actions);
@@ -85,21 +103,23 @@ impl Mesh {
     }
 
     fn announce(&mut self, now: Moment, linked: &BTreeMap<NodeId, bool>, actions: &mut Vec<MeshAction>) {
-        if now < self.announce_at && self.announced.iter().eq(linked.keys()) {
+        let list: Vec<NodeId> =
+            linked.keys().copied().filter(|node| !self.tunnelled.forwarded.contains(node)).collect();
+        if now < self.announce_at && self.announced == list {
             return;
         }
-        self.announced = linked.keys().copied().collect();
+        self.announced.clone_from(&list);
         self.announce_at = now + ANNOUNCE_INTERVAL;
-        let list: Vec<NodeId> = linked.keys().copied().take(NEIGHBOURS_MAX).collect();
+        let list: Vec<NodeId> = list.into_iter().take(NEIGHBOURS_MAX).collect();
         actions.extend(linked.keys().map(|node| MeshAction::Send(*node, FrameBody::Neighbours(list.clone()))));
     }
 
-    /// Seeks nodes that a neighbour reaches but this node doesn't, and bulk connections that linked nodes lack. Of any
-    /// two nodes, only the one with the greater id calls.
+    /// Seeks nodes that a neighbour reaches but this node doesn't, and WebRTC connections that linked nodes lack. Of
+    /// any two nodes, only the one with the greater id calls.
     fn repair(&mut self, now: Moment, own: NodeId, linked: &BTreeMap<NodeId, bool>, actions: &mut Vec<MeshAction>) {
         let unlinked = self.neighbours.values().flatten().filter(|node| !linked.contains_key(node));
         let without_bulk = linked.iter().filter(|(_, has_bulk)| !**has_bulk).map(|(node, _)| (Plane::Bulk, *node));
-        let absent = unlinked.map(|node| (Plane::Consensus, *node)).chain(without_bulk);
+        let absent = unlinked.chain(&self.tunnelled.awake).map(|node| (Plane::Consensus, *node)).chain(without_bulk);
         let wanted: BTreeSet<(Plane, NodeId)> = absent.filter(|(_, node)| *node < own).take(MISSING_MAX).collect();
 
         self.missing.retain(|(plane, node), missing| {
@@ -143,7 +163,12 @@ impl Mesh {
         signal: PassedSignal,
         is_linked: bool,
     ) -> Option<MeshAction> {
-        if signal.from == own || !self.allow_signal(now, neighbour) {
+        let is_allowed = if forwarding::is_packet(&signal.sealed) {
+            self.budgets.entry(neighbour).or_insert(forwarding::budget()).take(now, signal.sealed.len())
+        } else {
+            self.allow_signal(now, neighbour)
+        };
+        if signal.from == own || !is_allowed {
             return None;
         }
         if signal.to == own {
@@ -165,7 +190,8 @@ impl Mesh {
     /// Returns a neighbour that is linked to `node`. Neighbours take turns, so that a faulty one doesn't block the
     /// repair.
     fn neighbour_of(&self, now: Moment, node: NodeId) -> Option<NodeId> {
-        let lists = self.neighbours.iter().filter(|(_, list)| list.contains(&node));
+        let can_forward = |neighbour: &NodeId| *neighbour != node && !self.tunnelled.forwarded.contains(neighbour);
+        let lists = self.neighbours.iter().filter(|(neighbour, list)| list.contains(&node) && can_forward(neighbour));
         let candidates: Vec<NodeId> = lists.map(|(neighbour, _)| *neighbour).collect();
         let turn = Duration::from_nanos(now.0).as_secs() / TURN.as_secs();
         candidates.get(turn as usize % candidates.len().max(1)).copied()
@@ -265,5 +291,28 @@ mod tests {
         let mut mesh = Mesh::default();
         let mut allowed = |seconds| (0..1_000).filter(|_| mesh.allow_signal(at(seconds), NodeId(1))).count();
         assert_eq!([allowed(0), allowed(1), allowed(100)], [256, 32, 256]);
+    }
+
+    #[test]
+    fn a_neighbour_forwards_a_limited_number_of_bytes() {
+        let mut mesh = Mesh::default();
+        let sealed = format!("~{}", "A".repeat(8 * 1024 - 1));
+        let packet = PassedSignal { from: NodeId(1), to: NodeId(2), plane: Plane::Bulk, sealed };
+        let mut forwarded = |seconds| {
+            (0..1_000).filter_map(|_| mesh.receive_signal(at(seconds), OWN, NodeId(1), packet.clone(), true)).count()
+        };
+        assert_eq!([forwarded(0), forwarded(0), forwarded(9)], [128, 0, 128]);
+    }
+
+    #[test]
+    fn a_forwarded_node_is_still_sought_and_neither_announced_nor_asked_to_forward() {
+        let mut mesh = mesh();
+        mesh.record_neighbours(NodeId(2), vec![NodeId(3)]);
+        mesh.set_tunnelled(Tunnelled { awake: [NodeId(2)].into(), forwarded: [NodeId(2)].into() });
+        let linked = [(1, true), (2, true)];
+        let announcement = MeshAction::Send(NodeId(1), FrameBody::Neighbours(vec![NodeId(1)]));
+        assert!(tick(&mut mesh, 0, &linked).contains(&announcement));
+        assert!(repairs(&mut mesh, 2, &linked).contains(&MeshAction::Seek(Plane::Consensus, NodeId(2))));
+        assert_eq!(mesh.neighbour_of(at(0), NodeId(3)), None);
     }
 }

@@ -6,8 +6,10 @@
 
 mod authentication;
 mod authority;
+pub(crate) mod budget;
 mod connection;
 mod error;
+mod forwarding;
 mod ice;
 #[cfg(any(test, feature = "playtest"))]
 pub mod in_process;
@@ -17,13 +19,20 @@ mod mesh_repair;
 mod outstanding;
 mod peer;
 mod refusal;
+mod report;
+mod route;
+#[cfg(any(feature = "webrtc", all(feature = "signaling", not(target_arch = "wasm32"))))]
+pub(crate) mod services;
 mod session_event;
 mod sessions;
+#[cfg(feature = "webrtc")]
+mod tunnel;
 
 pub use crate::wire::{DATAGRAM_BYTES_MAX, FRAME_BYTES_MAX, Plane};
 pub use authentication::Credentials;
 pub use connection::{HANDSHAKE_TIMEOUT, HELLO_INTERVAL, UNPROVEN_BYTES_MAX};
 pub use error::LinkError;
+pub use forwarding::FORWARDED_BYTES_PER_SECOND;
 pub use ice::{IceServer, IceServerError};
 pub use mesh_repair::{
     ANNOUNCE_INTERVAL, MISSING_GRACE, MISSING_MAX, REVIEW_INTERVAL, SEEK_INTERVAL, SIGNALS_MAX, SIGNALS_PER_SECOND,
@@ -31,10 +40,12 @@ pub use mesh_repair::{
 pub use outstanding::UNANSWERED_BYTES_MAX;
 pub use peer::{LinkStats, NODE_LINKS_MAX};
 pub use refusal::{RefusalKind, RefusalReason, Refusals};
+pub use report::{NetworkReport, Obstacle, ServerKind, ServerReport};
+pub use route::Route;
 pub use session_event::{SendError, SessionEvent, UnlinkReason};
 pub use sessions::{
     ABANDONED_AFTER, FOREIGN_FRAMES_SHOWN, FRAMES_PER_POLL, LINKS_MAX, PING_INTERVAL, PeerSessions, REFUSAL_PATIENCE,
-    SILENCE_MAX, SLOW_PING_INTERVAL, UNPROVEN_LINKS_MAX,
+    SILENCE_MAX, SLOW_PING_INTERVAL, STALLED_AFTER, UNPROVEN_LINKS_MAX,
 };
 
 #[doc(hidden)]
@@ -43,7 +54,7 @@ pub use crate::compat::names::{LinkSessions as Sessions, MISSING_PATIENCE, RETEL
 
 use crate::raft::NodeId;
 use bytes::Bytes;
-use std::task::Waker;
+use std::{sync::Arc, task::Waker};
 
 /// One of the four channels to a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -158,6 +169,18 @@ pub enum Rendezvous {
     Lost(LinkError),
 }
 
+/// The addresses of the signaling servers that members run on the local network.
+#[derive(Clone, Debug, Default)]
+#[cfg(feature = "webrtc")]
+pub(crate) struct LocalServers {
+    pub own: Option<String>,
+    pub neighbours: Vec<String>,
+}
+
+/// Tells a link about these servers.
+#[cfg(all(feature = "webrtc", feature = "signaling", not(target_arch = "wasm32")))]
+pub(crate) type LocalServersSink = Box<dyn Fn(LocalServers) + Send>;
+
 /// A transport that carries frames to the peers it finds at the rendezvous.
 pub trait Link: Send + 'static {
     /// Returns the next event.
@@ -199,6 +222,28 @@ pub trait Link: Send + 'static {
     #[doc(hidden)]
     #[deprecated(note = "write `receive_signal`")]
     fn hear(&mut self, _plane: Plane, _from: NodeId, _sealed: String) {}
+
+    /// Returns how an open connection reaches its peer. A link that wraps another has to pass on this call and the next
+    /// three.
+    fn route(&self, link: LinkId) -> Route {
+        let _ = link;
+        Route::Direct
+    }
+
+    /// Learns that pings on a connection go unanswered, or are answered again. This node's address may have changed.
+    fn set_stalled(&mut self, link: LinkId, is_stalled: bool) {
+        let _ = (link, is_stalled);
+    }
+
+    /// Replaces the addresses at which the link looks for peers, which are those of an invitation.
+    fn set_rendezvous(&mut self, addresses: &[String]) {
+        let _ = addresses;
+    }
+
+    /// Returns what the link knows about its servers and its network, if it has any.
+    fn report(&self) -> Option<Arc<NetworkReport>> {
+        None
+    }
 
     /// Sets the waker to call when [`poll`](Self::poll) has an event.
     fn wake(&mut self, waker: Waker);

@@ -15,7 +15,8 @@ pub const NODE_LINKS_MAX: usize = 4;
 pub struct LinkStats {
     /// The smoothed round-trip time, once it has been measured.
     pub round_trip: Option<Duration>,
-    /// Whether the consensus connection runs through a relay (TURN), once that is known.
+    /// Whether the consensus connection runs through a relay or another member, once that is known.
+    /// [`Route`](super::Route) says which.
     pub relayed: Option<bool>,
     /// When the last consensus frame arrived, by the local node's clock.
     #[reflect(ignore)]
@@ -38,24 +39,34 @@ pub(super) struct Peer {
     pub(super) stats: LinkStats,
     consensus: Vec<LinkId>,
     bulk: Vec<LinkId>,
+    /// The connection to send on, by plane.
+    preferred: [Option<LinkId>; 2],
 }
 
 impl Peer {
     pub(super) fn new(now: Moment) -> Self {
         let stats = LinkStats { heard_at: now, ..LinkStats::default() };
-        Self { linked: false, stats, consensus: Vec::new(), bulk: Vec::new() }
+        Self { linked: false, stats, consensus: Vec::new(), bulk: Vec::new(), preferred: [None; 2] }
     }
 
-    /// Returns the connection to send on: the most recently proven one.
+    /// Returns the connection to send on.
     pub(super) fn preferred(&self, plane: Plane) -> Option<LinkId> {
-        self.links_of(plane).last().copied()
+        self.preferred[plane as usize]
     }
 
-    /// Makes `link` the preferred connection. Returns the oldest one if there are too many.
-    pub(super) fn prefer(&mut self, plane: Plane, link: LinkId) -> Option<LinkId> {
-        let links = self.links_of_mut(plane);
-        links.push(link);
-        (links.len() > NODE_LINKS_MAX).then(|| links[0])
+    pub(super) fn prefer(&mut self, plane: Plane, link: Option<LinkId>) {
+        self.preferred[plane as usize] = link;
+    }
+
+    /// Adds a newly proven connection.
+    pub(super) fn add(&mut self, plane: Plane, link: LinkId) {
+        self.links_of_mut(plane).push(link);
+    }
+
+    /// Returns the oldest connection that isn't in use, if there are too many.
+    pub(super) fn surplus(&self, plane: Plane) -> Option<LinkId> {
+        let links = self.links_of(plane);
+        links.iter().copied().find(|link| links.len() > NODE_LINKS_MAX && self.preferred(plane) != Some(*link))
     }
 
     pub(super) fn remove(&mut self, plane: Plane, link: LinkId) {
@@ -87,7 +98,8 @@ impl Peer {
         self.stats.round_trip = Some(self.stats.round_trip.map_or(sample, |old| (old * 7 + sample) / 8));
     }
 
-    fn links_of(&self, plane: Plane) -> &Vec<LinkId> {
+    /// Returns the connections on one plane, oldest first.
+    pub(super) fn links_of(&self, plane: Plane) -> &[LinkId] {
         match plane {
             Plane::Consensus => &self.consensus,
             Plane::Bulk => &self.bulk,

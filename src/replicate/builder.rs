@@ -4,7 +4,7 @@ use super::{Room, start_options::Entry};
 use crate::{
     link::IceServer,
     raft::{COMMAND_BYTES_MAX, Config},
-    room::{OpenMode, RoomError, StoreLocation, Transport},
+    room::{OpenMode, RoomError, StoreLocation},
     wire::FRAME_BYTES_MAX,
 };
 use bevy_ecs::prelude::*;
@@ -24,7 +24,7 @@ impl Room {
     ///
     /// ```
     /// # use bevy_quorum::prelude::*;
-    /// let room = Room::open("wss://signal.example").ice_servers(["stun:stun.example:3478"]);
+    /// let room = Room::open("wss://signal.example");
     /// ```
     pub fn open(rendezvous: impl Into<String>) -> Self {
         Self::enter(OpenMode::Open { rendezvous: rendezvous.into() })
@@ -103,7 +103,7 @@ impl Room {
         Self::open(rendezvous).with_entry(|entry| entry.continues = Some(old))
     }
 
-    pub(super) fn enter(mode: OpenMode) -> Self {
+    pub(crate) fn enter(mode: OpenMode) -> Self {
         Self::new(Ok(Entry::new(mode)))
     }
 }
@@ -175,7 +175,8 @@ impl Room {
         self.with_entry(|entry| entry.options.node.removed_rendezvous.push(address.into()))
     }
 
-    /// Sets the STUN and TURN servers that connect peers on different networks. There are none by default.
+    /// Sets STUN and TURN servers, which connect peers on different networks. A room also uses those that its signaling
+    /// servers name, so most games need none.
     ///
     /// ```
     /// # use bevy_quorum::prelude::*;
@@ -188,25 +189,17 @@ impl Room {
     /// The room [fails](super::RoomState::Failed) if the servers can't be combined; see [`IceServer::merged`].
     #[must_use]
     pub fn ice_servers(self, servers: impl IntoIterator<Item = impl Into<IceServer>>) -> Self {
-        self.with_entry(|entry| {
-            if let Transport::WebRtc { ice_servers, .. } = &mut entry.options.node.transport {
-                *ice_servers = servers.into_iter().map(Into::into).collect();
-            }
-        })
+        self.with_network(|network| network.ice_servers = servers.into_iter().map(Into::into).collect())
     }
 
-    /// Connects to peers only through relays (TURN), which hides this machine's address from them.
-    /// [`ice_servers`](Self::ice_servers) must contain a relay.
+    /// Connects to peers only through relays, which hides this machine's address from them. The signaling server has to
+    /// offer one, or [`ice_servers`](Self::ice_servers) has to contain one.
     ///
     /// This doesn't protect against a malicious member, who can present their own address as a relay's and receive a
     /// packet from this machine.
     #[must_use]
     pub fn relay_only(self) -> Self {
-        self.with_entry(|entry| {
-            if let Transport::WebRtc { relay_only, .. } = &mut entry.options.node.transport {
-                *relay_only = true;
-            }
-        })
+        self.with_network(|network| network.relay_only = true)
     }
 
     /// Enters as a witness, which keeps a room available while its players are away.
@@ -254,7 +247,7 @@ impl Room {
     pub(crate) fn driven_by_hand(
         self,
         store: StoreLocation,
-        transport: Transport,
+        transport: crate::room::Transport,
         seed: u64,
         now: crate::raft::Moment,
     ) -> Self {

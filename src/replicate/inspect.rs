@@ -124,7 +124,7 @@ impl Room {
                 options.location =
                     if cfg!(feature = "disk") { StoreLocation::Folder(store) } else { StoreLocation::Memory };
                 (node.added_rendezvous, node.removed_rendezvous, node.own_rendezvous) = Default::default();
-                node.transport = Transport::WebRtc { ice_servers: Vec::new(), relay_only: false };
+                (node.nostr_relays, node.transport) = (Default::default(), Transport::Network(Default::default()));
             },
         )
     }

@@ -2,6 +2,7 @@
 
 use super::{Room, RoomState, SharedEntities, copies::DespawnedCopy, progress::Progress};
 use crate::{
+    link::Obstacle,
     raft::{Blocked, Moment},
     room::{Connection, RendezvousState},
 };
@@ -14,10 +15,12 @@ const PATIENCE: Duration = Duration::from_secs(5);
 /// Logs once why a room failed, why new peers can't connect, and why commands have to wait. Logs again when they can.
 pub(super) fn log_problems(
     mut rooms: Query<(Ref<Room>, Ref<RoomState>, Ref<Connection>, &mut Progress)>,
+    obstacles: Query<&Obstacle, Changed<Obstacle>>,
     copies: Query<&SharedEntities>,
     mut despawned: ResMut<DespawnedCopy>,
 ) {
     despawned.log(&copies);
+    obstacles.iter().for_each(|obstacle| tracing::warn!("{obstacle}"));
     for (room, state, connection, mut progress) in &mut rooms {
         if connection.is_changed() && *connection == Connection::NobodyThere {
             tracing::warn!("{}", *connection);

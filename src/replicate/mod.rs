@@ -22,6 +22,9 @@ mod local_changes;
 mod log_problems;
 mod machine;
 mod members;
+mod online;
+#[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
+mod open_here;
 mod outcomes;
 mod peers;
 mod pending;

@@ -3,6 +3,7 @@
 use super::{Room, RoomState, progress::Progress};
 pub use crate::link::LinkStats;
 use crate::{
+    link::{NetworkReport, Obstacle, Route},
     raft::{NodeId, Permission, Standing, Term},
     room::{Connection, PeerStatus, RoomStatus, RoomView},
 };
@@ -95,6 +96,8 @@ pub(super) fn reflect_rooms(
     mut commands: Commands,
     mut rooms: Query<(Entity, &mut Room, &mut RoomState, &mut Connection, &mut Progress, Option<&Peers>)>,
     peers: Query<(&Peer, Option<&Permitted>)>,
+    networks: Query<(Option<&NetworkReport>, Option<&Obstacle>)>,
+    routes: Query<&Route>,
 ) {
     for (entity, mut room, mut state, mut connection, mut progress, known) in &mut rooms {
         let Some(view) = room.shared().and_then(|shared| shared.new_view(&mut progress.view)) else { continue };
@@ -115,7 +118,10 @@ pub(super) fn reflect_rooms(
         let known = known.filter_map(|entity| {
             peers.get(entity).ok().map(|(peer, permitted)| (peer.node, (entity, permitted.copied())))
         });
-        reflect_peers(&mut commands, entity, &view, known.collect());
+        reflect_peers(&mut commands, entity, &view, known.collect(), &routes);
+        let (report, obstacle) = networks.get(entity).unwrap_or_default();
+        replace(&mut commands.entity(entity), report, view.network.as_deref());
+        replace(&mut commands.entity(entity), obstacle, view.obstacle.as_ref());
     }
 }
 
@@ -141,7 +147,7 @@ fn advance(state: &mut Mut<RoomState>, status: &RoomStatus) {
 /// The entities of the peers that the main world already knows.
 type Known = BTreeMap<NodeId, (Entity, Option<Permitted>)>;
 
-fn reflect_peers(commands: &mut Commands, room: Entity, view: &RoomView, known: Known) {
+fn reflect_peers(commands: &mut Commands, room: Entity, view: &RoomView, known: Known, routes: &Query<&Route>) {
     for (node, (entity, _)) in &known {
         if !view.peers.contains_key(node) {
             commands.entity(*entity).despawn();
@@ -153,6 +159,8 @@ fn reflect_peers(commands: &mut Commands, room: Entity, view: &RoomView, known: 
             None => (commands.spawn((Peer { node: *node }, PeerOf(room))), None),
         };
         update_peer(&mut peer, status, view.status.leader == Some(*node));
+        let route = routes.get(peer.id()).ok();
+        replace(&mut peer, route, view.routes.get(node));
         match status.permission.map(Permitted) {
             Some(permission) if permitted != Some(permission) => drop(peer.insert(permission)),
             None if permitted.is_some() => drop(peer.remove::<Permitted>()),
@@ -169,6 +177,15 @@ fn update_peer(peer: &mut EntityCommands, status: &PeerStatus, leads: bool) {
         Some(link) => peer.insert(*link),
         None => peer.remove::<LinkStats>(),
     };
+}
+
+/// Inserts or removes a component, unless that would change nothing.
+fn replace<C: Component + Clone + PartialEq>(entity: &mut EntityCommands, old: Option<&C>, new: Option<&C>) {
+    match new {
+        _ if new == old => {}
+        Some(new) => _ = entity.try_insert(new.clone()),
+        None => _ = entity.try_remove::<C>(),
+    }
 }
 
 fn mark<C: Component>(peer: &mut EntityCommands, marker: C, applies: bool) {

@@ -75,6 +75,7 @@ impl Plugin for QuorumPlugin {
             .register_type::<Learner>()
             .register_type::<Leader>()
             .register_type::<LinkStats>()
+            .register_type::<crate::link::Route>()
             .register_type::<Permitted>()
             .register_type::<SharedId>()
             .register_required_components::<Room, Progress>()

@@ -3,7 +3,7 @@
 use super::{Parent, Room, RoomHandle, pending::Pending, private::Hiding, start_options::Entry};
 use crate::{
     raft::{LogIndex, NodeId},
-    room::{LEAVE_TIMEOUT, OpenMode, Request, RoomError, RoomStatus, Shared, StateError},
+    room::{LEAVE_TIMEOUT, NetworkOptions, OpenMode, Request, RoomError, RoomStatus, Shared, StateError, Transport},
     wire::{Invitation, Secret},
 };
 use std::sync::{Arc, MutexGuard};
@@ -33,6 +33,28 @@ impl Room {
             change(entry);
         }
         self
+    }
+
+    /// Changes how the room uses the real network.
+    pub(super) fn with_network(self, change: impl FnOnce(&mut NetworkOptions)) -> Self {
+        self.with_entry(|entry| {
+            if let Transport::Network(network) = &mut entry.options.node.transport {
+                change(network);
+            }
+        })
+    }
+
+    /// Uses the STUN and TURN servers of a page's site, and its addresses in place of those of a new room.
+    #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
+    #[must_use]
+    pub fn on_site(self, site: &crate::room::Site) -> Self {
+        self.with_entry(|entry| site.apply(&mut entry.options))
+    }
+
+    /// Does the same once the settings have been fetched.
+    #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
+    pub(crate) fn loading_site(self) -> Self {
+        self.with_entry(|entry| entry.options.loads_site = true)
     }
 
     /// Replaces which room is entered, and drops the signaling server. The other options stay.

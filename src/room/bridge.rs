@@ -6,6 +6,7 @@ use super::{
 };
 use crate::{
     blobs::{BlobId, BlobProgress},
+    link::{Obstacle, Route},
     mutex::lock,
     raft::{LogIndex, LogTime, MemberChange, Moment, NodeId, Permission, Snapshot},
 };
@@ -51,6 +52,8 @@ pub(crate) enum Request {
         ticket: Ticket,
     },
     ChangeMember(MemberChange),
+    /// Replaces the addresses in the invitation.
+    SetRendezvous(Vec<String>),
     Blob(BlobRequest),
     /// Tells the room something in a command that nobody waits for.
     Announce(Bytes),
@@ -97,12 +100,16 @@ struct Views {
     latest: RoomView,
     seen: RoomStatus,
     seen_connection: Connection,
+    seen_routes: BTreeMap<NodeId, Route>,
+    seen_obstacle: Option<Obstacle>,
 }
 
 impl Views {
     fn see(&mut self) -> &RoomView {
         self.seen.clone_from(&self.latest.status);
         self.seen_connection.clone_from(&self.latest.connection);
+        self.seen_routes.clone_from(&self.latest.routes);
+        self.seen_obstacle.clone_from(&self.latest.obstacle);
         &self.latest
     }
 }
@@ -267,9 +274,10 @@ impl Shared {
     /// Returns how long a sleeping app may stay asleep after its room's status has changed, or `None` if it hasn't.
     /// Link statistics alone are no reason to wake.
     pub fn wake_delay(&self) -> Option<Duration> {
-        let Views { latest, seen, seen_connection } = &*lock(&self.views);
+        let Views { latest, seen, seen_connection, seen_routes, seen_obstacle } = &*lock(&self.views);
         let lost_leader = seen.leader.is_some() && latest.status.leader != seen.leader;
-        (latest.status != *seen || latest.connection != *seen_connection).then_some(if lost_leader {
+        let is_rerouted = latest.routes != *seen_routes || latest.obstacle != *seen_obstacle;
+        (is_rerouted || latest.status != *seen || latest.connection != *seen_connection).then_some(if lost_leader {
             ELECTION_GRACE
         } else {
             Duration::ZERO

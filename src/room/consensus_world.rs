@@ -40,7 +40,7 @@ pub struct ConsensusWorld {
 impl ConsensusWorld {
     /// Opens the store and the links, then starts the node. `waker` is woken when there is a reason to step.
     pub(crate) fn open(options: RoomOptions, bridge: RoomSide, waker: &Waker, now: Moment) -> Result<Self, RoomError> {
-        let RoomOptions { store, node } = options;
+        let RoomOptions { store, node, .. } = options;
         Self::start(store.open()?, node, bridge, waker, now)
     }
 

@@ -18,10 +18,13 @@ mod fingerprints;
 mod options;
 mod packets;
 mod replay_error;
+#[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
+mod site;
 mod status;
 mod store;
 mod systems;
 mod time;
+mod transport;
 
 pub(crate) use app_updates::{Horizon, LogUpdate, Rejoin, Ticket, Update};
 pub(crate) use bridge::*;
@@ -33,12 +36,15 @@ pub(crate) use fingerprints::{Difference, Fingerprints};
 pub(crate) use options::*;
 pub(crate) use packets::{PacketQueue, ReceivedPacket};
 pub use replay_error::ReplayError;
+#[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
+pub use site::{Site, SiteError};
 pub(crate) use status::RoomView;
 pub use status::{PeerStatus, RendezvousState, RoomStatus};
 pub(crate) use store::*;
 pub(crate) use systems::{ABSENCE_MIN, BlobReply, BlobRequest, MISSED_MAX, OutgoingMessage, ReferenceReader, Runner};
 pub use systems::{LEAVE_TIMEOUT, RoomSystems};
 pub(crate) use time::*;
+pub(crate) use transport::{NetworkOptions, Transport};
 
 #[doc(hidden)]
 #[allow(deprecated)]

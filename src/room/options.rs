@@ -1,11 +1,11 @@
 //! Everything that is decided before a room starts.
 
-use super::{OpenMode, ReferenceReader, RoomError, Runner, add_or_replace, in_memory};
+use super::{OpenMode, ReferenceReader, RoomError, Runner, Transport, add_or_replace, in_memory};
 use crate::{
-    link::{IceServer, Link},
+    link::Link,
     raft::{Config, NodeId, Term},
-    storage::{Identity, Opened},
-    wire::{ClusterId, Invitation, Rules},
+    storage::Opened,
+    wire::{ClusterId, Invitation, PUBLIC_NOSTR_RELAYS, RENDEZVOUS_MAX, Rules, nostr_relay},
 };
 use bytes::Bytes;
 use std::{collections::BTreeSet, path::PathBuf, time::Duration};
@@ -14,6 +14,9 @@ use std::{collections::BTreeSet, path::PathBuf, time::Duration};
 pub(crate) struct RoomOptions {
     pub store: StoreOptions,
     pub node: NodeOptions,
+    /// Whether a page fetches the settings of its site first.
+    #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
+    pub loads_site: bool,
 }
 
 /// Which store to open, and how.
@@ -45,6 +48,7 @@ pub(crate) struct NodeOptions {
     pub removed_rendezvous: Vec<String>,
     /// The signaling server that runs with the room. It is added even if the invitation is full.
     pub own_rendezvous: Option<String>,
+    pub nostr_relays: NostrRelays,
     pub transport: Transport,
     /// What tools put around the transport's link, innermost first.
     pub wrappers: Vec<Box<dyn FnOnce(Box<dyn Link>) -> Box<dyn Link> + Send + Sync>>,
@@ -79,27 +83,29 @@ pub(crate) struct Reports {
     pub interval: Option<Duration>,
 }
 
-/// What carries frames to the peers.
-pub(crate) enum Transport {
-    WebRtc {
-        ice_servers: Vec<IceServer>,
-        relay_only: bool,
-    },
-    /// A test's network.
-    #[cfg_attr(not(feature = "playtest"), allow(dead_code))]
-    Custom(Box<dyn Link + Sync>),
+/// The Nostr relays in a room's invitation.
+#[derive(Default)]
+pub(crate) enum NostrRelays {
+    #[default]
+    Unchanged,
+    /// The public ones, unless it has any.
+    AtLeastPublic,
+    These(Vec<String>),
 }
 
 impl RoomOptions {
-    /// Creates the default options: a store in memory, WebRTC without ICE servers, and a random seed.
+    /// Creates the default options: a store in memory, the real network, and a random seed.
     pub fn new(mode: OpenMode) -> Self {
         Self {
+            #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
+            loads_site: false,
             store: StoreOptions { mode, location: StoreLocation::Memory },
             node: NodeOptions {
                 added_rendezvous: Vec::new(),
                 removed_rendezvous: Vec::new(),
                 own_rendezvous: None,
-                transport: Transport::WebRtc { ice_servers: Vec::new(), relay_only: false },
+                nostr_relays: NostrRelays::Unchanged,
+                transport: Transport::Network(Default::default()),
                 wrappers: Vec::new(),
                 blobs: None,
                 references: None,
@@ -177,48 +183,24 @@ impl NodeOptions {
         addresses.retain(|it| !self.removed_rendezvous.contains(it) || self.added_rendezvous.contains(it));
         for address in &self.added_rendezvous {
             if !addresses.contains(address) {
+                // Relays fill all free places, so they give way.
+                let last_relay = addresses.iter().rposition(|it| nostr_relay(it).is_some());
+                last_relay.filter(|_| addresses.len() >= RENDEZVOUS_MAX).map(|index| addresses.remove(index));
                 addresses.push(address.clone());
             }
         }
         if let Some(own) = &self.own_rendezvous {
             add_or_replace(&mut addresses, own);
         }
-        Ok(invitation.with_rendezvous(addresses)?)
+        let invitation = invitation.with_rendezvous(addresses)?;
+        Ok(match &self.nostr_relays {
+            NostrRelays::AtLeastPublic if !invitation.is_online() => {
+                invitation.with_nostr_relays(PUBLIC_NOSTR_RELAYS)?
+            }
+            NostrRelays::These(relays) => invitation.with_nostr_relays(relays)?,
+            _ => invitation,
+        })
     }
-}
-
-impl Transport {
-    /// Connects to the signaling servers of the identity's invitation.
-    pub fn open(self, identity: &Identity) -> Result<Box<dyn Link>, RoomError> {
-        match self {
-            Self::Custom(link) => Ok(link),
-            Self::WebRtc { ice_servers, relay_only } => web_rtc(identity, &ice_servers, relay_only),
-        }
-    }
-}
-
-#[cfg(feature = "webrtc")]
-fn web_rtc(identity: &Identity, ice_servers: &[IceServer], relay_only: bool) -> Result<Box<dyn Link>, RoomError> {
-    use crate::link::{
-        IceServerError,
-        matchbox::{MatchboxConfig, MatchboxLink},
-    };
-
-    if relay_only && !ice_servers.iter().any(IceServer::relays) {
-        return Err(IceServerError::NoRelay.into());
-    }
-    let invitation = &identity.invitation;
-    let (room_name, signal_key) = (invitation.room_name(), invitation.signal_key());
-    let mut config = MatchboxConfig::new(identity.node(), invitation.rendezvous(), room_name, signal_key)
-        .with_ice_servers(ice_servers)?;
-    config.relay_only = relay_only;
-    let link = MatchboxLink::new(config).map_err(|error| RoomError::Links(error.kind()))?;
-    Ok(Box::new(link))
-}
-
-#[cfg(not(feature = "webrtc"))]
-fn web_rtc(_: &Identity, _: &[IceServer], _: bool) -> Result<Box<dyn Link>, RoomError> {
-    Err(RoomError::Unsupported("this build has no WebRTC; enable the feature `webrtc`"))
 }
 
 #[cfg(test)]

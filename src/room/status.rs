@@ -2,11 +2,11 @@
 
 use super::{Connection, StateError};
 use crate::{
-    link::{LinkError, LinkStats, Rendezvous},
+    link::{LinkError, LinkStats, NetworkReport, Obstacle, Rendezvous, Route},
     raft::{Blocked, LogIndex, Member, NodeId, Permission, Role, Standing, Term, Trouble},
 };
 use bevy_reflect::Reflect;
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// The status of a room, as its consensus last saw it.
 ///
@@ -35,7 +35,7 @@ pub struct RoomStatus {
     pub learners: Vec<NodeId>,
     /// The other nodes that are linked and have been heard from in the last few seconds.
     pub peers: Vec<NodeId>,
-    /// The `peers` that can be reached only through a relay.
+    /// The `peers` that are reached through a relay or another member.
     pub relayed: Vec<NodeId>,
     /// The number of this node's proposals that aren't settled yet.
     pub pending: usize,
@@ -116,4 +116,7 @@ pub(crate) struct RoomView {
     pub peers: BTreeMap<NodeId, PeerStatus>,
     pub connection: Connection,
     pub only_owners_remove: bool,
+    pub routes: BTreeMap<NodeId, Route>,
+    pub network: Option<Arc<NetworkReport>>,
+    pub obstacle: Option<Obstacle>,
 }

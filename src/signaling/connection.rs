@@ -2,8 +2,10 @@
 
 use super::{
     Refusal, Signaling,
+    offer::Offer,
     queue::Queue,
     rate_limit::RateLimit,
+    relay::{PACKET_BYTES_MAX, Pass},
     rooms::Member,
     websocket::{self, WriteError},
 };
@@ -15,7 +17,7 @@ use matchbox_protocol::JsonPeerRequest;
 use std::{convert::Infallible, time::Duration};
 use tokio::{
     sync::watch,
-    time::{Instant, MissedTickBehavior, interval_at},
+    time::{Instant, MissedTickBehavior, interval_at, sleep_until},
 };
 
 /// A silent connection is closed at the last of these ticks and pinged at those before. A client that doesn't read is
@@ -41,8 +43,14 @@ impl From<WriteError> for End {
 
 impl Signaling {
     /// Serves a connection until it ends.
-    pub(super) async fn serve_connection(&self, mut socket: WebSocket, member: Member, events: Queue) {
-        let Err(end) = self.relay(&mut socket, &member, &events).await;
+    pub(super) async fn serve_connection(
+        &self,
+        mut socket: WebSocket,
+        member: Member,
+        events: Queue,
+        offer: Option<Offer>,
+    ) {
+        let Err(end) = self.exchange(&mut socket, &member, &events, offer).await;
         // The other members learn immediately that the peer left.
         drop(member);
         let frame = match end {
@@ -56,25 +64,46 @@ impl Signaling {
         websocket::close(&mut socket, frame).await;
     }
 
-    /// Relays messages between the connection and its room.
-    async fn relay(&self, socket: &mut WebSocket, member: &Member, events: &Queue) -> Result<Infallible, End> {
+    /// Passes messages between the connection and its room.
+    async fn exchange(
+        &self,
+        socket: &mut WebSocket,
+        member: &Member,
+        events: &Queue,
+        mut offer: Option<Offer>,
+    ) -> Result<Infallible, End> {
         let mut closing = self.closing.subscribe();
         let mut rate = RateLimit::new(self.limits.signals_per_second, Instant::now());
         let period = (self.limits.idle / IDLE_TICKS).max(Duration::from_millis(1));
         let mut ticks = interval_at(Instant::now() + period, period);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut silent_ticks = 0;
-        websocket::write(socket, Message::Text(member.greeting()), period).await?;
+        let mut greeting = Some(member.greeting());
         loop {
+            if let Some(news) = offer.as_mut().and_then(|offer| offer.news(self)) {
+                member.set_uses_relay(pass(&mut offer).is_some_and(|pass| pass.is_valid()));
+                websocket::write(socket, Message::text(news), period).await?;
+            }
+            if let Some(greeting) = greeting.take() {
+                websocket::write(socket, Message::Text(greeting), period).await?;
+            }
+            let paused_until = pass(&mut offer).and_then(|pass| pass.paused_until());
             tokio::select! {
-                message = socket.recv() => {
+                message = socket.recv(), if paused_until.is_none() => {
                     let Some(Ok(message)) = message else { return Err(End::Gone) };
                     // An unfinished message doesn't count as a sign of life.
                     silent_ticks = 0;
-                    self.receive(message, member, &mut rate)?;
+                    if let Some(answer) = self.receive(message, member, &mut rate, &mut offer)? {
+                        websocket::write(socket, answer, period).await?;
+                    }
                 }
-                event = events.next() => websocket::write(socket, Message::Text(event.text.clone()), period).await?,
+                () = until(paused_until) => {}
+                () = until(offer.as_ref().and_then(|offer| offer.renew_at)) => {
+                    offer.iter_mut().for_each(|offer| offer.renew(self));
+                }
+                event = events.next() => websocket::write(socket, event.message.clone(), period).await?,
                 _ = ticks.tick() => {
+                    pass(&mut offer).into_iter().for_each(Pass::apply);
                     silent_ticks += 1;
                     if silent_ticks == IDLE_TICKS {
                         return Err(End::Refused(Refusal::Idle));
@@ -86,18 +115,28 @@ impl Signaling {
         }
     }
 
-    fn receive(&self, message: Message, member: &Member, rate: &mut RateLimit) -> Result<(), End> {
-        if let Message::Close(_) = message {
-            return Err(End::Gone);
+    /// Handles a client's message. Returns the answer, if it gets one.
+    fn receive(
+        &self,
+        message: Message,
+        member: &Member,
+        rate: &mut RateLimit,
+        offer: &mut Option<Offer>,
+    ) -> Result<Option<Message>, End> {
+        match (message, offer.is_some(), pass(offer)) {
+            (Message::Close(_), ..) => Err(End::Gone),
+            (Message::Binary(packet), _, Some(pass)) if (1..=PACKET_BYTES_MAX).contains(&packet.len()) => {
+                pass.admit(packet.len()).then(|| member.relay(&packet)).transpose().map(|_| None).map_err(End::Refused)
+            }
+            _ if !rate.allows(Instant::now()) => Err(End::Refused(Refusal::TooManySignals)),
+            (Message::Text(text), ..) => self.receive_text(&text, member).map(|()| None),
+            (Message::Binary(ping), true, _) if ping.is_empty() => Ok(Some(Message::Binary(ping))),
+            (Message::Binary(_), ..) => Err(End::Refused(Refusal::Malformed)),
+            (Message::Ping(_) | Message::Pong(_), ..) => Ok(None),
         }
-        if !rate.allows(Instant::now()) {
-            return Err(End::Refused(Refusal::TooManySignals));
-        }
-        let text = match message {
-            Message::Text(text) => text,
-            Message::Binary(_) => return Err(End::Refused(Refusal::Malformed)),
-            Message::Ping(_) | Message::Pong(_) | Message::Close(_) => return Ok(()),
-        };
+    }
+
+    fn receive_text(&self, text: &str, member: &Member) -> Result<(), End> {
         if text.len() > self.limits.signal_bytes {
             return Err(End::Refused(Refusal::SignalTooLarge));
         }
@@ -111,6 +150,18 @@ impl Signaling {
             Ok(JsonPeerRequest::KeepAlive) => Ok(()),
             Err(_) => Err(End::Refused(Refusal::Malformed)),
         }
+    }
+}
+
+fn pass(offer: &mut Option<Offer>) -> Option<&mut Pass> {
+    offer.as_mut()?.pass.as_mut()
+}
+
+/// Resolves at this time, or never.
+async fn until(time: Option<Instant>) {
+    match time {
+        Some(time) => sleep_until(time).await,
+        None => std::future::pending().await,
     }
 }
 

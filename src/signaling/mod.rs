@@ -8,6 +8,7 @@
 //! - [`Room::open_here`](crate::replicate::Room::open_here) opens a room together with a server in the same process.
 //! - [`SignalingServer`] is a standalone server.
 //! - [`Signaling`] adds signaling to an existing HTTP server; `examples/host` does this.
+//! - [`Signaling::relay`] and [`StunServer`] connect peers on different networks.
 //!
 //! Strangers can connect, so every resource that a client uses has a limit: see [`Limits`]. Websites
 //! can connect too, through the browser of anyone who can reach the server: see [`Signaling::origins`].
@@ -24,19 +25,27 @@ mod client_address;
 mod connection;
 mod connection_limit;
 mod limits;
-mod open_here;
+#[cfg(feature = "webrtc")]
+mod local;
+mod offer;
 mod origin;
 mod queue;
 mod rate_limit;
 mod refusal;
+mod relay;
 mod rooms;
 mod server;
 mod service;
+mod stun;
 mod websocket;
 
 pub use client_address::client_address;
 pub use connection_limit::{ConnectionLimit, ConnectionPermit};
 pub use limits::Limits;
+#[cfg(feature = "webrtc")]
+pub(crate) use local::LocalDiscovery;
 pub use refusal::Refusal;
+pub use relay::RelayLimits;
 pub use server::SignalingServer;
 pub use service::{PAGE, Signaling, Statistics, is_websocket};
+pub use stun::StunServer;

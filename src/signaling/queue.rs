@@ -4,7 +4,10 @@
 //! fit. Their number is limited by the size of the room, because a peer that leaves before its arrival was sent isn't
 //! mentioned at all. So nobody is disconnected because others come and go too fast.
 
-use axum::extract::ws::Utf8Bytes;
+use axum::{
+    body::Bytes,
+    extract::ws::{Message, Utf8Bytes},
+};
 use matchbox_protocol::PeerId;
 use std::{
     collections::VecDeque,
@@ -14,6 +17,8 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 
 /// The maximum number of signals waiting for a peer.
 pub(super) const QUEUE_SIGNALS_MAX: usize = 256;
+/// The maximum number of bytes in relayed packets that wait for a peer. Unreliable ones may take half.
+const QUEUE_PACKET_BYTES_MAX: usize = 512 * 1024;
 
 /// A peer's queue. Clones share it.
 #[derive(Clone)]
@@ -24,13 +29,14 @@ struct Shared {
     pushed: Notify,
     signals_free: Arc<Semaphore>,
     bytes_free: Arc<Semaphore>,
+    packet_bytes_free: Arc<Semaphore>,
 }
 
 /// A queued event. A signal counts towards the queue's limits until it is dropped.
 pub(super) struct QueuedEvent {
-    pub(super) text: Utf8Bytes,
+    pub(super) message: Message,
     kind: Kind,
-    _permits: Option<[OwnedSemaphorePermit; 2]>,
+    _permits: [Option<OwnedSemaphorePermit>; 2],
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -38,6 +44,7 @@ enum Kind {
     Arrival(PeerId),
     Departure,
     SignalFrom(PeerId),
+    Packet,
 }
 
 impl Queue {
@@ -47,11 +54,12 @@ impl Queue {
             pushed: Notify::new(),
             signals_free: Arc::new(Semaphore::new(QUEUE_SIGNALS_MAX)),
             bytes_free: Arc::new(Semaphore::new(bytes_max.min(Semaphore::MAX_PERMITS))),
+            packet_bytes_free: Arc::new(Semaphore::new(QUEUE_PACKET_BYTES_MAX)),
         }))
     }
 
     pub(super) fn push_arrival(&self, peer: PeerId, text: Utf8Bytes) {
-        self.push(QueuedEvent { text, kind: Kind::Arrival(peer), _permits: None });
+        self.push(QueuedEvent { message: Message::Text(text), kind: Kind::Arrival(peer), _permits: [None, None] });
     }
 
     pub(super) fn push_departure(&self, peer: PeerId, text: Utf8Bytes) {
@@ -60,7 +68,7 @@ impl Queue {
             return events.retain(|event| ![Kind::Arrival(peer), Kind::SignalFrom(peer)].contains(&event.kind));
         }
         drop(events);
-        self.push(QueuedEvent { text, kind: Kind::Departure, _permits: None });
+        self.push(QueuedEvent { message: Message::Text(text), kind: Kind::Departure, _permits: [None, None] });
     }
 
     /// Queues a signal. Returns false if it doesn't fit.
@@ -68,8 +76,27 @@ impl Queue {
         let Ok(length) = u32::try_from(text.len()) else { return false };
         let Ok(signal) = self.0.signals_free.clone().try_acquire_owned() else { return false };
         let Ok(bytes) = self.0.bytes_free.clone().try_acquire_many_owned(length) else { return false };
-        self.push(QueuedEvent { text, kind: Kind::SignalFrom(sender), _permits: Some([signal, bytes]) });
+        self.push(QueuedEvent {
+            message: Message::Text(text),
+            kind: Kind::SignalFrom(sender),
+            _permits: [Some(signal), Some(bytes)],
+        });
         true
+    }
+
+    /// Queues a relayed packet, unless it doesn't fit.
+    pub(super) fn push_packet(&self, packet: Bytes, is_droppable: bool) {
+        let (free, bytes) = (&self.0.packet_bytes_free, packet.len().max(super::relay::PACKET_BYTES_MIN));
+        if is_droppable && free.available_permits() < QUEUE_PACKET_BYTES_MAX / 2 {
+            return;
+        }
+        if let Ok(permit) = free.clone().try_acquire_many_owned(bytes as u32) {
+            self.push(QueuedEvent {
+                message: Message::Binary(packet),
+                kind: Kind::Packet,
+                _permits: [Some(permit), None],
+            });
+        }
     }
 
     /// Waits for the next event. This is cancel safe.
@@ -120,17 +147,27 @@ mod tests {
     }
 
     #[test]
+    fn packets_are_limited_and_unreliable_ones_leave_room_for_the_others() {
+        let queue = Queue::new(1_000);
+        for (is_droppable, queued) in [(true, 257), (false, 512)] {
+            (0..1_000).for_each(|_| queue.push_packet(vec![0; 1_024].into(), is_droppable));
+            assert_eq!(queue.lock().len(), queued);
+        }
+        assert!(queue.push_signal(peer(1), "hello".into()));
+    }
+
+    #[test]
     fn a_peer_that_leaves_before_its_arrival_is_sent_is_not_mentioned() {
         let queue = Queue::new(1_000);
         queue.push_arrival(peer(1), "1 arrives".into());
-        assert_eq!(queue.pop().unwrap().text, "1 arrives");
+        assert_eq!(queue.pop().unwrap().message, Message::text("1 arrives"));
         for number in 2..1_000 {
             queue.push_arrival(peer(number), "another arrives".into());
             assert!(queue.push_signal(peer(number), "hello".into()));
             queue.push_departure(peer(number), "another leaves".into());
         }
         queue.push_departure(peer(1), "1 leaves".into());
-        assert_eq!(queue.pop().unwrap().text, "1 leaves");
+        assert_eq!(queue.pop().unwrap().message, Message::text("1 leaves"));
         assert!(queue.pop().is_none());
     }
 }

@@ -28,6 +28,12 @@ pub enum Refusal {
     SlowReader,
     /// The client was [silent for too long](super::Limits::idle).
     Idle,
+    /// The relay has [too many connections](super::RelayLimits::connections). Signaling goes on.
+    RelayFull,
+    /// The client's address has [sent too much](super::RelayLimits::bytes_per_day) through the relay. Signaling goes on.
+    RelayQuota,
+    /// The client sends [too fast](super::RelayLimits::bytes_per_second) through the relay, and is slowed down.
+    RelayRate,
 }
 
 impl Refusal {
@@ -46,6 +52,11 @@ impl Refusal {
             Self::Malformed => (close_code::POLICY, "the message is not a signal"),
             Self::SlowReader => (close_code::POLICY, "the client reads too slowly"),
             Self::Idle => (close_code::AWAY, "the client was silent for too long"),
+            Self::RelayFull => (close_code::AGAIN, "the relay has too many connections"),
+            Self::RelayQuota => (close_code::AGAIN, "your address has used up the relay's bytes for today"),
+            Self::RelayRate => {
+                (close_code::AGAIN, "this device has sent faster than the relay allows, and was slowed down")
+            }
         };
         CloseFrame { code, reason: reason.into() }
     }

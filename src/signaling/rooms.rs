@@ -1,6 +1,7 @@
 //! The members of each room, and the events they receive.
 
 use super::{Limits, Refusal, queue::Queue};
+use crate::link::services::{ADDRESS_BYTES, is_droppable};
 use axum::extract::ws::Utf8Bytes;
 use matchbox_protocol::{JsonPeerEvent, PeerId};
 use std::{
@@ -8,13 +9,15 @@ use std::{
     net::IpAddr,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
-use uuid::Builder;
+use uuid::{Builder, Uuid};
 
 type Members = BTreeMap<PeerId, Seat>;
 
 struct Seat {
     queue: Queue,
     network: IpAddr,
+    /// Whether the peer may receive packets.
+    uses_relay: bool,
 }
 
 #[derive(Clone)]
@@ -49,7 +52,7 @@ impl Rooms {
         let members = rooms.entry(room.to_owned()).or_default();
         let text = encode(&JsonPeerEvent::NewPeer(id));
         members.values().for_each(|seat| seat.queue.push_arrival(id, text.clone()));
-        members.insert(id, Seat { queue: queue.clone(), network });
+        members.insert(id, Seat { queue: queue.clone(), network, uses_relay: false });
         drop(rooms);
         Ok((Member { rooms: self.clone(), room: room.to_owned(), id }, queue))
     }
@@ -95,6 +98,24 @@ impl Member {
         let seat = rooms.get(&self.room).and_then(|members| members.get(&receiver));
         Ok(seat.is_some_and(|seat| seat.queue.push_signal(self.id, event)))
     }
+
+    pub(super) fn set_uses_relay(&self, uses_relay: bool) {
+        if let Some(seat) = self.rooms.lock().get_mut(&self.room).and_then(|members| members.get_mut(&self.id)) {
+            seat.uses_relay = uses_relay;
+        }
+    }
+
+    /// Passes a packet to the member whose id it begins with, under this member's id.
+    pub(super) fn relay(&self, message: &[u8]) -> Result<(), Refusal> {
+        let (receiver, packet) = message.split_first_chunk::<ADDRESS_BYTES>().ok_or(Refusal::Malformed)?;
+        let message = [self.id.0.as_bytes(), packet].concat();
+        let rooms = self.rooms.lock();
+        let seat = rooms.get(&self.room).and_then(|members| members.get(&PeerId(Uuid::from_bytes(*receiver))));
+        if let Some(seat) = seat.filter(|seat| seat.uses_relay) {
+            seat.queue.push_packet(message.into(), is_droppable(packet));
+        }
+        Ok(())
+    }
 }
 
 impl Drop for Member {
@@ -133,7 +154,7 @@ mod tests {
     }
 
     fn next(events: &Queue) -> Option<JsonPeerEvent> {
-        events.pop().map(|event| event.text.parse().unwrap())
+        events.pop().map(|event| event.message.to_text().unwrap().parse().unwrap())
     }
 
     #[test]

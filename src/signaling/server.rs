@@ -1,6 +1,6 @@
 //! A standalone signaling server, which runs on its own thread.
 
-use super::{Signaling, connection_limit::ConnectionLimit};
+use super::{RelayLimits, Signaling, connection_limit::ConnectionLimit};
 use axum::{body::Body, http::Request};
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::rt::TokioIo;
@@ -68,8 +68,8 @@ impl SignalingServer {
     }
 
     /// Starts a server for the local network, on all interfaces. Uses the same port every time if it is free.
-    pub(super) fn start_here() -> io::Result<Self> {
-        let start = |port| Self::start((Ipv4Addr::UNSPECIFIED, port));
+    pub(crate) fn start_here() -> io::Result<Self> {
+        let start = |port| Signaling::default().relay(RelayLimits::local()).serve((Ipv4Addr::UNSPECIFIED, port));
         start(PREFERRED_PORT).or_else(|_| start(0))
     }
 
@@ -134,6 +134,8 @@ async fn accept(listener: TcpListener, signaling: Signaling) {
             }
         };
         let Ok(permit) = requests.acquire(peer.ip()) else { continue };
+        // Without this, relayed packets would only be later.
+        let _ = stream.set_nodelay(true);
         let signaling = signaling.clone();
         tokio::spawn(async move {
             let _timed_out = timeout(REQUEST_TIMEOUT, answer(stream, peer, signaling)).await;

@@ -1,13 +1,16 @@
 //! The signaling service: answers requests, counts them, and turns clients away.
 
 use super::{
-    Limits, Refusal,
+    Limits, Refusal, RelayLimits,
     client_address::{client_address, is_forwarded},
     connection_limit::ConnectionLimit,
+    offer::{IceSource, Offer},
     origin::{Distance, is_accepted},
+    relay::{PACKET_BYTES_MAX, Relay},
     rooms::Rooms,
     websocket,
 };
+use crate::link::{IceServer, services};
 use axum::{
     extract::{FromRequestParts, Request, WebSocketUpgrade},
     http::{StatusCode, header},
@@ -16,6 +19,7 @@ use axum::{
 use std::{
     collections::BTreeMap,
     net::{IpAddr, SocketAddr},
+    panic::AssertUnwindSafe,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
@@ -57,6 +61,9 @@ pub struct Signaling {
     pub(super) is_behind_proxy: bool,
     page: &'static str,
     origins: Arc<[String]>,
+    pub(super) relay: Option<Arc<Relay>>,
+    pub(super) ice: Option<Arc<IceSource>>,
+    pub(super) stun_port: Option<u16>,
     rooms: Rooms,
     connections: ConnectionLimit,
     refusals: ConnectionLimit,
@@ -98,6 +105,9 @@ impl Signaling {
             is_behind_proxy: false,
             page: PAGE,
             origins: Arc::default(),
+            relay: None,
+            ice: None,
+            stun_port: None,
             rooms: Rooms::new(limits),
             connections: ConnectionLimit::new(limits.connections, limits.connections_per_address),
             refusals: ConnectionLimit::new(REFUSALS_MAX, REFUSALS_PER_ADDRESS_MAX),
@@ -142,6 +152,37 @@ impl Signaling {
         Self { origins: origins.into_iter().map(Into::into).collect(), ..self }
     }
 
+    /// Relays for peers that WebRTC hasn't connected yet, or can't. Their tunnels are encrypted from end to end.
+    #[must_use]
+    pub fn relay(self, limits: RelayLimits) -> Self {
+        Self { relay: Some(Arc::new(Relay::new(limits))), ..self }
+    }
+
+    /// Tells peers that a [STUN server](super::StunServer) listens on this UDP port of the same host.
+    #[must_use]
+    pub fn stun_port(self, port: u16) -> Self {
+        Self { stun_port: Some(port), ..self }
+    }
+
+    /// Tells peers about other STUN and TURN servers. `servers` gets the client's IPv4 address or IPv6 /64 network. It is
+    /// called again after each `renewal`, at most once a second, so that credentials can expire.
+    ///
+    /// ```
+    /// # use bevy_quorum::{link::IceServer, signaling::Signaling};
+    /// # use std::time::Duration;
+    /// let signaling = Signaling::default().ice_servers(Duration::MAX, |_| vec!["stun:stun.example:3478".into()]);
+    /// ```
+    #[must_use]
+    pub fn ice_servers(
+        self,
+        renewal: Duration,
+        servers: impl Fn(IpAddr) -> Vec<IceServer> + Send + Sync + 'static,
+    ) -> Self {
+        let source =
+            IceSource { servers: AssertUnwindSafe(Box::new(servers)), renewal: renewal.max(Duration::from_secs(1)) };
+        Self { ice: Some(Arc::new(source)), ..self }
+    }
+
     /// Answers a request from a client that connected from `peer`. A websocket enters the room named by the last
     /// segment of the path. Any other request receives the [page](Self::page).
     ///
@@ -157,6 +198,7 @@ impl Signaling {
         let address = client_address(peer, request.headers(), self.is_behind_proxy);
         let browser = if is_forwarded(request.headers()) { Distance::Internet } else { Distance::of_address(address) };
         let is_accepted = is_accepted(request.headers(), browser, &self.origins);
+        let wants_services = request.uri().query() == Some(services::QUERY);
         let upgrade = match WebSocketUpgrade::from_request_parts(&mut request.into_parts().0, &()).await {
             Ok(upgrade) => upgrade.read_buffer_size(BUFFER_BYTES).write_buffer_size(BUFFER_BYTES),
             Err(rejection) => return rejection.into_response(),
@@ -171,9 +213,11 @@ impl Signaling {
             Err(refusal) => return self.refuse(upgrade, address, refusal),
         };
         let service = self.clone();
-        let message_bytes = self.limits.message_bytes();
+        let offer = wants_services.then(|| Offer::new(self, permit.network));
+        let packet_bytes = if offer.as_ref().is_some_and(|offer| offer.pass.is_some()) { PACKET_BYTES_MAX } else { 0 };
+        let message_bytes = self.limits.message_bytes().max(packet_bytes);
         upgrade.max_message_size(message_bytes).max_frame_size(message_bytes).on_upgrade(move |socket| async move {
-            service.serve_connection(socket, member, events).await;
+            service.serve_connection(socket, member, events, offer).await;
             drop(permit);
         })
     }
@@ -183,6 +227,11 @@ impl Signaling {
         let (rooms, connections) = self.rooms.count();
         let counters = self.lock_counters();
         Statistics { rooms, connections, signals: counters.signals, refusals: counters.refusals.clone() }
+    }
+
+    /// Returns the number of bytes that the relay has passed on since the server started.
+    pub fn relayed_bytes(&self) -> u64 {
+        self.relay.as_ref().map_or(0, |relay| relay.bytes())
     }
 
     /// Tells the clients that the server is stopping and closes all connections. Returns once they are closed, or after

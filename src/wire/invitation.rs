@@ -21,6 +21,8 @@ pub const INVITATION_BYTES_MAX: usize = 1_200;
 
 /// The character before the version in a link's fragment.
 const MARK: char = 'q';
+/// Begins a link that has no page to lead to.
+const NO_PAGE: &str = "quorum:";
 const CHECKSUM_BYTES: usize = 4;
 
 // Each purpose has its own context, so that one key reveals nothing about another.
@@ -97,7 +99,8 @@ impl Invitation {
         self.permission
     }
 
-    /// Returns the signaling servers where the peers meet. The list is never empty.
+    /// Returns the addresses where the peers meet: signaling servers, and Nostr relays with a suffix. The list is never
+    /// empty.
     pub fn rendezvous(&self) -> &[String] {
         &self.rendezvous
     }
@@ -172,6 +175,24 @@ impl Invitation {
         InvitationKeys { epoch: self.epoch, editor, viewer: viewing.verifying_key().to_bytes() }
     }
 
+    /// Returns a link that leads to a web page, such as the game's.
+    ///
+    /// ```
+    /// # use bevy_quorum::{raft::Permission, wire::Invitation};
+    /// let invitation = Invitation::new(["wss://signal.example"], Permission::Editor)?;
+    /// let link = invitation.link_at("https://ada.example/game/");
+    /// assert!(link.starts_with("https://ada.example/game/#q6."));
+    /// assert_eq!(link.parse(), Ok(invitation));
+    /// # Ok::<(), bevy_quorum::wire::InvitationError>(())
+    /// ```
+    #[must_use]
+    pub fn link_at(&self, page: &str) -> String {
+        let bytes = self.to_bytes();
+        let checked = [&checksum(&bytes)[..], &bytes[..]].concat();
+        let page = page.split('#').next().unwrap_or_default();
+        format!("{page}#{MARK}{PROTOCOL_VERSION}.{}", URL_SAFE_NO_PAD.encode(checked))
+    }
+
     /// Returns the canonical binary form.
     pub(crate) fn to_bytes(&self) -> Vec<u8> {
         encode(self).expect("numbers, byte arrays and strings always have an encoding")
@@ -189,12 +210,25 @@ impl Invitation {
 }
 
 impl fmt::Display for Invitation {
+    /// Writes a link. It leads to the page that this runs in, or else to the first signaling server.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let bytes = self.to_bytes();
-        let checked = [&checksum(&bytes)[..], &bytes[..]].concat();
-        let origin = signaling_address::origin(&self.rendezvous[0]);
-        write!(f, "{origin}/#{MARK}{PROTOCOL_VERSION}.{}", URL_SAFE_NO_PAD.encode(checked))
+        // The page at a relay's address, or at one in the guest's own network, could read the secret.
+        let server = self.signaling_servers().find(|it| !(self.is_online() && signaling_address::is_local_address(it)));
+        let server = || server.map_or(NO_PAGE.to_owned(), |server| signaling_address::origin(server) + "/");
+        f.write_str(&self.link_at(&this_page().unwrap_or_else(server)))
     }
+}
+
+/// Returns the address of the page that this runs in, without its query.
+#[cfg(target_arch = "wasm32")]
+fn this_page() -> Option<String> {
+    let address = web_sys::window()?.location().href().ok().filter(|address| address.starts_with("http"))?;
+    address.split(['?', '#']).next().map(ToOwned::to_owned)
+}
+
+#[cfg(not(target_arch = "wasm32"))]
+fn this_page() -> Option<String> {
+    None
 }
 
 impl FromStr for Invitation {

@@ -10,6 +10,7 @@ mod frame;
 mod ids;
 mod invitation;
 mod notice;
+mod online;
 mod outdated_link;
 mod room_commands;
 mod secret;
@@ -32,6 +33,8 @@ pub use ids::{ClusterId, node_id_of};
 pub use invitation::{INVITATION_BYTES_MAX, INVITATION_CHARS_MAX, Invitation};
 pub use notice::MESSAGE_BYTES_MAX;
 pub(crate) use notice::{Branch, Notice, NumberedMessage};
+pub use online::{PUBLIC_NOSTR_RELAYS, PUBLIC_STUN_SERVERS};
+pub(crate) use online::{nostr_address, nostr_relay};
 pub use outdated_link::OutdatedLink;
 pub(crate) use room_commands::{Expiring, RESERVED, Rules, is_from_room};
 pub use secret::Secret;
@@ -40,5 +43,9 @@ pub(crate) use secret::SeededSecrets;
 pub(crate) use secret::random_bytes;
 #[cfg(all(test, target_os = "linux"))]
 pub(crate) use secret::tests;
-pub(crate) use signaling_address::is_authority;
+#[cfg(feature = "webrtc")]
+pub(crate) use signaling_address::host_of;
+#[cfg(all(feature = "webrtc", feature = "signaling", not(target_arch = "wasm32")))]
+pub(crate) use signaling_address::is_local_ip;
 pub use signaling_address::{RENDEZVOUS_BYTES_MAX, RENDEZVOUS_MAX};
+pub(crate) use signaling_address::{is_authority, is_local_address};

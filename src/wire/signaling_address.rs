@@ -1,6 +1,7 @@
 //! The addresses of signaling servers.
 
 use super::InvitationError;
+use std::net::IpAddr;
 
 /// The maximum number of addresses in one invitation.
 pub const RENDEZVOUS_MAX: usize = 4;
@@ -26,7 +27,27 @@ pub(super) fn origin(address: &str) -> String {
     format!("{}://{host}", if secure { "https" } else { "http" })
 }
 
-fn check(address: &str) -> Result<(), InvitationError> {
+/// Returns the host of the server at `address`, with brackets if it is an IPv6 address.
+pub(crate) fn host_of(address: &str) -> &str {
+    let rest = split_scheme(address).map_or(address, |(_, rest)| rest);
+    let end = if rest.starts_with('[') { rest.find(']').map(|end| end + 1) } else { rest.find([':', '/']) };
+    &rest[..end.unwrap_or(rest.len())]
+}
+
+/// Returns whether the server at `address` is on a local network, as a player's own is.
+pub(crate) fn is_local_address(address: &str) -> bool {
+    address.starts_with("ws://") && host_of(address).trim_matches(['[', ']']).parse().is_ok_and(is_local_ip)
+}
+
+/// Returns whether an address is for private networks (RFC 1918, 6598 and 4193).
+pub(crate) fn is_local_ip(address: IpAddr) -> bool {
+    match address {
+        IpAddr::V4(address) => address.is_private() || matches!(address.octets(), [100, 64..128, ..]),
+        IpAddr::V6(address) => address.is_unique_local(),
+    }
+}
+
+pub(super) fn check(address: &str) -> Result<(), InvitationError> {
     if is_address(address) {
         return Ok(());
     }

@@ -5,7 +5,7 @@
 
 use super::network::Network;
 use bevy_quorum::{
-    link::{Lane, Link, LinkEvent, LinkId, Plane},
+    link::{Lane, Link, LinkEvent, LinkId, NetworkReport, Plane, Route},
     prelude::NodeId,
 };
 use bytes::Bytes;
@@ -181,6 +181,22 @@ impl Link for Conditioned {
 
     fn receive_signal(&mut self, plane: Plane, from: NodeId, sealed: String) {
         self.with_link(|real| real.receive_signal(plane, from, sealed));
+    }
+
+    fn route(&self, link: LinkId) -> Route {
+        self.0.lock().link.as_ref().map_or(Route::Direct, |real| real.route(link))
+    }
+
+    fn set_stalled(&mut self, link: LinkId, is_stalled: bool) {
+        self.with_link(|real| real.set_stalled(link, is_stalled));
+    }
+
+    fn set_rendezvous(&mut self, addresses: &[String]) {
+        self.with_link(|real| real.set_rendezvous(addresses));
+    }
+
+    fn report(&self) -> Option<Arc<NetworkReport>> {
+        self.0.lock().link.as_ref()?.report()
     }
 
     fn wake(&mut self, waker: Waker) {

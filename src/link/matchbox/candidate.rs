@@ -46,6 +46,10 @@ impl Candidate {
         })
     }
 
+    pub(super) fn public_address(&self) -> Option<IpAddr> {
+        if let Address::ServerReflexive(address) = self.address { Some(address) } else { None }
+    }
+
     pub(super) fn is_relay(&self) -> bool {
         matches!(self.address, Address::Relay(_))
     }

@@ -1,7 +1,7 @@
 //! Settings for [`MatchboxLink`](super::MatchboxLink).
 
 use crate::{
-    link::{IceServer, IceServerError, Plane},
+    link::{IceServer, IceServerError},
     raft::NodeId,
     wire::Secret,
 };
@@ -65,14 +65,12 @@ impl MatchboxConfig {
         self.relay_only = true;
         self
     }
+}
 
-    /// Returns the room's address on each signaling server. Each plane meets in its own room.
-    pub(super) fn urls(&self, plane: Plane) -> Vec<String> {
-        let suffix = match plane {
-            Plane::Consensus => "c",
-            Plane::Bulk => "b",
-        };
-        let url = |base: &String| format!("{}/{}-{suffix}", base.trim_end_matches('/'), self.room_name);
-        self.rendezvous.iter().map(url).collect()
-    }
+/// What a room's link does beyond WebRTC through signaling servers.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Routing {
+    /// Whether it opens tunnels, and asks servers for their relay and their STUN and TURN servers.
+    pub has_services: bool,
+    pub has_webrtc: bool,
 }

@@ -96,6 +96,10 @@ impl Description {
     pub(super) fn retain_relays(&mut self) {
         self.candidates.0.retain(Candidate::is_relay);
     }
+
+    pub(super) fn public_address(&self) -> Option<std::net::IpAddr> {
+        self.candidates.0.iter().find_map(Candidate::public_address)
+    }
 }
 
 impl DtlsRole {

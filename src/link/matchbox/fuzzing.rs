@@ -37,7 +37,7 @@ impl Rendezvous {
         let Ok(event) = serde_json::from_str::<Event>(text) else { return false };
         let path = |peer| SignalPath::Server { server: 0, peer };
         match event {
-            Event::IdAssigned(_) => {}
+            Event::IdAssigned(_) | Event::Services(_) => {}
             Event::NewPeer(peer) => self.roster.peer_joined(now, path(peer)),
             Event::PeerLeft(peer) => self.roster.peer_left(path(peer)),
             Event::Signal { sender, data } => {

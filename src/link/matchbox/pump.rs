@@ -1,8 +1,9 @@
 //! Serves one plane: its signaling, and its connections.
 
 use super::{
-    MatchboxConfig,
+    MatchboxConfig, Routing,
     exchange::Exchanges,
+    notice::Notice,
     shared::Shared,
     signaller::{Signaling, signaling},
     socket::{Connection, MatchboxSignaller},
@@ -10,7 +11,7 @@ use super::{
 use crate::link::Plane;
 use futures::{
     FutureExt, StreamExt,
-    channel::mpsc::{UnboundedSender, unbounded},
+    channel::mpsc::{UnboundedReceiver, UnboundedSender, unbounded},
     future::FusedFuture,
     pin_mut, select,
     stream::FuturesUnordered,
@@ -25,19 +26,19 @@ const FAREWELL: Duration = Duration::from_millis(250);
 /// own.
 const CONNECTIONS_MAX: usize = if cfg!(target_arch = "wasm32") { usize::MAX } else { 128 };
 
+/// What the task of one plane starts with.
+pub(super) struct Start {
+    pub(super) config: MatchboxConfig,
+    pub(super) routing: Routing,
+    pub(super) plane: Plane,
+    pub(super) shared: Shared,
+    pub(super) notices: UnboundedReceiver<Notice>,
+}
+
 /// Serves one plane until `leave` resolves.
-pub(super) async fn serve(shared: Shared, config: MatchboxConfig, plane: Plane, leave: impl FusedFuture) {
+pub(super) async fn serve(start: Start, leave: impl FusedFuture) {
     pin_mut!(leave);
-    #[cfg(target_arch = "wasm32")]
-    if !super::webrtc_probe::allows_connections() {
-        use crate::link::{LinkError, Rendezvous};
-        // Without WebRTC, matchbox would panic at the first call and crash the page. So this node never announces
-        // itself.
-        shared.update(|state| state.set_rendezvous(plane, Rendezvous::Lost(LinkError::WebRtcBlocked)));
-        let _ = leave.await;
-        return;
-    }
-    let run = run(&shared, &config, plane).fuse();
+    let run = run(start).fuse();
     pin_mut!(run);
     select! {
         () = run => {}
@@ -45,16 +46,11 @@ pub(super) async fn serve(shared: Shared, config: MatchboxConfig, plane: Plane, 
     }
 }
 
-async fn run(shared: &Shared, config: &MatchboxConfig, plane: Plane) {
-    let report = {
-        let shared = shared.clone();
-        move |event| shared.update(|state| state.handle(plane, event))
-    };
-    let exchanges = Exchanges::default();
-    let (client, Signaling { requests, mut events, notices }) = signaling(config, plane, exchanges.clone(), report);
+async fn run(start: Start) {
+    let (shared, plane, exchanges) = (start.shared.clone(), start.plane, Exchanges::default());
+    let (client, Signaling { requests, mut events, ice }) = signaling(start, exchanges.clone());
     // Polling the servers' sockets takes longer than handling a frame, so this happens only when they are woken.
     let mut client = FuturesUnordered::from_iter([client]);
-    shared.lock().notices[plane as usize] = Some(notices);
 
     let mut inboxes = BTreeMap::<PeerId, UnboundedSender<PeerEvent>>::new();
     let mut connections = FuturesUnordered::new();
@@ -67,7 +63,7 @@ async fn run(shared: &Shared, config: &MatchboxConfig, plane: Plane) {
                     inboxes.insert(id, inbox);
                     let signaller = MatchboxSignaller { requests: requests.clone(), events };
                     let connection = Connection::new(plane, id, exchanges.clone(), shared.clone());
-                    connections.push(connection.run(config, signaller));
+                    connections.push(connection.run(ice.borrow().clone(), signaller));
                 }
                 if let Some(inbox) = inboxes.get(&id) {
                     // Sending fails if the connection has just ended.

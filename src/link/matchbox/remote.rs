@@ -15,6 +15,10 @@ pub(super) const CALL_AGAIN_MIN: Duration = Duration::from_secs(1);
 pub(super) const CALL_AGAIN_MAX: Duration = Duration::from_secs(300);
 /// The shortest interval at which calls from one node are accepted.
 pub(super) const CALLED_INTERVAL_MIN: Duration = Duration::from_millis(500);
+/// How long a connection stalls before its node is greeted, in case only that connection is broken.
+const GREET_STALLED_AFTER: Duration = Duration::from_millis(3_500);
+/// How long a greeting counts as a sign that a connection is broken, if that stalls only afterwards.
+const GREETING_LIFETIME: Duration = Duration::from_secs(5);
 
 /// A path by which signals reach a node. Better paths sort first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -73,6 +77,14 @@ pub(super) struct Remote {
     pub(super) attempt: Option<Attempt>,
     /// Whether no call is needed: the node is connected, or its connection isn't wanted.
     pub(super) settled: bool,
+    /// Whether the last attempt led to a connection that is still open.
+    is_open: bool,
+    /// Whether pings on that connection go unanswered.
+    is_stalled: bool,
+    /// When to greet the node because of that.
+    pub(super) greet_at: Option<Moment>,
+    /// When the node last greeted although it was connected.
+    greeted_at: Option<Moment>,
     /// The highest number among its accepted calls.
     last_call: u64,
     failures: u32,
@@ -91,6 +103,37 @@ impl Remote {
         if !self.settled && self.attempt.is_none() && self.call_at.is_none() {
             self.call_at = Some(now);
         }
+    }
+
+    /// Handles a greeting from a node that this one has to call. The node is awake, so a stalled connection is broken.
+    pub(super) fn greeted(&mut self, now: Moment) {
+        self.greeted_at = self.is_open.then_some(now);
+        if self.is_stalled && self.is_open {
+            (self.settled, self.call_at) = (false, Some(now));
+        }
+        self.schedule_call(now);
+    }
+
+    pub(super) fn stalled(&mut self, now: Moment) {
+        (self.is_stalled, self.greet_at) = (true, Some(now + GREET_STALLED_AFTER));
+        if self.greeted_at.is_some_and(|greeted_at| now < greeted_at + GREETING_LIFETIME) {
+            self.greeted(now);
+        }
+    }
+
+    /// Returns whether the node has a connection that works.
+    pub(super) fn is_connected(&self) -> bool {
+        self.is_open && !self.is_stalled
+    }
+
+    /// Returns whether an attempt is under way.
+    pub(super) fn is_connecting(&self, now: Moment) -> bool {
+        !self.settled && !self.is_open && self.attempt.is_some_and(|attempt| now < attempt.began_at + CALL_TIMEOUT)
+    }
+
+    /// Returns whether the node's connection was closed on purpose.
+    pub(super) fn is_unwanted(&self) -> bool {
+        self.settled && !self.is_open
     }
 
     /// Schedules a call even if the node seems to be connected, because that connection doesn't work.
@@ -125,6 +168,7 @@ impl Remote {
     /// Begins an attempt. Returns the id of the attempt it replaces.
     pub(super) fn begin(&mut self, now: Moment, number: u64, id: PeerId, path: SignalPath) -> Option<PeerId> {
         (self.settled, self.call_at) = (false, None);
+        self.set_open(false);
         self.attempt.replace(Attempt { number, id, path, began_at: now }).map(|old| old.id)
     }
 
@@ -140,15 +184,22 @@ impl Remote {
 
     pub(super) fn connected(&mut self) {
         (self.settled, self.failures, self.call_at) = (true, 0, None);
+        self.set_open(true);
     }
 
     pub(super) fn broken(&mut self, now: Moment) {
         let delay = backoff(CALL_AGAIN_MIN, self.failures, CALL_AGAIN_MAX);
         self.failures += 1;
         (self.settled, self.attempt, self.call_at) = (false, None, Some(now + delay));
+        self.set_open(false);
     }
 
     pub(super) fn closed(&mut self) {
         (self.settled, self.call_at) = (true, None);
+        self.set_open(false);
+    }
+
+    fn set_open(&mut self, is_open: bool) {
+        (self.is_open, self.is_stalled, self.greet_at, self.greeted_at) = (is_open, false, None, None);
     }
 }

@@ -110,7 +110,7 @@ impl Roster {
         remote.incarnation = Some(incarnation);
         remote.add_path(path);
         match body {
-            SignalBody::Here if node < self.own => remote.schedule_call(now),
+            SignalBody::Here if node < self.own => remote.greeted(now),
             SignalBody::Here => self.send(path, SignalBody::Here),
             SignalBody::Attempt { number, step } => self.receive_step(now, node, path, number, step),
         }
@@ -135,6 +135,11 @@ impl Roster {
         let due: Vec<NodeId> = self.remotes.keys().copied().filter(|node| self.is_due(now, *node)).collect();
         due.into_iter().for_each(|node| self.call(now, node));
         let mut greeted = Vec::new();
+        for remote in self.remotes.values_mut() {
+            if remote.greet_at.take_if(|due| *due <= now).is_some() {
+                greeted.extend(remote.paths.iter().filter(|path| path.server().is_some()));
+            }
+        }
         for (path, greeting) in self.strangers.iter_mut().filter(|(_, greeting)| greeting.again_at <= now) {
             greeting.failures += 1;
             greeting.again_at = now + backoff(GREET_AGAIN_MIN, greeting.failures, GREET_AGAIN_MAX);
@@ -147,7 +152,7 @@ impl Roster {
     pub(super) fn deadline(&self) -> Option<Moment> {
         let calls = self.remotes.range(..self.own).filter_map(|(_, remote)| remote.deadline());
         let greetings = self.strangers.values().map(|greeting| greeting.again_at);
-        calls.chain(greetings).min()
+        calls.chain(greetings).chain(self.remotes.values().filter_map(|remote| remote.greet_at)).min()
     }
 
     /// Addresses a step of the attempt `id`. Returns `None` if that attempt was abandoned.
@@ -161,6 +166,13 @@ impl Roster {
     pub(super) fn connected(&mut self, id: PeerId) {
         if let Some((_, remote)) = self.remote_of(id) {
             remote.connected();
+        }
+    }
+
+    /// Records that pings on the connection made by the attempt `id` go unanswered.
+    pub(super) fn stalled(&mut self, now: Moment, id: PeerId) {
+        if let Some((_, remote)) = self.remote_of(id) {
+            remote.stalled(now);
         }
     }
 
@@ -178,6 +190,16 @@ impl Roster {
         if let Some((_, remote)) = self.remote_of(id) {
             remote.closed();
         }
+    }
+
+    /// Returns the known nodes.
+    pub(super) fn remotes(&self) -> &BTreeMap<NodeId, Remote> {
+        &self.remotes
+    }
+
+    /// Returns this node's greeting.
+    pub(super) fn greeting(&self) -> Signal {
+        self.signal(SignalBody::Here)
     }
 
     /// Returns the number of nodes or strangers, whichever is greater.
@@ -379,6 +401,25 @@ mod tests {
         let second = calls(&mut roster, start + CALL_AGAIN_MIN);
         assert_ne!([first][..], second);
         assert_eq!((path_of(&roster, first), path_of(&roster, second[0])), (None, Some(at(1))));
+    }
+
+    #[test]
+    fn a_stalled_connection_is_replaced_once_its_node_greets() {
+        let mut roster = roster();
+        roster.receive(seconds(0), at(0), here(LESSER));
+        let first = calls(&mut roster, seconds(0))[0];
+        roster.connected(first);
+        roster.stalled(seconds(2), first);
+        roster.tick(seconds(6));
+        assert_eq!(roster.poll(), Some(Action::Send(at(0), roster.greeting())));
+        assert_eq!(roster.deadline(), None, "a frozen page isn't called");
+        roster.receive(seconds(7), at(0), here(LESSER));
+        let second = calls(&mut roster, seconds(7))[0];
+        roster.connected(second);
+        roster.receive(seconds(9), at(0), here(LESSER));
+        assert_eq!(calls(&mut roster, seconds(9)), []);
+        roster.stalled(seconds(10), second);
+        assert_eq!(calls(&mut roster, seconds(10)).len(), 1, "the greeting came first");
     }
 
     #[test]

@@ -32,8 +32,19 @@ pub(super) struct Seal {
 /// The sender and receiver of a signal, with the ids used by the forwarding server or member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Route {
-    Server { from: PeerId, to: PeerId },
-    Member { from: NodeId, to: NodeId },
+    Server {
+        from: PeerId,
+        to: PeerId,
+    },
+    Member {
+        from: NodeId,
+        to: NodeId,
+    },
+    /// To everybody who listens at a Nostr relay, with the time of the event.
+    Nostr {
+        from: PeerId,
+        created_at: u64,
+    },
 }
 
 impl Seal {
@@ -61,12 +72,16 @@ impl Seal {
 
     /// Decrypts a signal. Returns `None` if it is invalid or was sealed for another route.
     pub fn open(&self, route: Route, sealed: &str) -> Option<Signal> {
+        serde_json::from_slice(&self.open_text(route, sealed)?).ok()
+    }
+
+    /// Decrypts any text. Returns `None` if it was changed or sealed for another route.
+    pub(super) fn open_text(&self, route: Route, sealed: &str) -> Option<Vec<u8>> {
         let text = Some(sealed).filter(|text| text.len() <= SIGNAL_BYTES_MAX)?;
         let bytes = STANDARD_NO_PAD.decode(text).ok()?;
         let (nonce, sealed) = bytes.split_first_chunk::<NONCE_BYTES>()?;
         let payload = Payload { msg: sealed, aad: &self.bound_to(route) };
-        let text = self.cipher().decrypt(&XNonce::from(*nonce), payload).ok()?;
-        serde_json::from_slice(&text).ok()
+        self.cipher().decrypt(&XNonce::from(*nonce), payload).ok()
     }
 
     fn bound_to(&self, route: Route) -> Vec<u8> {
@@ -74,6 +89,9 @@ impl Seal {
         match route {
             Route::Server { from, to } => [&[plane, 0], from.0.as_bytes().as_slice(), to.0.as_bytes()].concat(),
             Route::Member { from, to } => [&[plane, 1], &from.0.to_be_bytes()[..], &to.0.to_be_bytes()].concat(),
+            Route::Nostr { from, created_at } => {
+                [&[plane, 2], from.0.as_bytes().as_slice(), &created_at.to_be_bytes()].concat()
+            }
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The state shared between the link and the task that serves it.
 
-use super::signaller::Notice;
-use crate::link::{ChannelBinding, Lane, LinkEvent, LinkId, Plane, Rendezvous};
+use super::notice::Notice;
+use crate::link::{ChannelBinding, Lane, LinkEvent, LinkId, NetworkReport, Plane, Rendezvous, Route, tunnel::TunnelId};
 use bytes::Bytes;
 use futures::channel::{mpsc::UnboundedSender, oneshot};
 use matchbox_socket::{Packet, PeerId};
@@ -31,7 +31,8 @@ pub(super) struct State {
     links: BTreeMap<LinkId, Connected>,
     last_link: u64,
     rendezvous: [Option<Rendezvous>; 2],
-    /// Lead to the signaling client of each plane, once it runs.
+    pub(super) report: Arc<NetworkReport>,
+    /// Lead to the signaling client of each plane.
     pub(super) notices: [Option<UnboundedSender<Notice>>; 2],
 }
 
@@ -46,10 +47,17 @@ pub(super) type Channels = [UnboundedSender<(PeerId, Packet)>; 2];
 
 struct Connected {
     plane: Plane,
-    id: PeerId,
-    channels: Channels,
-    /// Dropping this closes the connection.
-    _open: oneshot::Sender<()>,
+    way: Way,
+}
+
+enum Way {
+    WebRtc {
+        id: PeerId,
+        channels: Channels,
+        /// Dropping this closes the connection.
+        _open: oneshot::Sender<()>,
+    },
+    Tunnel(TunnelId, Route),
 }
 
 impl Shared {
@@ -65,6 +73,17 @@ impl Shared {
         drop(state);
         if let Some(waker) = waker {
             waker.wake();
+        }
+    }
+
+    /// Replaces the report, and wakes the link's owner if it differs.
+    pub(super) fn set_report(&self, report: NetworkReport) {
+        let mut state = self.lock();
+        if *state.report != report {
+            state.report = Arc::new(report);
+            let waker = state.waker.clone();
+            drop(state);
+            waker.into_iter().for_each(Waker::wake);
         }
     }
 }
@@ -92,12 +111,32 @@ impl State {
         binding: ChannelBinding,
         channels: Channels,
     ) -> (LinkId, oneshot::Receiver<()>) {
-        self.last_link += 1;
-        let (link, (open, closed)) = (LinkId(self.last_link), oneshot::channel());
-        self.links.insert(link, Connected { plane, id, channels, _open: open });
-        self.events.push_back(LinkEvent::Opened { link, plane, binding });
+        let (open, closed) = oneshot::channel();
+        let link = self.add(plane, binding, Way::WebRtc { id, channels, _open: open });
         self.notify(plane, Notice::Connected(id));
         (link, closed)
+    }
+
+    /// Announces a tunnel. Returns its id for the link's owner.
+    pub(super) fn open_tunnel(&mut self, plane: Plane, id: TunnelId, binding: ChannelBinding, route: Route) -> LinkId {
+        self.add(plane, binding, Way::Tunnel(id, route))
+    }
+
+    fn add(&mut self, plane: Plane, binding: ChannelBinding, way: Way) -> LinkId {
+        self.last_link += 1;
+        let link = LinkId(self.last_link);
+        self.links.insert(link, Connected { plane, way });
+        self.events.push_back(LinkEvent::Opened { link, plane, binding });
+        link
+    }
+
+    /// Returns a connection's route. A tunnel that has just closed counts as the worst one.
+    pub(super) fn route(&self, link: LinkId) -> Route {
+        match self.links.get(&link).map(|connected| &connected.way) {
+            Some(Way::WebRtc { .. }) => Route::Direct,
+            Some(Way::Tunnel(_, route)) => *route,
+            None => Route::Forwarded,
+        }
     }
 
     /// Queues a frame, unless its link is closed or the queue is full.
@@ -114,9 +153,25 @@ impl State {
     }
 
     pub(super) fn send(&mut self, link: LinkId, lane: Lane, frame: Bytes) {
-        let Some(Connected { plane, id, channels, .. }) = self.links.get(&link) else { return };
-        // Sending fails if the connection has just ended.
-        let _ = channels[usize::from(lane == Lane::reliable(*plane))].unbounded_send((*id, frame));
+        let Some(Connected { plane, way }) = self.links.get(&link) else { return };
+        match way {
+            // Sending fails if the connection has just ended.
+            Way::WebRtc { id, channels, .. } => {
+                _ = channels[usize::from(lane == Lane::reliable(*plane))].unbounded_send((*id, frame));
+            }
+            Way::Tunnel(id, _) => self.notify(*plane, Notice::Frame(*id, lane, frame)),
+        }
+    }
+
+    /// Tells the signaling clients that a connection has stalled or recovered.
+    pub(super) fn set_stalled(&self, link: LinkId, is_stalled: bool) {
+        let Some(Connected { plane, way }) = self.links.get(&link) else { return };
+        if let Way::WebRtc { id, .. } = way {
+            self.notify(*plane, if is_stalled { Notice::Stalled(*id) } else { Notice::Connected(*id) });
+        }
+        if is_stalled && *plane == Plane::Consensus {
+            self.notify_both(|| Notice::CheckServers);
+        }
     }
 
     pub(super) fn set_relayed(&mut self, link: LinkId, relayed: bool) {
@@ -127,17 +182,23 @@ impl State {
 
     /// Closes a link and notifies the signaling client.
     pub(super) fn close(&mut self, link: LinkId, notice: fn(PeerId) -> Notice) {
-        if let Some(Connected { plane, id, .. }) = self.links.remove(&link) {
-            self.notify(plane, notice(id));
+        let Some(Connected { plane, way }) = self.links.remove(&link) else { return };
+        match way {
+            Way::WebRtc { id, .. } => self.notify(plane, notice(id)),
+            Way::Tunnel(id, _) => self.notify(plane, Notice::CloseTunnel(id)),
         }
     }
 
     /// Removes a link whose connection has ended, unless it was closed before.
     pub(super) fn lose(&mut self, link: LinkId) {
-        if let Some(Connected { plane, id, .. }) = self.links.remove(&link) {
+        if self.links.contains_key(&link) {
             self.events.push_back(LinkEvent::Closed(link));
-            self.notify(plane, Notice::Broken(id));
+            self.close(link, Notice::Broken);
         }
+    }
+
+    pub(super) fn notify_both(&self, notice: impl Fn() -> Notice) {
+        [Plane::Consensus, Plane::Bulk].into_iter().for_each(|plane| self.notify(plane, notice()));
     }
 
     /// Notifies a plane's signaling client, if it runs.
@@ -147,12 +208,8 @@ impl State {
         }
     }
 
-    /// Handles an event from a plane's signaling client.
-    pub(super) fn handle(&mut self, plane: Plane, event: LinkEvent) {
-        match event {
-            LinkEvent::Rendezvous(rendezvous) => self.set_rendezvous(plane, rendezvous),
-            event => self.events.push_back(event),
-        }
+    pub(super) fn push(&mut self, event: LinkEvent) {
+        self.events.push_back(event);
     }
 
     /// Sets the rendezvous state of one plane. Reports the combined state of both planes if it changes.

@@ -6,10 +6,11 @@ use super::{
     candidate::Candidate,
     description::{Description, DtlsRole, MEDIA_ID},
 };
-use crate::raft::NodeId;
+use crate::{link::services::Services, raft::NodeId};
 use matchbox_socket::{PeerId, PeerSignal};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use std::net::IpAddr;
 
 /// A message to the server.
 #[derive(Debug, Serialize)]
@@ -33,6 +34,8 @@ pub(super) enum Event {
     PeerLeft(PeerId),
     /// A peer sent something to the local peer.
     Signal { sender: PeerId, data: Value },
+    /// What else the server offers.
+    Services(Services),
 }
 
 /// A message from one node to another, used to set up a connection.
@@ -89,6 +92,14 @@ impl Step {
                 let json = json!({ "candidate": candidate.to_string(), "sdpMid": MEDIA_ID, "sdpMLineIndex": 0 });
                 PeerSignal::IceCandidate(json.to_string())
             }
+        }
+    }
+
+    /// Returns the public address that a STUN server has reported, if this step contains one.
+    pub(super) fn public_address(&self) -> Option<IpAddr> {
+        match self {
+            Self::Offer(description) | Self::Answer(description, _) => description.public_address(),
+            Self::Candidate(candidate) => candidate.public_address(),
         }
     }
 

@@ -5,13 +5,12 @@
 //! of its own.
 
 use super::{
-    MatchboxConfig,
     exchange::Exchanges,
+    notice::Notice,
     remote::CALL_AGAIN_MAX,
     shared::{Channels, Shared},
-    signaller::Notice,
 };
-use crate::link::{Lane, LinkId, Plane};
+use crate::link::{IceServer, Lane, LinkId, Plane};
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::{
@@ -25,8 +24,8 @@ use futures::{
 };
 use futures_timer::Delay;
 use matchbox_socket::{
-    ChannelConfig, MessageLoopFuture, Packet, PeerEvent, PeerId, PeerRequest, PeerState, SignalingError, Signaller,
-    SignallerBuilder, WebRtcSocket, WebRtcSocketBuilder,
+    ChannelConfig, MessageLoopFuture, Packet, PeerEvent, PeerId, PeerRequest, PeerState, RtcIceServerConfig,
+    SignalingError, Signaller, SignallerBuilder, WebRtcSocket, WebRtcSocketBuilder,
 };
 use std::{
     any::Any,
@@ -75,8 +74,8 @@ impl Connection {
     }
 
     /// Runs the socket until the connection ends. Returns matchbox's id for the peer.
-    pub(super) async fn run(mut self, config: &MatchboxConfig, signaller: MatchboxSignaller) -> PeerId {
-        let end = self.serve(config, signaller).await;
+    pub(super) async fn run(mut self, ice: IceServer, signaller: MatchboxSignaller) -> PeerId {
+        let end = self.serve(ice, signaller).await;
         match (self.link, end) {
             (Some(link), _) => self.shared.update(|state| state.lose(link)),
             (None, Err(reason)) => {
@@ -88,14 +87,18 @@ impl Connection {
     }
 
     /// Runs the socket. Returns an error with the reason if the socket or the peer ends the connection.
-    async fn serve(&mut self, config: &MatchboxConfig, signaller: MatchboxSignaller) -> Result<(), String> {
+    async fn serve(&mut self, ice: IceServer, signaller: MatchboxSignaller) -> Result<(), String> {
+        #[cfg(target_arch = "wasm32")]
+        let requests = signaller.requests.clone();
         let (mut socket, message_loop) = WebRtcSocketBuilder::new("")
-            .ice_server(config.ice_server.clone())
+            .ice_server(RtcIceServerConfig { urls: ice.urls, username: ice.username, credential: ice.credential })
             .signaling_keep_alive_interval(None)
             .add_channel(ChannelConfig { ordered: false, max_retransmits: Some(0) })
             .add_channel(ChannelConfig { ordered: false, max_retransmits: None })
             .signaller_builder(Arc::new(SignallerOnce(Mutex::new(Some(signaller)))))
             .build();
+        #[cfg(target_arch = "wasm32")]
+        let message_loop = super::gathering::with_limit(message_loop, self.id, requests);
         let mut split = |channel| socket.take_channel(channel).expect("both channels were added above").split();
         let ((unreliable, mut unreliable_in), (reliable, mut reliable_in)) = (split(0), split(1));
         let channels = [unreliable, reliable];

@@ -1,54 +1,72 @@
-//! A websocket for text messages, for native programs and browsers.
+//! A websocket for native programs and browsers, in two halves.
 
 #[cfg(not(target_arch = "wasm32"))]
 mod platform {
-    use super::close_error;
-    use crate::link::LinkError;
+    use super::{Message, close_error};
+    use crate::link::{LinkError, matchbox::tls};
+    use async_net::TcpStream;
     use async_tungstenite::{
-        WebSocketStream,
-        smol::{ConnectStream, connect_async_with_config},
-        tungstenite::{Error, Message, protocol::WebSocketConfig},
+        WebSocketReceiver, WebSocketSender,
+        smol::{ConnectStream, client_async_tls_with_connector_and_config},
+        tungstenite::{self, Error, client::IntoClientRequest, error::UrlError, protocol::WebSocketConfig},
     };
     use futures::StreamExt;
 
-    /// The largest message accepted from a signaling server, in bytes.
+    /// The largest message accepted from a server, in bytes.
     const MESSAGE_BYTES_MAX: usize = 256 * 1024;
+    /// The size of the buffer for reading. The default takes 128 KiB for each socket.
+    const BUFFER_BYTES: usize = 16 * 1024;
 
-    pub(in crate::link::matchbox) struct WebSocket {
+    pub(in crate::link::matchbox) struct Writer(WebSocketSender<ConnectStream>);
+
+    pub(in crate::link::matchbox) struct Reader {
         server: String,
-        stream: WebSocketStream<ConnectStream>,
+        stream: WebSocketReceiver<ConnectStream>,
     }
 
-    impl WebSocket {
-        /// Connects to `url`. Errors name `server` instead.
-        pub(in crate::link::matchbox) async fn connect(url: &str, server: &str) -> Result<Self, LinkError> {
+    /// Connects to `url`. Errors name `server` instead.
+    pub(in crate::link::matchbox) async fn connect(url: &str, server: &str) -> Result<(Writer, Reader), LinkError> {
+        let connected = async {
+            let request = url.into_client_request()?;
+            let is_secure = request.uri().scheme_str() == Some("wss");
+            let host = request.uri().host().ok_or(Error::Url(UrlError::NoHostName))?.trim_matches(['[', ']']);
+            let port = request.uri().port_u16().unwrap_or(if is_secure { 443 } else { 80 });
+            let socket = TcpStream::connect((host, port)).await?;
+            socket.set_nodelay(true)?;
             let config = WebSocketConfig::default()
+                .read_buffer_size(BUFFER_BYTES)
                 .max_message_size(Some(MESSAGE_BYTES_MAX))
                 .max_frame_size(Some(MESSAGE_BYTES_MAX));
-            let connected = connect_async_with_config(url, Some(config)).await;
-            let (stream, _) = connected.map_err(|error| link_error(server, error))?;
-            Ok(Self { server: server.to_owned(), stream })
-        }
+            client_async_tls_with_connector_and_config(request, socket, is_secure.then(tls::connector), Some(config))
+                .await
+        };
+        let (socket, _) = connected.await.map_err(|error| link_error(server, error))?;
+        let (sink, stream) = socket.split();
+        Ok((Writer(sink), Reader { server: server.to_owned(), stream }))
+    }
 
-        /// Sends a text. Returns whether the connection is still open.
-        pub(in crate::link::matchbox) async fn send(&mut self, text: String) -> bool {
-            self.stream.send(Message::Text(text.into())).await.is_ok()
+    impl Writer {
+        /// Returns whether the connection is still open.
+        pub(in crate::link::matchbox) async fn send(&mut self, message: Message) -> bool {
+            let message = match message {
+                Message::Text(text) => tungstenite::Message::Text(text.into()),
+                Message::Binary(bytes) => tungstenite::Message::Binary(bytes.into()),
+                Message::Ping => tungstenite::Message::Ping(Default::default()),
+            };
+            self.0.send(message).await.is_ok()
         }
+    }
 
-        /// Sends a ping. Returns whether the connection is still open.
-        pub(in crate::link::matchbox) async fn ping(&mut self) -> bool {
-            self.stream.send(Message::Ping(Default::default())).await.is_ok()
-        }
-
-        /// Returns the next message, or an empty text for any other kind of message. Cancel safe.
-        pub(in crate::link::matchbox) async fn next(&mut self) -> Result<String, LinkError> {
+    impl Reader {
+        /// Returns the next message. Cancel safe.
+        pub(in crate::link::matchbox) async fn next(&mut self) -> Result<Message, LinkError> {
+            use tungstenite::Message::{Binary, Close, Text};
             match self.stream.next().await {
-                Some(Ok(Message::Text(text))) => Ok(text.to_string()),
-                Some(Ok(Message::Close(Some(frame)))) => {
-                    Err(close_error(&self.server, frame.code.into(), &frame.reason))
-                }
-                Some(Ok(Message::Close(None)) | Err(_)) | None => Err(LinkError::Gone { url: self.server.clone() }),
-                Some(Ok(_)) => Ok(String::new()),
+                Some(Ok(Text(text))) => Ok(Message::Text(text.to_string())),
+                Some(Ok(Binary(bytes))) => Ok(Message::Binary(bytes.into())),
+                Some(Ok(Close(Some(frame)))) => Err(close_error(&self.server, frame.code.into(), &frame.reason)),
+                Some(Ok(Close(None)) | Err(_)) | None => Err(LinkError::Gone { url: self.server.clone() }),
+                Some(Ok(_)) => Ok(Message::Ping),
             }
         }
     }
@@ -56,7 +74,10 @@ mod platform {
     fn link_error(server: &str, error: Error) -> LinkError {
         let url = server.to_owned();
         match error {
-            Error::Io(error) => LinkError::Unreachable { url, kind: error.kind() },
+            Error::Io(error) => match tls::certificate_problem(&error) {
+                Some(reason) => LinkError::Certificate { url, reason },
+                None => LinkError::Unreachable { url, kind: error.kind() },
+            },
             Error::Http(response) => LinkError::NotSignaling { url, status: response.status().as_u16() },
             Error::Url(_) | Error::HttpFormat(_) => LinkError::BadAddress { url },
             _ => LinkError::Garbled { url },
@@ -66,11 +87,12 @@ mod platform {
 
 #[cfg(target_arch = "wasm32")]
 mod platform {
-    use super::close_error;
+    use super::{Message, close_error};
     use crate::link::LinkError;
     use futures::{
         SinkExt, StreamExt,
         future::{Either, select},
+        stream::{SplitSink, SplitStream},
     };
     use futures_timer::Delay;
     use pharos::{Events, Filter, Observable};
@@ -80,41 +102,51 @@ mod platform {
     /// How long the browser may take to report why a connection closed.
     const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
-    pub(in crate::link::matchbox) struct WebSocket {
+    pub(in crate::link::matchbox) struct Writer(SplitSink<WsStream, WsMessage>);
+
+    pub(in crate::link::matchbox) struct Reader {
         server: String,
-        stream: WsStream,
+        stream: SplitStream<WsStream>,
         close_events: Events<WsEvent>,
     }
 
-    impl WebSocket {
-        /// Connects to `url`. Errors name `server` instead.
-        pub(in crate::link::matchbox) async fn connect(url: &str, server: &str) -> Result<Self, LinkError> {
-            let server = server.to_owned();
-            let (mut meta, stream) = match WsMeta::connect(url, None).await {
-                Ok(connected) => connected,
-                Err(WsErr::InvalidUrl { .. }) => return Err(LinkError::BadAddress { url: server }),
-                // Browsers don't reveal the reason.
-                Err(_) => return Err(LinkError::Unreachable { url: server, kind: ErrorKind::NotConnected }),
-            };
-            let close_events = meta.observe(Filter::Pointer(WsEvent::is_closed).into()).await;
-            Ok(Self { close_events: close_events.expect("the observers of a socket are never closed"), server, stream })
-        }
+    /// Connects to `url`. Errors name `server` instead.
+    pub(in crate::link::matchbox) async fn connect(url: &str, server: &str) -> Result<(Writer, Reader), LinkError> {
+        let server = server.to_owned();
+        let (mut meta, socket) = match WsMeta::connect(url, None).await {
+            Ok(connected) => connected,
+            Err(_) if url.starts_with("ws://") && is_https_page() => return Err(LinkError::Insecure { url: server }),
+            Err(WsErr::InvalidUrl { .. }) => return Err(LinkError::BadAddress { url: server }),
+            // Browsers don't reveal the reason.
+            Err(_) => return Err(LinkError::Unreachable { url: server, kind: ErrorKind::NotConnected }),
+        };
+        let close_events = meta.observe(Filter::Pointer(WsEvent::is_closed).into()).await;
+        let close_events = close_events.expect("the observers of a socket are never closed");
+        let (sink, stream) = socket.split();
+        Ok((Writer(sink), Reader { server, stream, close_events }))
+    }
 
-        /// Sends a text. Returns whether the connection is still open.
-        pub(in crate::link::matchbox) async fn send(&mut self, text: String) -> bool {
-            self.stream.send(WsMessage::Text(text)).await.is_ok()
-        }
+    fn is_https_page() -> bool {
+        web_sys::window().is_some_and(|window| window.location().protocol().is_ok_and(|protocol| protocol == "https:"))
+    }
 
-        /// Does nothing: browsers send pings on their own and have no API for it.
-        pub(in crate::link::matchbox) async fn ping(&mut self) -> bool {
-            true
+    impl Writer {
+        /// Returns whether the connection is still open. Skips pings, for which browsers have no API.
+        pub(in crate::link::matchbox) async fn send(&mut self, message: Message) -> bool {
+            match message {
+                Message::Text(text) => self.0.send(WsMessage::Text(text)).await.is_ok(),
+                Message::Binary(bytes) => self.0.send(WsMessage::Binary(bytes)).await.is_ok(),
+                Message::Ping => true,
+            }
         }
+    }
 
-        /// Returns the next message, or an empty text for any other kind of message. Cancel safe.
-        pub(in crate::link::matchbox) async fn next(&mut self) -> Result<String, LinkError> {
+    impl Reader {
+        /// Returns the next message. Cancel safe.
+        pub(in crate::link::matchbox) async fn next(&mut self) -> Result<Message, LinkError> {
             match self.stream.next().await {
-                Some(WsMessage::Text(text)) => Ok(text),
-                Some(WsMessage::Binary(_)) => Ok(String::new()),
+                Some(WsMessage::Text(text)) => Ok(Message::Text(text)),
+                Some(WsMessage::Binary(bytes)) => Ok(Message::Binary(bytes)),
                 None => match select(self.close_events.next(), Delay::new(CLOSE_TIMEOUT)).await {
                     Either::Left((Some(WsEvent::Closed(event)), _)) => {
                         Err(close_error(&self.server, event.code, &event.reason))
@@ -127,7 +159,29 @@ mod platform {
 }
 
 use crate::link::LinkError;
-pub(super) use platform::WebSocket;
+pub(super) use platform::{Reader, Writer, connect};
+
+/// A message to or from a server.
+#[derive(Debug, PartialEq)]
+pub(super) enum Message {
+    Text(String),
+    Binary(Vec<u8>),
+    /// A ping or its answer.
+    Ping,
+}
+
+impl Message {
+    pub(super) fn bytes(&self) -> usize {
+        match self {
+            Self::Text(text) => text.len(),
+            Self::Binary(bytes) => bytes.len(),
+            Self::Ping => 0,
+        }
+    }
+}
+
+/// The maximum number of characters that are shown of a server's explanation.
+const REASON_CHARS_MAX: usize = 160;
 
 /// The close code sent by a full server: "try again later" in the RFC 6455 registry.
 const TRY_AGAIN_LATER: u16 = 1013;
@@ -139,8 +193,12 @@ fn close_error(server: &str, code: u16, reason: &str) -> LinkError {
     if code != TRY_AGAIN_LATER {
         return LinkError::Gone { url };
     }
-    let reason = reason.chars().filter(|character| !character.is_control()).collect();
-    LinkError::Full { url, reason }
+    LinkError::Full { url, reason: printable(reason) }
+}
+
+/// Makes a server's explanation safe to show.
+pub(super) fn printable(reason: &str) -> String {
+    reason.chars().filter(|character| !character.is_control()).take(REASON_CHARS_MAX).collect()
 }
 
 #[cfg(test)]

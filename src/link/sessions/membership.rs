@@ -34,6 +34,12 @@ impl PeerSessions {
         self.review(has_new_keys);
     }
 
+    /// Looks for peers at the addresses in `invitation` from now on. The rest of it must be this node's own.
+    pub(crate) fn set_rendezvous(&mut self, invitation: &Invitation) {
+        self.credentials.set_invitation(invitation);
+        self.link.set_rendezvous(invitation.rendezvous());
+    }
+
     /// Closes all connections to a node that does more than its permission allows.
     pub fn refuse_node(&mut self, node: NodeId) {
         for link in self.peers.get(&node).map(|peer| peer.links()).unwrap_or_default() {

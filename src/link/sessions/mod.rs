@@ -3,21 +3,23 @@
 //! Every connection, on either plane, begins with a handshake: both sides send a hello and a proof. A node is linked
 //! once a consensus connection is proven; its bulk connection may follow later. A node may have several connections,
 //! for example when both sides called at the same time or the node came back from a new address. Frames are accepted on
-//! all of them and sent on the most recently proven one. The older ones close once they fall silent, so that nothing is
-//! lost while both sides switch over.
+//! all of them and sent on the one with the best route that works (`routes.rs`).
 //!
 //! A silent peer is unlinked, but its connection stays open: a frozen page may wake up and continue.
 
 mod membership;
 mod receive;
+mod routes;
 
 pub use membership::REFUSAL_PATIENCE;
+pub use routes::STALLED_AFTER;
 
 use super::{
-    Credentials, DATAGRAM_BYTES_MAX, Lane, Link, LinkId, LinkStats, Plane, RefusalReason, Refusals, SendError,
-    SessionEvent, UnlinkReason,
+    Credentials, DATAGRAM_BYTES_MAX, Lane, Link, LinkId, LinkStats, NetworkReport, Plane, RefusalReason, Refusals,
+    SendError, SessionEvent, UnlinkReason,
     authority::Authority,
     connection::{Connection, HELLO_INTERVAL},
+    forwarding,
     mesh_repair::{Mesh, MeshAction},
     peer::Peer,
 };
@@ -28,6 +30,7 @@ use crate::{
 use bytes::Bytes;
 use std::{
     collections::{BTreeMap, VecDeque},
+    sync::Arc,
     task::Waker,
     time::Duration,
 };
@@ -142,6 +145,7 @@ impl PeerSessions {
         }
         if self.mesh.is_due(now) {
             let linked = self.linked().map(|node| (node, self.has_bulk(now, node))).collect();
+            self.mesh.set_tunnelled(self.tunnelled(now));
             let actions = self.mesh.tick(now, self.credentials.node(), &linked);
             actions.into_iter().for_each(|action| self.carry_out(action));
         }
@@ -163,6 +167,11 @@ impl PeerSessions {
         let peer = self.peers.get(&node)?;
         let connection = peer.preferred(Plane::Consensus).and_then(|link| self.connections.get(&link));
         Some(LinkStats { relayed: connection.and_then(|connection| connection.relayed), ..peer.stats })
+    }
+
+    /// Returns what the link knows about its servers and its network.
+    pub fn report(&self) -> Option<Arc<NetworkReport>> {
+        self.link.report()
     }
 
     /// Returns the linked nodes, ordered by id.
@@ -208,7 +217,9 @@ impl PeerSessions {
     fn carry_out(&mut self, action: MeshAction) {
         match action {
             MeshAction::Send(to, body) => {
-                if let Some(link) = self.link_to(to, Plane::Consensus) {
+                let is_packet = matches!(&body, FrameBody::Signal(signal) if forwarding::is_packet(&signal.sealed));
+                let carries = |link: &LinkId| !is_packet || self.connections[link].carries_tunnels();
+                if let Some(link) = self.link_to(to, Plane::Consensus).filter(carries) {
                     self.reply(link, Lane::Reliable, body);
                 }
             }
@@ -223,18 +234,18 @@ impl PeerSessions {
         self.peers.get(&node).filter(|peer| peer.linked)?.preferred(plane)
     }
 
-    /// Returns whether a node has a bulk connection that isn't silent.
+    /// Returns whether a node has a bulk connection that is neither silent nor a tunnel.
     fn has_bulk(&self, now: Moment, node: NodeId) -> bool {
         let link = self.peers.get(&node).and_then(|peer| peer.preferred(Plane::Bulk));
         let connection = link.and_then(|link| self.connections.get(&link));
-        connection.is_some_and(|connection| now < connection.heard_at + SILENCE_MAX)
+        connection.is_some_and(|connection| now < connection.heard_at + SILENCE_MAX && !connection.route.is_tunnel())
     }
 
     fn tick_connection(&mut self, now: Moment, link: LinkId) {
         let Some(connection) = self.connections.get_mut(&link) else { return };
-        let (plane, tag) = (connection.plane, connection.tag());
+        let plane = connection.plane;
         if connection.proven.is_some() {
-            return self.tick_proven(now, link, plane, tag);
+            return self.tick_proven(now, link);
         }
         if now >= connection.timeout {
             return self.time_out(link);
@@ -243,28 +254,6 @@ impl PeerSessions {
             connection.hello_due = now + HELLO_INTERVAL;
             let hello = FrameBody::Hello(connection.ours.clone());
             self.send_frame(link, Lane::reliable(plane), SessionTag::NONE, hello);
-        }
-    }
-
-    fn tick_proven(&mut self, now: Moment, link: LinkId, plane: Plane, tag: SessionTag) {
-        let Some(connection) = self.connections.get_mut(&link).filter(|connection| now >= connection.ping_due) else {
-            return;
-        };
-        let silent = now >= connection.heard_at + SILENCE_MAX;
-        let slow = silent || plane == Plane::Bulk;
-        connection.ping_due = now + if slow { SLOW_PING_INTERVAL } else { PING_INTERVAL };
-        let abandoned = now >= connection.heard_at + ABANDONED_AFTER;
-        let preferred = self.peer_of(link).is_some_and(|peer| peer.preferred(plane) == Some(link));
-        if silent && !preferred {
-            self.close(link, ByeReason::Superseded, UnlinkReason::Closed);
-        } else if abandoned {
-            self.link.redial(link);
-            self.remove(link, UnlinkReason::Silent);
-        } else if preferred {
-            if let Some(connection) = self.connections.get_mut(&link) {
-                connection.outstanding.record_ping(now);
-            }
-            self.send_frame(link, Lane::unreliable(plane), tag, FrameBody::Ping(now.0));
         }
     }
 
@@ -307,7 +296,8 @@ impl PeerSessions {
         let (Some(node), Some(_)) = (connection.claimed_node(), connection.proven) else { return };
         let Some(peer) = self.peers.get_mut(&node) else { return };
         peer.remove(connection.plane, link);
-        if peer.preferred(Plane::Consensus).is_none() {
+        self.choose_route(node, connection.plane, reason == UnlinkReason::Closed);
+        if self.peers.get(&node).is_some_and(|peer| peer.preferred(Plane::Consensus).is_none()) {
             self.unlink(node, reason);
         }
         if self.peers.get(&node).is_some_and(|peer| peer.links().is_empty()) {

@@ -3,8 +3,8 @@
 use super::{FOREIGN_FRAMES_SHOWN, LINKS_MAX, PeerSessions, UNPROVEN_LINKS_MAX};
 use crate::{
     link::{
-        ChannelBinding, Lane, LinkEvent, LinkId, Plane, RefusalReason, SessionEvent, UnlinkReason,
-        connection::Connection, peer::Peer,
+        ChannelBinding, Lane, LinkEvent, LinkId, Plane, RefusalReason, Route, SessionEvent, UnlinkReason,
+        connection::Connection, forwarding, peer::Peer,
     },
     raft::{Moment, NodeId, Permission},
     wire::{ByeReason, FrameBody, Hello, PassedSignal, Proof, SessionTag},
@@ -23,7 +23,8 @@ impl PeerSessions {
             }
             LinkEvent::Signal { plane, to, sealed } => {
                 let signal = PassedSignal { from: self.credentials.node(), to, plane, sealed };
-                let action = self.mesh.send_signal(now, signal, self.is_linked(to));
+                let is_linked = self.reaches(&signal);
+                let action = self.mesh.send_signal(now, signal, is_linked);
                 action.into_iter().for_each(|action| self.carry_out(action));
             }
             LinkEvent::Rendezvous(rendezvous) => self.events.push_back(SessionEvent::Rendezvous(rendezvous)),
@@ -37,7 +38,7 @@ impl PeerSessions {
         self.make_room();
         let mut nonce = [0; 16];
         self.nonces.fill(&mut nonce);
-        let connection = Connection::new(now, self.credentials.hello(nonce, plane), binding);
+        let connection = Connection::new(now, self.credentials.hello(nonce, plane), binding, self.link.route(link));
         self.connections.insert(link, connection);
         if self.connections.len() > LINKS_MAX {
             return self.refuse(link, RefusalReason::NoRoom);
@@ -81,7 +82,8 @@ impl PeerSessions {
                 if let Some(connection) = self.connections.get_mut(&link) {
                     connection.outstanding.record_pong(Moment(clock));
                 }
-                if let Some(peer) = self.peer_of(link) {
+                self.record_answer(link);
+                if let Some(peer) = self.peer_of(link).filter(|peer| peer.preferred(lane.plane()) == Some(link)) {
                     peer.record_round_trip(now, Moment(clock));
                 }
             }
@@ -101,7 +103,7 @@ impl PeerSessions {
                 if !permission.may_edit() && signal.from != from {
                     return;
                 }
-                let is_linked = self.is_linked(signal.to);
+                let is_linked = self.reaches(&signal);
                 let action = self.mesh.receive_signal(now, self.credentials.node(), from, signal, is_linked);
                 action.into_iter().for_each(|action| self.carry_out(action));
             }
@@ -147,19 +149,21 @@ impl PeerSessions {
         }
     }
 
-    /// Makes a newly proven connection the preferred one to its node.
+    /// Adds a newly proven connection to its node.
     fn accept(&mut self, now: Moment, link: LinkId) {
         let connection = &self.connections[&link];
         let (Some(node), plane) = (connection.claimed_node(), connection.plane) else { return };
         let peer = self.peers.entry(node).or_insert_with(|| Peer::new(now));
-        let surplus = peer.prefer(plane, link);
+        peer.add(plane, link);
         if plane == Plane::Consensus {
             peer.stats.heard_at = now;
             peer.linked = true;
             self.announce(link);
             self.share_invitation(link);
         }
-        if let Some(surplus) = surplus {
+        self.link.set_stalled(link, false);
+        self.choose_route(node, plane, false);
+        if let Some(surplus) = self.peers.get(&node).and_then(|peer| peer.surplus(plane)) {
             self.close(surplus, ByeReason::Superseded, UnlinkReason::Closed);
         }
     }
@@ -183,7 +187,7 @@ impl PeerSessions {
         }
         if reason == ByeReason::Leaving {
             // On any other link, the goodbye may be from an earlier process of a node that is back.
-            let peer = self.peer_of(link).filter(|peer| peer.preferred(Plane::Consensus) == Some(link));
+            let peer = self.peer_of(link).filter(|peer| peer.links_of(Plane::Consensus).last() == Some(&link));
             let links = peer.map_or(vec![link], |peer| peer.links());
             return links.into_iter().for_each(|link| {
                 self.link.close(link);
@@ -209,7 +213,8 @@ impl PeerSessions {
         }
     }
 
-    fn is_linked(&self, node: NodeId) -> bool {
-        self.peers.get(&node).is_some_and(|peer| peer.linked)
+    /// Returns whether a signal or a packet can be sent to its receiver without help.
+    fn reaches(&self, signal: &PassedSignal) -> bool {
+        self.route(signal.to).is_some_and(|route| route != Route::Forwarded || !forwarding::is_packet(&signal.sealed))
     }
 }

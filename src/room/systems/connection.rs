@@ -23,6 +23,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 #[derive(Component)]
 pub struct Contact {
     pub connection: Connection,
+    /// Whether the node has had no leader for a while, and hears nobody.
+    pub is_cut_off: bool,
     /// Since when the node hasn't been a member with a leader.
     lost_since: Option<Moment>,
     has_connected: bool,
@@ -32,7 +34,8 @@ pub struct Contact {
 
 impl Contact {
     pub fn new(now: Moment, join_timeout: Option<Duration>) -> Self {
-        Self { connection: Connection::Connecting, lost_since: Some(now), has_connected: false, join_timeout, due: now }
+        let connection = Connection::Connecting;
+        Self { connection, is_cut_off: false, lost_since: Some(now), has_connected: false, join_timeout, due: now }
     }
 
     pub fn deadline(&self) -> Moment {
@@ -65,7 +68,7 @@ pub fn follow(clock: Res<Clock>, mut nodes: Query<(&ConsensusNode, &Sessions, &m
     for (ConsensusNode(node), sessions, mut contact, mut shutdown) in &mut nodes {
         if node.leader().is_some() && is_member(node) {
             (contact.connection, contact.due) = (Connection::Connected, Moment::NEVER);
-            (contact.lost_since, contact.has_connected) = (None, true);
+            (contact.lost_since, contact.has_connected, contact.is_cut_off) = (None, true, false);
             continue;
         }
         let lost = clock.now - *contact.lost_since.get_or_insert(clock.now);
@@ -74,6 +77,7 @@ pub fn follow(clock: Res<Clock>, mut nodes: Query<(&ConsensusNode, &Sessions, &m
         let may_help = |peer: &NodeId| node.membership().may_edit(*peer) || !is_member(node);
         let heard = sessions.linked().filter(|peer| may_help(peer) && is_present(&sessions, *peer, clock.now));
         contact.connection = contact.without_leader(node, lost, &heard.collect::<Vec<_>>());
+        contact.is_cut_off = lost >= NEWCOMER_PATIENCE && sessions.linked().next().is_none();
         // Later changes come with a frame or a ping.
         let timeout = contact.join_timeout.filter(|_| !contact.has_connected);
         let is_settled = lost > OUTAGE_PATIENCE.max(timeout.unwrap_or_default());

@@ -54,7 +54,8 @@ pub fn publish_view(
         state.published = Some(clock.now);
         let view = view(&node.0, &sessions.lock(), &state, &remotes, clock.now);
         let (connection, only_owners_remove) = (contact.connection.clone(), rules.current.only_owners_remove);
-        bridge.0.shared.publish(RoomView { connection, only_owners_remove, ..view });
+        let obstacle = view.network.as_ref().filter(|_| contact.is_cut_off).map(|report| report.obstacle());
+        bridge.0.shared.publish(RoomView { connection, only_owners_remove, obstacle, ..view });
     }
 }
 
@@ -122,7 +123,8 @@ fn view(
         trouble: status.trouble,
         ..RoomStatus::default()
     };
-    RoomView { status, peers, ..RoomView::default() }
+    let routes = sessions.linked().filter_map(|node| Some((node, sessions.route(node)?))).collect();
+    RoomView { status, peers, routes, network: sessions.report(), ..RoomView::default() }
 }
 
 /// Ends the room after a failure, or once the node has left. Leaving takes at most [`LEAVE_TIMEOUT`].

@@ -27,6 +27,7 @@ pub struct Requested {
     node: &'static mut ConsensusNode,
     bridge: &'static Bridge,
     sessions: &'static Sessions,
+    store: &'static Store,
     blobs: &'static Blobs,
     history: &'static History,
     members: &'static mut Members,
@@ -93,11 +94,21 @@ impl RequestedItem<'_, '_> {
             Request::Announce(body) => _ = node.propose(now, body),
             Request::AnnounceWithin(lifetime, body) => _ = self.propose_within(now, &body, lifetime),
             Request::ChangeMember(change) => self.members.request(change),
+            Request::SetRendezvous(addresses) => self.set_rendezvous(addresses),
             Request::CaughtUp => self.reporter.has_caught_up = true,
             Request::KnowsReferences => self.blobs.lock().transfers.set_knows_references(),
             Request::Snapshotted { index, state } => node.handle(now, Input::Snapshotted { index, state }),
             Request::Leave => unreachable!("`take_requests` stops there"),
         }
+    }
+
+    fn set_rendezvous(&self, addresses: Vec<String>) {
+        let mut sessions = self.sessions.lock();
+        // The app has checked the addresses.
+        let Ok(invitation) = sessions.invitation().clone().with_rendezvous(addresses) else { return };
+        sessions.set_rendezvous(&invitation);
+        self.store.lock().set_invitation(&invitation);
+        self.bridge.0.shared.notify(Update::Invited(invitation));
     }
 
     fn propose_within(&mut self, now: Moment, body: &[u8], lifetime: Duration) -> Result<Serial, NotAccepted> {

@@ -12,13 +12,14 @@ use super::{
 };
 use indexed_db_futures::{
     Build, BuildPrimitive,
+    database::Database as Connection,
     error::{DomException, Error, OpenDbError},
     object_store::ObjectStore,
     prelude::QuerySource,
     transaction::{Transaction, TransactionDurability, TransactionFinishKind, TransactionMode, TransactionOptions},
     typed_array::Uint8Array,
 };
-use std::{collections::BTreeMap, convert::Infallible, io, sync::Arc};
+use std::{cell::RefCell, collections::BTreeMap, convert::Infallible, io, rc::Rc, sync::Arc};
 use wasm_bindgen::{JsCast, JsValue};
 
 /// The version of the database's layout. The format of its contents is [`STORE_VERSION`].
@@ -29,13 +30,14 @@ const NUMBERED: [Table; 3] = [Table::Log, Table::State, Table::Outbox];
 #[derive(Clone)]
 pub(super) struct Database {
     name: String,
-    inner: indexed_db_futures::database::Database,
+    /// Shared by clones, so that all of them get a new connection.
+    inner: Rc<RefCell<Connection>>,
 }
 
 impl Database {
     /// Opens the database, creating it if it doesn't exist.
     pub async fn open(name: &str) -> Result<Self, StorageError> {
-        let request = indexed_db_futures::database::Database::open(name).with_version(LAYOUT_VERSION);
+        let request = Connection::open(name).with_version(LAYOUT_VERSION);
         let request = request.with_on_upgrade_needed(|_, database| {
             for table in TABLES {
                 database.create_object_store(table.name()).build()?;
@@ -43,10 +45,31 @@ impl Database {
             Ok(())
         });
         match request.await {
-            Ok(inner) => Ok(Self { name: name.to_owned(), inner }),
+            Ok(inner) => Ok(Self { name: name.to_owned(), inner: Rc::new(RefCell::new(inner)) }),
             Err(OpenDbError::Base(error)) if lacks_space(&error) => Err(full(name, &error).await),
             Err(error) => Err(denied(&error)),
         }
+    }
+
+    /// Replaces a connection that the browser has cut, as Safari does to pages in the background. Returns whether the store
+    /// is still there. If it was deleted, the node has lost its promises and must not go on.
+    pub async fn reopen(&self) -> bool {
+        let Ok(fresh) = Self::open(&self.name).await else { return false };
+        let connection = fresh.connection();
+        let has_version = async {
+            let transaction = connection.transaction(Table::Meta.name()).build()?;
+            let meta = transaction.object_store(Table::Meta.name())?;
+            meta.get::<JsValue, _, _>(record::VERSION).primitive()?.await
+        };
+        let is_intact = matches!(has_version.await, Ok(Some(_)));
+        if is_intact {
+            self.inner.replace(connection).close();
+        }
+        is_intact
+    }
+
+    fn connection(&self) -> Connection {
+        self.inner.borrow().clone()
     }
 
     /// Reads the whole database and applies any unfinished group to the result. Makes all requests together, because
@@ -59,7 +82,8 @@ impl Database {
     }
 
     async fn try_load(&self) -> Result<Loaded, Error> {
-        let transaction = self.inner.transaction(TABLES.map(Table::name)).build()?;
+        let connection = self.connection();
+        let transaction = connection.transaction(TABLES.map(Table::name)).build()?;
         let meta = transaction.object_store(Table::Meta.name())?;
         let (names, values) = (meta.get_all_keys::<String>().primitive()?, meta.get_all::<JsValue>().primitive()?);
         let mut requests = Vec::new();
@@ -91,11 +115,12 @@ impl Database {
     /// Makes a group durable in one transaction, if `is_locked` confirms that this page still has the lock.
     pub async fn write_group(
         &self,
-        group: Group,
+        group: &Group,
         is_locked: impl AsyncFnOnce(&ObjectStore<'_>) -> Result<bool, Error>,
     ) -> Result<(), StorageError> {
         let written = async {
-            let transaction = self.begin()?;
+            let connection = self.connection();
+            let transaction = begin(&connection)?;
             if !is_locked(&transaction.object_store(Table::Meta.name())?).await? {
                 return Ok(false);
             }
@@ -110,22 +135,13 @@ impl Database {
         }
     }
 
-    /// Begins a write transaction with strict durability: it completes only once it is on disk.
-    fn begin(&self) -> Result<Transaction<'_>, Error> {
-        let strict = TransactionOptions::new().with_durability(TransactionDurability::Strict);
-        self.inner
-            .transaction(TABLES.map(Table::name))
-            .with_mode(TransactionMode::Readwrite)
-            .with_options(strict)
-            .build()
-    }
-
     /// Changes the meta table in one transaction.
     pub async fn change_meta(
         &self,
         change: impl AsyncFnOnce(&ObjectStore<'_>) -> Result<bool, Error>,
     ) -> Result<bool, Error> {
-        let transaction = self.begin()?;
+        let connection = self.connection();
+        let transaction = begin(&connection)?;
         let changed = change(&transaction.object_store(Table::Meta.name())?).await?;
         finish(transaction).await?;
         Ok(changed)
@@ -138,6 +154,12 @@ impl Database {
         }
         StorageError::Io { path: path(&self.name), source: Arc::new(io::Error::other(error.to_string())) }
     }
+}
+
+/// Begins a write transaction with strict durability: it completes only once it is on disk.
+fn begin(connection: &Connection) -> Result<Transaction<'_>, Error> {
+    let strict = TransactionOptions::new().with_durability(TransactionDurability::Strict);
+    connection.transaction(TABLES.map(Table::name)).with_mode(TransactionMode::Readwrite).with_options(strict).build()
 }
 
 /// Waits for a transaction to complete. It commits automatically once it has no more requests. An explicit commit would

@@ -54,13 +54,19 @@ impl StoreLock {
         }
     }
 
-    /// Makes a group durable, unless the lease has been lost.
+    /// Makes a group durable, unless the lease has been lost. If the database's connection was cut, this opens it again
+    /// and repeats the group, whose changes are idempotent.
     pub async fn write(&self, database: &Database, group: Group) -> Result<(), StorageError> {
-        let written = database.write_group(group, async |meta| match self {
-            Self::Web(_) => Ok(true),
-            Self::Lease(lease) => renew(lease.holder, meta).await,
-        });
-        written.await
+        let write = || {
+            database.write_group(&group, async |meta| match self {
+                Self::Web(_) => Ok(true),
+                Self::Lease(lease) => renew(lease.holder, meta).await,
+            })
+        };
+        match write().await {
+            Err(StorageError::Io { .. }) if database.reopen().await => write().await,
+            written => written,
+        }
     }
 
     pub async fn release(self, database: &Database) {

@@ -64,7 +64,7 @@ impl Group {
 
     /// Makes the requests for all changes. The browser executes them in order. A failed request aborts the transaction,
     /// which reports the error.
-    pub fn write(self, transaction: &Transaction<'_>) -> Result<(), Error> {
+    pub fn write(&self, transaction: &Transaction<'_>) -> Result<(), Error> {
         let meta = transaction.object_store(Table::Meta.name())?;
         if !self.is_stored {
             drop(meta.put(&self.record).with_key(UNFINISHED).without_key_type().primitive()?);

@@ -30,6 +30,7 @@ mod reconnect;
 mod register;
 mod relayed;
 mod rendezvous;
+mod routes;
 mod sandbox;
 mod trial;
 
@@ -49,6 +50,7 @@ fn main() -> ExitCode {
         Some((flag, rest)) if flag == rendezvous::FLAG => rendezvous::run(rest),
         Some((flag, rest)) if flag == trial::FLAG => trial::run(rest),
         Some((flag, [])) if flag == reconnect::FLAG => reconnect::run(),
+        Some((flag, [])) if flag == routes::FLAG => routes::run(),
         _ => return test(),
     }
     ExitCode::SUCCESS
@@ -80,6 +82,7 @@ fn test() -> ExitCode {
         trial("two_peers_stay_linearizable_through_faults", || sandbox::run_trial(TWO)),
         trial("three_peers_stay_linearizable_through_faults", || sandbox::run_trial(THREE)),
         trial("two_peers_reconnect_through_a_third_without_a_signaling_server", sandbox::run_reconnect),
+        trial("commands_stay_linearizable_while_routes_switch_and_the_relay_restarts", sandbox::run_routes),
         trial("many_seeds_stay_linearizable_through_faults", sandbox::run_many_trials).with_ignored_flag(true),
     ];
     libtest_mimic::run(&arguments, trials).exit_code()

@@ -52,6 +52,7 @@ pub struct Party {
     folder: PathBuf,
     invitation: String,
     rendezvous: Option<Process>,
+    relays: bool,
     losses: Losses,
     pub seats: Vec<Seat>,
     /// The leader of each term.
@@ -71,6 +72,15 @@ pub struct Party {
 impl Party {
     /// Sets up the network, starts all processes and waits until every peer is a voter.
     pub fn start(folder: PathBuf, size: usize) -> Self {
+        Self::start_all(folder, size, false)
+    }
+
+    /// Does the same with a signaling server that relays.
+    pub fn start_with_relay(folder: PathBuf, size: usize) -> Self {
+        Self::start_all(folder, size, true)
+    }
+
+    fn start_all(folder: PathBuf, size: usize, relays: bool) -> Self {
         let peers = (0..size).map(Host::Peer);
         network::set_up(&[Host::Rendezvous].into_iter().chain(peers).collect::<Vec<_>>());
         let (sender, outputs) = mpsc::channel();
@@ -80,6 +90,7 @@ impl Party {
             folder,
             invitation: String::new(),
             rendezvous: None,
+            relays,
             losses: Losses::default(),
             seats: (0..size).map(|_| Seat::default()).collect(),
             leaders: BTreeMap::new(),
@@ -152,7 +163,7 @@ impl Party {
 
     pub fn start_rendezvous(&mut self) {
         self.log("the signaling server is started");
-        self.rendezvous = Some(Process::rendezvous(&self.folder, PORT));
+        self.rendezvous = Some(Process::rendezvous(&self.folder, PORT, self.relays));
     }
 
     pub fn kill_rendezvous(&mut self) {

@@ -4,6 +4,7 @@ use crate::register::{Action, Operation, Register};
 use bevy_app::prelude::*;
 use bevy_ecs::prelude::*;
 use bevy_quorum::{
+    link::Route,
     prelude::*,
     raft::{Config, Mutant},
 };
@@ -62,6 +63,7 @@ pub struct Status {
     pub rendezvous: bool,
     /// The number of linked peers.
     pub links: usize,
+    pub routes: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -252,7 +254,7 @@ fn report_invitation(rooms: Query<&Room>, mut is_reported: Local<bool>) -> Resul
     Ok(())
 }
 
-fn report_status(rooms: Query<(&Room, &RoomState)>, mut last: Local<Option<Status>>) -> Result {
+fn report_status(rooms: Query<(&Room, &RoomState)>, routes: Query<&Route>, mut last: Local<Option<Status>>) -> Result {
     let (room, state) = rooms.single()?;
     if let RoomState::Failed(error) = state {
         write(&Report::Failed(error.to_string()));
@@ -266,6 +268,7 @@ fn report_status(rooms: Query<(&Room, &RoomState)>, mut last: Local<Option<Statu
         voters: status.voters.len(),
         rendezvous: status.rendezvous == RendezvousState::Connected,
         links: status.peers.len(),
+        routes: routes.iter().map(|route| route.name().to_owned()).collect(),
     };
     if last.as_ref() != Some(&status) {
         write(&Report::Status(status.clone()));

@@ -30,9 +30,9 @@ pub struct Process {
 
 impl Process {
     /// Starts a signaling server.
-    pub fn rendezvous(logs: &Path, port: u16) -> Self {
+    pub fn rendezvous(logs: &Path, port: u16, relays: bool) -> Self {
         let mut command = program_on(Host::Rendezvous);
-        command.args([rendezvous::FLAG, &format!("{}:{port}", Host::Rendezvous.address())]);
+        command.args([rendezvous::FLAG, &format!("{}:{port}", Host::Rendezvous.address()), &relays.to_string()]);
         Self::start(command.stdout(Stdio::null()), log(logs, Host::Rendezvous))
     }
 

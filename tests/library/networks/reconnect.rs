@@ -1,8 +1,10 @@
-//! Two of three peers lose their link while the signaling server is down. They must reconnect through the third peer.
+//! Two of three peers lose their link while the signaling server is down. The third peer must forward for them, and
+//! help them to reconnect.
 
 use crate::{
     network::{Host, Losses},
     party::Party,
+    routes::count,
     trial::{FOLDER, end_with_parent},
 };
 use std::{
@@ -20,16 +22,16 @@ const CUT: Duration = Duration::from_secs(40);
 pub fn run() {
     thread::spawn(end_with_parent);
     let mut party = Party::start(PathBuf::from(env::var_os(FOLDER).unwrap()), 3);
-    party.wait_until("all peers are linked", |party| (0..3).all(|peer| links(party, peer) == 2));
+    party.wait_until("all peers are linked", |party| count(party, "direct") == 6);
     party.kill_rendezvous();
     let (one, other) = (Host::Peer(0), Host::Peer(1));
     party.set_losses(Losses { cut: [(one, other), (other, one)].into(), percent: 0 });
-    party.wait_until("two peers report a lost link", |party| [0, 1].iter().all(|peer| links(party, *peer) == 1));
+    party.wait_until("the third peer forwards", |party| count(party, "forwarded") == 2);
     let end = Instant::now() + CUT;
     party.wait_until("their connection is closed", |_| Instant::now() >= end);
-    assert_eq!(links(&party, 0), 1, "the cut still separates them");
+    party.wait_until("it still does", |party| count(party, "forwarded") == 2 && links(party, 0) == 2);
     party.set_losses(Losses::default());
-    party.wait_until("they are linked again", |party| (0..3).all(|peer| links(party, peer) == 2));
+    party.wait_until("they are linked directly again", |party| count(party, "direct") == 6);
 }
 
 /// Returns the number of links a peer reports.

@@ -1,7 +1,7 @@
 //! Runs trials in Linux namespaces and checks whether the system allows them.
 
 use crate::{
-    Plan, reconnect,
+    Plan, reconnect, routes,
     trial::{self, FOLDER},
 };
 use libtest_mimic::Failed;
@@ -72,6 +72,10 @@ fn run_seed(plan: Plan) -> Result<(), Failed> {
 
 pub fn run_reconnect() -> Result<(), Failed> {
     run_sandboxed(reconnect::FLAG, &[], "cargo test --workspace --all-features --test networks -- reconnect")
+}
+
+pub fn run_routes() -> Result<(), Failed> {
+    run_sandboxed(routes::FLAG, &[], "cargo test --workspace --all-features --test networks -- routes")
 }
 
 /// Runs this program in its own namespaces. If it fails, the folder with its stores and logs is kept.

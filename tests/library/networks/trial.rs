@@ -93,10 +93,10 @@ pub fn end_with_parent() {
     std::process::exit(1);
 }
 
-struct Trial {
-    party: Party,
-    clients: Clients,
-    faults: Faults,
+pub struct Trial {
+    pub party: Party,
+    pub clients: Clients,
+    pub faults: Faults,
 }
 
 impl Trial {
@@ -128,7 +128,7 @@ impl Trial {
         peers.for_each(|peer| self.party.restart(peer));
     }
 
-    fn run_clients_until(&mut self, end: Instant) {
+    pub fn run_clients_until(&mut self, end: Instant) {
         while Instant::now() < end {
             let next = self.clients.start_due(&mut self.party);
             if let Some(reply) = self.party.receive(next.min(end)) {
@@ -139,7 +139,7 @@ impl Trial {
 
     /// Stops starting operations and waits until all are answered and all peers are voters with the same state. Returns
     /// that state.
-    fn wait_for_agreement(&mut self) -> State {
+    pub fn wait_for_agreement(&mut self) -> State {
         let deadline = Instant::now() + TIMEOUT;
         loop {
             self.party.request_states();

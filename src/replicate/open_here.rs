@@ -1,13 +1,13 @@
 //! Rooms that run their own signaling server.
 
-use super::SignalingServer;
-use crate::{replicate::Room, room::RoomError};
+use super::Room;
+use crate::{room::RoomError, signaling::SignalingServer};
 use std::path::PathBuf;
 
 impl Room {
     /// Opens a new room and starts a signaling server for it on this machine. The server is for the local network and
-    /// runs until the room's entity is despawned. The room's [invitation](Self::invitation) points to it, so nobody new
-    /// can join after that, although the room itself goes on.
+    /// runs until the room's entity is despawned. The room's [invitation](Self::invitation) points to it. After that,
+    /// native programs still join with it, because they find the other members on the network.
     ///
     /// ```
     /// use bevy_quorum::prelude::*;
@@ -20,7 +20,7 @@ impl Room {
     /// }
     /// ```
     ///
-    /// Players on other networks need a server they can reach: see [`open`](Self::open). If the server can't start, the
+    /// For players on other networks, see [`open_online`](Self::open_online) and [`open`](Self::open). If the server can't start, the
     /// room is [`RoomState::Failed`](crate::replicate::RoomState::Failed).
     pub fn open_here() -> Self {
         enter_here(Self::open)

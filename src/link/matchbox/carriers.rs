@@ -1,0 +1,124 @@
+//! Decides over which carriers a plane has tunnels, and connects them to the link.
+//!
+//! Of two nodes, the one with the greater id dials. It does so through a relay as soon as both are at a server that has
+//! one, and through members while it seeks a node that no relay reaches.
+
+use super::{backoff::backoff, remote::SignalPath, roster::Roster, servers::Servers, shared::Shared};
+use crate::{
+    link::{
+        LinkEvent, LinkId, Plane, Route,
+        budget::Budget,
+        forwarding, services,
+        tunnel::{Output, TunnelId, Tunnels},
+    },
+    raft::{Moment, NodeId},
+    wire::Secret,
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+/// The delay before a closed tunnel is dialled again. It doubles while tunnels keep closing, as they do to a refused node.
+const DIAL_AGAIN_MIN: Duration = Duration::from_millis(250);
+const DIAL_AGAIN_MAX: Duration = Duration::from_secs(60);
+/// How long a tunnel has to last for the delay to start over.
+const STABLE_AFTER: Duration = Duration::from_secs(4);
+/// The bulk data that a node sends through members: 256 KiB a second. It shares their consensus connections.
+const FORWARDED_BULK: Budget = Budget::new(64 * 1024, Duration::from_millis(250));
+
+/// The tunnels of one plane.
+pub(super) struct Carriers {
+    own: NodeId,
+    plane: Plane,
+    pub(super) tunnels: Tunnels<SignalPath>,
+    pub(super) sought: BTreeSet<NodeId>,
+    open: BTreeMap<TunnelId, Open>,
+    /// How many tunnels in a row have closed soon after they opened.
+    failures: BTreeMap<SignalPath, u32>,
+    forwarded_bulk: Budget,
+}
+
+struct Open {
+    link: LinkId,
+    carrier: SignalPath,
+    since: Moment,
+}
+
+impl Carriers {
+    pub(super) fn new(own: NodeId, plane: Plane, signal_key: &Secret) -> Self {
+        let (tunnels, sought) = (Tunnels::new(signal_key, plane), BTreeSet::new());
+        Self {
+            own,
+            plane,
+            tunnels,
+            sought,
+            open: BTreeMap::new(),
+            failures: BTreeMap::new(),
+            forwarded_bulk: FORWARDED_BULK,
+        }
+    }
+
+    /// Dials the tunnels that are missing.
+    pub(super) fn review(&mut self, now: Moment, roster: &Roster, servers: &Servers) {
+        let relays =
+            |path: &&SignalPath| path.server().and_then(|server| servers.get(server)).is_some_and(|it| it.relays());
+        let mut wanted = BTreeSet::new();
+        for (node, remote) in roster.remotes().range(..self.own) {
+            let mut relayed = remote.paths.iter().filter(relays);
+            if let Some(open) = relayed.clone().find(|path| self.tunnels.is_open(**path)) {
+                wanted.insert(*open);
+                continue;
+            }
+            wanted.extend(relayed.next());
+            if self.sought.contains(node) {
+                // The first relay may refuse the other node.
+                wanted.extend(relayed.chain([&SignalPath::Members(*node)]));
+            }
+        }
+        self.tunnels.retain_calls(|carrier| wanted.contains(&carrier));
+        self.failures.retain(|carrier, _| wanted.contains(carrier));
+        for carrier in wanted {
+            let delay = self.failures.get(&carrier).map(|failures| backoff(DIAL_AGAIN_MIN, *failures, DIAL_AGAIN_MAX));
+            self.tunnels.dial(now + delay.unwrap_or_default(), carrier);
+        }
+    }
+
+    /// Sends the tunnels' packets and delivers their frames. Returns whether a tunnel has opened or closed.
+    pub(super) fn flush(&mut self, now: Moment, servers: &Servers, shared: &Shared) -> bool {
+        let mut has_changed = false;
+        while let Some(output) = self.tunnels.poll() {
+            has_changed |= matches!(output, Output::Opened(..) | Output::Closed(_));
+            match output {
+                Output::Send(SignalPath::Server { server, peer }, packet) => {
+                    servers.get(server).into_iter().for_each(|server| server.relay(peer, &packet));
+                }
+                Output::Send(SignalPath::Members(to), packet) => self.forward(now, to, &packet, shared),
+                Output::Opened(id, carrier, binding) => shared.update(|state| {
+                    let route = if carrier.server().is_some() { Route::Relay } else { Route::Forwarded };
+                    let link = state.open_tunnel(self.plane, id, binding, route);
+                    self.open.insert(id, Open { link, carrier, since: now });
+                }),
+                Output::Frame(id, lane, frame) => {
+                    let Some(open) = self.open.get(&id) else { continue };
+                    shared.update(|state| state.receive(open.link, lane, frame.into()));
+                }
+                Output::Closed(id) => {
+                    let Some(Open { link, carrier, since }) = self.open.remove(&id) else { continue };
+                    let failures = self.failures.entry(carrier).or_default();
+                    *failures = if now >= since + STABLE_AFTER { 0 } else { *failures + 1 };
+                    shared.update(|state| state.lose(link));
+                }
+            }
+        }
+        has_changed
+    }
+
+    fn forward(&mut self, now: Moment, to: NodeId, packet: &[u8], shared: &Shared) {
+        let is_limited = self.plane == Plane::Bulk && services::is_droppable(packet);
+        if !is_limited || self.forwarded_bulk.take(now, packet.len()) {
+            let signal = LinkEvent::Signal { plane: self.plane, to, sealed: forwarding::encode(packet) };
+            shared.update(|state| state.push(signal));
+        }
+    }
+}

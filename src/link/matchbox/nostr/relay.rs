@@ -1,0 +1,72 @@
+//! How one Nostr relay treats this node, and how long to leave it alone.
+
+use crate::{link::matchbox::backoff::backoff, raft::Moment};
+use std::time::Duration;
+
+/// The pause after a relay has asked for one. It doubles each time.
+pub(super) const PAUSE_MIN: Duration = Duration::from_secs(60);
+const PAUSE_MAX: Duration = Duration::from_secs(15 * 60);
+/// How long a relay may take to confirm an event. It is longer than its socket may stay silent, so that a lost connection
+/// doesn't count against the relay.
+pub(super) const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// What a relay's reason for not taking an event or a subscription asks for (NIP-01).
+#[derive(Debug, PartialEq)]
+pub(super) enum Verdict {
+    CarryOn,
+    Pause,
+    /// The relay wants payment, work or an account.
+    Leave,
+}
+
+impl Verdict {
+    pub(super) fn of(reason: &str) -> Self {
+        match reason.split(':').next() {
+            Some("duplicate" | "mute") => Self::CarryOn,
+            Some("blocked" | "restricted" | "pow" | "auth-required") => Self::Leave,
+            _ => Self::Pause,
+        }
+    }
+}
+
+/// A relay. Its pause outlasts its connection.
+#[derive(Default)]
+pub(super) struct Relay {
+    pub(super) is_connected: bool,
+    pub(super) is_subscribed: bool,
+    pub(super) paused_until: Option<Moment>,
+    /// When the relay has to have confirmed an event.
+    pub(super) confirm_by: Option<Moment>,
+    pauses: u32,
+}
+
+impl Relay {
+    /// Returns whether events may be sent.
+    pub(super) fn is_usable(&self) -> bool {
+        self.is_subscribed && self.paused_until.is_none()
+    }
+
+    pub(super) fn confirmed(&mut self) {
+        self.confirm_by = None;
+        if self.paused_until.is_none() {
+            self.pauses = 0;
+        }
+    }
+
+    /// Begins a pause, unless there is one already.
+    pub(super) fn pause(&mut self, now: Moment) {
+        self.confirm_by = None;
+        if self.paused_until.is_none() {
+            self.paused_until = Some(now + backoff(PAUSE_MIN, self.pauses, PAUSE_MAX));
+            self.pauses += 1;
+        }
+    }
+
+    pub(super) fn lose(&mut self) {
+        (self.is_connected, self.is_subscribed, self.confirm_by) = (false, false, None);
+    }
+
+    pub(super) fn deadline(&self) -> Option<Moment> {
+        self.paused_until.or(self.confirm_by)
+    }
+}

@@ -1,0 +1,222 @@
+//! Nodes at one relay in virtual time. The test is the relay, and connects two nodes once their descriptions have arrived.
+
+#![allow(clippy::unwrap_used)]
+
+use super::{receive::AGE_MAX_SECONDS, relay::PAUSE_MIN, *};
+use crate::link::matchbox::{
+    description::DtlsRole,
+    roster::Action,
+    samples,
+    signal::{SignalBody, Step},
+};
+use serde_json::{Value, json};
+
+const START: u64 = 1_800_000_000;
+const STEP: Duration = Duration::from_millis(50);
+
+struct Node {
+    nostr: Nostr,
+    roster: Roster,
+    /// Everything but the messages to the relay.
+    outputs: Vec<Output>,
+}
+
+#[derive(Default)]
+struct Lab {
+    nodes: Vec<Node>,
+    now: Moment,
+    events: Vec<Value>,
+    /// Why the relay refuses events, if it does.
+    refusal: Option<&'static str>,
+}
+
+impl Lab {
+    fn join(&mut self, node: u64) {
+        let roster = Roster::new(NodeId(node), self.now.0);
+        let mut nostr = Nostr::new(&Secret::from_bytes([7; 32]), roster.greeting());
+        nostr.add_relay(self.now, 0);
+        self.nodes.push(Node { nostr, roster, outputs: Vec::new() });
+    }
+
+    /// Returns the number of events that were sent meanwhile.
+    fn run(&mut self, seconds: u64) -> usize {
+        let (before, end) = (self.events.len(), self.now + Duration::from_secs(seconds));
+        while self.now < end {
+            self.now = self.now + STEP;
+            (0..self.nodes.len()).for_each(|node| self.step(node));
+        }
+        self.events.len() - before
+    }
+
+    fn unix_time(&self) -> u64 {
+        START + (self.now - Moment::ZERO).as_secs()
+    }
+
+    fn tell(&mut self, node: usize, message: &Value) {
+        let (unix_time, Node { nostr, roster, .. }) = (self.unix_time(), &mut self.nodes[node]);
+        nostr.receive(self.now, unix_time, 0, &message.to_string(), roster);
+    }
+
+    fn step(&mut self, index: usize) {
+        let (now, unix_time, Node { nostr, roster, .. }) = (self.now, self.unix_time(), &mut self.nodes[index]);
+        roster.tick(now);
+        while let Some(action) = roster.poll() {
+            let (id, step) = match action {
+                Action::Send(SignalPath::Server { peer, .. }, signal) => {
+                    nostr.send(now, peer, signal);
+                    continue;
+                }
+                Action::Call(id) => (id, Step::Offer(samples::description())),
+                Action::Receive(id, Step::Offer(_)) => (id, Step::Answer(samples::description(), DtlsRole::Active)),
+                Action::Receive(id, _) => {
+                    roster.connected(id);
+                    continue;
+                }
+                Action::Send(..) => unreachable!(),
+            };
+            let is_answer = matches!(step, Step::Answer(..));
+            for step in [step, Step::Candidate(samples::candidate())] {
+                let Some((SignalPath::Server { peer, .. }, signal)) = roster.address(id, step) else { unreachable!() };
+                nostr.send(now, peer, signal);
+            }
+            is_answer.then(|| roster.connected(id));
+        }
+        nostr.set_alone(now, !roster.remotes().values().any(Remote::is_connected));
+        if nostr.deadline() <= now {
+            nostr.tick(now, unix_time, roster, &[]);
+        }
+        while let Some(output) = self.nodes[index].nostr.poll() {
+            self.carry_out(index, output);
+        }
+    }
+
+    fn carry_out(&mut self, index: usize, output: Output) {
+        let node = &mut self.nodes[index];
+        match &output {
+            Output::Send { text, .. } => return self.relay(index, &serde_json::from_str(text).unwrap()),
+            Output::Signal(peer, signal) => {
+                node.roster.receive(self.now, SignalPath::Server { server: SERVER, peer: *peer }, signal.clone());
+            }
+            Output::Left(peer) => node.roster.peer_left(SignalPath::Server { server: SERVER, peer: *peer }),
+            _ => {}
+        }
+        node.outputs.push(output);
+    }
+
+    fn relay(&mut self, from: usize, message: &Value) {
+        if message[0] == "REQ" {
+            return self.tell(from, &json!(["EOSE", "room"]));
+        }
+        assert!(message.to_string().len() < 4_096);
+        self.events.push(message[1].clone());
+        self.tell(from, &json!(["OK", message[1]["id"], self.refusal.is_none(), self.refusal.unwrap_or_default()]));
+        if self.refusal.is_none() {
+            (0..self.nodes.len()).for_each(|node| self.tell(node, &json!(["EVENT", "room", message[1]])));
+        }
+    }
+
+    fn is_connected(&self, node: usize) -> bool {
+        self.nodes[node].roster.remotes().values().any(Remote::is_connected)
+    }
+}
+
+fn pair() -> Lab {
+    let mut lab = Lab::default();
+    lab.join(5);
+    assert_eq!(lab.run(60), 3, "a node that is alone announces itself a few times");
+    lab.join(1);
+    assert_eq!(lab.run(60), 5, "an announcement, two greetings, an offer and an answer");
+    assert!(lab.is_connected(0) && lab.is_connected(1));
+    lab
+}
+
+#[test]
+fn a_join_takes_five_events_and_an_idle_room_twelve_an_hour() {
+    let idle = pair().run(3_600);
+    assert!((9..=13).contains(&idle), "{idle}");
+}
+
+#[test]
+fn repeated_and_old_events_change_nothing() {
+    let mut lab = pair();
+    for wait in [0, AGE_MAX_SECONDS] {
+        lab.run(wait);
+        let old = lab.events[..8].to_vec();
+        lab.nodes.iter_mut().for_each(|node| node.outputs.clear());
+        for (node, event) in (0..2).flat_map(|node| old.iter().map(move |event| (node, event))) {
+            lab.tell(node, &json!(["EVENT", "room", event]));
+            let mut redated = event.clone();
+            redated["created_at"] = json!(lab.unix_time());
+            lab.tell(node, &json!(["EVENT", "room", redated]));
+        }
+        assert!(lab.nodes.iter().all(|node| node.nostr.answers.is_empty() && node.nostr.outputs.is_empty()));
+    }
+}
+
+#[test]
+fn a_restarted_node_takes_no_signal_that_was_meant_for_its_earlier_run() {
+    let mut lab = pair();
+    let old = std::mem::take(&mut lab.events);
+    lab.nodes.clear();
+    lab.join(5);
+    lab.run(1);
+    old.iter().for_each(|event| lab.tell(0, &json!(["EVENT", "room", event])));
+    lab.run(60);
+    assert_eq!(lab.nodes[0].outputs, [Output::Usable(0)]);
+    assert!(lab.nodes[0].roster.remotes().is_empty());
+}
+
+#[test]
+fn a_relay_sees_neither_nodes_nor_addresses_and_cannot_change_an_event() {
+    let mut lab = pair();
+    let nostr = &lab.nodes[0].nostr;
+    for event in &lab.events {
+        let mut fields: Vec<&String> = event.as_object().unwrap().keys().collect();
+        fields.sort();
+        assert_eq!(fields, ["content", "created_at", "id", "kind", "pubkey", "sig", "tags"]);
+        assert!(nostr.events.open(event).is_some() && Events::new(&Secret::from_bytes([8; 32])).open(event).is_none());
+        for (field, value) in [("pubkey", json!("1".repeat(64))), ("content", lab.events[0]["id"].clone())] {
+            let mut changed = event.clone();
+            changed[field] = value;
+            assert!(nostr.events.open(&changed).is_none(), "{field}");
+        }
+    }
+    for nonsense in [json!(7), json!([]), json!(["EVENT"]), json!(["EVENT", "room", 7]), json!(["OK", 1, 2, 3])] {
+        lab.tell(0, &nonsense);
+    }
+    assert_eq!(lab.nodes[0].nostr.poll(), None);
+}
+
+#[test]
+fn a_relay_that_asks_for_a_pause_gets_longer_and_longer_ones() {
+    let mut lab = Lab { refusal: Some("rate-limited: slow down"), ..Lab::default() };
+    lab.join(5);
+    assert_eq!(lab.run(PAUSE_MIN.as_secs() - 1), 1);
+    assert_eq!(lab.run(3_600), 7, "after 1, 3, 7, 15, 30, 45 and 60 minutes");
+    lab.refusal = None;
+    lab.run(901);
+    assert_eq!(lab.nodes[0].outputs.last(), Some(&Output::Usable(0)));
+}
+
+#[test]
+fn a_relay_that_wants_something_in_return_is_left_for_good() {
+    for reason in ["blocked: no", "restricted: pay", "pow: 28", "auth-required: who"] {
+        let mut lab = Lab { refusal: Some(reason), ..Lab::default() };
+        lab.join(5);
+        assert_eq!(lab.run(1_000), 1);
+        assert_eq!(lab.nodes[0].outputs[1..], [Output::Refused { relay: 0, reason: reason.into(), is_final: true }]);
+    }
+}
+
+#[test]
+fn a_node_sends_at_most_eight_events_a_minute_after_a_burst() {
+    let mut lab = pair();
+    let mut sent = 0;
+    for second in 0..120 {
+        let body = SignalBody::Attempt { number: second, step: Step::Offer(samples::description()) };
+        let to = PeerId(uuid::Uuid::from_u128(second.into()));
+        lab.nodes[0].nostr.send(lab.now, to, Signal { node: NodeId(5), incarnation: 0, body });
+        sent += lab.run(1);
+    }
+    assert!((20..=24).contains(&sent), "{sent}");
+}

@@ -1,0 +1,71 @@
+//! The ways by which frames reach a peer.
+
+use bevy_ecs::prelude::{Component, ReflectComponent};
+use bevy_reflect::Reflect;
+use std::fmt;
+
+/// How a peer is reached, on the peer's entity. It is absent while the peer is disconnected, and displays as a few words
+/// for the player.
+///
+/// Every route is encrypted from end to end. A node uses the first one in this list that works.
+///
+/// ```
+/// use bevy_ecs::prelude::*;
+/// use bevy_quorum::{link::Route, prelude::*};
+///
+/// fn list(peers: Query<(&Peer, &Route), Changed<Route>>) {
+///     for (peer, route) in &peers {
+///         println!("{}: {route}", peer.node);
+///     }
+/// }
+/// ```
+#[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Reflect)]
+#[reflect(Component)]
+#[non_exhaustive]
+pub enum Route {
+    /// WebRTC, from one machine to the other.
+    #[default]
+    Direct,
+    /// WebRTC through a TURN server.
+    Turn,
+    /// A tunnel through the websocket relay of a signaling server.
+    Relay,
+    /// A tunnel through another member of the room.
+    Forwarded,
+}
+
+impl Route {
+    /// Returns a word for scripts: `direct`, `turn`, `relay` or `forwarded`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Direct => "direct",
+            Self::Turn => "turn",
+            Self::Relay => "relay",
+            Self::Forwarded => "forwarded",
+        }
+    }
+
+    /// Returns a number that is greater for better routes. WebRTC chooses between its two routes by itself.
+    pub(super) fn rank(self) -> u8 {
+        match self {
+            Self::Direct | Self::Turn => 2,
+            Self::Relay => 1,
+            Self::Forwarded => 0,
+        }
+    }
+
+    pub(super) fn is_tunnel(self) -> bool {
+        matches!(self, Self::Relay | Self::Forwarded)
+    }
+}
+
+impl fmt::Display for Route {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Direct => "direct",
+            Self::Turn => "through a TURN server",
+            Self::Relay => "through the server's relay",
+            Self::Forwarded => "through another member",
+        })
+    }
+}

@@ -1,0 +1,52 @@
+//! What a game needs as a web page: its room, its link, and a field for pasting one. Only pages have this module.
+//!
+//! A page works under any path of any static site, and inside a frame. [`Room::for_page`] is all that most games need:
+//!
+//! ```ignore
+//! fn enter(mut commands: Commands) {
+//!     commands.spawn(Room::for_page());
+//! }
+//! ```
+//!
+//! In a page, an [`Invitation`] displays as a link to that page.
+
+mod link_field;
+
+pub use crate::room::{Site, SiteError};
+pub use link_field::{ask_for_link, offer_link_field};
+
+use crate::{replicate::Room, room::OpenMode, wire::Invitation};
+use wasm_bindgen::JsValue;
+
+/// Ways for a page to enter a room.
+impl Room {
+    /// Joins the room in the page's address, or opens one where the [`Site`] says. With a [store](Self::store), it returns to
+    /// the last room instead of opening one. In a frame, it also [offers a field](offer_link_field) for a link.
+    pub fn for_page() -> Self {
+        offer_link_field();
+        link()
+            .map_or_else(|| Self::enter(OpenMode::OpenOrResume { rendezvous: String::new() }), Self::join)
+            .loading_site()
+    }
+
+    /// Opens a new room where the [`Site`] says, whatever the page's address is.
+    pub fn open_for_page() -> Self {
+        Self::open("").loading_site()
+    }
+}
+
+/// Returns the page's address if it contains an invitation, valid or not.
+pub fn link() -> Option<String> {
+    let location = web_sys::window()?.location();
+    location.href().ok().filter(|_| location.hash().is_ok_and(|hash| hash.len() > 1))
+}
+
+/// Shows an invitation in the address bar, for people who reload the page or copy its address.
+pub fn show_link(invitation: &Invitation) {
+    let history = web_sys::window().and_then(|window| window.history().ok());
+    let shown =
+        history.map(|history| history.replace_state_with_url(&JsValue::NULL, "", Some(&invitation.link_at(""))));
+    if !matches!(shown, Some(Ok(()))) {
+        tracing::warn!("the link can't be shown in the address bar");
+    }
+}

@@ -1,0 +1,115 @@
+//! The settings of the site that a page comes from.
+
+use super::{NostrRelays, OpenMode, RoomOptions, Transport};
+use crate::{
+    link::IceServer,
+    raft::Permission,
+    wire::{Invitation, PUBLIC_NOSTR_RELAYS, nostr_address},
+};
+use serde::Deserialize;
+use wasm_bindgen::JsCast;
+use wasm_bindgen_futures::JsFuture;
+use web_sys::{Response, Url};
+
+/// The maximum size of the settings, in bytes.
+const SETTINGS_BYTES_MAX: usize = 64 * 1024;
+
+/// Where a site's pages open their rooms, from the file `config.json`.
+///
+/// The file is next to the page, unless `<body data-settings="…">` names another one. All of its keys are optional:
+///
+/// | key | meaning |
+/// |---|---|
+/// | `rendezvous` | The signaling servers of new rooms. Without this and `online`, the site itself has to be one. |
+/// | `online` | Whether new rooms are [online](crate::replicate::Room::open_online). |
+/// | `nostr_relays` | The Nostr relays to use in place of the public ones. |
+/// | `ice_servers` | STUN and TURN servers, in the form of [`IceServer`]. |
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct Site {
+    rendezvous: Vec<String>,
+    online: bool,
+    nostr_relays: Vec<String>,
+    ice_servers: Vec<IceServer>,
+}
+
+/// Why a site's settings can't be used.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("can't read the site's config.json: {0}")]
+pub struct SiteError(String);
+
+impl Site {
+    /// Fetches the settings. A site without the file has the defaults.
+    ///
+    /// # Errors
+    /// Returns an error if the file is malformed.
+    pub async fn load() -> Result<Self, SiteError> {
+        let Some(json) = fetch().await else { return Ok(Self::default()) };
+        if json.len() > SETTINGS_BYTES_MAX {
+            return Err(SiteError(format!("it is larger than {SETTINGS_BYTES_MAX} bytes")));
+        }
+        serde_json::from_str(json.trim_start_matches('\u{feff}')).map_err(|error| SiteError(error.to_string()))
+    }
+
+    /// Returns the site's Nostr relays, or the public ones.
+    pub fn nostr_relays(&self) -> Vec<String> {
+        let public = || PUBLIC_NOSTR_RELAYS.iter().map(ToString::to_string).collect();
+        if self.nostr_relays.is_empty() { public() } else { self.nostr_relays.clone() }
+    }
+
+    /// Returns the first address of a new room.
+    pub fn first_server(&self) -> String {
+        let online = || self.online.then(|| nostr_address(&self.nostr_relays()[0]));
+        self.rendezvous.first().cloned().or_else(online).unwrap_or_else(own_server)
+    }
+
+    /// Applies the settings to a room that waits for them. Uses the defaults if they are malformed.
+    pub(super) async fn load_for(mut options: RoomOptions) -> RoomOptions {
+        if options.loads_site {
+            let site = Self::load().await.inspect_err(|error| tracing::error!("{error}"));
+            site.unwrap_or_default().apply(&mut options);
+        }
+        options
+    }
+
+    /// Gives a room the site's STUN and TURN servers. If the room may be new, it gets the site's addresses too.
+    pub(crate) fn apply(&self, options: &mut RoomOptions) {
+        if let Transport::Network(network) = &mut options.node.transport
+            && network.ice_servers.is_empty()
+        {
+            network.ice_servers.clone_from(&self.ice_servers);
+        }
+        if let OpenMode::Open { rendezvous }
+        | OpenMode::OpenOrResume { rendezvous }
+        | OpenMode::Continue { rendezvous, .. } = &mut options.store.mode
+        {
+            *rendezvous = self.first_server();
+            options.node.added_rendezvous.extend(self.rendezvous.iter().skip(1).cloned());
+            if self.online {
+                options.node.nostr_relays = NostrRelays::These(self.nostr_relays());
+            }
+        }
+    }
+}
+
+fn settings_url() -> Option<Url> {
+    let window = web_sys::window()?;
+    let named = window.document()?.body().and_then(|body| body.get_attribute("data-settings"));
+    Url::new_with_base(named.as_deref().unwrap_or("config.json"), &window.location().href().ok()?).ok()
+}
+
+/// Returns the address of a signaling server in the folder of the settings.
+fn own_server() -> String {
+    let Some(url) = settings_url() else { return String::new() };
+    // `http` becomes `ws`, and `https` becomes `wss`.
+    let (origin, path) = (url.origin().replacen("http", "ws", 1), url.pathname());
+    let folder = format!("{origin}{}", path.rsplit_once('/').map_or("", |(folder, _)| folder));
+    if Invitation::new([&folder], Permission::Editor).is_ok() { folder } else { origin }
+}
+
+/// Returns `None` if there is no such file. Some static servers answer with a page instead.
+async fn fetch() -> Option<String> {
+    let response = JsFuture::from(web_sys::window()?.fetch_with_str(&settings_url()?.href())).await.ok()?;
+    let response = response.dyn_into::<Response>().ok().filter(Response::ok)?;
+    JsFuture::from(response.text().ok()?).await.ok()?.as_string().filter(|text| !text.trim_start().starts_with('<'))
+}

@@ -1,0 +1,79 @@
+//! What carries a room's frames to its peers.
+
+use super::RoomError;
+use crate::{
+    link::{IceServer, Link},
+    storage::Identity,
+};
+
+pub(crate) enum Transport {
+    Network(NetworkOptions),
+    /// A test's network.
+    #[cfg_attr(not(feature = "playtest"), allow(dead_code))]
+    Custom(Box<dyn Link + Sync>),
+}
+
+/// How a room uses the real network. By default, it uses every route that its invitation and its servers offer.
+#[derive(Default)]
+pub(crate) struct NetworkOptions {
+    pub ice_servers: Vec<IceServer>,
+    pub relay_only: bool,
+    pub is_webrtc_off: bool,
+    pub is_discovery_off: bool,
+}
+
+impl Transport {
+    /// Connects to the servers of the identity's invitation.
+    pub fn open(self, identity: &Identity) -> Result<Box<dyn Link>, RoomError> {
+        match self {
+            Self::Custom(link) => Ok(link),
+            Self::Network(options) => options.open(identity),
+        }
+    }
+}
+
+#[cfg(feature = "webrtc")]
+impl NetworkOptions {
+    fn open(self, identity: &Identity) -> Result<Box<dyn Link>, RoomError> {
+        use crate::link::matchbox::{MatchboxConfig, MatchboxLink, Routing};
+
+        let invitation = &identity.invitation;
+        let (room_name, signal_key) = (invitation.room_name(), invitation.signal_key());
+        let mut config = MatchboxConfig::new(identity.node(), invitation.rendezvous(), room_name, signal_key)
+            .with_ice_servers(&self.ice_servers)?;
+        config.relay_only = self.relay_only;
+        self.check_relays(identity)?;
+        let routing = Routing { has_services: true, has_webrtc: !self.is_webrtc_off };
+        let link = MatchboxLink::with_routing(config, routing).map_err(|error| RoomError::Links(error.kind()))?;
+        #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
+        if invitation.is_local() && !self.relay_only && !self.is_discovery_off {
+            return Ok(Box::new(link.with_discovery(|sink| {
+                let discovery = crate::signaling::LocalDiscovery::start(&invitation.signal_key(), sink);
+                discovery.inspect_err(|error| tracing::warn!("can't look for members on this network: {error}")).ok()
+            })));
+        }
+        Ok(Box::new(link))
+    }
+
+    /// Refuses a node that may use only relays and can't have any. A signaling server may offer one later.
+    fn check_relays(&self, identity: &Identity) -> Result<(), crate::link::IceServerError> {
+        use crate::link::IceServerError;
+
+        let has_relay = self.ice_servers.iter().any(IceServer::relays);
+        match () {
+            () if !self.relay_only => Ok(()),
+            () if has_relay && !self.ice_servers.iter().any(IceServer::relays_here) => Err(IceServerError::NoUdpRelay),
+            () if !has_relay && identity.invitation.signaling_servers().next().is_none() => {
+                Err(IceServerError::NoRelay)
+            }
+            () => Ok(()),
+        }
+    }
+}
+
+#[cfg(not(feature = "webrtc"))]
+impl NetworkOptions {
+    fn open(self, _: &Identity) -> Result<Box<dyn Link>, RoomError> {
+        Err(RoomError::Unsupported("this build has no WebRTC; enable the feature `webrtc`"))
+    }
+}
