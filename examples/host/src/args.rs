@@ -8,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Serves web pages, runs a signaling server, provides STUN and TURN settings, and keeps rooms.
+/// Serves web pages, runs a signaling server with a relay and a STUN server, and keeps rooms.
 #[derive(Parser, Deserialize, Clone, Debug, Default, PartialEq)]
 #[command(name = "host", version)]
 #[serde(default, deny_unknown_fields)]
@@ -39,7 +39,11 @@ pub struct Args {
     /// A signaling server for the pages, `wss://…`. By default, they use the server that they come from.
     #[arg(long, value_name = "URL")]
     pub rendezvous: Vec<String>,
-    /// A STUN server, `stun:host:port`.
+    /// The UDP address of the built-in STUN server. By default, it is that of --listen, unless that is a loopback address
+    /// or --stun names another server.
+    #[arg(long, value_name = "ADDR")]
+    pub stun_listen: Option<SocketAddr>,
+    /// Another STUN server, `stun:host:port`.
     #[arg(long, value_name = "URL")]
     pub stun: Vec<String>,
     /// A TURN server, `turn:host:port?transport=udp`.
@@ -94,6 +98,15 @@ pub struct Args {
     /// How long a connection may be silent [default: 90]
     #[arg(long, value_name = "SECONDS")]
     pub idle_seconds: Option<u64>,
+    /// Connections that may use the relay. A peer has two. 0 turns the relay off [default: 2000]
+    #[arg(long, value_name = "COUNT")]
+    pub relay_connections: Option<usize>,
+    /// How fast one connection may send through the relay [default: 2097152]
+    #[arg(long, value_name = "BYTES")]
+    pub relay_bytes_per_second: Option<u32>,
+    /// How much one address may send through the relay in a day [default: 4294967296]
+    #[arg(long, value_name = "BYTES")]
+    pub relay_bytes_per_day: Option<u64>,
 }
 
 impl Args {
@@ -123,6 +136,7 @@ impl Args {
             behind_proxy: self.behind_proxy.or(other.behind_proxy),
             origin: or_if_empty(self.origin, other.origin),
             rendezvous: or_if_empty(self.rendezvous, other.rendezvous),
+            stun_listen: self.stun_listen.or(other.stun_listen),
             stun: or_if_empty(self.stun, other.stun),
             turn: or_if_empty(self.turn, other.turn),
             turn_secret_file: self.turn_secret_file.or(other.turn_secret_file),
@@ -140,6 +154,9 @@ impl Args {
             signal_bytes: self.signal_bytes.or(other.signal_bytes),
             signals_per_second: self.signals_per_second.or(other.signals_per_second),
             idle_seconds: self.idle_seconds.or(other.idle_seconds),
+            relay_connections: self.relay_connections.or(other.relay_connections),
+            relay_bytes_per_second: self.relay_bytes_per_second.or(other.relay_bytes_per_second),
+            relay_bytes_per_day: self.relay_bytes_per_day.or(other.relay_bytes_per_day),
         }
     }
 }

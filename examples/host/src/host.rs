@@ -13,14 +13,14 @@ use crate::{
 use axum::{
     Json, Router,
     extract::{ConnectInfo, Request, State},
-    http::{HeaderValue, StatusCode, header},
+    http::{HeaderMap, HeaderValue, StatusCode, header},
     middleware,
     response::{IntoResponse, Response},
     routing::get,
 };
 use bevy_quorum::{
     link::IceServer,
-    signaling::{Signaling, is_websocket},
+    signaling::{Signaling, StunServer, client_address, is_websocket},
 };
 use serde::Serialize;
 use std::{
@@ -45,6 +45,7 @@ pub struct Host {
     /// True once the servers have to stop.
     stopping: watch::Sender<bool>,
     servers: Vec<JoinHandle<()>>,
+    stun_server: Option<StunServer>,
 }
 
 /// The state of the request handlers.
@@ -54,6 +55,7 @@ struct Shared {
     kept_rooms: Mutex<Option<KeptRooms>>,
     ice: Ice,
     rendezvous: Vec<String>,
+    is_behind_proxy: bool,
 }
 
 /// The settings that a page fetches from `/config.json`.
@@ -79,20 +81,21 @@ impl Host {
     /// Returns an error if the host can't listen, or can't read its pages, its certificate or a room's store.
     pub async fn start(settings: Settings) -> Result<Self, Failure> {
         let pages = Pages::open(settings.pages.as_ref())?;
-        let certificate = settings.tls.map(Certificate::read).transpose()?.map(Arc::new);
+        let certificate = settings.tls.clone().map(Certificate::read).transpose()?.map(Arc::new);
         let (listener, address) = listen(settings.listen, "--listen")?;
         let admin = settings.admin.map(|address| listen(address, "--admin")).transpose()?;
-        let stun = settings.ice.stun.clone();
+        let (stun, stun_server) = (settings.ice.usable_stun(), start_stun(&settings, address)?);
         let shared = Arc::new(Shared {
             pages,
-            signaling: Signaling::new(settings.limits).behind_proxy(settings.behind_proxy).origins(settings.origins),
+            signaling: signaling(&settings, stun_server.as_ref()),
             kept_rooms: Mutex::default(),
             ice: settings.ice,
             rendezvous: settings.rendezvous,
+            is_behind_proxy: settings.behind_proxy,
         });
         let admin_address = admin.as_ref().map(|(_, address)| *address);
         let (stopping, servers) = (watch::Sender::new(false), Vec::new());
-        let mut host = Self { address, admin_address, certificate, shared, stopping, servers };
+        let mut host = Self { address, admin_address, certificate, shared, stopping, servers, stun_server };
         let limit = ClientLimit::new(settings.http_connections_per_address, settings.behind_proxy);
         host.serve(listener, admin.map(|(listener, _)| listener), &limit)?;
         if !settings.keep.is_empty() {
@@ -111,6 +114,11 @@ impl Host {
     /// Returns the address that the host listens on.
     pub fn address(&self) -> SocketAddr {
         self.address
+    }
+
+    /// Returns the UDP address of the built-in STUN server, if it runs.
+    pub fn stun_address(&self) -> Option<SocketAddr> {
+        self.stun_server.as_ref().map(StunServer::address)
     }
 
     /// Returns the host's URL for browsers on this machine.
@@ -172,6 +180,34 @@ impl Shared {
     }
 }
 
+/// Starts the STUN server. Unless its address was asked for, the host can do without it.
+fn start_stun(settings: &Settings, listening: SocketAddr) -> Result<Option<StunServer>, Failure> {
+    if let Some(address) = settings.stun_listen {
+        return StunServer::start(address).map(Some).map_err(|error| Failure::Listen {
+            address,
+            error,
+            flag: "--stun-listen",
+        });
+    }
+    if listening.ip().is_loopback() || !settings.ice.usable_stun().is_empty() {
+        if settings.behind_proxy && settings.ice.stun.is_empty() {
+            tracing::warn!("without a STUN server, most peers need the relay; add --stun-listen 0.0.0.0:3478");
+        }
+        return Ok(None);
+    }
+    let warn =
+        |error: &io::Error| tracing::warn!("can't run a STUN server on UDP {listening}: {error}; use --stun-listen");
+    Ok(StunServer::start(listening).inspect_err(warn).ok())
+}
+
+fn signaling(settings: &Settings, stun_server: Option<&StunServer>) -> Signaling {
+    let (signaling, ice) = (Signaling::new(settings.limits), settings.ice.clone());
+    let signaling = signaling.behind_proxy(settings.behind_proxy).origins(&settings.origins);
+    let signaling = signaling.ice_servers(ice.renewal(), move |client| ice.servers(SystemTime::now(), client));
+    let signaling = settings.relay.into_iter().fold(signaling, Signaling::relay);
+    stun_server.map(|server| server.address().port()).into_iter().fold(signaling, Signaling::stun_port)
+}
+
 /// Listens before the servers run, so that a client that reads the address can connect immediately.
 fn listen(address: SocketAddr, flag: &'static str) -> Result<(TcpListener, SocketAddr), Failure> {
     let failure = |error| Failure::Listen { address, error, flag };
@@ -193,8 +229,12 @@ async fn signaling_or_page(
     }
 }
 
-async fn page_config(State(shared): State<Arc<Shared>>) -> Response {
-    let ice_servers = shared.ice.servers(SystemTime::now());
+async fn page_config(
+    State(shared): State<Arc<Shared>>,
+    ConnectInfo(peer): ConnectInfo<SocketAddr>,
+    headers: HeaderMap,
+) -> Response {
+    let ice_servers = shared.ice.servers(SystemTime::now(), client_address(peer, &headers, shared.is_behind_proxy));
     uncached(Json(PageConfig { rendezvous: &shared.rendezvous, ice_servers }))
 }
 
@@ -207,7 +247,7 @@ async fn health(State(shared): State<Arc<Shared>>) -> Response {
 }
 
 async fn metrics(State(shared): State<Arc<Shared>>) -> Response {
-    match metrics::text(&shared.signaling.statistics(), &shared.kept_rooms()) {
+    match metrics::text(&shared.signaling.statistics(), shared.signaling.relayed_bytes(), &shared.kept_rooms()) {
         Ok(text) => uncached(([(header::CONTENT_TYPE, METRICS_TYPE)], text)),
         Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
     }

@@ -43,6 +43,9 @@ fn announce(host: &Host) {
     if let Some(url) = host.admin_url() {
         let _ = writeln!(out, "admin: {url}");
     }
+    if let Some(address) = host.stun_address() {
+        let _ = writeln!(out, "stun: {address}");
+    }
     let _ = out.flush();
 }
 

@@ -29,22 +29,23 @@ struct RoleLabels {
 ///
 /// # Errors
 /// Returns an error if a metric can't be encoded.
-pub fn text(signaling: &Statistics, kept_rooms: &[KeptRoom]) -> Result<String, fmt::Error> {
+pub fn text(signaling: &Statistics, relayed_bytes: u64, kept_rooms: &[KeptRoom]) -> Result<String, fmt::Error> {
     let mut registry = Registry::with_prefix("quorum_host");
-    add_signaling(&mut registry, signaling);
+    add_signaling(&mut registry, signaling, relayed_bytes);
     add_kept_rooms(&mut registry, kept_rooms);
     let mut text = String::new();
     encode(&mut text, &registry)?;
     Ok(text)
 }
 
-fn add_signaling(registry: &mut Registry, statistics: &Statistics) {
+fn add_signaling(registry: &mut Registry, statistics: &Statistics, relayed_bytes: u64) {
     let counter = |value| {
         let counter = Counter::<u64>::default();
         counter.inc_by(value);
         counter
     };
     registry.register("signals", "Signals delivered", counter(statistics.signals));
+    registry.register("relayed_bytes", "Bytes passed on by the relay", counter(relayed_bytes));
     let refused = Family::<ReasonLabel, Counter>::default();
     for (refusal, count) in &statistics.refusals {
         refused.get_or_create(&ReasonLabel { reason: reason(*refusal) }).inner().store(*count, Ordering::Relaxed);
@@ -91,6 +92,9 @@ fn reason(refusal: Refusal) -> &'static str {
         Refusal::Malformed => "Nonsense",
         Refusal::SlowReader => "Slow",
         Refusal::Idle => "Idle",
+        Refusal::RelayFull => "RelayConnections",
+        Refusal::RelayQuota => "RelayBytes",
+        Refusal::RelayRate => "RelayRate",
         _ => "Other",
     }
 }
@@ -122,7 +126,7 @@ mod tests {
     #[test]
     fn each_metric_has_its_name_and_value() {
         let refusals = [(Refusal::TooManySignals, 7)].into();
-        let text = text(&Statistics { rooms: 3, connections: 5, signals: 1, refusals }, &[]).unwrap();
+        let text = text(&Statistics { rooms: 3, connections: 5, signals: 1, refusals }, 0, &[]).unwrap();
         for line in
             ["quorum_host_signals_total 1", "quorum_host_refused_total{reason=\"Rate\"} 7", "quorum_host_rooms 3"]
         {

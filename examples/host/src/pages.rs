@@ -86,7 +86,9 @@ pub async fn secure(mut response: Response) -> Response {
 fn is_hashed(path: &str) -> bool {
     path.split('/')
         .filter_map(|part| part.split('.').next()?.rsplit_once('-'))
-        .any(|(_, hash)| hash.len() >= HASH_DIGITS_MIN && hash.bytes().all(|byte| byte.is_ascii_hexdigit()))
+        .filter(|(_, hash)| hash.len() >= HASH_DIGITS_MIN && hash.bytes().all(|byte| byte.is_ascii_hexdigit()))
+        // A date, with or without a time, isn't a hash.
+        .any(|(_, hash)| hash.len() > "20261231235959".len() || !hash.bytes().all(|byte| byte.is_ascii_digit()))
 }
 
 #[cfg(test)]
@@ -95,10 +97,11 @@ mod tests {
 
     #[test]
     fn paths_with_a_hash_are_recognized() {
-        for path in ["/board-0123456789abcdef.js", "/a/board_bg-deadbeef.wasm", "/assets/x-01234567/y.d.ts"] {
+        for path in ["/board-0123456789abcdef.js", "/a/board_bg-deadbeef.wasm", "/assets/x-0123456a/y.d.ts"] {
             assert!(is_hashed(path), "{path}");
         }
-        for path in ["/", "/index.html", "/board-face.js", "/board-notahash1.js", "/01234567.js"] {
+        for path in ["/", "/index.html", "/board-face.js", "/board-notahash1.js", "/01234567.js", "/notes-20261231.pdf"]
+        {
             assert!(!is_hashed(path), "{path}");
         }
     }

@@ -52,6 +52,8 @@ pub async fn serve(
                     tracing::debug!("refused a connection from {peer}, which has too many");
                     continue;
                 };
+                // Without this, relayed packets would only be later.
+                let _ = stream.set_nodelay(true);
                 let tls = certificate.as_ref().map(|certificate| TlsAcceptor::from(certificate.config()));
                 connections.spawn(serve_connection(stream, client, tls, router.clone(), stopping.clone()));
             }

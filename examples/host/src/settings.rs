@@ -6,19 +6,20 @@ use crate::{
     upgraded_rooms,
 };
 use bevy_quorum::{
+    link::IceServer,
     raft::Permission,
-    signaling::Limits,
+    signaling::{Limits, RelayLimits},
     wire::{Invitation, InvitationError, OutdatedLink},
 };
 use std::{
     net::{Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
-    time::Duration,
+    time::{Duration, SystemTime},
 };
 
 const LISTEN: (Ipv4Addr, u16) = (Ipv4Addr::LOCALHOST, 8080);
 const DATA: &str = "rooms";
-/// Longer than most visits: a page asks for its TURN credential only once.
+/// Longer than most visits: a connection through a TURN server ends when its credential expires.
 const TURN_LIFETIME: Duration = Duration::from_secs(12 * 60 * 60);
 
 /// Enough for a class of pupils who open a page at the same time behind the same router.
@@ -41,7 +42,11 @@ pub struct Settings {
     pub origins: Vec<String>,
     /// Signaling servers for the pages. If empty, pages use the host that served them.
     pub rendezvous: Vec<String>,
-    /// STUN and TURN servers for the pages.
+    /// The address that --stun-listen names.
+    pub stun_listen: Option<SocketAddr>,
+    /// The limits of the relay, or `None` if it is off.
+    pub relay: Option<RelayLimits>,
+    /// Other STUN and TURN servers for the peers.
     pub ice: Ice,
     /// The rooms to keep.
     pub keep: Vec<RoomToKeep>,
@@ -80,6 +85,8 @@ impl Settings {
             behind_proxy: args.behind_proxy.unwrap_or(false),
             origins: with_scheme(&args.origin, ["http://", "https://"])?,
             rendezvous: signaling_urls(&args.rendezvous)?,
+            stun_listen: args.stun_listen,
+            relay: relay(&args)?,
             ice: ice(&args)?,
             keep: rooms(&links(&args)?, args.data.as_deref().unwrap_or(Path::new(DATA)))?,
             limits: limits(&args)?,
@@ -123,7 +130,26 @@ fn ice(args: &Args) -> Result<Ice, Failure> {
             return Err(Failure::Usage(reason.into()));
         }
     };
-    Ok(Ice { stun, turn })
+    let ice = Ice { stun, turn };
+    if ice.usable_stun().len() < ice.stun.len() {
+        tracing::warn!("peers can't use stuns: servers, so they aren't told about them");
+    }
+    IceServer::merged(&ice.servers(SystemTime::now(), Ipv4Addr::LOCALHOST.into()))
+        .map_err(|error| Failure::Usage(error.to_string()))?;
+    Ok(ice)
+}
+
+fn relay(args: &Args) -> Result<Option<RelayLimits>, Failure> {
+    let mut limits = RelayLimits::default();
+    limits.connections = args.relay_connections.unwrap_or(limits.connections);
+    limits.bytes_per_second = args.relay_bytes_per_second.unwrap_or(limits.bytes_per_second);
+    limits.bytes_per_day = args.relay_bytes_per_day.unwrap_or(limits.bytes_per_day);
+    if limits.bytes_per_second == 0 || limits.bytes_per_day == 0 {
+        return Err(Failure::Usage(
+            "a limit of 0 would refuse everybody; --relay-connections 0 turns the relay off".into(),
+        ));
+    }
+    Ok((limits.connections > 0).then_some(limits))
 }
 
 fn with_scheme(urls: &[String], schemes: [&str; 2]) -> Result<Vec<String>, Failure> {
@@ -228,6 +254,8 @@ mod tests {
         assert!(error(|args| args.turn = vec!["turn:a".into()]).contains("turn-secret-file"));
         assert!(error(|args| args.turn_username = Some("me".into())).contains("turn-password-file"));
         assert!(error(|args| args.stun = vec!["turn:a".into()]).contains("stun:"));
+        assert!(error(|args| args.stun = vec!["stun:a b".into()]).contains("`stun:a b` is not"));
+        assert!(error(|args| args.relay_bytes_per_day = Some(0)).contains("--relay-connections 0"));
         assert!(error(|args| args.rendezvous = vec!["http://a".into()]).contains("http://a"));
         assert!(error(|args| args.rooms = Some(0)).contains("a limit of 0"));
         assert!(error(|args| args.tls = Some(vec!["one".into()])).contains("two files"));
