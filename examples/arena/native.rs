@@ -18,6 +18,9 @@ pub struct Options {
     /// Runs without a window.
     #[arg(long)]
     pub headless: bool,
+    /// Lets people anywhere join a new room, through public Nostr relays and STUN servers.
+    #[arg(long)]
+    pub online: bool,
     /// Lets a bot play for you.
     #[arg(long)]
     pub bots: bool,
@@ -33,15 +36,14 @@ impl Options {
 
     pub fn room(&self) -> Room {
         match &self.link {
-            // On a local network, each player serves the link that it shows. So it works after the first player has left.
-            Some(link) if link.starts_with("http://") => Room::join(link).serve_signaling(),
             Some(link) => Room::join(link),
             None => self.new_room(),
         }
     }
 
     pub fn new_room(&self) -> Room {
-        self.server.as_ref().map_or_else(Room::open_here, Room::open)
+        let room = self.server.as_ref().map_or_else(Room::open_here, Room::open);
+        if self.online { room.online() } else { room }
     }
 }
 
@@ -51,10 +53,6 @@ pub fn plugin(app: &mut App) {
 
 pub fn window() -> Window {
     Window { resolution: (1_200, 780).into(), ..default() }
-}
-
-pub fn link(invitation: &Invitation) -> String {
-    invitation.to_string()
 }
 
 /// Returns whether the text is on the clipboard.

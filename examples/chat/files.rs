@@ -42,7 +42,7 @@ mod platform {
         }
     }
 
-    pub fn show_link(link: &str) {
+    pub fn show_link(link: &Invitation) {
         println!("To join: cargo run --example chat '{link}'");
     }
 
@@ -121,23 +121,12 @@ mod platform {
         files.write_batch(inbox.0.lock().unwrap_or_else(PoisonError::into_inner).drain(..));
     }
 
-    /// Returns the room in the page's address, or this browser's own one. The page's server is also the signaling
-    /// server.
+    /// Returns the room in the page's address, or this browser's own one.
     pub fn room() -> Room {
-        let location = window().location();
-        let (origin, hash) = (location.origin().unwrap_or_default(), location.hash().unwrap_or_default());
-        if hash.len() > 1 {
-            return Room::join(format!("{origin}/{hash}")).store("chat");
-        }
-        Room::open_or_resume(origin.replacen("http", "ws", 1), "chat")
+        Room::for_page().store("chat")
     }
 
-    /// Shows the link in the address bar.
-    pub fn show_link(link: &str) {
-        if let (Ok(history), Some(hash)) = (window().history(), link.find('#')) {
-            let _ = history.replace_state_with_url(&JsValue::NULL, "", Some(&link[hash..]));
-        }
-    }
+    pub use bevy_quorum::page::show_link;
 
     /// Lets the browser save a file.
     pub fn save(name: &str, bytes: &[u8]) -> Result<(), String> {

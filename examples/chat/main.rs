@@ -104,7 +104,7 @@ fn choose_font(mut contexts: EguiContexts) -> Result {
 
 fn show_link(room: Single<&Room, Changed<Room>>, mut shown: Local<bool>) {
     if let Some(invitation) = room.invitation().filter(|_| !*shown) {
-        files::show_link(&invitation.to_string());
+        files::show_link(invitation);
         *shown = true;
     }
 }

@@ -1,6 +1,7 @@
 //! The command line.
 
-use crate::{errors::Failure, files::Format};
+use crate::{errors::Failure, files::Format, sharing::Sharing};
+use bevy_quorum::wire::Invitation;
 use clap::Parser;
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
@@ -24,7 +25,24 @@ pub struct Arguments {
     /// join through any of the servers
     #[arg(long, value_name = "URL", value_parser = websocket_url)]
     pub signal: Vec<String>,
-    /// A server that helps to connect people on different networks: stun:host:port or turn:host:port; can be repeated
+    /// Lets people anywhere join, through public Nostr relays and STUN servers. Those see network addresses and who
+    /// meets whom, but nothing of the board
+    #[arg(long)]
+    pub online: bool,
+    /// A Nostr relay for --online and the Share dialog, in place of the public ones: wss://host; can be repeated
+    #[arg(long, value_name = "URL", value_parser = relay_url)]
+    pub nostr_relay: Vec<String>,
+    /// The whiteboard's web page, to which links should lead: https://host/path
+    #[arg(long, value_name = "URL", value_parser = page_url)]
+    pub page: Option<String>,
+    /// Tries a link for up to 12 seconds, prints a report without the link's key, and exits with 1 if nobody was reached
+    #[arg(long, value_name = "LINK", conflicts_with = "invitation")]
+    pub check_connection: Option<String>,
+    /// Connects only through the relay of a signaling server
+    #[arg(long)]
+    pub no_webrtc: bool,
+    /// A STUN or TURN server besides those that the signaling server names: stun:host:port or turn:host:port; can be
+    /// repeated
     #[arg(long, value_name = "URL")]
     pub ice_server: Vec<String>,
     /// The user name for the turn: server
@@ -33,7 +51,7 @@ pub struct Arguments {
     /// The password for the turn: server
     #[arg(long, value_name = "PASSWORD", requires = "ice_username")]
     pub ice_credential: Option<String>,
-    /// Connects only through a turn: server, so that other people don't learn this machine's address
+    /// Connects only through a relay, so that other people don't learn this machine's address
     #[arg(long)]
     pub relay_only: bool,
     /// Continues the board in --data as a new board in DIR, with a new link and without the other people; the old board
@@ -81,6 +99,20 @@ impl Arguments {
             _ => usage(&error),
         })
     }
+
+    /// Returns whether a script waits for the program, so that nobody would read a dialog.
+    pub fn is_for_script(&self) -> bool {
+        self.board_only || self.screenshot.is_some() || self.export.is_some()
+    }
+
+    /// Returns how to share the board. A link that came from a page goes on leading there.
+    pub fn sharing(&self) -> Sharing {
+        let linked = self.invitation.as_deref().and_then(|link| {
+            let (page, invitation) = (link.split_once('#')?.0, link.parse::<Invitation>().ok()?);
+            (is_page(page) && invitation.link_at(page) != invitation.to_string()).then(|| page.to_owned())
+        });
+        Sharing { page: self.page.clone().or(linked), nostr_relays: self.nostr_relay.clone() }
+    }
 }
 
 /// Returns the first paragraph of clap's message; the usage below it takes several lines.
@@ -96,6 +128,20 @@ fn websocket_url(text: &str) -> Result<String, &'static str> {
         Some(host) if !host.is_empty() && !host.starts_with('/') => Ok(text.trim_end_matches('/').into()),
         _ => Err("the address of a signaling server starts with ws:// or wss://, followed by a host"),
     }
+}
+
+fn relay_url(text: &str) -> Result<String, &'static str> {
+    websocket_url(text).map_err(|_| "the address of a Nostr relay starts with ws:// or wss://, followed by a host")
+}
+
+fn page_url(text: &str) -> Result<String, &'static str> {
+    is_page(text)
+        .then(|| text.to_owned())
+        .ok_or("the address of a page starts with http:// or https://, and has no spaces")
+}
+
+fn is_page(text: &str) -> bool {
+    (text.starts_with("http://") || text.starts_with("https://")) && text.bytes().all(|byte| byte.is_ascii_graphic())
 }
 
 fn export(path: &str) -> Result<(PathBuf, Format), &'static str> {

@@ -21,11 +21,14 @@ pub(crate) mod picture_file;
 pub(crate) mod pictures;
 pub(crate) mod presence;
 pub(crate) mod screenshot;
+pub(crate) mod sharing;
 pub(crate) mod status_json;
 pub(crate) mod theme;
 pub(crate) mod tools;
 pub(crate) mod window;
 
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) mod check_connection;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) mod cli;
 #[cfg(not(target_arch = "wasm32"))]
@@ -70,6 +73,9 @@ fn main() -> std::process::ExitCode {
 #[cfg(not(target_arch = "wasm32"))]
 fn run() -> Result<AppExit, errors::Failure> {
     let args = cli::Arguments::read()?;
+    if let Some(link) = &args.check_connection {
+        return check_connection::run(link, &args);
+    }
     let strokes = match &args.draw {
         Some(path) => draw_file::read(path).map_err(|error| errors::Failure::DrawFile { path: path.clone(), error })?,
         None => Vec::new(),

@@ -18,10 +18,15 @@ use crate::{
     pictures::{self, PictureQueue},
     presence::People,
     setup::Setup,
+    sharing::Sharing,
     status_json::{StatusChange, StatusPlugin, StatusSystems},
 };
 use bevy::prelude::*;
-use bevy_quorum::{prelude::*, replicate::Upgraded};
+use bevy_quorum::{
+    link::{NetworkReport, Obstacle, Rendezvous, ServerKind},
+    prelude::*,
+    replicate::Upgraded,
+};
 use std::{
     path::Path,
     time::{Duration, Instant},
@@ -68,6 +73,7 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
         .add_message::<OpenBoard>()
         .init_resource::<Output>()
         .add_observer(|_: On<Upgraded>| eprintln!("whiteboard: {}", crate::panels::UPGRADED))
+        .insert_resource(args.sharing())
         .insert_resource(CommandLine(args))
         .insert_resource(elements)
         .insert_resource(pictures)
@@ -84,6 +90,7 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
                 (draw_next, pictures::add_next).after(DroppedFilesSystems),
                 exit_if_failed,
                 exit_if_unreachable,
+                print_obstacle.run_if(not(resource_exists::<RequiredServer>)),
                 switch_boards,
             )
                 .after(ContinuationSystems),
@@ -160,12 +167,16 @@ fn remember_address(
 }
 
 /// Prints the link once people can join with it, and again when the board gets a new one.
-fn print_invitation(rooms: Query<(&Room, &RoomState)>, output: Res<Output>, mut printed: Local<Option<Invitation>>) {
+fn print_invitation(
+    rooms: Query<(&Room, &RoomState)>,
+    (output, sharing): (Res<Output>, Res<Sharing>),
+    mut printed: Local<Option<Invitation>>,
+) {
     for (room, state) in &rooms {
         let can_join = matches!(state, RoomState::Open) && room.status().rendezvous == RendezvousState::Connected;
         let invitation = room.invitation().filter(|invitation| can_join && printed.as_ref() != Some(invitation));
         if let Some(invitation) = invitation {
-            output.line(format!("invite: {invitation}"));
+            output.line(format!("invite: {}", sharing.link(invitation)));
             *printed = Some(invitation.clone());
         }
     }
@@ -179,8 +190,7 @@ fn exit_if_failed(
     mut was_open: Local<bool>,
     mut exit: MessageWriter<AppExit>,
 ) {
-    let Arguments { headless, board_only, screenshot, export, .. } = &args.0;
-    let is_for_script = *board_only || screenshot.is_some() || export.is_some();
+    let (headless, is_for_script) = (args.0.headless, args.0.is_for_script());
     for state in &rooms {
         match state {
             RoomState::Open | RoomState::Joining => *was_open = true,
@@ -195,15 +205,20 @@ fn exit_if_failed(
 
 /// Ends a first visit if the signaling server takes too long to let this peer in.
 fn exit_if_unreachable(
-    rooms: Query<&Room>,
+    rooms: Query<(&Room, &NetworkReport)>,
     server: Option<Res<RequiredServer>>,
     mut commands: Commands,
     mut exit: MessageWriter<AppExit>,
 ) {
-    let (Some(server), Ok(room)) = (server, rooms.single()) else { return };
+    let (Some(server), Ok((room, network))) = (server, rooms.single()) else { return };
+    let mut others = network.servers.iter().filter(|other| other.kind != ServerKind::Own);
+    if others.any(|other| other.state == Rendezvous::Connected) || !room.status().peers.is_empty() {
+        return commands.remove_resource::<RequiredServer>();
+    }
     let unreachable = |reason: &str| Failure::Unreachable { url: server.url.clone(), reason: reason.to_owned() };
     let failure = match &room.status().rendezvous {
-        RendezvousState::Connected => return commands.remove_resource::<RequiredServer>(),
+        _ if room.invitation().is_some_and(Invitation::is_online) => Failure::Room(network.obstacle().to_string()),
+        RendezvousState::Connected => Failure::Room(network.obstacle().to_string()),
         RendezvousState::Connecting => unreachable("it doesn't answer"),
         RendezvousState::Lost(reason) | RendezvousState::Blocked(reason) => unreachable(reason),
         RendezvousState::Full(reason) => Failure::ServerFull { reason: reason.clone() },
@@ -211,6 +226,10 @@ fn exit_if_unreachable(
     if server.since.elapsed() > SERVER_TIMEOUT {
         exit_with(&failure, &mut exit);
     }
+}
+
+fn print_obstacle(obstacles: Query<&Obstacle, Changed<Obstacle>>) {
+    obstacles.iter().for_each(|obstacle| eprintln!("whiteboard: {obstacle}"));
 }
 
 fn exit_with(failure: &Failure, exit: &mut MessageWriter<AppExit>) {

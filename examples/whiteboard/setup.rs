@@ -49,7 +49,12 @@ impl Setup {
             (Some(link), true) => rejoin(&folder, link)?,
         };
         let rendezvous = args.signal.iter().cloned().chain(signaling.as_ref().map(SignalingServer::url)).collect();
-        let room = with_ice_servers(room.store(folder.path()), args);
+        let room = match &args.nostr_relay[..] {
+            _ if !args.online => room,
+            [] => room.online(),
+            relays => room.online_at(relays),
+        };
+        let room = with_routes(room.store(folder.path()), args);
         let continuation = Continuation { folder, wanted, rendezvous, may_listen: !args.relay_only };
         Ok(Self { room, signaling, continuation, required_server })
     }
@@ -69,12 +74,14 @@ impl Setup {
     }
 }
 
-fn with_ice_servers(room: Room, args: &Arguments) -> Room {
+/// Applies the flags about how to connect.
+pub fn with_routes(room: Room, args: &Arguments) -> Room {
     let room = room.ice_servers((!args.ice_server.is_empty()).then(|| IceServer {
         urls: args.ice_server.clone(),
         username: args.ice_username.clone(),
         credential: args.ice_credential.clone(),
     }));
+    let room = if args.no_webrtc { room.without_webrtc() } else { room };
     if args.relay_only { room.relay_only() } else { room }
 }
 
@@ -101,11 +108,17 @@ fn join(args: &Arguments, invitation: Invitation) -> Result<Prepared, Failure> {
         [] => invitation,
         urls => invitation.with_rendezvous(urls)?,
     };
-    let required = first_reachable(invitation.rendezvous())?;
+    let required = match invitation.rendezvous() {
+        // Members may be found elsewhere. A window says so if they aren't.
+        [first, ..] if invitation.is_local() || invitation.is_online() => {
+            (args.headless || args.is_for_script()).then(|| first.clone())
+        }
+        urls => Some(first_reachable(urls)?),
+    };
     let room = Room::join(invitation.to_string());
-    let Some(address) = args.listen else { return Ok((room, None, Some(required))) };
+    let Some(address) = args.listen else { return Ok((room, None, required)) };
     let signaling = listen(address)?;
-    Ok((room.also_at(signaling.url()), Some(signaling), Some(required)))
+    Ok((room.also_at(signaling.url()), Some(signaling), required))
 }
 
 /// Opens the board in the folder using its link.

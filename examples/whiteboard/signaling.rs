@@ -1,6 +1,6 @@
 //! The whiteboard's signaling server: the library's server, with room for more people and a page about the whiteboard.
 
-use bevy_quorum::signaling::{Limits, Signaling, SignalingServer};
+use bevy_quorum::signaling::{Limits, RelayLimits, Signaling, SignalingServer};
 use std::{io, net::SocketAddr};
 
 /// The connection limit per room. One address can take half of these connections, so 64 people can share a router.
@@ -14,7 +14,7 @@ pub fn start(address: SocketAddr) -> io::Result<SignalingServer> {
     // Everyone may be behind the same router.
     let connections_per_address = 2 * CONNECTIONS_PER_ROOM;
     let limits = Limits { connections_per_address, connections_per_room: CONNECTIONS_PER_ROOM, ..Limits::default() };
-    Signaling::new(limits).page(PAGE).serve(address)
+    Signaling::new(limits).relay(RelayLimits::local()).page(PAGE).serve(address)
 }
 
 #[cfg(test)]

@@ -5,8 +5,9 @@ use crate::{
     draw_queue::DrawQueue,
 };
 use bevy::prelude::*;
+use bevy_quorum::link::Route;
 use bevy_quorum::{
-    prelude::{Blob, Permission, RendezvousState, Room, RoomStatus},
+    prelude::{Blob, Peer, Permission, RendezvousState, Room, RoomStatus},
     raft::NodeId,
 };
 use serde::Serialize;
@@ -48,6 +49,7 @@ impl StatusChange {
 
 fn update(
     rooms: Query<&Room>,
+    routes: Query<(&Peer, &Route)>,
     files: Query<&Blob>,
     board: Res<Board>,
     queue: Res<DrawQueue>,
@@ -65,7 +67,8 @@ fn update(
     let files: BTreeSet<_> = files.iter().map(Blob::id).collect();
     let wanted = room.downloads().len().min(files.len());
     let blobs = Blobs { held: files.len() - wanted, wanted };
-    let line = StatusLine::new(&status, summary.clone(), blobs);
+    let routes = routes.iter().map(|(peer, route)| (node_name(peer.node), route.name())).collect();
+    let line = StatusLine { routes, ..StatusLine::new(&status, summary.clone(), blobs) };
     change.board = Some((version, summary));
     if status.node.is_some() && change.last.as_ref() != Some(&line) {
         change.last = Some(line);
@@ -94,6 +97,8 @@ pub struct StatusLine {
     blobs: Blobs,
     /// The number of shown elements of each kind.
     elements: BTreeMap<&'static str, usize>,
+    /// How each connected peer is reached.
+    routes: BTreeMap<String, &'static str>,
 }
 
 /// The number of pictures whose files are here, and of those that are still missing.
@@ -124,6 +129,7 @@ impl StatusLine {
             permission: status.permission.map(permission_name),
             blobs,
             elements,
+            routes: BTreeMap::new(),
         }
     }
 
@@ -203,7 +209,7 @@ mod tests {
                 r#""voters":["0000000000000001","000000000000beef"],"learners":[],"peers":[],"#,
                 r#""pending":3,"strokes":5,"digest":"ab","relayed":[],"rendezvous":"connecting","#,
                 r#""permission":"viewer","blobs":{"held":1,"wanted":2},"#,
-                r#""elements":{"ellipse":1,"stroke":5}}"#,
+                r#""elements":{"ellipse":1,"stroke":5},"routes":{}}"#,
             )
         );
     }

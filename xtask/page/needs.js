@@ -34,7 +34,7 @@ export function lacking(title) {
     return null;
 }
 
-/** Returns whether the browser supports WebRTC. Without it, the app runs, but nobody else can join. */
+/** Returns whether the browser supports WebRTC. Without it, the app depends on a server's relay. */
 export function canConnect() {
     try {
         new RTCPeerConnection().close();

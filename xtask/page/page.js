@@ -23,7 +23,7 @@ async function load() {
     reconcilePixelSizes();
     limitCanvas(document.getElementById("board"));
     if (!canConnect()) {
-        notice("This browser can't connect to other people, because WebRTC is blocked. " +
+        notice("WebRTC is blocked, so this browser reaches other people only if their server has a relay. " +
             "Allow it in the browser's settings or extensions, or use another browser.");
     }
     const size = Number(page.size);

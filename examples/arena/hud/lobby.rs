@@ -102,7 +102,7 @@ fn show_lobby(
 }
 
 fn show_links(ui: &mut egui::Ui, room: &Room, panel: &mut Panel) {
-    let link = |permission| room.invitation()?.clone().with_permission(permission).ok().map(|it| platform::link(&it));
+    let link = |permission| room.invitation()?.clone().with_permission(permission).ok().map(|it| it.to_string());
     ui.horizontal_wrapped(|ui| {
         for (permission, text) in
             [(Permission::Editor, "Copy the link to play"), (Permission::Viewer, "Copy the link to watch")]

@@ -23,11 +23,6 @@ impl Address {
         Ok(Self { origin: part(Location::origin)?, hash: part(Location::hash)?, query })
     }
 
-    /// Returns the server that the page came from.
-    pub fn origin(&self) -> &str {
-        &self.origin
-    }
-
     /// Returns the link to a board, if the address is one.
     pub fn invitation(&self) -> Option<String> {
         (self.hash.len() > 1).then(|| format!("{}/{}", self.origin, self.hash))
@@ -75,16 +70,6 @@ fn parameter(text: &str) -> (String, String) {
     let value = value.replace('+', " ");
     let decoded = js_sys::decode_uri_component(&value).ok().and_then(|decoded| decoded.as_string());
     (name.to_owned(), decoded.unwrap_or(value))
-}
-
-/// Shows a link in the address bar without loading it.
-pub fn show(link: &str) {
-    let (Ok(window), Some(hash)) = (window(), link.find('#')) else { return };
-    let shown =
-        window.history().and_then(|history| history.replace_state_with_url(&JsValue::NULL, "", Some(&link[hash..])));
-    if shown.is_err() {
-        bevy::log::warn!("the link can't be shown in the address bar");
-    }
 }
 
 /// Reloads the page when a person enters the link to a different board. Browsers merely scroll if only the part after

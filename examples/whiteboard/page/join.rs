@@ -49,9 +49,9 @@ impl Join {
     pub fn room(&self, settings: &Settings) -> Room {
         let room = match &self.link {
             Some(link) => Room::join(link),
-            None => settings.with_other_servers(Room::open(settings.first_server())),
+            None => Room::open(settings.site.first_server()),
         };
-        settings.with_ice_servers(self.stored(room))
+        settings.apply(self.stored(room))
     }
 
     /// Stores a room in this browser if that is possible.

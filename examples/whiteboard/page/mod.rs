@@ -32,6 +32,7 @@ use crate::{
     panels::Open,
     pictures::{self, PictureQueue},
     screenshot::Picture,
+    sharing::Sharing,
     status_json::{StatusChange, StatusPlugin, StatusSystems},
     window::WindowPlugin,
 };
@@ -65,8 +66,8 @@ async fn open() -> Result<(), String> {
             return Ok(());
         }
     };
-    let mut settings = Settings::fetch(address.origin()).await;
-    settings.relay_only = address.relay_only();
+    let settings = Settings::load(address.relay_only()).await;
+    bevy_quorum::page::offer_link_field();
     let strokes = match address.draw() {
         Some(file) => {
             let json = settings::fetch(&file).await.map_err(|reason| format!("Can't load {file}: {reason}"))?;
@@ -86,6 +87,7 @@ fn app(address: &Address, join: Join, settings: Settings, strokes: Vec<board::St
     }
     app.insert_resource(Myself::called(address.name().or_else(name::stored).as_deref()))
         .insert_resource(join)
+        .insert_resource(Sharing { page: None, nostr_relays: settings.site.nostr_relays() })
         .insert_resource(settings)
         .insert_resource(DrawQueue::of_strokes(strokes))
         .init_resource::<PictureQueue>()
@@ -133,7 +135,7 @@ fn enter(mut commands: Commands, join: Res<Join>, settings: Res<Settings>) {
 fn show_link(rooms: Query<&Room>, mut shown: Local<Option<Invitation>>) {
     let Some(invitation) = rooms.iter().find_map(Room::invitation) else { return };
     if shown.as_ref() != Some(invitation) {
-        address::show(&invitation.to_string());
+        bevy_quorum::page::show_link(invitation);
         *shown = Some(invitation.clone());
     }
 }
@@ -174,8 +176,8 @@ fn continue_as_new(
                 commands.entity(entity).despawn();
             }
             _ if is_requested && rooms.iter().len() == 1 && room.can_be_continued() => {
-                let room = Room::continue_as_new(entity, settings.first_server());
-                commands.spawn(settings.with_ice_servers(join.stored(settings.with_other_servers(room))));
+                let room = Room::continue_as_new(entity, settings.site.first_server());
+                commands.spawn(settings.apply(join.stored(room)));
             }
             _ => {}
         }

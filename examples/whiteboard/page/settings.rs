@@ -1,62 +1,35 @@
-//! Settings from the server that the page came from: which signaling servers and ICE servers to use.
+//! Settings from the site that the page came from: which servers to use.
 
 use super::{address::window, document};
 use bevy::prelude::*;
-use bevy_quorum::prelude::{IceServer, Room};
-use serde::Deserialize;
+use bevy_quorum::{page::Site, prelude::Room};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
 use web_sys::Response;
 
-/// Without settings, the page's server is also the signaling server.
-#[derive(Resource, Clone, Debug, Default, Deserialize)]
-#[serde(default)]
+#[derive(Resource, Clone, Debug)]
 pub struct Settings {
-    rendezvous: Vec<String>,
-    ice_servers: Vec<IceServer>,
+    pub site: Site,
     /// Hides this browser's addresses from other people.
-    #[serde(skip)]
-    pub relay_only: bool,
+    relay_only: bool,
 }
 
 impl Settings {
-    /// Loads the settings of the server at `origin`.
-    pub async fn fetch(origin: &str) -> Self {
-        let mut settings = match fetch(&format!("{origin}/config.json")).await {
-            Ok(json) => Self::parse(&json),
-            Err(_) => Self::default(),
-        };
-        if settings.rendezvous.is_empty() {
-            // `http` becomes `ws`, and `https` becomes `wss`.
-            settings.rendezvous.push(origin.replacen("http", "ws", 1));
-        }
-        settings
-    }
-
-    /// Uses the defaults if the settings are malformed, and tells the person so.
-    fn parse(json: &str) -> Self {
-        serde_json::from_str(json).unwrap_or_else(|error| {
-            warn!("can't read the server's config.json: {error}");
+    /// Uses the defaults if the site's settings are malformed, and tells the person so.
+    pub async fn load(relay_only: bool) -> Self {
+        let site = Site::load().await.unwrap_or_else(|error| {
+            warn!("{error}");
             document::notice(
                 "The settings of this server are malformed, so you may not be able to reach other people. Tell the \
                  person who runs the server to check its config.json.",
             );
-            Self::default()
-        })
+            Site::default()
+        });
+        Self { site, relay_only }
     }
 
-    /// Returns the signaling server that a new board needs.
-    pub fn first_server(&self) -> &str {
-        &self.rendezvous[0]
-    }
-
-    /// Adds the remaining signaling servers to a new board.
-    pub fn with_other_servers(&self, room: Room) -> Room {
-        self.rendezvous.iter().skip(1).fold(room, Room::also_at)
-    }
-
-    pub fn with_ice_servers(&self, room: Room) -> Room {
-        let room = room.ice_servers(self.ice_servers.clone());
+    pub fn apply(&self, room: Room) -> Room {
+        let room = room.on_site(&self.site);
         if self.relay_only { room.relay_only() } else { room }
     }
 }

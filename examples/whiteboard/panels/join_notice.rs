@@ -1,7 +1,6 @@
 //! Notifies people when newcomers can't join, and when they can again.
 //!
-//! Newcomers need the signaling server. It often runs on the device of the person who started the board, and stops when
-//! that person closes the whiteboard. The board itself continues without it.
+//! Newcomers need a server. The board itself continues without one.
 
 use super::notice::Notice;
 use bevy::prelude::*;

@@ -118,6 +118,7 @@ impl Plugin for PanelsPlugin {
         app.add_plugins(typing::TypingPlugin);
         app.init_resource::<Open>()
             .init_resource::<Hidden>()
+            .init_resource::<crate::sharing::Sharing>()
             .init_resource::<notice::Notice>()
             .add_observer(new_links::announce_upgrade)
             .add_systems(

@@ -13,12 +13,15 @@ use crate::{
 };
 use bevy::prelude::*;
 use bevy_egui::{EguiContexts, egui::RichText};
-use bevy_quorum::prelude::*;
+use bevy_quorum::{
+    link::{NetworkReport, Obstacle},
+    prelude::*,
+};
 
 /// What the dialog says about one cause.
-struct Explanation {
+struct Explanation<'a> {
     title: &'static str,
-    reason: &'static str,
+    reason: &'a str,
     /// What happens next if the person does nothing.
     outlook: &'static str,
     advice: &'static str,
@@ -71,7 +74,7 @@ const BROWSER_BLOCKED: Explanation = Explanation {
 /// Opens the dialog once the search has taken a while and closes it when somebody is found.
 pub fn show(
     mut contexts: EguiContexts,
-    rooms: Query<&Room>,
+    rooms: Query<(&Room, Option<&NetworkReport>)>,
     (theme, loading, mut open): (Res<Theme>, Res<Loading>, ResMut<Open>),
     mut commands: MessageWriter<Command>,
     mut requests: MessageWriter<StartOwnBoard>,
@@ -84,14 +87,25 @@ pub fn show(
         *open = Open::Nothing;
     }
     *was_offered = is_search_long && (*was_offered || *open == Open::NotOpenYet);
-    let (Open::NotOpenYet, Some(room)) = (*open, rooms.iter().next()) else { return Ok(()) };
+    let (Open::NotOpenYet, Some((room, network))) = (*open, rooms.iter().next()) else { return Ok(()) };
     let tokens = theme.tokens();
-    let Explanation { title, reason, outlook, advice } = explanation(room.status());
+    let obstacle = network.map(NetworkReport::obstacle).filter(|obstacle| says_more(obstacle, room));
+    let obstacle_reason = obstacle.as_ref().map(Obstacle::reason).unwrap_or_default();
+    let Explanation { title, reason, outlook, advice } = match &obstacle {
+        Some(obstacle) => &Explanation {
+            title: "Nobody can be reached yet",
+            reason: &obstacle_reason,
+            outlook: "The whiteboard keeps trying.",
+            advice: obstacle.advice(),
+        },
+        None => explanation(room.status()),
+    };
     let (mut waits, mut starts_own) = (false, false);
     let stays = widgets::dialog(contexts.ctx_mut()?, tokens, title, 430.0, |ui| {
         ui.label(*reason);
         if let (RendezvousState::Lost(_), Some(invitation)) = (&room.status().rendezvous, room.invitation()) {
-            let servers = invitation.rendezvous().join(", ");
+            let servers =
+                invitation.signaling_servers().chain(invitation.nostr_relays()).collect::<Vec<_>>().join(", ");
             ui.label(RichText::new(servers).size(12.0).color(tokens.weak_text));
         }
         ui.add_space(8.0);
@@ -113,7 +127,19 @@ pub fn show(
     Ok(())
 }
 
-fn explanation(status: &RoomStatus) -> &'static Explanation {
+/// Returns whether the library's explanation says more than those above.
+fn says_more(obstacle: &Obstacle, room: &Room) -> bool {
+    let status = room.status();
+    let is_covered = match obstacle {
+        Obstacle::NobodyAnswers => true,
+        Obstacle::NoServer(_) => matches!(status.rendezvous, RendezvousState::Full(_)),
+        Obstacle::NoWebRtc => matches!(status.rendezvous, RendezvousState::Blocked(_)),
+        _ => false,
+    };
+    !is_covered && status.other_version.is_none() && status.peers.is_empty()
+}
+
+fn explanation(status: &RoomStatus) -> &'static Explanation<'static> {
     match &status.rendezvous {
         _ if status.other_version.is_some() => &OTHER_VERSION,
         _ if !status.peers.is_empty() => &TOO_FEW_HERE,

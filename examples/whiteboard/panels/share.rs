@@ -10,6 +10,7 @@ use super::{
 use crate::{
     board::{self, Myself},
     majority::MajorityLoss,
+    sharing::Sharing,
     theme::{Theme, Tokens},
     tools::Command,
 };
@@ -17,7 +18,8 @@ use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
     egui::{
-        Align, Align2, FontId, Layout, RichText, Sense, Stroke, StrokeKind, Ui, text::LayoutJob, text::TextFormat, vec2,
+        Align, Align2, Checkbox, FontId, Layout, RichText, Sense, Stroke, StrokeKind, Ui, text::LayoutJob,
+        text::TextFormat, vec2,
     },
 };
 use bevy_quorum::prelude::*;
@@ -25,8 +27,10 @@ use bevy_quorum::prelude::*;
 const SIGNALING: &str = "A signaling server introduces your devices to each other. It sees their network addresses and \
     a room number. It can't read what you draw.";
 
-const SERVER_LOST: &str = "The signaling server doesn't answer, so nobody new can join right now. It may run on the \
-    device of the person who started this board. Everybody here can go on drawing.";
+const ONLINE: &str = "Nostr relays and STUN servers, run by strangers, introduce your devices to each other. They see \
+    network addresses and who meets whom. They can't read what you draw.";
+
+const SERVER_LOST: &str = "No server answers, so nobody new can join right now. Everybody here can go on drawing.";
 
 const SERVER_FULL: &str = "The signaling server is full, so nobody new can join right now. Everybody here can go on \
     drawing.";
@@ -42,7 +46,7 @@ pub fn show(
     rooms: Query<&Room>,
     (theme, open, majority_loss): (Res<Theme>, Res<Open>, Res<MajorityLoss>),
     (mut notice, mut myself): (ResMut<Notice>, ResMut<Myself>),
-    (mut name, waker): (Local<NameField>, Option<Res<AppWaker>>),
+    (mut name, waker, sharing): (Local<NameField>, Option<Res<AppWaker>>, Res<Sharing>),
     mut commands: MessageWriter<Command>,
 ) -> Result {
     if *open != Open::Share {
@@ -51,19 +55,23 @@ pub fn show(
     }
     let tokens = theme.tokens();
     let room = rooms.iter().next();
-    let links = room.and_then(|room| Links::of(room.invitation()?, board::may_draw(room)));
+    let links = room.and_then(|room| Links::of(room.invitation()?, board::may_draw(room), &sharing));
     let (mut renews, mut continues) = (false, false);
     let stays = widgets::dialog(contexts.ctx_mut()?, tokens, "Draw together", 430.0, |ui| {
         match &links {
             Some(links) => renews = links.show(ui, tokens, &mut notice),
             None => drop(ui.label(RichText::new("The link appears once the board is open.").color(tokens.weak_text))),
         }
+        ui.add_space(6.0);
+        room.into_iter().for_each(|room| online_switch(ui, tokens, room, &sharing, &mut notice));
         ui.add_space(10.0);
         name.show(ui, tokens, &mut myself, waker.as_deref());
         ui.add_space(12.0);
         fact(ui, tokens, Icon::Check, "The key after the # never leaves your devices.");
         fact(ui, tokens, Icon::Check, "Strokes travel encrypted from device to device. No server stores them.");
-        fact(ui, tokens, Icon::Help, SIGNALING);
+        if !room.and_then(Room::invitation).is_some_and(Invitation::is_online) {
+            fact(ui, tokens, Icon::Help, SIGNALING);
+        }
         match room.map(|room| &room.status().rendezvous) {
             Some(RendezvousState::Lost(_)) => fact(ui, tokens, Icon::Alert, SERVER_LOST),
             Some(RendezvousState::Full(_)) => fact(ui, tokens, Icon::Alert, SERVER_FULL),
@@ -73,6 +81,11 @@ pub fn show(
         if majority_loss.is_long() {
             fact(ui, tokens, Icon::Alert, TOO_FEW_HERE);
             continues = widgets::secondary_button(ui, tokens, "Continue without them…").clicked();
+        }
+        #[cfg(target_arch = "wasm32")]
+        if widgets::quiet_button(ui, tokens, "Join another board with a link…").clicked() {
+            commands.write(Command::Close);
+            bevy_quorum::page::ask_for_link();
         }
     });
     if continues {
@@ -85,6 +98,23 @@ pub fn show(
     Ok(())
 }
 
+/// Shows the switch that lets people elsewhere join. A board without another server has to stay online.
+fn online_switch(ui: &mut Ui, tokens: &Tokens, room: &Room, sharing: &Sharing, notice: &mut Notice) {
+    let Some(invitation) = room.invitation() else { return };
+    let mut is_online = invitation.is_online();
+    let switch = Checkbox::new(&mut is_online, "Let people anywhere join, through public servers");
+    if ui.add_enabled(invitation.signaling_servers().next().is_some(), switch).changed() {
+        match sharing.set_online(room, is_online) {
+            Ok(()) if is_online => notice.show("The links have changed. Send the new one."),
+            Ok(()) => {
+                notice.show("This device no longer uses public servers. People who joined through them still do.")
+            }
+            Err(error) => notice.show(&format!("That didn't work: {error}.")),
+        }
+    }
+    ui.label(RichText::new(ONLINE).size(12.0).color(tokens.weak_text));
+}
+
 /// The links that this person can give to others.
 struct Links {
     /// `None` if this person may only watch.
@@ -93,9 +123,9 @@ struct Links {
 }
 
 impl Links {
-    fn of(invitation: &Invitation, may_draw: bool) -> Option<Self> {
-        let to_draw = (may_draw && invitation.permission().may_edit()).then(|| invitation.to_string());
-        let to_watch = invitation.clone().with_permission(Permission::Viewer).ok()?.to_string();
+    fn of(invitation: &Invitation, may_draw: bool, sharing: &Sharing) -> Option<Self> {
+        let to_draw = (may_draw && invitation.permission().may_edit()).then(|| sharing.link(invitation));
+        let to_watch = sharing.link(&invitation.clone().with_permission(Permission::Viewer).ok()?);
         Some(Self { to_draw, to_watch })
     }
 
@@ -145,12 +175,12 @@ mod tests {
             let links = links.to_draw.iter().chain([&links.to_watch]);
             links.map(|link| link.parse::<Invitation>().unwrap().permission()).collect::<Vec<_>>()
         };
-        let mine = Links::of(&invitation, true).unwrap();
+        let mine = Links::of(&invitation, true, &default()).unwrap();
         assert_eq!(permissions(&mine), [Permission::Editor, Permission::Viewer]);
         let watching = invitation.with_permission(Permission::Viewer).unwrap();
-        assert_eq!(permissions(&Links::of(&watching, false).unwrap()), [Permission::Viewer]);
+        assert_eq!(permissions(&Links::of(&watching, false, &default()).unwrap()), [Permission::Viewer]);
         assert_eq!(
-            permissions(&Links::of(&watching, true).unwrap()),
+            permissions(&Links::of(&watching, true, &default()).unwrap()),
             [Permission::Viewer],
             "the new link is on its way"
         );

@@ -23,6 +23,7 @@ use bevy_egui::{
     EguiContexts,
     egui::{Align, Align2, Color32, Context, FontId, Layout, Margin, Response, RichText, Sense, Ui, vec2},
 };
+use bevy_quorum::link::Route;
 use bevy_quorum::{prelude::*, raft::NodeId, wire::PROTOCOL_VERSION};
 use std::time::Duration;
 
@@ -40,7 +41,7 @@ const VALUE_CHARS_MAX: usize = 30;
 #[derive(bevy::ecs::system::SystemParam)]
 pub struct Facts<'w, 's> {
     rooms: Query<'w, 's, (&'static Room, &'static RoomState)>,
-    peers: Query<'w, 's, (&'static Peer, Option<&'static LinkStats>)>,
+    peers: Query<'w, 's, (&'static Peer, Option<(&'static LinkStats, &'static Route)>)>,
     people: Res<'w, People>,
     board: Res<'w, Board>,
     drafts: Res<'w, Drafts>,
@@ -216,16 +217,13 @@ fn diagnostics(status: &RoomStatus, facts: &Facts) -> Vec<(String, String)> {
     rows
 }
 
-/// Describes the round trip to a person, and whether it goes through a relay.
-fn connection(link: &LinkStats) -> String {
-    let mut text = match link.round_trip {
+/// Describes the round trip to a person, and the route that it takes.
+fn connection((link, route): (&LinkStats, &Route)) -> String {
+    let time = match link.round_trip {
         Some(time) => format!("{:.0} ms", time.as_secs_f64() * 1000.0),
         None => "connected".to_owned(),
     };
-    if link.relayed == Some(true) {
-        text.push_str(", relayed");
-    }
-    text
+    format!("{time}, {route}")
 }
 
 fn can_join(rendezvous: &RendezvousState) -> &'static str {

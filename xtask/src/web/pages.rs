@@ -144,6 +144,6 @@ mod tests {
         assert!(front(&[example("pen")]).contains("data-first=\"pen\" data-lead=\"always\""));
         let two = front(&[example("pen"), example("ink")]);
         assert!(two.contains("data-first=\"pen\" data-lead=\"invited\""), "{two}");
-        assert!(two.contains("href=\"pen/\"") && two.contains("href=\"ink/\""), "{two}");
+        assert!(two.contains("href=\"pen/index.html\"") && two.contains("href=\"ink/index.html\""), "{two}");
     }
 }
