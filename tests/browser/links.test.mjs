@@ -77,7 +77,7 @@ test("a page joins at the room's second address when the first is down", async (
 
 test("pages that hide their addresses connect through a relay, and their status says so", async () => {
     const through = await relay();
-    const host = await Host.start(through.host, { some: strokes(0, 10) });
+    const host = await Host.start([...through.host, "--relay-connections", "0"], { some: strokes(0, 10) });
     const hidden = { query: "&relay-only" };
     const first = await Board.open(await chromium(), host.url, { query: "&relay-only&draw=/strokes/some.json" });
     // Firefox ignores relays on loopback without this preference.

@@ -77,8 +77,17 @@ for (const [name, how] of Object.entries(WITHOUT.webRtc)) {
     });
 }
 
-test("a page without WebRTC can't join a board, and doesn't disturb the room", async () => {
+test("a page without WebRTC joins a board through the host's relay", async () => {
     const host = await Host.start([], { one: strokes(0, 1) });
+    const server = ["--signal", host.url.replace("http", "ws"), "--draw", host.file("one")];
+    const native = Native.start(["--headless", "--data", await folder(), ...server]);
+    const page = await open("chromium", WITHOUT.webRtc.chromium, await native.link());
+    await agreed(1, native, page);
+    assert.deepEqual(Object.values((await page.status()).routes), ["relay"]);
+});
+
+test("without a relay, a page without WebRTC can't join a board, and doesn't disturb the room", async () => {
+    const host = await Host.start(["--relay-connections", "0"], { one: strokes(0, 1) });
     const server = ["--signal", host.url.replace("http", "ws"), "--draw", host.file("one")];
     const native = Native.start(["--headless", "--data", await folder(), ...server]);
     const link = await native.link();

@@ -109,7 +109,7 @@ fn online_switch(ui: &mut Ui, tokens: &Tokens, room: &Room, sharing: &Sharing, n
             Ok(()) => {
                 notice.show("This device no longer uses public servers. People who joined through them still do.")
             }
-            Err(error) => notice.show(&format!("That didn't work: {error}.")),
+            Err(error) => notice.show(format!("That didn't work: {error}.")),
         }
     }
     ui.label(RichText::new(ONLINE).size(12.0).color(tokens.weak_text));

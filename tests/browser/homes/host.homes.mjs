@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { Board, agreed, cleanUp, strokes } from "../lab.mjs";
-import { IS_THOROUGH, Internet, becomes, hasRoutes, strokeFile, timed } from "./network.mjs";
+import { IS_THOROUGH, Internet, becomes, hasRoutes, recovers, strokeFile, timed } from "./network.mjs";
 
 afterEach(cleanUp);
 
@@ -26,7 +26,7 @@ async function open(kind, hostArgs = [], ...args) {
 
 for (const guest of ["native", "page"]) {
     for (const [first, second] of PAIRS.filter((pair) => IS_THOROUGH || QUICK[guest].includes(pair.join(" ")))) {
-        test(`a ${guest} guest behind a ${second} router joins a board behind a ${first} one`, async (context) => {
+        test(`a ${guest} guest (${second} router) joins a board (${first} router)`, async (context) => {
             const { internet, ada, link } = await open(first);
             const device = await internet.device(second);
             let bob;
@@ -51,11 +51,7 @@ for (const [what, move] of [["router", (home) => home.reconnect()], ["device", (
         const device = home.device();
         const bob = await device.whiteboard(link);
         await Promise.all([hasRoutes(ada, "direct"), hasRoutes(bob, "direct"), becomes(bob, "a voter", (status) => status.voters.length === 2)]);
-        await timed(context, "back after the change", async () => {
-            move(home, device);
-            await becomes(bob, "a loss", (status) => status.peers.length === 0);
-            await becomes(bob, "the leader", (status) => status.peers.length === 1 && status.leader);
-        });
+        await timed(context, "back after the change", () => recovers(bob, () => move(home, device)));
         await timed(context, "then direct", () => Promise.all([hasRoutes(ada, "direct"), hasRoutes(bob, "direct")]));
     });
 }

@@ -212,6 +212,14 @@ export function hasRoutes(board, ...routes) {
     return becomes(board, `the routes ${routes}`, (status) => `${Object.values(status.routes).sort()}` === `${routes.sort()}`);
 }
 
+/** Makes a change, and waits until a native follower has lost its leader and has one again. */
+export function recovers(board, change) {
+    const before = board.lines.length;
+    change();
+    const leaders = () => board.lines.slice(before).map((line) => (line.includes('"leader":null') ? "-" : "L"));
+    return until("a leader after the loss", () => leaders().join("").includes("-L"), () => board.lines.slice(before).join("\n"));
+}
+
 /** Reports how long `work` takes. A thorough run fails beyond `limit` seconds. */
 export async function timed(context, what, work, limit = Infinity) {
     const start = performance.now();

@@ -5,7 +5,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, test } from "node:test";
 import { Board, agreed, cleanUp, settle, strokes, until } from "../lab.mjs";
-import { Internet, becomes, hasRoutes, strokeFile, timed } from "./network.mjs";
+import { Internet, becomes, hasRoutes, recovers, strokeFile, timed } from "./network.mjs";
 
 afterEach(cleanUp);
 
@@ -119,9 +119,5 @@ test("a member is back after its router gets another address", async (context) =
     const bob = await home.device().whiteboard(await ada.link());
     await timed(context, "from the link to the board", () => becomes(bob, "a member", (status) => status.permission));
     await becomes(bob, "a voter", (status) => status.voters.length === 2);
-    await timed(context, "back after the change", async () => {
-        home.reconnect();
-        await becomes(bob, "a loss", (status) => status.peers.length === 0);
-        await becomes(bob, "the leader", (status) => status.peers.length === 1 && status.leader);
-    });
+    await timed(context, "back after the change", () => recovers(bob, () => home.reconnect()));
 });

@@ -13,6 +13,7 @@ pub const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The first byte of a frame (RFC 6455, section 5.2).
 pub const TEXT: u8 = 0x81;
+pub const BINARY: u8 = 0x82;
 pub const FIRST_FRAGMENT: u8 = 0x01;
 pub const NEXT_FRAGMENT: u8 = 0x00;
 const CLOSE: u8 = 0x88;
@@ -95,6 +96,11 @@ impl Client {
         }
     }
 
+    /// Returns the next binary message. Skips all others.
+    pub fn binary(&mut self) -> Vec<u8> {
+        std::iter::from_fn(|| self.read_frame()).find(|(kind, _)| *kind == BINARY).expect("the connection ended").1
+    }
+
     /// Keeps sending `text` until `event` arrives.
     pub fn until_event(&mut self, event: &Value, text: &str) {
         let start = Instant::now();
@@ -133,7 +139,7 @@ impl Client {
     }
 
     /// Returns a frame's first byte and its payload, or `None` at the end of the connection.
-    fn read_frame(&mut self) -> Option<(u8, Vec<u8>)> {
+    pub fn read_frame(&mut self) -> Option<(u8, Vec<u8>)> {
         let [first, length] = self.read_bytes()?;
         let length = match length {
             126 => u16::from_be_bytes(self.read_bytes()?).into(),

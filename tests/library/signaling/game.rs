@@ -10,32 +10,42 @@ use std::{
     time::{Duration, Instant},
 };
 
-struct Game {
-    app: App,
+pub struct Game {
+    pub app: App,
     room: Entity,
 }
 
 impl Game {
-    fn start(room: Room) -> Self {
+    pub fn start(room: Room) -> Self {
         let mut app = App::new();
         app.add_plugins(QuorumPlugins);
         let room = app.world_mut().spawn(room).id();
         Self { app, room }
     }
 
-    fn room(&self) -> &Room {
+    pub fn room(&self) -> &Room {
         self.app.world().get(self.room).unwrap()
     }
 
+    /// Updates the game until a condition is true of its world and its room's entity.
+    pub fn until(&mut self, what: &str, condition: impl Fn(&World, Entity) -> bool) {
+        let start = Instant::now();
+        while !condition(self.app.world(), self.room) {
+            assert!(start.elapsed() < TIMEOUT, "waited for {what}");
+            self.app.update();
+            thread::park_timeout(Duration::from_millis(5));
+        }
+    }
+
     /// Leaves the room and closes its store.
-    fn exit(mut self) {
+    pub fn exit(mut self) {
         self.app.world_mut().write_message(AppExit::Success);
         self.app.update();
     }
 }
 
 /// Updates the games until all are members of a room with one voter per game.
-fn until_open(games: &mut [&mut Game]) {
+pub fn until_open(games: &mut [&mut Game]) {
     let start = Instant::now();
     let count = games.len();
     while !games.iter().all(|game| game.room().status().voters.len() == count) {

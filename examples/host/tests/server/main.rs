@@ -3,6 +3,7 @@
 
 mod support;
 
+mod certificates;
 mod endpoints;
 mod pages;
 mod released_program;
