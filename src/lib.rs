@@ -108,7 +108,7 @@
 //! | To … | use … |
 //! |---|---|
 //! | enter and leave a room | Spawn and despawn a [`Room`](replicate::Room). |
-//! | let friends join without an external server | [`Room::open_here`](replicate::Room::open_here) |
+//! | let friends join without an external server | [`Room::open_here`](replicate::Room::open_here), [`Room::open_online`](replicate::Room::open_online) |
 //! | return to a room after a restart | [`Room::open_or_resume`](replicate::Room::open_or_resume), [`Room::open_or_resume_here`](replicate::Room::open_or_resume_here) |
 //! | stay the same player in the next match | [`Room::profile`](replicate::Room::profile) |
 //! | limit a lobby | [`Room::max_players`](replicate::Room::max_players), [`Room::only_owners_remove`](replicate::Room::only_owners_remove) |

@@ -31,6 +31,10 @@ pub const SIGNALS_MAX: u32 = 256;
 pub const SIGNALS_PER_SECOND: u32 = 32;
 /// How long signals go through one neighbour before the next one takes its turn.
 const TURN: Duration = Duration::from_secs(15);
+/// For how many senders at full speed a neighbour may deliver packets.
+const SENDERS_MAX: usize = 8;
+/// How long a neighbour keeps its turn after it has delivered a node's packet.
+const TURN_KEPT: Duration = Duration::from_secs(2);
 
 /// What the sessions have to do.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,6 +57,8 @@ pub(super) struct Mesh {
     allowances: BTreeMap<NodeId, Allowance>,
     /// What each neighbour may still send in the packets of tunnels.
     budgets: BTreeMap<NodeId, Budget>,
+    /// Through which neighbour each node's last packet came, and when.
+    forwarders: BTreeMap<NodeId, (NodeId, Moment)>,
     tunnelled: Tunnelled,
     announced: Vec<NodeId>,
     announce_at: Moment,
@@ -96,6 +102,7 @@ impl Mesh {
         self.neighbours.retain(|neighbour, _| linked.contains_key(neighbour));
         self.allowances.retain(|neighbour, _| linked.contains_key(neighbour));
         self.budgets.retain(|neighbour, _| linked.contains_key(neighbour));
+        self.forwarders.retain(|_, (_, at)| now < *at + TURN_KEPT);
         let mut actions = Vec::new();
         self.announce(now, linked, &mut actions);
         self.repair(now, own, linked, &mut actions);
@@ -164,7 +171,8 @@ impl Mesh {
         is_linked: bool,
     ) -> Option<MeshAction> {
         let is_allowed = if forwarding::is_packet(&signal.sealed) {
-            self.budgets.entry(neighbour).or_insert(forwarding::budget()).take(now, signal.sealed.len())
+            let bytes = if signal.to == own { signal.sealed.len() / SENDERS_MAX } else { signal.sealed.len() };
+            self.budgets.entry(neighbour).or_insert(forwarding::budget()).take(now, bytes)
         } else {
             self.allow_signal(now, neighbour)
         };
@@ -173,6 +181,9 @@ impl Mesh {
         }
         if signal.to == own {
             self.record_path(neighbour, signal.from);
+            if forwarding::is_packet(&signal.sealed) && self.forwarders.len() < NEIGHBOURS_MAX {
+                self.forwarders.insert(signal.from, (neighbour, now));
+            }
             return Some(MeshAction::Deliver(signal));
         }
         let forwards = signal.from == neighbour && is_linked;
@@ -194,7 +205,8 @@ impl Mesh {
         let lists = self.neighbours.iter().filter(|(neighbour, list)| list.contains(&node) && can_forward(neighbour));
         let candidates: Vec<NodeId> = lists.map(|(neighbour, _)| *neighbour).collect();
         let turn = Duration::from_nanos(now.0).as_secs() / TURN.as_secs();
-        candidates.get(turn as usize % candidates.len().max(1)).copied()
+        let working = self.forwarders.get(&node).map(|(neighbour, _)| *neighbour).filter(|it| candidates.contains(it));
+        working.or(candidates.get(turn as usize % candidates.len().max(1)).copied())
     }
 
     /// Deducts one signal from a neighbour's allowance, if any is left.
@@ -275,6 +287,9 @@ mod tests {
         let neighbour = |seconds| mesh.neighbour_of(at(seconds), NodeId(2));
         assert_eq!([neighbour(0), neighbour(15), neighbour(30)], [Some(NodeId(1)), Some(NodeId(7)), Some(NodeId(1))]);
         assert_eq!(mesh.neighbour_of(at(0), NodeId(3)), None);
+        let packet = PassedSignal { from: NodeId(2), to: OWN, plane: Plane::Consensus, sealed: "~".into() };
+        mesh.receive_signal(at(0), OWN, NodeId(7), packet, false);
+        assert_eq!(mesh.neighbour_of(at(0), NodeId(2)), Some(NodeId(7)), "one that works keeps its turn");
     }
 
     #[test]

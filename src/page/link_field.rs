@@ -15,7 +15,7 @@ const FIELD: &str = "display:block;box-sizing:border-box;width:100%;margin-top:1
     font-weight:400;border:1px solid #8888;border-radius:8px;user-select:text;-webkit-user-select:text";
 const BUTTON: &str = "padding:9px 16px;border:0;border-radius:8px;font:600 14px system-ui,sans-serif;cursor:pointer";
 const MAIN: &str = "background:#5450c9;color:#fff";
-const OFFER: &str = "position:fixed;left:50%;bottom:72px;transform:translateX(-50%);z-index:9;display:flex;gap:4px";
+const OFFER: &str = "position:fixed;left:50%;bottom:136px;transform:translateX(-50%);z-index:9;display:flex;gap:4px";
 
 /// Shows a button that [asks for a link](ask_for_link), if the page is in a frame and its address has no invitation.
 pub fn offer_link_field() {

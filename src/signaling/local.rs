@@ -15,6 +15,8 @@ const SERVICE: &str = "_bevy-quorum._tcp.local.";
 const NAME_CONTEXT: &str = "bevy_quorum 2026-12 name of a room on a local network";
 /// The number of other members whose servers are used, latest first. Mesh repair finds the rest.
 const NEIGHBOURS_MAX: usize = 3;
+/// The number of members that are remembered, for when those leave.
+const FOUND_MAX: usize = 64;
 /// The number of addresses that are tried for each of them.
 const ADDRESSES_MAX: usize = 2;
 /// The shortest time between two changes of the servers, so that a flood of announcements opens few connections.
@@ -75,13 +77,17 @@ impl Browser {
         sink(servers.clone());
         while let Ok(event) = events.recv() {
             std::iter::once(event).chain(events.drain()).for_each(|event| self.handle(event));
-            let neighbours: Vec<String> = self.found.iter().flat_map(|(_, urls)| urls.clone()).collect();
+            let neighbours: Vec<String> = self.neighbours();
             if neighbours != servers.neighbours {
                 servers.neighbours = neighbours;
                 sink(servers.clone());
                 thread::sleep(CHANGE_INTERVAL);
             }
         }
+    }
+
+    fn neighbours(&self) -> Vec<String> {
+        self.found.iter().take(NEIGHBOURS_MAX).flat_map(|(_, urls)| urls.clone()).collect()
     }
 
     fn handle(&mut self, event: ServiceEvent) {
@@ -106,7 +112,7 @@ impl Browser {
             Some((_, known)) => *known = urls,
             None => self.found.push_front((service.fullname.clone(), urls)),
         }
-        self.found.truncate(NEIGHBOURS_MAX);
+        self.found.truncate(FOUND_MAX);
     }
 }
 
@@ -125,7 +131,7 @@ mod tests {
         let mut announce = |name: &str, addresses: &str| {
             browser
                 .add(&ServiceInfo::new(SERVICE, name, "x.local.", addresses, 80, None).unwrap().as_resolved_service());
-            browser.found.iter().map(|(_, urls)| urls.len()).sum::<usize>()
+            browser.neighbours().len()
         };
         assert_eq!(announce("another-room", "192.168.1.3"), 0);
         assert_eq!(announce(&room, "203.0.113.1,127.0.0.1,169.254.169.254"), 0);

@@ -24,7 +24,7 @@ pub(super) struct Offer {
 
 impl Offer {
     pub(super) fn new(signaling: &Signaling, network: IpAddr) -> Self {
-        let pass = signaling.relay.clone().map(|relay| Pass::new(relay, network));
+        let pass = signaling.relay.clone().filter(|relay| relay.serves(network)).map(|relay| Pass::new(relay, network));
         let mut offer = Self { network, pass, ice_servers: Vec::new(), renew_at: None, told: None };
         offer.renew(signaling);
         offer

@@ -43,18 +43,20 @@ pub struct RelayLimits {
     /// How much one IPv4 address or one IPv6 /64 network may send in a day. After that, it gets only signaling. The default
     /// is 4 GiB.
     pub bytes_per_day: u64,
+    /// Whether only clients on this machine or with a private address may use the relay. The default is `false`.
+    pub is_local_only: bool,
 }
 
 impl Default for RelayLimits {
     fn default() -> Self {
-        Self { connections: 2_000, bytes_per_second: 2 << 20, bytes_per_day: 4 << 30 }
+        Self { connections: 2_000, bytes_per_second: 2 << 20, bytes_per_day: 4 << 30, is_local_only: false }
     }
 }
 
 impl RelayLimits {
     /// Returns limits for a player's server on a local network, where nobody pays for traffic.
     pub fn local() -> Self {
-        Self { connections: 256, bytes_per_second: 16 << 20, bytes_per_day: u64::MAX }
+        Self { connections: 256, bytes_per_second: 16 << 20, bytes_per_day: u64::MAX, is_local_only: true }
     }
 }
 
@@ -86,6 +88,15 @@ impl Relay {
         let connections = ConnectionLimit::new(limits.connections, limits.connections);
         let today = Mutex::new(Day { end: Instant::now() + DAY, sent: BTreeMap::new() });
         Self { limits, connections, today, bytes: AtomicU64::new(0) }
+    }
+
+    /// Returns whether the relay is meant for a client from this network.
+    pub(super) fn serves(&self, network: IpAddr) -> bool {
+        // The network of IPv6's loopback address is all zeros.
+        !self.limits.is_local_only
+            || network.is_loopback()
+            || network.is_unspecified()
+            || crate::wire::is_local_ip(network)
     }
 
     /// Returns the number of bytes that clients have sent.
@@ -154,5 +165,17 @@ impl Pass {
     pub(super) fn paused_until(&self) -> Option<Instant> {
         let resume_at = self.origin + (self.rate.available_at(PACKET_BYTES_MAX) - Moment::ZERO);
         (resume_at > Instant::now()).then_some(resume_at)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_players_relay_does_not_serve_the_internet() {
+        let networks = [[127, 0, 0, 1], [192, 168, 1, 2], [203, 0, 113, 1]].map(IpAddr::from);
+        assert_eq!(networks.map(|network| Relay::new(RelayLimits::local()).serves(network)), [true, true, false]);
+        assert!(Relay::new(RelayLimits::default()).serves(networks[2]));
     }
 }

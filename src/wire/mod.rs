@@ -45,7 +45,7 @@ pub(crate) use secret::random_bytes;
 pub(crate) use secret::tests;
 #[cfg(feature = "webrtc")]
 pub(crate) use signaling_address::host_of;
-#[cfg(all(feature = "webrtc", feature = "signaling", not(target_arch = "wasm32")))]
+#[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
 pub(crate) use signaling_address::is_local_ip;
 pub use signaling_address::{RENDEZVOUS_BYTES_MAX, RENDEZVOUS_MAX};
 pub(crate) use signaling_address::{is_authority, is_local_address};

@@ -2,7 +2,11 @@
 
 use super::{Job, PartName, Queue};
 use indexed_db_futures::{
-    Build, BuildPrimitive, database::Database, error::Error, prelude::QuerySource, transaction::TransactionMode,
+    Build, BuildPrimitive,
+    database::Database,
+    error::{Error, OpenDbError},
+    prelude::QuerySource,
+    transaction::TransactionMode,
     typed_array::Uint8Array,
 };
 use std::{future::poll_fn, sync::Arc};
@@ -12,11 +16,7 @@ const PARTS: &str = "parts";
 
 /// Reads and writes the parts in a database until the queue is closed.
 pub(super) async fn serve(name: String, queue: Arc<Queue>) {
-    let opened = Database::open(&name).with_version(1_u8).with_on_upgrade_needed(|_, database| {
-        database.create_object_store(PARTS).build()?;
-        Ok(())
-    });
-    let database = match opened.await {
+    let mut database = match open(&name).await {
         Ok(database) => database,
         Err(error) => {
             queue.abandon();
@@ -28,12 +28,28 @@ pub(super) async fn serve(name: String, queue: Arc<Queue>) {
     }
     let mut has_failed = false;
     while let Some(job) = poll_fn(|context| queue.poll(context)).await {
-        if let Err(error) = carry_out(&database, job).await
+        let mut result = carry_out(&database, &job).await;
+        // Safari cuts the connections of pages in the background.
+        if result.is_err()
+            && let Ok(fresh) = open(&name).await
+        {
+            std::mem::replace(&mut database, fresh).close();
+            result = carry_out(&database, &job).await;
+        }
+        if let Err(error) = result
             && !std::mem::replace(&mut has_failed, true)
         {
             tracing::warn!("can't keep blobs: {error}; others still have them");
         }
     }
+}
+
+async fn open(name: &str) -> Result<Database, OpenDbError> {
+    let request = Database::open(name).with_version(1_u8).with_on_upgrade_needed(|_, database| {
+        database.create_object_store(PARTS).build()?;
+        Ok(())
+    });
+    request.await
 }
 
 async fn names(database: &Database) -> Result<Vec<PartName>, Error> {
@@ -56,7 +72,7 @@ async fn load(database: &Database, queue: &Queue) -> Result<(), Error> {
     Ok(())
 }
 
-async fn carry_out(database: &Database, job: Job) -> Result<(), Error> {
+async fn carry_out(database: &Database, job: &Job) -> Result<(), Error> {
     let names = if let Job::Remove(_) = job { names(database).await? } else { Vec::new() };
     let transaction = database.transaction(PARTS).with_mode(TransactionMode::Readwrite).build()?;
     let parts = transaction.object_store(PARTS)?;
@@ -66,7 +82,7 @@ async fn carry_out(database: &Database, job: Job) -> Result<(), Error> {
             parts.put(bytes).with_key(name.to_string()).without_key_type().primitive()?.await?;
         }
         Job::Remove(blob) => {
-            for name in names.into_iter().filter(|name| name.blob == blob) {
+            for name in names.into_iter().filter(|name| name.blob == *blob) {
                 parts.delete::<String, _>(name.to_string()).primitive()?.await?;
             }
         }

@@ -6,9 +6,9 @@
 use super::{backoff::backoff, remote::SignalPath, roster::Roster, servers::Servers, shared::Shared};
 use crate::{
     link::{
-        LinkEvent, LinkId, Plane, Route,
+        Lane, LinkEvent, LinkId, Plane, Route,
         budget::Budget,
-        forwarding, services,
+        forwarding,
         tunnel::{Output, TunnelId, Tunnels},
     },
     raft::{Moment, NodeId},
@@ -24,8 +24,13 @@ const DIAL_AGAIN_MIN: Duration = Duration::from_millis(250);
 const DIAL_AGAIN_MAX: Duration = Duration::from_secs(60);
 /// How long a tunnel has to last for the delay to start over.
 const STABLE_AFTER: Duration = Duration::from_secs(4);
-/// The bulk data that a node sends through members: 256 KiB a second. It shares their consensus connections.
+/// What a node sends through members on the consensus plane: 384 KiB a second. Both planes together stay below what one member
+/// forwards, because a packet that it dropped would close the tunnel. A frame that is dropped here is only sent again.
+const FORWARDED_CONSENSUS: Budget = Budget::new(192 * 1024, Duration::from_millis(500));
+/// The same for bulk data: 256 KiB a second. It shares the members' consensus connections.
 const FORWARDED_BULK: Budget = Budget::new(64 * 1024, Duration::from_millis(250));
+/// The size up to which frames are always sent, such as pings and votes.
+const SMALL_FRAME_BYTES: usize = 128;
 
 /// The tunnels of one plane.
 pub(super) struct Carriers {
@@ -36,7 +41,7 @@ pub(super) struct Carriers {
     open: BTreeMap<TunnelId, Open>,
     /// How many tunnels in a row have closed soon after they opened.
     failures: BTreeMap<SignalPath, u32>,
-    forwarded_bulk: Budget,
+    forwarded: Budget,
 }
 
 struct Open {
@@ -55,7 +60,7 @@ impl Carriers {
             sought,
             open: BTreeMap::new(),
             failures: BTreeMap::new(),
-            forwarded_bulk: FORWARDED_BULK,
+            forwarded: if plane == Plane::Bulk { FORWARDED_BULK } else { FORWARDED_CONSENSUS },
         }
     }
 
@@ -93,7 +98,10 @@ impl Carriers {
                 Output::Send(SignalPath::Server { server, peer }, packet) => {
                     servers.get(server).into_iter().for_each(|server| server.relay(peer, &packet));
                 }
-                Output::Send(SignalPath::Members(to), packet) => self.forward(now, to, &packet, shared),
+                Output::Send(SignalPath::Members(to), packet) => {
+                    let signal = LinkEvent::Signal { plane: self.plane, to, sealed: forwarding::encode(&packet) };
+                    shared.update(|state| state.push(signal));
+                }
                 Output::Opened(id, carrier, binding) => shared.update(|state| {
                     let route = if carrier.server().is_some() { Route::Relay } else { Route::Forwarded };
                     let link = state.open_tunnel(self.plane, id, binding, route);
@@ -114,11 +122,11 @@ impl Carriers {
         has_changed
     }
 
-    fn forward(&mut self, now: Moment, to: NodeId, packet: &[u8], shared: &Shared) {
-        let is_limited = self.plane == Plane::Bulk && services::is_droppable(packet);
-        if !is_limited || self.forwarded_bulk.take(now, packet.len()) {
-            let signal = LinkEvent::Signal { plane: self.plane, to, sealed: forwarding::encode(packet) };
-            shared.update(|state| state.push(signal));
+    /// Sends a frame through a tunnel, unless members would have to forward too much.
+    pub(super) fn send(&mut self, now: Moment, id: TunnelId, lane: Lane, frame: &[u8]) {
+        let is_forwarded = self.open.get(&id).is_some_and(|open| open.carrier.server().is_none());
+        if !is_forwarded || self.forwarded.take(now, frame.len()) || frame.len() <= SMALL_FRAME_BYTES {
+            self.tunnels.send(id, lane, frame);
         }
     }
 }

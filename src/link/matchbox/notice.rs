@@ -34,6 +34,8 @@ pub(super) enum Notice {
     CloseTunnel(TunnelId),
     /// This machine's address may have changed, which breaks the connections to servers without closing them.
     CheckServers,
+    /// A member has named its STUN servers, which only the consensus plane hears.
+    Stun(Vec<String>),
     /// The invitation has other addresses.
     Rendezvous(Vec<String>),
     #[cfg_attr(any(not(feature = "signaling"), target_arch = "wasm32"), allow(dead_code))]

@@ -19,8 +19,6 @@ use web_time::Instant;
 const SERVER_TIMEOUT: Duration = Duration::from_secs(10);
 /// The delay before the first reconnection. It doubles with each consecutive failure.
 const BACKOFF_MIN: Duration = Duration::from_millis(500);
-/// How long a connection has to last to count as a success.
-const STABLE_AFTER: Duration = Duration::from_secs(2);
 /// How long a server may take to answer a regular ping.
 pub(super) const PING_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long an overdue answer is still awaited. A busy page may have it in its queue.
@@ -31,22 +29,25 @@ const LAST_CHANCE: Duration = Duration::from_millis(100);
 pub(super) struct Manners {
     /// The longest delay before a reconnection, while no server is connected.
     backoff_max: Duration,
-    /// The same while another server is connected.
+    /// The same while another server of its kind is connected, or after the server has ended a connection early.
     backoff_calm_max: Duration,
     /// The interval between pings. Browsers don't allow them.
     ping_interval: Duration,
+    /// How long a connection has to last to count as a success.
+    stable_after: Duration,
 }
 
 impl Manners {
-    pub(super) const SIGNALING: Self = Self::in_seconds(8, 30, 10);
+    pub(super) const SIGNALING: Self = Self::in_seconds(8, 30, 10, 2);
     /// For servers that others run for the public.
-    pub(super) const GUEST: Self = Self::in_seconds(16, 900, 45);
+    pub(super) const GUEST: Self = Self::in_seconds(16, 900, 45, 60);
 
-    const fn in_seconds(backoff_max: u64, backoff_calm_max: u64, ping_interval: u64) -> Self {
+    const fn in_seconds(backoff_max: u64, backoff_calm_max: u64, ping_interval: u64, stable_after: u64) -> Self {
         Self {
             backoff_max: Duration::from_secs(backoff_max),
             backoff_calm_max: Duration::from_secs(backoff_calm_max),
             ping_interval: Duration::from_secs(ping_interval),
+            stable_after: Duration::from_secs(stable_after),
         }
     }
 }
@@ -62,7 +63,7 @@ pub(super) enum ServerEvent {
 /// Reports events, each with the server's index.
 pub(super) type Reports = Sender<(usize, ServerEvent)>;
 
-/// Whether any server is connected. Shared by all connections.
+/// Whether any server of one kind is connected. Shared by the connections to them.
 pub(super) type AnyConnected = Rc<Cell<bool>>;
 
 /// A connection to a server, before it runs.
@@ -146,11 +147,12 @@ impl ServerConnection {
             while inbox.messages.try_recv().is_ok() || inbox.timeouts.try_recv().is_ok() {}
             inbox.outbox.bytes.set(0);
             failures += 1;
+            let was_reached = matches!(connected, Some(Ok(_)));
             let error = match connected.unwrap_or_else(|| Err(timed_out())) {
                 Ok(socket) => {
                     let opened_at = Instant::now();
                     let Err(error) = self.serve(socket, &mut inbox).await;
-                    if opened_at.elapsed() >= STABLE_AFTER && !matches!(error, LinkError::Full { .. }) {
+                    if opened_at.elapsed() >= self.manners.stable_after && !matches!(error, LinkError::Full { .. }) {
                         failures = 0;
                     }
                     error
@@ -158,7 +160,7 @@ impl ServerConnection {
                 Err(error) => error,
             };
             self.report(ServerEvent::Lost(error)).await;
-            Delay::new(self.delay(failures)).await;
+            self.wait(failures, was_reached).await;
         }
     }
 
@@ -209,9 +211,23 @@ impl ServerConnection {
         let _ = self.reports.send((self.index, event)).await;
     }
 
+    /// Waits before the next connection. A long wait ends early once no other server is left.
+    async fn wait(&self, failures: u32, was_reached: bool) {
+        let is_calm = || was_reached || self.any_connected.get();
+        let mut left = self.delay(failures, is_calm());
+        loop {
+            let part = left.min(self.manners.backoff_max);
+            Delay::new(part).await;
+            left -= part;
+            if left.is_zero() || !is_calm() {
+                return;
+            }
+        }
+    }
+
     /// Returns the delay before the next connection. It is random, so that peers don't all reconnect at the same time.
-    fn delay(&self, failures: u32) -> Duration {
-        let max = if self.any_connected.get() { self.manners.backoff_calm_max } else { self.manners.backoff_max };
+    fn delay(&self, failures: u32, is_calm: bool) -> Duration {
+        let max = if is_calm { self.manners.backoff_calm_max } else { self.manners.backoff_max };
         let longest = backoff(BACKOFF_MIN, failures.saturating_sub(1), max);
         let random = getrandom::u32().unwrap_or(u32::MAX / 2);
         longest.mul_f64(0.5 + 0.5 * f64::from(random) / f64::from(u32::MAX))

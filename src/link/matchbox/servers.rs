@@ -42,6 +42,7 @@ pub(super) struct Servers {
     reports: Reports,
     events: Receiver<(usize, ServerEvent)>,
     any_connected: AnyConnected,
+    any_relay_connected: AnyConnected,
 }
 
 pub(super) struct Server {
@@ -74,6 +75,7 @@ impl Servers {
             reports,
             events,
             any_connected: AnyConnected::default(),
+            any_relay_connected: AnyConnected::default(),
         }
     }
 
@@ -120,12 +122,15 @@ impl Servers {
     pub(super) fn set_state(&mut self, index: usize, state: Rendezvous) {
         let Some(server) = self.servers.get_mut(&index) else { return };
         server.state = state;
-        let is_useful = |server: &Server| server.state == Rendezvous::Connected && server.kind != ServerKind::Own;
-        self.any_connected.set(self.servers.values().any(is_useful));
-        let relays = || self.iter().filter(|server| server.kind == ServerKind::Nostr);
-        let is_lost_public_relay =
-            |relay: &Server| matches!(relay.state, Rendezvous::Lost(_)) && PUBLIC_NOSTR_RELAYS.contains(&&*relay.url);
-        if !self.uses_spares && relays().next().is_some() && relays().all(is_lost_public_relay) {
+        let is_connected =
+            |kind| self.iter().any(|server| server.kind == kind && server.state == Rendezvous::Connected);
+        self.any_connected.set(is_connected(ServerKind::Signaling) || is_connected(ServerKind::Neighbour));
+        self.any_relay_connected.set(is_connected(ServerKind::Nostr));
+        let relays: Vec<&Server> = self.iter().filter(|server| server.kind == ServerKind::Nostr).collect();
+        // A list that somebody has chosen gets no others.
+        let is_default = relays.len() > 1
+            && relays.iter().map(|it| it.url.as_str()).eq(PUBLIC_NOSTR_RELAYS.iter().copied().take(relays.len()));
+        if !self.uses_spares && is_default && relays.iter().all(|relay| matches!(relay.state, Rendezvous::Lost(_))) {
             self.uses_spares = true;
             self.reconcile();
         }
@@ -170,11 +175,11 @@ impl Servers {
     }
 
     fn connect(&mut self, url: String, kind: ServerKind) {
-        let (path, manners) = match kind {
-            ServerKind::Nostr => ("", Manners::GUEST),
-            _ => (self.room_path.as_str(), Manners::SIGNALING),
+        let (path, manners, any_connected) = match kind {
+            ServerKind::Nostr => ("", Manners::GUEST, self.any_relay_connected.clone()),
+            _ => (self.room_path.as_str(), Manners::SIGNALING, self.any_connected.clone()),
         };
-        let (index, reports, any_connected) = (self.next_index, self.reports.clone(), self.any_connected.clone());
+        let (index, reports) = (self.next_index, self.reports.clone());
         let connection = ServerConnection {
             url: format!("{url}{path}"),
             server: url.clone(),

@@ -1,7 +1,9 @@
 //! The state shared between the link and the task that serves it.
 
 use super::notice::Notice;
-use crate::link::{ChannelBinding, Lane, LinkEvent, LinkId, NetworkReport, Plane, Rendezvous, Route, tunnel::TunnelId};
+use crate::link::{
+    ChannelBinding, Lane, LinkEvent, LinkId, NetworkReport, Plane, Rendezvous, Route, STALLED_AFTER, tunnel::TunnelId,
+};
 use bytes::Bytes;
 use futures::channel::{mpsc::UnboundedSender, oneshot};
 use matchbox_socket::{Packet, PeerId};
@@ -10,6 +12,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     task::Waker,
 };
+use web_time::Instant;
 
 /// The maximum total size of each plane's queued incoming frames, in bytes. Any more frames are lost.
 pub const INBOX_BYTES_MAX: usize = 8 * 1024 * 1024;
@@ -48,6 +51,7 @@ pub(super) type Channels = [UnboundedSender<(PeerId, Packet)>; 2];
 struct Connected {
     plane: Plane,
     way: Way,
+    heard_at: Instant,
 }
 
 enum Way {
@@ -125,7 +129,7 @@ impl State {
     fn add(&mut self, plane: Plane, binding: ChannelBinding, way: Way) -> LinkId {
         self.last_link += 1;
         let link = LinkId(self.last_link);
-        self.links.insert(link, Connected { plane, way });
+        self.links.insert(link, Connected { plane, way, heard_at: Instant::now() });
         self.events.push_back(LinkEvent::Opened { link, plane, binding });
         link
     }
@@ -143,9 +147,8 @@ impl State {
     pub(super) fn receive(&mut self, link: LinkId, lane: Lane, frame: Bytes) {
         let queued = &mut self.queued[lane.plane() as usize];
         let full = queued.frames >= INBOX_FRAMES_MAX || queued.bytes + frame.len() > INBOX_BYTES_MAX;
-        if full || !self.links.contains_key(&link) {
-            return;
-        }
+        let Some(connected) = self.links.get_mut(&link).filter(|_| !full) else { return };
+        connected.heard_at = Instant::now();
         queued.frames += 1;
         queued.bytes += frame.len();
         let queue = if lane.plane() == Plane::Bulk { &mut self.bulk } else { &mut self.events };
@@ -153,7 +156,7 @@ impl State {
     }
 
     pub(super) fn send(&mut self, link: LinkId, lane: Lane, frame: Bytes) {
-        let Some(Connected { plane, way }) = self.links.get(&link) else { return };
+        let Some(Connected { plane, way, .. }) = self.links.get(&link) else { return };
         match way {
             // Sending fails if the connection has just ended.
             Way::WebRtc { id, channels, .. } => {
@@ -165,11 +168,12 @@ impl State {
 
     /// Tells the signaling clients that a connection has stalled or recovered.
     pub(super) fn set_stalled(&self, link: LinkId, is_stalled: bool) {
-        let Some(Connected { plane, way }) = self.links.get(&link) else { return };
+        let Some(Connected { plane, way, heard_at }) = self.links.get(&link) else { return };
         if let Way::WebRtc { id, .. } = way {
             self.notify(*plane, if is_stalled { Notice::Stalled(*id) } else { Notice::Connected(*id) });
         }
-        if is_stalled && *plane == Plane::Consensus {
+        // If other frames still arrive, this machine has the same address as before.
+        if is_stalled && *plane == Plane::Consensus && heard_at.elapsed() >= STALLED_AFTER / 2 {
             self.notify_both(|| Notice::CheckServers);
         }
     }
@@ -182,7 +186,7 @@ impl State {
 
     /// Closes a link and notifies the signaling client.
     pub(super) fn close(&mut self, link: LinkId, notice: fn(PeerId) -> Notice) {
-        let Some(Connected { plane, way }) = self.links.remove(&link) else { return };
+        let Some(Connected { plane, way, .. }) = self.links.remove(&link) else { return };
         match way {
             Way::WebRtc { id, .. } => self.notify(plane, notice(id)),
             Way::Tunnel(id, _) => self.notify(plane, Notice::CloseTunnel(id)),

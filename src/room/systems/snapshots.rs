@@ -14,7 +14,7 @@ use bevy_ecs::prelude::*;
 use std::collections::VecDeque;
 
 /// Smaller snapshots come from the leader alone, which is faster than asking around.
-pub const FETCH_BYTES_MIN: u64 = 1024 * 1024;
+pub const FETCH_BYTES_MIN: u64 = 256 * 1024;
 /// The number of snapshots to offer. The last one but one serves transfers that began before the last one was taken.
 const OFFERED_MAX: usize = 2;
 /// How much has to arrive before the node waits for more. Otherwise, a single slow peer could delay it for good.

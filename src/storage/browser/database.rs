@@ -62,9 +62,8 @@ impl Database {
             meta.get::<JsValue, _, _>(record::VERSION).primitive()?.await
         };
         let is_intact = matches!(has_version.await, Ok(Some(_)));
-        if is_intact {
-            self.inner.replace(connection).close();
-        }
+        let unused = if is_intact { self.inner.replace(connection) } else { connection };
+        unused.close();
         is_intact
     }
 

@@ -166,8 +166,10 @@ async fn keep_renewing(holder: f64, database: Database, alive: Weak<()>) {
         if alive.upgrade().is_none() {
             return;
         }
-        if let Ok(false) = database.change_meta(async |meta| renew(holder, meta).await).await {
-            return;
+        match database.change_meta(async |meta| renew(holder, meta).await).await {
+            Ok(true) => {}
+            Err(_) if database.reopen().await => {}
+            Ok(false) | Err(_) => return,
         }
     }
 }

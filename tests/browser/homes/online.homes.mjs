@@ -9,6 +9,10 @@ import { Internet, becomes, hasRoutes, recovers, strokeFile, timed } from "./net
 
 afterEach(cleanUp);
 
+/** Places in a page of 900 by 700 pixels. */
+const SHARE_BUTTON = [840, 34];
+const ONLINE_SWITCH = [300, 307];
+
 async function publicServers() {
     const internet = new Internet();
     const server = await internet.server();
@@ -88,9 +92,6 @@ test("a page in a frame opens a board online, and another joins it by pasting th
     const status = () => inner.evaluate(() => JSON.parse(document.documentElement.dataset.status)).catch(() => undefined);
     await agreed(3, ada, { status });
 });
-
-const SHARE_BUTTON = [840, 34];
-const ONLINE_SWITCH = [300, 300];
 
 test("two strict homes connect through a third member, and hear why they can't without one", async () => {
     const { internet, server, relay, online } = await publicServers();

@@ -5,6 +5,7 @@
 mod coins;
 #[allow(dead_code, reason = "some of its users need sockets")]
 mod log;
+mod lossy_line;
 mod number_board;
 #[cfg(feature = "transform")]
 mod ships;

@@ -57,7 +57,7 @@ fn packets_reach_only_members_of_the_same_room_that_asked_for_them() {
     }
     assert_eq!(bob.binary(), packet(&ada, b"\x01hello"));
     elsewhere.write(&frame(BINARY, &[]));
-    assert_eq!(elsewhere.binary(), [], "the echo is the first binary message");
+    assert!(elsewhere.binary().is_empty(), "the echo is the first binary message");
     ada.send(&super::signal(&plain.id, "after it"));
     assert_eq!(plain.read_frame().map(|(kind, _)| kind), Some(super::client::TEXT));
     plain.write(&frame(BINARY, &packet(&ada, b"\x01hello")));

@@ -41,6 +41,10 @@ const ANNOUNCEMENT_GAPS: [Duration; 2] = [Duration::from_secs(5), Duration::from
 const HEAL_INTERVAL: Duration = Duration::from_secs(300);
 /// How long a node waits after its last connection has stalled, which may pass.
 const ALONE_GRACE: Duration = Duration::from_secs(2);
+/// How long after its first connection a node announces itself once more.
+const SECOND_LOOK: Duration = Duration::from_secs(30);
+/// How long after a check a page that is alone checks its relays again. It can't ping them.
+const IDLE_CHECK_GAP: Duration = Duration::from_secs(35);
 /// How long a node is called through the relays after it has answered.
 const PATH_LIFETIME: Duration = Duration::from_secs(50);
 /// How long an event is kept for relays that are still connecting.
@@ -88,6 +92,7 @@ pub(super) struct Nostr {
     /// Until when a peer that answered but couldn't be reached is assumed to be there.
     unreached_until: Moment,
     is_alone: bool,
+    has_met: bool,
     announce_at: Moment,
     /// The number of announcements since the node has been alone.
     announcements: usize,
@@ -120,6 +125,7 @@ impl Nostr {
             paths: BTreeMap::new(),
             unreached_until: Moment::ZERO,
             is_alone: true,
+            has_met: false,
             announce_at: Moment::ZERO + HEAL_INTERVAL,
             announcements: 0,
             check_at: Moment::ZERO,
@@ -141,8 +147,8 @@ impl Nostr {
         }
     }
 
-    pub(super) fn lose_relay(&mut self, index: usize) {
-        self.relays.get_mut(&index).into_iter().for_each(Relay::lose);
+    pub(super) fn lose_relay(&mut self, now: Moment, index: usize) {
+        self.relays.get_mut(&index).into_iter().for_each(|relay| relay.lose(now));
     }
 
     /// Makes the relays answer within `timeout`, by repeating the subscription.
@@ -153,11 +159,20 @@ impl Nostr {
         }
     }
 
+    /// Does the same now and then while no peer's silence would reveal a change of address.
+    pub(super) fn check_idle_relays(&mut self, now: Moment) {
+        if self.is_alone && now >= self.check_at + IDLE_CHECK_GAP {
+            self.check_relays(now, ANSWER_TIMEOUT);
+        }
+    }
+
     /// Learns whether this node lacks any connection that works.
     pub(super) fn set_alone(&mut self, now: Moment, is_alone: bool) {
         if std::mem::replace(&mut self.is_alone, is_alone) != is_alone {
             self.announcements = 0;
-            self.announce_at = now + if is_alone { ALONE_GRACE } else { heal_interval() };
+            // The first peer may be another newcomer, so the node looks for the room once more.
+            let gap = if std::mem::replace(&mut self.has_met, true) { heal_interval() } else { SECOND_LOOK };
+            self.announce_at = now + if is_alone { ALONE_GRACE } else { gap };
         }
     }
 

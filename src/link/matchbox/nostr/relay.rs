@@ -38,6 +38,8 @@ pub(super) struct Relay {
     /// When the relay has to have confirmed an event.
     pub(super) confirm_by: Option<Moment>,
     pauses: u32,
+    /// Whether the last connection ended with an unconfirmed event.
+    has_swallowed: bool,
 }
 
 impl Relay {
@@ -47,7 +49,7 @@ impl Relay {
     }
 
     pub(super) fn confirmed(&mut self) {
-        self.confirm_by = None;
+        (self.confirm_by, self.has_swallowed) = (None, false);
         if self.paused_until.is_none() {
             self.pauses = 0;
         }
@@ -62,7 +64,11 @@ impl Relay {
         }
     }
 
-    pub(super) fn lose(&mut self) {
+    /// Records that the connection has ended. A relay that leaves an event unconfirmed twice in a row gets a pause.
+    pub(super) fn lose(&mut self, now: Moment) {
+        if self.confirm_by.is_some() && std::mem::replace(&mut self.has_swallowed, true) {
+            self.pause(now);
+        }
         (self.is_connected, self.is_subscribed, self.confirm_by) = (false, false, None);
     }
 

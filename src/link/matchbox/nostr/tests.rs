@@ -125,13 +125,13 @@ fn pair() -> Lab {
     lab.join(5);
     assert_eq!(lab.run(60), 3, "a node that is alone announces itself a few times");
     lab.join(1);
-    assert_eq!(lab.run(60), 5, "an announcement, two greetings, an offer and an answer");
+    assert_eq!(lab.run(60), 6, "an announcement, two greetings, an offer, an answer, and a second look");
     assert!(lab.is_connected(0) && lab.is_connected(1));
     lab
 }
 
 #[test]
-fn a_join_takes_five_events_and_an_idle_room_twelve_an_hour() {
+fn a_join_takes_six_events_and_an_idle_room_twelve_an_hour() {
     let idle = pair().run(3_600);
     assert!((9..=13).contains(&idle), "{idle}");
 }
@@ -219,4 +219,15 @@ fn a_node_sends_at_most_eight_events_a_minute_after_a_burst() {
         sent += lab.run(1);
     }
     assert!((20..=24).contains(&sent), "{sent}");
+}
+
+#[test]
+fn a_relay_that_swallows_events_gets_a_pause() {
+    let mut relay = Relay::default();
+    let mut swallow = || {
+        relay.confirm_by = Some(Moment::ZERO);
+        relay.lose(Moment::ZERO);
+        relay.paused_until
+    };
+    assert_eq!([swallow(), swallow()], [None, Some(Moment::ZERO + PAUSE_MIN)]);
 }

@@ -2,9 +2,10 @@
 
 use super::{Effect, SignalingClient};
 use crate::link::{
-    LinkError, Rendezvous, ServerKind,
+    LinkError, Plane, Rendezvous, ServerKind,
     matchbox::{
         nostr::{self, Nostr, Output},
+        notice::Notice,
         remote::SignalPath,
         seal::Route,
         server::ServerEvent,
@@ -43,9 +44,10 @@ impl SignalingClient {
 
     /// Removes all paths through a server.
     pub(super) fn forget(&mut self, server: usize) {
+        let now = self.now();
         self.roster.lose_server(server);
         self.carriers.tunnels.lose(|path| path.server() == Some(server));
-        self.nostr.iter_mut().for_each(|nostr| nostr.lose_relay(server));
+        self.nostr.iter_mut().for_each(|nostr| nostr.lose_relay(now, server));
         if let Some(server) = self.servers.get_mut(server) {
             (server.own, server.services) = (None, None);
         }
@@ -135,7 +137,10 @@ impl SignalingClient {
                     let error = LinkError::Refused { url: server.url.clone(), reason };
                     self.servers.set_state(relay, Rendezvous::Lost(error));
                 }
-                Output::Stun(urls) => self.ice_choice.hear(urls),
+                Output::Stun(urls) => {
+                    self.shared.lock().notify(Plane::Bulk, Notice::Stun(urls.clone()));
+                    self.ice_choice.hear(urls);
+                }
                 Output::Signal(peer, signal) => self.roster.receive(now, path(peer), signal),
                 Output::Left(peer) => self.roster.peer_left(path(peer)),
             }

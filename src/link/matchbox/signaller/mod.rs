@@ -44,6 +44,8 @@ use web_time::Instant;
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(10);
 /// How long a server may take to answer after a connection to a peer has stalled.
 const CHECK_TIMEOUT: Duration = Duration::from_millis(1_500);
+/// The maximum number of ticks in a row. One may make the next due.
+const TICKS_AT_ONCE_MAX: usize = 3;
 
 /// The channels between a signaling client and the connections of its plane.
 pub(super) struct Signaling {
@@ -128,7 +130,7 @@ impl SignalingClient {
         let (mut effect, mut deadline, mut due) = (Effect::Change, None, Fuse::terminated());
         loop {
             self.settle(effect);
-            let next = self.deadline();
+            let next = self.catch_up();
             if std::mem::replace(&mut deadline, next) != next {
                 due = next.map_or(Fuse::terminated(), |next| Delay::new(next - self.now()).fuse());
             }
@@ -169,6 +171,20 @@ impl SignalingClient {
         self.report();
     }
 
+    /// Does what is due already, because a hidden page's timers are up to a minute late. Returns the next deadline.
+    fn catch_up(&mut self) -> Option<Moment> {
+        for _ in 0..TICKS_AT_ONCE_MAX {
+            match self.deadline() {
+                Some(deadline) if deadline <= self.now() => {
+                    let effect = self.tick();
+                    self.settle(effect);
+                }
+                next => return next,
+            }
+        }
+        self.deadline()
+    }
+
     fn deadline(&self) -> Option<Moment> {
         let nostr = self.nostr.as_ref().map(Nostr::deadline);
         [self.roster.deadline(), self.carriers.tunnels.deadline(), nostr].into_iter().flatten().min()
@@ -182,21 +198,21 @@ impl SignalingClient {
         Effect::Change
     }
 
-    fn keep_alive(&self) -> Effect {
-        for server in self.servers.iter() {
-            server.request(&Request::KeepAlive);
-            if cfg!(target_arch = "wasm32") {
-                server.check(PING_TIMEOUT);
-            }
+    fn keep_alive(&mut self) -> Effect {
+        self.servers.iter().for_each(|server| server.request(&Request::KeepAlive));
+        if cfg!(target_arch = "wasm32") {
+            let now = self.now();
+            self.servers.iter().for_each(|server| server.check(PING_TIMEOUT));
+            self.nostr.iter_mut().for_each(|nostr| nostr.check_idle_relays(now));
         }
-        Effect::Data
+        Effect::Change
     }
 
     fn handle_notice(&mut self, notice: Notice) -> Effect {
         let now = self.now();
         match notice {
             Notice::Frame(id, lane, frame) => {
-                self.carriers.tunnels.send(id, lane, &frame);
+                self.carriers.send(now, id, lane, &frame);
                 return Effect::Data;
             }
             Notice::Signal { from, sealed } => return self.receive_forwarded(from, &sealed),
@@ -224,6 +240,7 @@ impl SignalingClient {
                 self.servers.iter().for_each(|server| server.check(CHECK_TIMEOUT));
                 self.nostr.iter_mut().for_each(|nostr| nostr.check_relays(now, CHECK_TIMEOUT));
             }
+            Notice::Stun(urls) => self.ice_choice.hear(urls),
             Notice::Rendezvous(addresses) => {
                 self.servers.set_invited(addresses).into_iter().for_each(|it| self.forget(it))
             }
