@@ -208,7 +208,8 @@ mod tests {
 
     #[test]
     fn the_format_is_bincodes() {
-        let config = bincode::config::standard();
+        // Without a limit, bincode would allocate whatever a damaged length asks for.
+        let config = bincode::config::standard().with_limit::<{ 1 << 20 }>();
         arbtest::arbtest(|u| {
             let value = everything(u)?;
             let mut bytes = encode(&value).unwrap();

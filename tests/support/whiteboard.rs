@@ -37,6 +37,7 @@ pub struct Status {
     pub blobs: Blobs,
     /// The number of shown elements of each kind.
     pub elements: BTreeMap<String, usize>,
+    pub routes: BTreeMap<String, String>,
 }
 
 /// The number of pictures whose files are here, and of those that are still missing.

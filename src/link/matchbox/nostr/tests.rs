@@ -149,7 +149,11 @@ fn repeated_and_old_events_change_nothing() {
             redated["created_at"] = json!(lab.unix_time());
             lab.tell(node, &json!(["EVENT", "room", redated]));
         }
-        assert!(lab.nodes.iter().all(|node| node.nostr.answers.is_empty() && node.nostr.outputs.is_empty()));
+        let before = lab.events.len();
+        lab.run(15);
+        let is_announcement = |event| lab.nodes[0].nostr.events.open(event).unwrap().envelope.to.is_none();
+        assert!(lab.events[before..].iter().all(is_announcement), "nobody answers");
+        assert!(lab.nodes.iter().all(|node| node.outputs.is_empty()) && lab.is_connected(0) && lab.is_connected(1));
     }
 }
 
