@@ -212,12 +212,13 @@ export function hasRoutes(board, ...routes) {
     return becomes(board, `the routes ${routes}`, (status) => `${Object.values(status.routes).sort()}` === `${routes.sort()}`);
 }
 
-/** Makes a change, and waits until a native follower has lost its leader and has one again. */
+/** Makes a change, and waits until a native follower has its leader again, or its direct route if it kept the leader. */
 export function recovers(board, change) {
     const before = board.lines.length;
     change();
-    const leaders = () => board.lines.slice(before).map((line) => (line.includes('"leader":null') ? "-" : "L"));
-    return until("a leader after the loss", () => leaders().join("").includes("-L"), () => board.lines.slice(before).join("\n"));
+    const hasReturned = (isMissing) => board.lines.slice(before).map((line) => (isMissing(line) ? "-" : "+")).join("").includes("-+");
+    const isBack = () => hasReturned((line) => line.includes('"leader":null')) || hasReturned((line) => !line.includes('"direct"'));
+    return until("the leader", isBack, () => board.lines.slice(before).join("\n"));
 }
 
 /** Reports how long `work` takes. A thorough run fails beyond `limit` seconds. */
