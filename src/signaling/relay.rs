@@ -21,7 +21,7 @@ pub(super) const PACKET_BYTES_MIN: usize = 128;
 const ADDRESSES_MAX: usize = 100_000;
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// Limits on clients' use of a [relay](super::Signaling::relay). A client that reaches one is told which.
+/// Limits on clients' use of a [relay](super::Signaling::relay). The server tells a client which one it has reached.
 ///
 /// Up to 512 KiB wait for each connection, so the defaults allow for a gigabyte of memory.
 ///

@@ -50,8 +50,8 @@ impl Assets {
         match (&optimiser, profile) {
             (Some(optimiser), _) => println!("optimising modules with {optimiser}"),
             (None, Profile::Web) => println!(
-                "wasm-opt is not installed, so modules are about a third larger: install it with `npm install -g \
-                 binaryen`, or with Debian's older package binaryen"
+                "wasm-opt 116 or later is not installed, so downloads are about 2 % larger: install it with `npm install -g \
+                 binaryen`"
             ),
             (None, Profile::WebTest) => {}
         }

@@ -1,4 +1,4 @@
-//! Runs wasm-opt, if it is installed. This makes a module about a third smaller.
+//! Runs wasm-opt, if it is installed. This makes a module's download about 2 % smaller.
 
 use crate::failure::{Failure, OrFail};
 use std::{
@@ -7,8 +7,24 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// The first release that is known to handle `-Oz` with Rust's current output. Older releases get `-Os`.
-const THOROUGH_SINCE: u32 = 116;
+/// The first release that is known to handle Rust's current output. Release 108 exports the wrong table.
+const VERSION_MIN: u32 = 116;
+
+/// The passes that help after compression. `-Oz` makes the module smaller but its download larger, because it inlines and
+/// reorders functions.
+const PASSES: [&str; 11] = [
+    "--dce",
+    "--remove-unused-names",
+    "--remove-unused-brs",
+    "--optimize-instructions",
+    "--precompute",
+    "--vacuum",
+    "--merge-blocks",
+    "--coalesce-locals",
+    "--reorder-locals",
+    "--duplicate-function-elimination",
+    "--remove-unused-module-elements",
+];
 
 /// The WebAssembly features that Rust's compiler uses. Older releases don't read them from the module.
 const FEATURES: [&str; 6] = [
@@ -28,7 +44,7 @@ pub struct Optimiser {
 }
 
 impl Optimiser {
-    /// Looks for the program that `WASM_OPT` names, or for `wasm-opt` on the `PATH`.
+    /// Looks for the program that `WASM_OPT` names, or for `wasm-opt` on the `PATH`. Ignores one that is too old.
     pub fn find() -> Option<Self> {
         let program = PathBuf::from(env::var_os("WASM_OPT").unwrap_or_else(|| "wasm-opt".into()));
         let output = Command::new(&program).arg("--version").stdin(Stdio::null()).output().ok()?;
@@ -40,43 +56,40 @@ impl Optimiser {
     pub fn shrink(&self, module: &Path) -> Result<(), Failure> {
         let smaller = module.with_extension("smaller");
         let mut command = Command::new(&self.program);
-        command.arg(self.level()).args(FEATURES).arg(module).arg("-o").arg(&smaller);
+        command.args(PASSES).args(FEATURES).arg(module).arg("-o").arg(&smaller);
         let status = command.status().map_err(|error| Failure::Start { program: self.program.clone(), error })?;
         if !status.success() {
             return Err(Failure::Ended { program: "wasm-opt", status });
         }
         fs::rename(&smaller, module).or_fail(module)
     }
-
-    fn level(&self) -> &'static str {
-        if self.version >= THOROUGH_SINCE { "-Oz" } else { "-Os" }
-    }
 }
 
 impl fmt::Display for Optimiser {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "wasm-opt {} {}", self.version, self.level())
+        write!(f, "wasm-opt {}", self.version)
     }
 }
 
-/// Reads the number in `wasm-opt version 132 (version_132)`.
+/// Reads the number in `wasm-opt version 132 (version_132)`. Returns `None` if it is too low.
 fn version(output: &str) -> Option<u32> {
-    output.strip_prefix("wasm-opt version ")?.split_whitespace().next()?.parse().ok()
+    output
+        .strip_prefix("wasm-opt version ")?
+        .split_whitespace()
+        .next()?
+        .parse()
+        .ok()
+        .filter(|version| *version >= VERSION_MIN)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn description(output: &str) -> String {
-        let version = version(output).expect("a version");
-        Optimiser { program: "wasm-opt".into(), version }.to_string()
-    }
-
     #[test]
-    fn old_releases_optimise_less() {
-        assert_eq!(description("wasm-opt version 132 (version_132)\n"), "wasm-opt 132 -Oz");
-        assert_eq!(description("wasm-opt version 108\n"), "wasm-opt 108 -Os");
+    fn old_releases_are_not_used() {
+        assert_eq!(version("wasm-opt version 132 (version_132)\n"), Some(132));
+        assert_eq!(version("wasm-opt version 108\n"), None);
     }
 
     #[test]
