@@ -28,28 +28,6 @@ pub enum LinkError {
         /// The address.
         url: String,
     },
-    /// The server's certificate isn't valid, or comes from an authority that this machine doesn't trust.
-    #[error("the certificate of the server at {url} isn't trusted: {reason}; check it, and this machine's clock")]
-    Certificate {
-        /// The address.
-        url: String,
-        /// What is wrong with the certificate.
-        reason: String,
-    },
-    /// A page on `https://` may not use an address with `ws://`.
-    #[error("a page on https:// can't use the unencrypted server at {url}; open the link in the app, or use wss://")]
-    Insecure {
-        /// The address.
-        url: String,
-    },
-    /// A Nostr relay doesn't take this node's events.
-    #[error("the Nostr relay at {url} refuses signals: {reason}")]
-    Refused {
-        /// The address.
-        url: String,
-        /// The relay's explanation.
-        reason: String,
-    },
     /// The address isn't a signaling server's.
     #[error("{url:?} is not the address of a signaling server; it should look like wss://signal.example")]
     BadAddress {
@@ -82,4 +60,26 @@ pub enum LinkError {
     /// The page has used up the connections allowed by the browser.
     #[error("this page has used up the connections that the browser allows; reload the page")]
     Exhausted,
+    /// The server's certificate isn't valid, or comes from an authority that this machine doesn't trust.
+    #[error("the certificate of the server at {url} isn't trusted: {reason}; check it, and this machine's clock")]
+    Certificate {
+        /// The address.
+        url: String,
+        /// What is wrong with the certificate.
+        reason: String,
+    },
+    /// A page on `https://` may not use an address with `ws://`.
+    #[error("a page on https:// can't use the unencrypted server at {url}; open the link in the app, or use wss://")]
+    Insecure {
+        /// The address.
+        url: String,
+    },
+    /// A Nostr relay doesn't take this node's events.
+    #[error("the Nostr relay at {url} refuses signals: {reason}")]
+    Refused {
+        /// The address.
+        url: String,
+        /// The relay's explanation.
+        reason: String,
+    },
 }
