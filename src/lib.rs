@@ -211,8 +211,8 @@
 //! # For games, and internals
 //!
 //! Games use [`prelude`], [`replicate`], [`state`], [`realtime`] and [`replay`], and for tests `playtest::Party` and
-//! `playtest::Rehearsal`. A web page also uses `page`, a program that helps players meet uses `signaling`, and a tool uses
-//! [`inspect`].
+//! `playtest::Rehearsal`. A web page also uses `page`, a program that helps players meet uses `signaling`, and a tool
+//! uses [`inspect`].
 //!
 //! The other modules are the internals. They are public for test tools and benchmarks, and a game needs only these of
 //! their items:

@@ -4,8 +4,8 @@ use bevy_ecs::prelude::{Component, ReflectComponent};
 use bevy_reflect::Reflect;
 use std::fmt;
 
-/// How a peer is reached, on the peer's entity. It is absent while the peer is disconnected, and displays as a few words
-/// for the player.
+/// How a peer is reached, on the peer's entity. It is absent while the peer is disconnected, and displays as a few
+/// words for the player.
 ///
 /// Every route is encrypted from end to end. A node uses the first one in this list that works.
 ///

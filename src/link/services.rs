@@ -1,10 +1,10 @@
 //! What a signaling server offers besides signaling: STUN and TURN servers, and a relay for tunnels.
 //!
-//! matchbox's own client fails on anything but signaling, so a client asks for these with a [query](QUERY). Other servers
-//! ignore it. The server then sends [`Services`] before the client's id, and again whenever they change.
+//! matchbox's own client fails on anything but signaling, so a client asks for these with a [query](QUERY). Other
+//! servers ignore it. The server then sends [`Services`] before the client's id, and again whenever they change.
 //!
-//! Binary messages are for the relay. Each has the id of its receiver, which the server replaces with that of its sender,
-//! and then a tunnel's packet. The server echoes an empty one, because pages can't send pings.
+//! Binary messages are for the relay. Each has the id of its receiver, which the server replaces with that of its
+//! sender, and then a tunnel's packet. The server echoes an empty one, because pages can't send pings.
 
 use super::IceServer;
 use serde::{Deserialize, Serialize};

@@ -20,8 +20,9 @@ use wasm_bindgen::JsValue;
 
 /// Ways for a page to enter a room.
 impl Room {
-    /// Joins the room in the page's address, or opens one where the [`Site`] says. With a [store](Self::store), it returns to
-    /// the last room instead of opening one. In a frame, it also [offers a field](offer_link_field) for a link.
+    /// Joins the room in the page's address, or opens one where the [`Site`] says. With a [store](Self::store), it
+    /// returns to the last room instead of opening one. In a frame, it also [offers a field](offer_link_field) for a
+    /// link.
     pub fn for_page() -> Self {
         offer_link_field();
         link()

@@ -11,11 +11,12 @@ impl Room {
     /// Opens a new room that people anywhere can [join](Self::join) with its link.
     ///
     /// Peers find each other through [public Nostr relays](PUBLIC_NOSTR_RELAYS), and learn their addresses from
-    /// [public STUN servers](crate::wire::PUBLIC_STUN_SERVERS) unless [`ice_servers`](Self::ice_servers) names others. Those
-    /// servers see the players' network addresses, when they play, and who shares a room. They see nothing of the game.
+    /// [public STUN servers](crate::wire::PUBLIC_STUN_SERVERS) unless [`ice_servers`](Self::ice_servers) names others.
+    /// Those servers see the players' network addresses, when they play, and who shares a room. They see nothing of the
+    /// game.
     ///
-    /// Nobody relays for such a room. Two players whose routers allow no direct connection need a third who reaches both,
-    /// or a [server](Self::open).
+    /// Nobody relays for such a room. Two players whose routers allow no direct connection need a third who reaches
+    /// both, or a [server](Self::open).
     ///
     /// ```
     /// # use bevy_quorum::prelude::*;
@@ -37,8 +38,8 @@ impl Room {
         }
     }
 
-    /// Also lets people join through public Nostr relays, as [`open_online`](Self::open_online) does. A room that is online
-    /// already keeps its relays.
+    /// Also lets people join through public Nostr relays, as [`open_online`](Self::open_online) does. A room that is
+    /// online already keeps its relays.
     ///
     /// ```
     /// # use bevy_quorum::prelude::*;
@@ -84,8 +85,9 @@ impl Room {
         self.with_network(|network| network.is_webrtc_off = true)
     }
 
-    /// Neither announces this member on the local network nor looks for others there. Otherwise, a native member does both
-    /// if the link has a [local address](crate::wire::Invitation::is_local), and listens on a TCP port for newcomers.
+    /// Neither announces this member on the local network nor looks for others there. Otherwise, a native member does
+    /// both if the link has a [local address](crate::wire::Invitation::is_local), and listens on a TCP port for
+    /// newcomers.
     #[must_use]
     pub fn without_local_discovery(self) -> Self {
         self.with_network(|network| network.is_discovery_off = true)

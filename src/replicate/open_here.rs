@@ -20,8 +20,8 @@ impl Room {
     /// }
     /// ```
     ///
-    /// For players on other networks, see [`open_online`](Self::open_online) and [`open`](Self::open). If the server can't start, the
-    /// room is [`RoomState::Failed`](crate::replicate::RoomState::Failed).
+    /// For players on other networks, see [`open_online`](Self::open_online) and [`open`](Self::open). If the server
+    /// can't start, the room is [`RoomState::Failed`](crate::replicate::RoomState::Failed).
     pub fn open_here() -> Self {
         enter_here(Self::open)
     }

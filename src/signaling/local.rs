@@ -1,7 +1,7 @@
 //! Lets every native member of a room on a local network admit others, wherever the first player has gone.
 //!
-//! Each member runs a signaling server and announces it with DNS-SD. The announcement has a name that is derived from the
-//! room's secret, and says nothing else about the room or the machine.
+//! Each member runs a signaling server and announces it with DNS-SD. The announcement has a name that is derived from
+//! the room's secret, and says nothing else about the room or the machine.
 
 use super::{RelayLimits, Signaling, SignalingServer};
 use crate::{

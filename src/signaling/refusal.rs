@@ -30,7 +30,8 @@ pub enum Refusal {
     Idle,
     /// The relay has [too many connections](super::RelayLimits::connections). Signaling goes on.
     RelayFull,
-    /// The client's address has [sent too much](super::RelayLimits::bytes_per_day) through the relay. Signaling goes on.
+    /// The client's address has [sent too much](super::RelayLimits::bytes_per_day) through the relay. Signaling goes
+    /// on.
     RelayQuota,
     /// The client sends [too fast](super::RelayLimits::bytes_per_second) through the relay, and is slowed down.
     RelayRate,

@@ -40,8 +40,8 @@ pub struct RelayLimits {
     pub connections: usize,
     /// How fast one connection may send. The server reads no faster. The default is 2 MiB, and the minimum 32 KiB.
     pub bytes_per_second: u32,
-    /// How much one IPv4 address or one IPv6 /64 network may send in a day. After that, it gets only signaling. The default
-    /// is 4 GiB.
+    /// How much one IPv4 address or one IPv6 /64 network may send in a day. After that, it gets only signaling. The
+    /// default is 4 GiB.
     pub bytes_per_day: u64,
     /// Whether only clients on this machine or with a private address may use the relay. The default is `false`.
     pub is_local_only: bool,

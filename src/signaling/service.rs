@@ -164,8 +164,8 @@ impl Signaling {
         Self { stun_port: Some(port), ..self }
     }
 
-    /// Tells peers about other STUN and TURN servers. `servers` gets the client's IPv4 address or IPv6 /64 network. It is
-    /// called again after each `renewal`, at most once a second, so that credentials can expire.
+    /// Tells peers about other STUN and TURN servers. `servers` gets the client's IPv4 address or IPv6 /64 network. It
+    /// is called again after each `renewal`, at most once a second, so that credentials can expire.
     ///
     /// ```
     /// # use bevy_quorum::{link::IceServer, signaling::Signaling};

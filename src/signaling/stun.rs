@@ -16,7 +16,8 @@ use tokio::{net::UdpSocket, runtime::Builder, sync::oneshot};
 
 /// The maximum size of a request, in bytes.
 const REQUEST_BYTES_MAX: usize = 576;
-/// The answers per second. Senders can forge their address, so this limits what the server can be made to send to others.
+/// The answers per second. Senders can forge their address, so this limits what the server can be made to send to
+/// others.
 const ANSWERS: Budget = Budget::new(2_000, Duration::from_secs(1));
 
 /// A STUN server on its own thread. It runs until it is dropped.

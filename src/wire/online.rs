@@ -4,8 +4,8 @@
 
 use super::{Invitation, InvitationError, RENDEZVOUS_MAX};
 
-/// The Nostr relays that rooms use unless they name others. An invitation has the first ones, and the others are tried if
-/// those fail. Their operators have promised nothing, and this crate's tests never contact them.
+/// The Nostr relays that rooms use unless they name others. An invitation has the first ones, and the others are tried
+/// if those fail. Their operators have promised nothing, and this crate's tests never contact them.
 pub const PUBLIC_NOSTR_RELAYS: &[&str] = &[
     "wss://nos.lol",
     "wss://relay.damus.io",
@@ -49,7 +49,8 @@ impl Invitation {
         self.nostr_relays().next().is_some()
     }
 
-    /// Returns whether a signaling server has an address on a local network. Members then also look for each other there.
+    /// Returns whether a signaling server has an address on a local network. Members then also look for each other
+    /// there.
     pub fn is_local(&self) -> bool {
         self.signaling_servers().any(super::is_local_address)
     }

@@ -39,8 +39,8 @@ pub struct Args {
     /// A signaling server for the pages, `wss://…`. By default, they use the server that they come from.
     #[arg(long, value_name = "URL")]
     pub rendezvous: Vec<String>,
-    /// The UDP address of the built-in STUN server. By default, it is that of --listen, unless that is a loopback address
-    /// or --stun names another server.
+    /// The UDP address of the built-in STUN server. By default, it is that of --listen, unless that is a loopback
+    /// address or --stun names another server.
     #[arg(long, value_name = "ADDR")]
     pub stun_listen: Option<SocketAddr>,
     /// Another STUN server, `stun:host:port`.

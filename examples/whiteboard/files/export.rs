@@ -33,7 +33,9 @@ fn begin(
     mut requests: MessageWriter<Save>,
 ) {
     let is_complete = |(room, state): (&Room, &RoomState)| {
-        matches!(state, RoomState::Open) && room.is_caught_up() && room.status().pending == 0
+        // The status doesn't count what was proposed in this frame.
+        let is_settled = room.status().pending == 0 && room.pending_commands().is_empty();
+        matches!(state, RoomState::Open) && room.is_caught_up() && is_settled
     };
     let has_arrived = rooms.iter().any(is_complete) && strokes.is_empty() && pictures.is_empty();
     if has_arrived && !target.is_saving {

@@ -3,7 +3,7 @@
 use super::{Format, Item};
 use crate::{
     board::{Board, ElementId, Kind},
-    canvas::{Shown, letters::Font},
+    canvas::{CanvasSystems, Shown, letters::Font},
     fonts::File,
     job::Job,
 };
@@ -83,7 +83,8 @@ impl Plugin for SavePlugin {
             .add_observer(receive)
             .add_observer(give_up)
             .add_systems(PreUpdate, deliver)
-            .add_systems(Update, (load_pictures, finish).chain());
+            // An outdated preview would add the drafts that have just been committed a second time.
+            .add_systems(Update, (load_pictures, finish).chain().after(CanvasSystems::Draw));
     }
 }
 

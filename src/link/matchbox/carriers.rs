@@ -19,13 +19,15 @@ use std::{
     time::Duration,
 };
 
-/// The delay before a closed tunnel is dialled again. It doubles while tunnels keep closing, as they do to a refused node.
+/// The delay before a closed tunnel is dialled again. It doubles while tunnels keep closing, as they do to a refused
+/// node.
 const DIAL_AGAIN_MIN: Duration = Duration::from_millis(250);
 const DIAL_AGAIN_MAX: Duration = Duration::from_secs(60);
 /// How long a tunnel has to last for the delay to start over.
 const STABLE_AFTER: Duration = Duration::from_secs(4);
-/// What a node sends through members on the consensus plane: 384 KiB a second. Both planes together stay below what one member
-/// forwards, because a packet that it dropped would close the tunnel. A frame that is dropped here is only sent again.
+/// What a node sends through members on the consensus plane: 384 KiB a second. Both planes together stay below what one
+/// member forwards, because a packet that it dropped would close the tunnel. A frame that is dropped here is only sent
+/// again.
 const FORWARDED_CONSENSUS: Budget = Budget::new(192 * 1024, Duration::from_millis(500));
 /// The same for bulk data: 256 KiB a second. It shares the members' consensus connections.
 const FORWARDED_BULK: Budget = Budget::new(64 * 1024, Duration::from_millis(250));

@@ -1,8 +1,8 @@
 //! Limits how long a page waits for its own addresses before it sends an offer or an answer.
 //!
-//! matchbox waits until the browser has finished gathering, which takes 40 s if one STUN or TURN server doesn't answer on
-//! one interface. It has no setting for that and doesn't reveal its connection. So this catches the connection as it is
-//! constructed, tells matchbox after a while that gathering is complete, and sends later addresses on its own.
+//! matchbox waits until the browser has finished gathering, which takes 40 s if one STUN or TURN server doesn't answer
+//! on one interface. It has no setting for that and doesn't reveal its connection. So this catches the connection as it
+//! is constructed, tells matchbox after a while that gathering is complete, and sends later addresses on its own.
 
 use futures::{FutureExt, channel::mpsc::UnboundedSender};
 use futures_timer::Delay;

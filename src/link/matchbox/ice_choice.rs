@@ -1,4 +1,5 @@
-//! Chooses the STUN and TURN servers for the next connection, from those that the game, the servers and the members name.
+//! Chooses the STUN and TURN servers for the next connection, from those that the game, the servers and the members
+//! name.
 
 use crate::{
     link::{IceServer, services::Services},

@@ -1,8 +1,8 @@
 //! Chooses the connection to send on, and notices when it stops working.
 //!
 //! Of a node's connections with the same route, only the newest counts. The older ones close once they fall silent, so
-//! that nothing is lost while both sides switch over. Among the others, the best route wins unless it has stalled. Worse
-//! routes stand by without any traffic. A stalled one is pinged until it answers or is abandoned.
+//! that nothing is lost while both sides switch over. Among the others, the best route wins unless it has stalled.
+//! Worse routes stand by without any traffic. A stalled one is pinged until it answers or is abandoned.
 
 use super::{ABANDONED_AFTER, PING_INTERVAL, PeerSessions, SILENCE_MAX, SLOW_PING_INTERVAL};
 use crate::{

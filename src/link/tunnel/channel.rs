@@ -1,8 +1,8 @@
 //! The encrypted channel of an open tunnel, with an unreliable and a reliable lane.
 //!
 //! A carrier may lose, repeat and reorder packets. Each lane numbers its packets, and the number is the cipher's nonce.
-//! The unreliable lane accepts each number once. The reliable lane delivers in order and never resends: if a packet stays
-//! missing, the channel is broken.
+//! The unreliable lane accepts each number once. The reliable lane delivers in order and never resends: if a packet
+//! stays missing, the channel is broken.
 
 use super::packet::{Kind, Packet, TunnelId};
 use crate::{raft::Moment, wire::FRAME_BYTES_MAX};

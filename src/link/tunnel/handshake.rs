@@ -1,8 +1,8 @@
 //! The Noise handshake that opens a tunnel.
 //!
 //! Both sides mix a key from the invitation into an exchange of ephemeral keys. So strangers can't take part, and other
-//! members can't read along. The handshake doesn't say which member is at the other end: the nodes prove that afterwards,
-//! with the handshake's hash as their [`ChannelBinding`].
+//! members can't read along. The handshake doesn't say which member is at the other end: the nodes prove that
+//! afterwards, with the handshake's hash as their [`ChannelBinding`].
 
 use super::{channel::Channel, packet::TunnelId};
 use crate::{

@@ -1,7 +1,7 @@
 //! Tunnels: connections over any carrier that passes packets on, encrypted from end to end.
 //!
-//! A carrier is a relay or another member. It can drop packets, but it can't read, change or repeat them. This is a state
-//! machine without I/O, and its owner decides where to dial.
+//! A carrier is a relay or another member. It can drop packets, but it can't read, change or repeat them. This is a
+//! state machine without I/O, and its owner decides where to dial.
 
 mod channel;
 mod handshake;

@@ -51,8 +51,8 @@ impl Database {
         }
     }
 
-    /// Replaces a connection that the browser has cut, as Safari does to pages in the background. Returns whether the store
-    /// is still there. If it was deleted, the node has lost its promises and must not go on.
+    /// Replaces a connection that the browser has cut, as Safari does to pages in the background. Returns whether the
+    /// store is still there. If it was deleted, the node has lost its promises and must not go on.
     pub async fn reopen(&self) -> bool {
         let Ok(fresh) = Self::open(&self.name).await else { return false };
         let connection = fresh.connection();

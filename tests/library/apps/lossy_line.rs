@@ -30,8 +30,8 @@ fn game(app: &mut App) {
     app.replicate::<Part>().add_command(build).add_command(|_: In<Decided<Chat>>| Ok(()));
 }
 
-/// Returns how long a newcomer takes to catch up with a state and a log of these sizes, while the members propose twenty
-/// commands a second. The round trip takes 200 ms, and a tenth of the packets is lost.
+/// Returns how long a newcomer takes to catch up with a state and a log of these sizes, while the members propose
+/// twenty commands a second. The round trip takes 200 ms, and a tenth of the packets is lost.
 fn catch_up(seed: u64, state_bytes: usize, log_bytes: usize) -> Duration {
     let mark_entries = if state_bytes > 0 { 200 } else { 10_000 };
     let config = Config { mark_entries, tail_bytes: 0, ..Config::default() };

@@ -10,8 +10,8 @@ use std::{
 /// The first release that is known to handle Rust's current output. Release 108 exports the wrong table.
 const VERSION_MIN: u32 = 116;
 
-/// The passes that help after compression. `-Oz` makes the module smaller but its download larger, because it inlines and
-/// reorders functions.
+/// The passes that help after compression. `-Oz` makes the module smaller but its download larger, because it inlines
+/// and reorders functions.
 const PASSES: [&str; 11] = [
     "--dce",
     "--remove-unused-names",

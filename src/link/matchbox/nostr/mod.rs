@@ -1,11 +1,11 @@
 //! Signaling through Nostr relays, with as few events as possible. This is a state machine without I/O.
 //!
 //! Relays don't say who comes and goes. A node announces itself a few times while it is alone, and a room does so once
-//! every five minutes, which heals splits. Members answer after a random delay, and wait longer if another one was first.
-//! Only the first connection is made this way. Mesh repair makes the others.
+//! every five minutes, which heals splits. Members answer after a random delay, and wait longer if another one was
+//! first. Only the first connection is made this way. Mesh repair makes the others.
 //!
-//! Strangers can repeat any event. So an announcement changes nothing but is answered, and everything else is addressed to
-//! a key that its receiver has only for this run.
+//! Strangers can repeat any event. So an announcement changes nothing but is answered, and everything else is addressed
+//! to a key that its receiver has only for this run.
 
 mod event;
 mod outbox;

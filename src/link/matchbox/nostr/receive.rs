@@ -24,7 +24,8 @@ const PEERS_MAX: usize = 64;
 /// How much each connected member adds to the longest delay before an answer.
 const STAGGER: Duration = Duration::from_millis(750);
 const STAGGER_MAX: Duration = Duration::from_secs(4);
-/// How long a member waits after another one has answered, in case that one can't connect. It waits up to twice as long.
+/// How long a member waits after another one has answered, in case that one can't connect. It waits up to twice as
+/// long.
 const POSTPONEMENT: Duration = Duration::from_secs(6);
 
 impl Nostr {

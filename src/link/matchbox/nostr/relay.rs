@@ -6,8 +6,8 @@ use std::time::Duration;
 /// The pause after a relay has asked for one. It doubles each time.
 pub(super) const PAUSE_MIN: Duration = Duration::from_secs(60);
 const PAUSE_MAX: Duration = Duration::from_secs(15 * 60);
-/// How long a relay may take to confirm an event. It is longer than its socket may stay silent, so that a lost connection
-/// doesn't count against the relay.
+/// How long a relay may take to confirm an event. It is longer than its socket may stay silent, so that a lost
+/// connection doesn't count against the relay.
 pub(super) const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// What a relay's reason for not taking an event or a subscription asks for (NIP-01).

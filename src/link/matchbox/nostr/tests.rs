@@ -1,4 +1,5 @@
-//! Nodes at one relay in virtual time. The test is the relay, and connects two nodes once their descriptions have arrived.
+//! Nodes at one relay in virtual time. The test is the relay, and connects two nodes once their descriptions have
+//! arrived.
 
 #![allow(clippy::unwrap_used)]
 
