@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 const NAME_BYTES_MAX: usize = 40;
 const TEXT_BYTES_MAX: usize = 2_000;
 /// egui's own fonts would make every page larger, so they are switched off.
-const FONT: &[u8] = include_bytes!("../whiteboard/fonts/Inter-Regular.ttf");
+const FONT: &[u8] = include_bytes!("../whiteboard/drawing/fonts/Inter-Regular.ttf");
 /// The largest size of a picture in the chat, in points.
 const PICTURE_SIZE: egui::Vec2 = egui::vec2(320.0, 240.0);
 

@@ -1,4 +1,4 @@
-// Uses a page with the mouse and the keyboard, in the words of `tests/support/tour.json`.
+// Uses a page with the mouse and the keyboard, in the words of the tours in `tests/support/tours`.
 
 import { TIMEOUT_MS, settle, until } from "./lab.mjs";
 

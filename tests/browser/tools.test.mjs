@@ -1,7 +1,7 @@
 // The whiteboard's tools, with a mouse and a keyboard.
 
 import assert from "node:assert/strict";
-import { readFile, rm } from "node:fs/promises";
+import { readFile, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, test } from "node:test";
 import { drag, follow, press } from "./input.mjs";
@@ -10,7 +10,7 @@ import { differences } from "./likeness.mjs";
 
 afterEach(cleanUp);
 
-const tour = JSON.parse(await readFile(new URL("../support/tour.json", import.meta.url)));
+const TOURS = new URL("../support/tours/", import.meta.url);
 
 /** The number of pixels in which a page may differ from the picture that it saves. */
 const DIFFERENCES_MAX = 10;
@@ -35,7 +35,7 @@ async function seesWhatIsSaved(board, downloads) {
     await until("the saved picture", isSame, async () => `${count} pixels differ in ${await board.picture("tour")}`);
 }
 
-/** Returns what a saved drawing says about its elements. See `summary` in `tests/tools.rs`. */
+/** Returns what a saved drawing says about its elements. See `summary` in `tests/whiteboard/desktop/tours.rs`. */
 function summary({ elements }) {
     return elements.map((element) => {
         const words = ["type", "strokeStyle", "strokeColor", "backgroundColor", "originalText", "name"];
@@ -170,7 +170,9 @@ test("a guest is asked for a name, and others see the guest drag and write", asy
     await sees(ada, { rectangle: 1 });
 });
 
-test("a tour of all tools leaves the same drawing as natively, and copies it as a picture", async () => {
+/** Follows a tour, and checks that it leaves the same drawing as natively. Returns the board. */
+async function followTour(name) {
+    const tour = JSON.parse(await readFile(new URL(name, TOURS)));
     const host = await Host.start();
     const downloads = await folder();
     const browser = await chromium({ downloadBehavior: { policy: "allow", downloadPath: downloads } });
@@ -201,7 +203,16 @@ test("a tour of all tools leaves the same drawing as natively, and copies it as 
     const saved = Native.start(["--headless", "--data", await folder(), "--export", file, await board.link()]);
     await saved.exited;
     assert.deepEqual(summary(JSON.parse(await readFile(file))), tour.drawing);
+    return board;
+}
 
+for (const name of (await readdir(TOURS)).filter((name) => name !== "tools.json")) {
+    test(`the tour in ${name} leaves the same drawing as natively`, () => followTour(name));
+}
+
+test("a tour of all tools leaves the same drawing as natively, and copies it as a picture", async () => {
+    const board = await followTour("tools.json");
+    const { page } = board;
     await press(page, "alt+shift+c");
     const copied = () => page.evaluate(async () => (await navigator.clipboard.read()).flatMap(({ types }) => types));
     await until("a picture in the clipboard", async () => (await copied()).includes("image/png"));

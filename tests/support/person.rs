@@ -101,7 +101,7 @@ impl<'a> Person<'a> {
         self.act(&format!("key {keys}"));
     }
 
-    /// Follows an instruction from `tour.json`.
+    /// Follows an instruction of a tour.
     pub fn follow(&self, instruction: &str) {
         let (verb, rest) = instruction.split_once(' ').unwrap_or((instruction, ""));
         let numbers: Vec<i32> = rest.split(' ').flat_map(str::parse).collect();

@@ -29,7 +29,7 @@ impl Requirement {
     }
 
     /// Does the same for a test that fails by panicking.
-    pub fn test(&self, name: &str, run: fn()) -> Trial {
+    pub fn test(&self, name: &str, run: impl FnOnce() + Send + 'static) -> Trial {
         self.trial(name, move || {
             run();
             Ok(())

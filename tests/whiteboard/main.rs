@@ -6,6 +6,8 @@
 mod support;
 
 mod command_line;
+mod files;
+mod layers;
 mod processes;
 mod released_flags;
 mod released_status;

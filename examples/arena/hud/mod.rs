@@ -16,7 +16,7 @@ use bevy_quorum::{prelude::*, realtime::*, replicate::Connection};
 use std::cmp::Reverse;
 
 /// egui's own fonts would make the page larger, so they are switched off.
-const FONT: &[u8] = include_bytes!("../../whiteboard/fonts/Inter-Regular.ttf");
+const FONT: &[u8] = include_bytes!("../../whiteboard/drawing/fonts/Inter-Regular.ttf");
 const TEXT: Color32 = Color32::from_rgb(228, 230, 250);
 const FAINT: Color32 = Color32::from_rgb(150, 155, 200);
 const PANEL: Color32 = Color32::from_rgb(20, 22, 50);

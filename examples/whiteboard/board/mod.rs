@@ -12,7 +12,7 @@ mod editor;
 mod edits;
 mod element;
 mod file_fields;
-mod history;
+pub mod history;
 mod kept_texts;
 mod pages;
 pub mod path;
@@ -29,6 +29,7 @@ pub mod simplify;
 mod state;
 mod stroke;
 mod text;
+pub mod together;
 mod undo;
 mod upgrade;
 mod whispers;
@@ -60,7 +61,7 @@ pub use shape::{Shape, ShapeKind, shaft};
 pub use state::Board;
 #[cfg(test)]
 pub use stroke::COORDINATE_MAX;
-pub use stroke::{Point, Rgb, STEPS_PER_PX, Stroke, StrokeError};
+pub use stroke::{Point, Rgb, STEPS_PER_PX, Stroke, StrokeError, steps};
 pub use text::{Content, LINE_HEIGHT, TEXT_BYTES_MAX, Text};
 pub use whispers::{Cursor, DRAGGED_PART_MAX, Dragged, LivePiece, LiveStroke, LiveText, PIECE_POINTS_MAX};
 
@@ -76,6 +77,7 @@ pub struct BoardPlugin;
 impl Plugin for BoardPlugin {
     fn build(&self, app: &mut App) {
         state::follow_entities(app);
+        together::plugin(app);
         app.replicate::<ElementId>()
             .replicate::<Ink>()
             .replicate::<Shape>()

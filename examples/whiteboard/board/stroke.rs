@@ -262,6 +262,11 @@ impl<'de> Deserialize<'de> for Stroke {
     }
 }
 
+/// Converts a width or a font size in board pixels to grid steps.
+pub fn steps(px: f32) -> u16 {
+    (px * STEPS_PER_PX).round() as u16
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {

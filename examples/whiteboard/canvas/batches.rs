@@ -57,7 +57,7 @@ pub struct Batch {
 pub struct BatchMesh {
     /// Absent if there is nothing to draw.
     pub entity: Option<Entity>,
-    pub detail: super::detail::Detail,
+    pub detail: crate::drawing::detail::Detail,
     pub corners: usize,
     /// The last frame in which the mesh was in sight.
     pub seen: u64,

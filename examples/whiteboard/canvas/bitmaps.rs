@@ -2,7 +2,7 @@
 //!
 //! Reading their pixels from a canvas would take the page's memory, and some browsers scramble what is read.
 
-use crate::picture_file::{self, PictureError};
+use crate::formats::picture_file::{self, PictureError};
 use bevy::{
     asset::{AssetPath, RenderAssetUsages},
     image::ToExtents,

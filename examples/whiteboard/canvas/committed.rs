@@ -1,16 +1,19 @@
 //! Draws the committed strokes, shapes and texts that are in sight. Each batch of them has a mesh, which is built for the
 //! present zoom, a few in each frame.
 
+use super::paint::paint;
 use super::{
-    Depths, Shown, View,
+    Depths,
     batches::{Batch, BatchKey, BatchMesh, Batches, Member, Region},
     depth::is_new,
-    detail::Detail,
-    hit,
     ink::{InkMesh, Inks},
-    paint::paint,
 };
-use crate::board::{Board, ElementId, Rank, Version};
+use crate::editor::SeenBoard;
+use crate::{
+    board::{Board, ElementId, Rank, Version},
+    drawing::{detail::Detail, hit},
+    editor::{Shown, View},
+};
 use bevy::{
     prelude::*,
     window::{PrimaryWindow, RequestRedraw},
@@ -77,7 +80,7 @@ pub fn draw_committed(
     mut commands: Commands,
     (mut committed, mut depths): (ResMut<Committed>, ResMut<Depths>),
     mut meshes: ResMut<Assets<Mesh>>,
-    (board, shown, view, inks): (Res<Board>, Res<Shown>, Res<View>, Res<Inks>),
+    (board, shown, view, inks): (SeenBoard, Res<Shown>, Res<View>, Res<Inks>),
     window: Single<&Window, With<PrimaryWindow>>,
     time: Res<Time<Real>>,
     mut redraw: MessageWriter<RequestRedraw>,
@@ -152,7 +155,7 @@ impl Committed {
                 changed.extend(board.shown().map(|(id, record)| (record.level, id)));
             }
         }
-        if std::mem::replace(&mut self.fonts, crate::fonts::loaded()) != self.fonts {
+        if std::mem::replace(&mut self.fonts, crate::drawing::fonts::loaded()) != self.fonts {
             let texts = board.shown().filter(|(_, it)| it.drawn.text.iter().any(|text| !text.as_str().is_ascii()));
             changed.extend(texts.map(|(id, record)| (record.level, id)));
         }

@@ -1,6 +1,6 @@
 //! Where each mesh and picture lies, and which parts of the board have changed since the last frame.
 
-use super::hit;
+use crate::drawing::hit;
 use bevy::{camera::visibility::NoFrustumCulling, prelude::*};
 
 /// The part of the board that an entity draws on. Insert it again whenever the entity's look changes, or the window

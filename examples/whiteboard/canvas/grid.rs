@@ -2,13 +2,14 @@
 
 use super::{
     cache::Plan,
-    camera::View,
     depth::Depth,
     footprint::Footprint,
     ink::{InkMesh, Inks, Shade},
-    tessellation::Triangles,
 };
-use crate::tools::Command;
+use crate::{
+    drawing::Triangles,
+    editor::{Command, View},
+};
 use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_egui::egui::Color32;
 use std::collections::BTreeMap;

@@ -4,8 +4,8 @@
 //! who shares a mesh, and another theme changes no meshes. An element's own triangles have the same depth, and only the
 //! first one at a place is drawn: a translucent line that crosses itself has an even tone.
 
-use super::{depth::Depth, footprint::Footprint, tessellation::Triangles};
-use crate::theme::Theme;
+use super::{depth::Depth, footprint::Footprint};
+use crate::drawing::{Triangles, theme::Theme};
 use bevy::{
     asset::{RenderAssetUsages, uuid_handle},
     mesh::{

@@ -3,34 +3,24 @@
 mod batches;
 #[cfg(target_arch = "wasm32")]
 mod bitmaps;
-mod brush;
 mod cache;
 mod camera;
-mod coarse;
 mod committed;
 mod depth;
-mod detail;
 pub mod footprint;
 mod grid;
-pub mod hit;
 mod ink;
 mod layers;
-pub mod letters;
-pub mod line_style;
 mod paint;
 mod picture_loader;
 mod pictures;
-mod preview;
-mod tessellation;
 mod uncommitted;
 
-pub use camera::{View, ZOOM_RANGE, projection};
-pub use paint::{Layer, triangles};
-pub use preview::{Shown, update_shown};
-pub use tessellation::Triangles;
+pub use camera::projection;
 pub use uncommitted::PENDING_GRACE;
 
-use crate::{board::Drafts, theme::Theme};
+use crate::editor::{CanvasSystems, Shown, View, update_shown};
+use crate::{board::Drafts, drawing::theme::Theme};
 use bevy::{prelude::*, window::RequestRedraw};
 use depth::Depths;
 
@@ -39,12 +29,6 @@ pub struct CanvasPlugin {
     pub board_only: bool,
     /// Whether edges are smooth even without a graphics card.
     pub always_smooth: bool,
-}
-
-/// The canvas's systems. They run after the tools, so that their changes appear in the same frame.
-#[derive(SystemSet, Clone, Debug, PartialEq, Eq, Hash)]
-pub enum CanvasSystems {
-    Draw,
 }
 
 impl Plugin for CanvasPlugin {

@@ -27,7 +27,7 @@ impl AssetLoader for PictureLoader {
         let mut file = Vec::new();
         reader.read_to_end(&mut file).await?;
         #[cfg(not(target_arch = "wasm32"))]
-        let image = Image::from_dynamic(crate::picture_file::decode(&file).await?.into(), true, default());
+        let image = Image::from_dynamic(crate::formats::picture_file::decode(&file).await?.into(), true, default());
         #[cfg(target_arch = "wasm32")]
         let image = super::bitmaps::load(&file, _context.path().clone()).await?;
         Ok(image)

@@ -1,11 +1,11 @@
 //! Draws the pictures in sight. The others aren't in memory, because a picture needs much more of it than its file.
 
-use super::{
-    Depths, Shown, View, depth::Depth, footprint::Footprint, picture_loader::PictureLoader, uncommitted::Uncommitted,
-};
+use super::{Depths, depth::Depth, footprint::Footprint, picture_loader::PictureLoader, uncommitted::Uncommitted};
+use crate::editor::SeenBoard;
 use crate::{
     board::{Board, Drawn, ElementId, Record},
-    files::visible_part,
+    editor::{Shown, View},
+    formats::visible_part,
 };
 use bevy::{
     asset::LoadState,
@@ -32,7 +32,7 @@ pub fn draw_pictures(
     sprites: Query<(Entity, &SpriteOf, &Sprite, &Transform)>,
     rooms: Query<&Room>,
     (view, window): (Res<View>, Single<&Window, With<PrimaryWindow>>),
-    (board, shown, uncommitted): (Res<Board>, Res<Shown>, Res<Uncommitted>),
+    (board, shown, uncommitted): (SeenBoard, Res<Shown>, Res<Uncommitted>),
     (assets, images): (Res<AssetServer>, Res<Assets<Image>>),
     mut depths: ResMut<Depths>,
     mut commands: Commands,

@@ -1,21 +1,19 @@
 //! Draws what isn't committed yet, each element as its own mesh: the one under this person's pen, those waiting to be
 //! committed, and those that somebody is drawing or dragging.
 
+use super::paint::paint;
 use super::{
-    Depths, Shown, View,
+    Depths,
     depth::{Depth, is_new},
-    detail::Detail,
     footprint::Footprint,
     ink::{InkMesh, Inks},
     layers::PenLayer,
-    paint::paint,
 };
+use crate::editor::SeenBoard;
 use crate::{
     board::{self, Board, ElementId, Record},
-    fonts,
-    presence::People,
-    theme::PENDING_OPACITY,
-    tools::{NewShape, PenTip, Writing},
+    drawing::{detail::Detail, fonts, theme::PENDING_OPACITY},
+    editor::{NewShape, PenTip, People, Shown, View, Writing},
 };
 use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_quorum::prelude::Room;
@@ -56,7 +54,7 @@ pub fn draw_uncommitted(
     mut commands: Commands,
     (mut uncommitted, mut depths): (ResMut<Uncommitted>, ResMut<Depths>),
     mut meshes: ResMut<Assets<Mesh>>,
-    (board, shown, people): (Res<Board>, Res<Shown>, Res<People>),
+    (board, shown, people): (SeenBoard, Res<Shown>, Res<People>),
     (tip, shape, writing): (Res<PenTip>, Res<NewShape>, Res<Writing>),
     (view, inks, pen_layer): (Res<View>, Res<Inks>, Option<Res<PenLayer>>),
     rooms: Query<&Room>,

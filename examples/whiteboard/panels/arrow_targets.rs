@@ -2,9 +2,8 @@
 
 use crate::{
     board::Board,
-    canvas::{Shown, View, hit},
-    theme::Theme,
-    tools::{NewShape, Selection, holders},
+    drawing::{hit, theme::Theme},
+    editor::{NewShape, Selection, Shown, View, holders},
 };
 use bevy::prelude::*;
 use bevy_egui::{

@@ -1,15 +1,14 @@
 //! Top right: asks once for this person's name, when the first other person is here. Everything else stays usable.
 
 use super::{
-    Open,
     icons::Icon,
     name::NameField,
     widgets::{self, MARGIN_PX},
 };
 use crate::{
     board::{Myself, WasAsked},
-    theme::Theme,
-    tools::Writing,
+    drawing::theme::Theme,
+    editor::{Open, Writing},
 };
 use bevy::prelude::*;
 use bevy_egui::{

@@ -2,15 +2,14 @@
 //! also has those who are away.
 
 use super::{
-    Open,
     icons::Icon,
     participants::{Participant, Participants, Presence},
     toolbar,
     widgets::{self, ButtonState, Face},
 };
 use crate::{
-    theme::{Theme, Tokens},
-    tools::Command,
+    drawing::theme::{Theme, Tokens},
+    editor::{Command, Open},
 };
 use bevy::prelude::*;
 use bevy_egui::{

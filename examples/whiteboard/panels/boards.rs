@@ -1,11 +1,10 @@
 //! The list of this person's boards. The menu opens it, and on phones the list of people. So does a page without a link.
 
-use super::{Open, icons::Icon, widgets};
+use super::{icons::Icon, widgets};
 use crate::{
-    boards::{self, Card, OpenBoard},
-    loading::StartOwnBoard,
-    theme::{Theme, Tokens},
-    tools::Command,
+    drawing::theme::{Theme, Tokens},
+    editor::{Command, Open, loading::StartOwnBoard},
+    recent::{self, Card, OpenBoard},
 };
 use bevy::prelude::*;
 use bevy_egui::{
@@ -22,7 +21,7 @@ const COLUMNS_MAX: f32 = 3.0;
 pub fn show(
     mut contexts: EguiContexts,
     (theme, open): (Res<Theme>, Res<Open>),
-    here: boards::Here,
+    here: recent::Here,
     mut cards: Local<Option<Vec<Card>>>,
     mut commands: MessageWriter<Command>,
     (mut openings, mut starts): (MessageWriter<OpenBoard>, MessageWriter<StartOwnBoard>),
@@ -32,7 +31,7 @@ pub fn show(
         *cards = None;
         return Ok(());
     }
-    let cards = cards.get_or_insert_with(|| boards::list(&here));
+    let cards = cards.get_or_insert_with(|| recent::list(&here));
     let width = COLUMNS_MAX * (CARD_PX.0 + GAP_PX);
     let (mut chosen, mut starts_new) = (None, false);
     let stays = widgets::dialog(context, tokens, "Your boards", width, |ui| {

@@ -1,10 +1,7 @@
 //! Offers to bring back what somebody else deleted while this person was dragging it.
 
 use super::{icons::Icon, widgets};
-use crate::{
-    theme::Theme,
-    tools::{Command, Lost},
-};
+use crate::{drawing::theme::Theme, editor::Command, tools::Lost};
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,

@@ -2,7 +2,8 @@
 
 use crate::{
     board::{Kind, LineStyle, Look, Record, Rgb, STEPS_PER_PX, ShapeKind},
-    tools::{Draft, Tool, Toolbox, font_size},
+    drawing::font_size,
+    editor::{Draft, Tool, Toolbox},
 };
 
 /// Each choice is `None` if the selected elements differ.

@@ -1,14 +1,15 @@
 //! The dialogs that ask before somebody is removed or the board's links are replaced.
 
 use super::{
-    Open,
     icons::Icon,
     member_action::report,
-    notice::Notice,
     participants::Participants,
     widgets::{self, fact},
 };
-use crate::{theme::Theme, tools::Command};
+use crate::{
+    drawing::theme::Theme,
+    editor::{Command, Notice, Open},
+};
 use bevy::prelude::*;
 use bevy_egui::EguiContexts;
 use bevy_quorum::raft::NodeId;

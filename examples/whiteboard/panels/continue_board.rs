@@ -1,11 +1,13 @@
 //! The dialog that asks whether to continue without the people who are missing.
 
 use super::{
-    Open,
     icons::Icon,
     widgets::{self, fact},
 };
-use crate::{majority::ContinueAsNew, theme::Theme, tools::Command};
+use crate::{
+    drawing::theme::Theme,
+    editor::{Command, Open, majority::ContinueAsNew},
+};
 use bevy::prelude::*;
 use bevy_egui::EguiContexts;
 

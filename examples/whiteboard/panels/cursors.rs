@@ -2,10 +2,8 @@
 
 use super::{icons, participants::display_name};
 use crate::{
-    canvas::View,
-    presence::People,
-    theme::Theme,
-    tools::{Laser, Trail},
+    drawing::theme::Theme,
+    editor::{Laser, People, Trail, View},
 };
 use bevy::prelude::*;
 use bevy_egui::{

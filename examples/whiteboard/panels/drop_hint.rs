@@ -1,6 +1,6 @@
 //! A frame around the board while a file is dragged over it by somebody who may draw.
 
-use crate::{dropped_files::FileOverBoard, theme::Theme, tools::Toolbox};
+use crate::{drawing::theme::Theme, editor::Toolbox, transfer::dropped_files::FileOverBoard};
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,

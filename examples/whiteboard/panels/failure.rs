@@ -2,13 +2,13 @@
 
 use super::{
     icons::{self, Icon},
-    notice::{Notice, capitalised},
+    notice::capitalised,
     status_text::uninvited,
     widgets,
 };
 use crate::{
-    loading::StartOwnBoard,
-    theme::{Theme, Tokens},
+    drawing::theme::{Theme, Tokens},
+    editor::{Notice, loading::StartOwnBoard},
 };
 use bevy::prelude::*;
 use bevy_egui::{

@@ -1,8 +1,8 @@
 //! Hands the fonts to egui.
 
-use crate::{
-    canvas::letters::Font,
+use crate::drawing::{
     fonts::{self, Face, HANDWRITING},
+    letters::Font,
 };
 use bevy::{prelude::*, window::RequestRedraw};
 use bevy_egui::{
@@ -41,7 +41,7 @@ pub fn add_fetched(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::canvas::letters::tests::{GREETINGS, hostile_texts};
+    use crate::drawing::letters::tests::{GREETINGS, hostile_texts};
     use bevy_egui::egui::{Context, Label, RawInput};
 
     #[test]

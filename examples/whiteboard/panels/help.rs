@@ -1,9 +1,10 @@
 //! The dialog that lists the keyboard shortcuts.
 
-use super::{Open, widgets};
+use super::widgets;
 use crate::{
-    theme::{Theme, Tokens},
-    tools::{Command, SHORTCUTS},
+    drawing::theme::{Theme, Tokens},
+    editor::{Command, Open},
+    tools::SHORTCUTS,
 };
 use bevy::prelude::*;
 use bevy_egui::{

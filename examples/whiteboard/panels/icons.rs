@@ -1,6 +1,6 @@
 //! Button icons, drawn as lines in an 18-pixel square.
 
-use crate::tools::Alignment;
+use crate::editor::Alignment;
 use bevy_egui::egui::{Color32, Painter, Pos2, Rect, Shape, Stroke, StrokeKind, Vec2, pos2, vec2};
 use std::f32::consts::TAU;
 

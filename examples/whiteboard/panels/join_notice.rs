@@ -2,7 +2,7 @@
 //!
 //! Newcomers need a server. The board itself continues without one.
 
-use super::notice::Notice;
+use crate::editor::Notice;
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
 use std::time::Duration;

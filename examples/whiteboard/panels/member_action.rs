@@ -1,7 +1,7 @@
 //! What people may do about each other on a board.
 
-use super::notice::{Notice, capitalised};
-use crate::majority::has_majority;
+use super::notice::capitalised;
+use crate::editor::{Notice, majority::has_majority};
 use bevy_quorum::prelude::*;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

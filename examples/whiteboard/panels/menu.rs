@@ -1,14 +1,14 @@
 //! The menus: one in the corner, and one that opens with a right click or a long press.
 
 use super::{
-    Open,
     icons::Icon,
-    widgets::{self, ButtonState, Face, Screen},
+    widgets::{self, ButtonState, Face},
 };
 use crate::{
-    files::Format,
-    theme::{Theme, Tokens},
-    tools::{Axis, Command, Direction, MenuPosition, Selection, Tool},
+    drawing::theme::{Theme, Tokens},
+    editor::{Axis, Command, Direction, Open, Screen, Selection, Tool},
+    formats::Format,
+    tools::MenuPosition,
 };
 use bevy::prelude::*;
 use bevy_egui::{

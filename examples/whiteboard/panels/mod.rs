@@ -5,6 +5,8 @@ mod ask_name;
 mod avatars;
 mod boards;
 mod bring_back;
+#[cfg(target_arch = "wasm32")]
+pub mod browser;
 mod choices;
 mod confirm;
 mod continue_board;
@@ -32,6 +34,7 @@ mod shaped_field;
 mod share;
 mod status;
 mod status_text;
+mod together;
 mod toolbar;
 #[cfg(not(target_arch = "wasm32"))]
 mod typing;
@@ -45,67 +48,28 @@ mod zoom_undo;
 
 #[cfg(not(target_arch = "wasm32"))]
 pub use new_links::UPGRADED;
-#[cfg(target_arch = "wasm32")]
-pub use notice::Clip;
-pub use notice::Notice;
 pub use properties::properties_area;
 #[cfg(target_arch = "wasm32")]
 pub use status_text::uninvited;
 
+use crate::editor::{Notice, Open, free_area};
 #[cfg(target_arch = "wasm32")]
-use crate::page::{failure, writing};
+use crate::panels::browser::{failure, writing};
 use crate::{
-    theme::Theme,
-    tools::{Command, Motion, Pointer},
+    drawing::theme::Theme,
+    editor::{Command, Motion, Pointer},
 };
 use bevy::prelude::*;
 use bevy_egui::{EguiContext, EguiContexts, EguiPreUpdateSet, EguiPrimaryContextPass, egui};
-use bevy_quorum::raft::NodeId;
 use widgets::Screen;
-
-/// The open dialog. There is never more than one.
-#[derive(Resource, Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Open {
-    #[default]
-    Nothing,
-    Share,
-    Help,
-    /// The details behind the status line.
-    Status,
-    Palette,
-    /// The menu for the selected elements, or for the board.
-    Menu,
-    /// The menu in the corner.
-    MainMenu,
-    /// The list of this person's boards.
-    Boards,
-    /// The list of everybody on the board.
-    People,
-    /// What somebody may do, and how to change that.
-    Person(NodeId),
-    /// Asks whether to remove somebody.
-    Remove(NodeId),
-    /// Asks whether to replace the board's links.
-    RenewLinks,
-    /// Asks whether to continue without the people who are missing.
-    Continue,
-    /// Says that nobody, or too few people, have the board open.
-    NotOpenYet,
-}
-
-impl Open {
-    /// Returns whether this dialog dims the board and takes all clicks.
-    pub fn covers_board(self) -> bool {
-        !matches!(
-            self,
-            Self::Nothing | Self::Status | Self::Palette | Self::People | Self::Person(_) | Self::Menu | Self::MainMenu
-        )
-    }
-}
 
 /// Whether this person has hidden the panels, to see more of the board.
 #[derive(Resource, Default)]
 struct Hidden(bool);
+
+/// The systems that show the usual panels.
+#[derive(SystemSet, Clone, Debug, PartialEq, Eq, Hash)]
+struct PanelSystems;
 
 pub struct PanelsPlugin;
 
@@ -116,10 +80,11 @@ impl Plugin for PanelsPlugin {
             .add_systems(PreUpdate, (writing::read, writing::keep_in_sight).chain());
         #[cfg(not(target_arch = "wasm32"))]
         app.add_plugins(typing::TypingPlugin);
-        app.init_resource::<Open>()
+        app.add_plugins(together::plugin)
+            .init_resource::<Open>()
             .init_resource::<Hidden>()
-            .init_resource::<crate::sharing::Sharing>()
-            .init_resource::<notice::Notice>()
+            .init_resource::<crate::editor::sharing::Sharing>()
+            .init_resource::<Notice>()
             .add_observer(new_links::announce_upgrade)
             .add_systems(
                 PreUpdate,
@@ -144,7 +109,8 @@ impl Plugin for PanelsPlugin {
                     (people::show, boards::show, share::show, help::show, menu::show),
                     (confirm::show, continue_board::show, not_open_yet::show, failure::show),
                 )
-                    .chain(),
+                    .chain()
+                    .in_set(PanelSystems),
             );
     }
 }
@@ -160,20 +126,6 @@ fn switch_panels(mut commands: MessageReader<Command>, mut hidden: ResMut<Hidden
 
 fn are_shown(hidden: Res<Hidden>) -> bool {
     !hidden.0
-}
-
-/// Returns the part of the window that no panel covers.
-pub fn free_area(window: Vec2) -> Rect {
-    let screen = Screen::of_size(window.x, window.y);
-    let row = screen.row_px();
-    let (top_left, bottom_right) = match screen {
-        Screen::Desktop => (Vec2::new(properties::WIDTH_PX, row), Vec2::new(0.0, row)),
-        Screen::Phone => (Vec2::new(0.0, 2.0 * row), Vec2::new(0.0, 2.8 * row)),
-        Screen::Sideways => (Vec2::new(0.0, row), Vec2::new(properties::SIDEWAYS_WIDTH_PX, row)),
-    };
-    let margin = Vec2::splat(widgets::MARGIN_PX);
-    let corner = top_left + margin;
-    Rect::from_corners(corner, (window - bottom_right - margin).max(corner + Vec2::ONE))
 }
 
 /// Returns where the [`free_area`] ends at the moment. On a phone, the properties can be much taller than usual.

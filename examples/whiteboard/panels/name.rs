@@ -3,7 +3,7 @@
 use super::widgets;
 use crate::{
     board::{Myself, PersonName},
-    theme::Tokens,
+    drawing::theme::Tokens,
 };
 use bevy::prelude::*;
 use bevy_egui::egui::{RichText, Ui};
@@ -36,7 +36,7 @@ impl NameField {
 
 #[cfg(not(target_arch = "wasm32"))]
 mod field {
-    use crate::{board::NAME_BYTES_MAX, theme::Tokens};
+    use crate::{board::NAME_BYTES_MAX, drawing::theme::Tokens};
     use bevy_egui::egui::{Margin, TextEdit, Ui};
     use bevy_quorum::prelude::AppWaker;
 
@@ -72,9 +72,11 @@ mod field {
 mod field {
     use crate::{
         board::NAME_BYTES_MAX,
-        page::text_field::{self, Lines},
-        panels::widgets,
-        theme::Tokens,
+        drawing::theme::Tokens,
+        panels::{
+            browser::text_field::{self, Lines},
+            widgets,
+        },
     };
     use bevy_egui::egui::{Sense, Ui, vec2};
     use bevy_quorum::prelude::AppWaker;

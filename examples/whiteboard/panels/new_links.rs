@@ -1,6 +1,6 @@
 //! Notifies people when the board's links have changed, because the links that they have sent to others stop working.
 
-use super::notice::Notice;
+use crate::editor::Notice;
 use bevy::prelude::*;
 use bevy_quorum::{prelude::*, replicate::Upgraded, wire::ClusterId};
 

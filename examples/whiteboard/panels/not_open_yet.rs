@@ -2,14 +2,15 @@
 //! person can do.
 
 use super::{
-    Open,
     icons::Icon,
     widgets::{self, fact},
 };
 use crate::{
-    loading::{Loading, StartOwnBoard},
-    theme::Theme,
-    tools::Command,
+    drawing::theme::Theme,
+    editor::{
+        Command, Open,
+        loading::{Loading, StartOwnBoard},
+    },
 };
 use bevy::prelude::*;
 use bevy_egui::{EguiContexts, egui::RichText};

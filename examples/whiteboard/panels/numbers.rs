@@ -3,9 +3,9 @@
 use super::widgets;
 use crate::{
     board::Board,
-    canvas::Shown,
-    theme::{Theme, Tokens},
-    tools::{Command, Selection, everything},
+    drawing::theme::{Theme, Tokens},
+    editor::{Command, Selection, Shown},
+    tools::everything,
 };
 use bevy::prelude::*;
 use bevy_egui::{

@@ -1,10 +1,9 @@
 //! The people on this board as the panels show them: their names and colours, whether they are here, and what they may
 //! do.
 
-use super::Open;
 use crate::{
     board::{Myself, Rgb},
-    presence::People,
+    editor::{Open, People},
 };
 use bevy::{ecs::system::SystemParam, prelude::*};
 use bevy_quorum::{prelude::*, raft::NodeId};

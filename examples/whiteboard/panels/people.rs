@@ -1,16 +1,15 @@
 //! Top right, below the avatars: everybody on the board, or one person with what they may do and how to change that.
 
 use super::{
-    Open,
     avatars::{self, AVATAR_PX},
     member_action::{MemberAction, report},
-    notice::{Notice, capitalised},
+    notice::capitalised,
     participants::{Participant, Participants},
     widgets,
 };
 use crate::{
-    theme::{Theme, Tokens},
-    tools::Command,
+    drawing::theme::{Theme, Tokens},
+    editor::{Command, Notice, Open},
 };
 use bevy::prelude::*;
 use bevy_egui::{

@@ -1,18 +1,19 @@
 //! Left, or next to the tools on a phone: the look of what this person draws or has selected.
 
 use super::{
-    Open,
     choices::Choices,
     icons::Icon,
     toolbar,
-    widgets::{self, ButtonState, Face, Screen},
+    widgets::{self, ButtonState, Face},
 };
 use crate::{
-    board::{Board, LineStyle, LookChange, Rgb},
-    canvas::Shown,
-    fonts::HANDWRITING,
-    theme::{FILLS, OPACITIES, PALETTE, QUICK_COLORS, QUICK_FILLS, Theme, Tokens, WIDTHS},
-    tools::{Alignment, Command, Direction, Selection, TEXT_SIZES, Tool, Toolbox, Writing, steps},
+    board::{Board, LineStyle, LookChange, Rgb, steps},
+    drawing::{
+        fonts::HANDWRITING,
+        theme::{FILLS, OPACITIES, PALETTE, QUICK_COLORS, QUICK_FILLS, Theme, Tokens, WIDTHS},
+    },
+    editor::{Alignment, Command, Direction, Open, Screen, Selection, Shown, Tool, Toolbox, Writing},
+    tools::TEXT_SIZES,
 };
 use bevy::prelude::*;
 use bevy_egui::{
@@ -24,10 +25,6 @@ use bevy_egui::{
 
 const ID: &str = "properties";
 const SWATCH_PX: f32 = 28.0;
-/// The approximate width of the panel in a wide window.
-pub const WIDTH_PX: f32 = 230.0;
-/// The same on a phone that is held sideways.
-pub const SIDEWAYS_WIDTH_PX: f32 = 300.0;
 /// The buttons for selected elements.
 const ACTIONS: [(Command, Face); 6] = [
     (Command::Restack(Direction::Bottom), Face { icon: Icon::Bottom, label: "Send to back", keys: "Ctrl Shift [" }),

@@ -2,9 +2,9 @@
 
 use crate::{
     board::Board,
-    canvas::{Shown, View},
-    theme::Theme,
-    tools::{Guide, HANDLES, Selection, SelectionFrame, TURN_HANDLE, TURN_HANDLE_PX, Tool, Toolbox},
+    drawing::theme::Theme,
+    editor::{Guide, HANDLES, Selection, SelectionFrame, Shown, Tool, Toolbox, View},
+    tools::{TURN_HANDLE, TURN_HANDLE_PX},
 };
 use bevy::prelude::*;
 use bevy_egui::{

@@ -5,8 +5,8 @@
 
 use crate::{
     board::{LINE_HEIGHT, STEPS_PER_PX},
-    canvas::letters::{Font, Layout, is_right_to_left},
-    tools::Draft,
+    drawing::letters::{Font, Layout, is_right_to_left},
+    editor::Draft,
 };
 use bevy::math::{FloatOrd, Rect, Vec2};
 use bevy_egui::egui::{

@@ -1,18 +1,14 @@
 //! The dialog with the links that invite others, and the field for this person's name.
 
 use super::{
-    Open,
     icons::Icon,
     name::NameField,
-    notice::Notice,
     widgets::{self, fact},
 };
 use crate::{
     board::{self, Myself},
-    majority::MajorityLoss,
-    sharing::Sharing,
-    theme::{Theme, Tokens},
-    tools::Command,
+    drawing::theme::{Theme, Tokens},
+    editor::{Command, Notice, Open, majority::MajorityLoss, sharing::Sharing},
 };
 use bevy::prelude::*;
 use bevy_egui::{

@@ -2,21 +2,20 @@
 //! when the board is stuck, and the help button.
 
 use super::{
-    Open,
     icons::Icon,
-    notice::Notice,
     participants::display_name,
     status_text::{self, Mood, Waiting},
-    widgets::{self, ButtonState, Face, Screen},
+    widgets::{self, ButtonState, Face},
 };
 use crate::{
     board::{Board, Drafts},
     canvas::PENDING_GRACE,
-    loading::Loading,
-    majority::{MajorityLoss, StoredIn},
-    presence::People,
-    theme::{Theme, Tokens},
-    tools::Command,
+    drawing::theme::{Theme, Tokens},
+    editor::{
+        Command, Notice, Open, People, Screen,
+        loading::Loading,
+        majority::{MajorityLoss, StoredIn},
+    },
 };
 use bevy::prelude::*;
 use bevy_egui::{

@@ -1,6 +1,6 @@
 //! The text of the status line. It talks about people and what they drew, not about consensus.
 
-use crate::{
+use crate::editor::{
     loading::Loading,
     majority::{StoredIn, voters_here},
 };

@@ -1,15 +1,15 @@
 //! Top centre, or at the bottom on a phone: the tools.
 
 use super::{
-    Open, avatars,
+    avatars,
     icons::Icon,
     menu,
-    widgets::{self, ButtonState, Face, Screen},
+    widgets::{self, ButtonState, Face},
 };
 use crate::{
     board::ShapeKind,
-    theme::Theme,
-    tools::{Command, Tool, Toolbox},
+    drawing::theme::Theme,
+    editor::{Command, Open, Screen, Tool, Toolbox},
 };
 use bevy::prelude::*;
 use bevy_egui::{

@@ -3,7 +3,7 @@
 //! bevy_egui reads keys, modifiers and input methods separately, which loses their order within a frame. A letter from
 //! a dead key would come after the next ones, and a quick Ctrl A would type a letter.
 
-use super::Notice;
+use crate::editor::Notice;
 use bevy::{
     input::keyboard::{self, KeyboardInput},
     prelude::*,

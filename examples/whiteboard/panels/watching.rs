@@ -2,8 +2,8 @@
 
 use super::widgets;
 use crate::{
-    theme::Theme,
-    tools::{Command, Toolbox},
+    drawing::theme::Theme,
+    editor::{Command, Toolbox},
 };
 use bevy::prelude::*;
 use bevy_egui::{

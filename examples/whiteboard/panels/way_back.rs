@@ -1,12 +1,10 @@
 //! A button that leads back to the drawing. It appears when nothing that anybody has drawn is in sight.
 
-use super::{free_area, free_bottom, icons::Icon, widgets};
+use super::{free_bottom, icons::Icon, widgets};
 use crate::{
     board::{Board, Drafts, Version},
-    canvas::{Shown, View},
-    loading::Loading,
-    theme::Theme,
-    tools::Command,
+    drawing::theme::Theme,
+    editor::{Command, Shown, View, free_area, loading::Loading},
 };
 use bevy::prelude::*;
 use bevy_egui::{

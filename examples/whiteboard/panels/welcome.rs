@@ -3,11 +3,8 @@
 use super::widgets;
 use crate::{
     board::Board,
-    canvas::Shown,
-    loading::Loading,
-    presence::People,
-    theme::Theme,
-    tools::{PenTip, Toolbox, Writing},
+    drawing::theme::Theme,
+    editor::{PenTip, People, Shown, Toolbox, Writing, loading::Loading},
 };
 use bevy::prelude::*;
 use bevy_egui::{

@@ -1,7 +1,8 @@
 //! The building blocks of all panels: floating panels, buttons, tooltips and dialogs.
 
 use super::icons::{self, Icon};
-use crate::theme::Tokens;
+use crate::drawing::theme::Tokens;
+pub use crate::editor::{BUTTON_PX, FRAME_PX, MARGIN_PX, Screen, TOUCH_PX};
 use bevy_egui::egui::{
     self, Align2, Area, Color32, Context, CornerRadius, FontFamily, FontId, Frame, Galley, Id, Margin, Order, Response,
     RichText, ScrollArea, Sense, Shadow, Stroke, StrokeKind, TextStyle, Ui, Vec2,
@@ -9,66 +10,16 @@ use bevy_egui::egui::{
     text::{LayoutJob, TextWrapping},
     vec2,
 };
-use std::{ops::Range, sync::Arc};
+use std::sync::Arc;
 
-/// The width and height of a button for a mouse.
-pub const BUTTON_PX: f32 = 34.0;
-/// The width and height of a button for a finger.
-pub const TOUCH_PX: f32 = 44.0;
-/// The distance between panels and the window's edges.
-pub const MARGIN_PX: f32 = 16.0;
 pub const TEXT_PX: f32 = 13.0;
 const SMALL_TEXT_PX: f32 = 11.5;
-/// The height that a panel adds to its content, including the distance to the next panel.
-pub const FRAME_PX: f32 = 18.0;
 /// The smallest distance between two panels.
 pub const PANEL_GAP_PX: f32 = 8.0;
 /// The width that a panel adds to its content.
 pub const FRAME_WIDTH_PX: f32 = 12.0;
 /// The height of a dialog's title and margins, and of the space above and below it.
 const AROUND_DIALOG_PX: f32 = 140.0;
-
-/// Narrower windows are treated as phones.
-const PHONE_WIDTH_PX: f32 = 750.0;
-/// So are windows of these widths that are shorter than this.
-const SIDEWAYS_WIDTHS_PX: Range<f32> = 660.0..1000.0;
-const SIDEWAYS_HEIGHT_PX: f32 = 480.0;
-
-/// How the panels are arranged. It depends only on the size of the window.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Screen {
-    Desktop,
-    /// The buttons are larger, the tools are within reach of a thumb, and fewer panels are shown.
-    Phone,
-    /// The same on a phone that is held sideways, where the properties are beside the tools.
-    Sideways,
-}
-
-impl Screen {
-    pub fn of(context: &Context) -> Self {
-        Self::of_size(context.content_rect().width(), context.content_rect().height())
-    }
-
-    pub fn of_size(width_px: f32, height_px: f32) -> Self {
-        if SIDEWAYS_WIDTHS_PX.contains(&width_px) && height_px < SIDEWAYS_HEIGHT_PX {
-            Self::Sideways
-        } else if width_px < PHONE_WIDTH_PX {
-            Self::Phone
-        } else {
-            Self::Desktop
-        }
-    }
-
-    /// Returns the width and height of a button.
-    fn button_px(self) -> f32 {
-        if self == Self::Desktop { BUTTON_PX } else { TOUCH_PX }
-    }
-
-    /// Returns the height of a panel with one row of buttons, plus the distance to the next panel.
-    pub fn row_px(self) -> f32 {
-        self.button_px() + FRAME_PX
-    }
-}
 
 pub fn is_phone(context: &Context) -> bool {
     Screen::of(context) != Screen::Desktop

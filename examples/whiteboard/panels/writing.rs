@@ -1,18 +1,14 @@
 //! The field in which this person writes a text, exactly where the text will be on the board.
 
-use super::{
-    Notice,
-    shaped_field::{ShapedField, egui_font_max},
-};
+use super::shaped_field::{ShapedField, egui_font_max};
 use crate::{
     board::TEXT_BYTES_MAX,
-    canvas::{
-        View,
+    drawing::{
+        fonts::HANDWRITING,
         letters::{Font, needs_shaping},
+        theme::Theme,
     },
-    fonts::HANDWRITING,
-    theme::Theme,
-    tools::Writer,
+    editor::{Notice, View, Writer},
 };
 use bevy::prelude::*;
 use bevy_egui::{

@@ -6,9 +6,8 @@ use super::{
     widgets::{self, ButtonState, Face},
 };
 use crate::{
-    canvas::{Shown, View, ZOOM_RANGE},
-    theme::{Theme, Tokens},
-    tools::{Command, Toolbox},
+    drawing::theme::{Theme, Tokens},
+    editor::{Command, Shown, Toolbox, View, ZOOM_RANGE},
 };
 use bevy::prelude::*;
 use bevy_egui::{

@@ -3,50 +3,15 @@
 //! A whisper has space for only a few elements, so those of a large drag take turns. Each whisper also says how far the
 //! whole drag has moved, which keeps the other elements in step.
 
-use super::{People, REPEAT_INTERVAL, WHISPER_INTERVAL};
+use super::{REPEAT_INTERVAL, WHISPER_INTERVAL};
+use crate::editor::{DRAGGED_MAX, LiveDrag};
 use crate::{
     board::{Area, Board, DRAGGED_PART_MAX, Dragged, ElementId, STEPS_PER_PX},
-    canvas::Shown,
+    editor::{People, Shown},
 };
 use bevy::{prelude::*, window::RequestRedraw};
 use bevy_quorum::prelude::*;
 use std::{collections::BTreeMap, time::Duration};
-use web_time::Instant;
-
-/// The maximum number of elements that people see moving while somebody drags them.
-const DRAGGED_MAX: usize = 1_000;
-/// How long elements that another person is dragging stay there without an update. Idle windows send one every 2 s.
-const TIMEOUT: Duration = Duration::from_secs(3);
-
-/// The received parts of somebody else's drag.
-#[derive(Clone, Debug)]
-pub struct LiveDrag {
-    pub areas: BTreeMap<ElementId, Area>,
-    pub latest: Dragged,
-    updated: Instant,
-}
-
-impl LiveDrag {
-    fn new(part: &Dragged, before: Option<Self>) -> Self {
-        let mut areas: BTreeMap<_, _> = part.areas.iter().copied().collect();
-        if let Some(before) = before.filter(|before| before.latest.number == part.number) {
-            let by = IVec2::from(part.moved_by).saturating_sub(before.latest.moved_by.into());
-            for (id, area) in before.areas {
-                let area = Area { x: area.x.saturating_add(by.x), y: area.y.saturating_add(by.y), ..area };
-                if area.is_valid() && areas.len() < DRAGGED_MAX {
-                    areas.entry(id).or_insert(area);
-                }
-            }
-        }
-        Self { areas, latest: part.clone(), updated: Instant::now() }
-    }
-
-    /// Returns whether the drag was committed or abandoned.
-    pub fn is_over(&self, board: &Board) -> bool {
-        let is_there = |(id, area): &(ElementId, Area)| board.get(*id).is_none_or(|record| record.drawn.area == *area);
-        self.latest.areas.iter().all(is_there) || self.updated.elapsed() > TIMEOUT
-    }
-}
 
 pub fn receive(whisper: On<Whispered<Dragged>>, mut people: ResMut<People>) {
     if whisper.permission.may_edit() && whisper.value.is_valid() {

@@ -1,13 +1,15 @@
 //! Copies and pastes elements, in the format of Excalidraw's clipboard.
 
-use super::{Selection, Tool, Toolbox, copies::Copies, text};
+use super::copies::Copies;
+use crate::editor::draft;
 use crate::{
     board::Drafts,
-    canvas::View,
-    dropped_files::{FileDrag, check_size},
-    files::{self, Difference, Item, Scene},
-    panels::Notice,
-    pictures::SceneQueue,
+    editor::{Notice, Selection, Tool, Toolbox, View},
+    formats::{self, Difference, Item, Scene},
+    transfer::{
+        dropped_files::{FileDrag, check_size},
+        pictures::SceneQueue,
+    },
 };
 use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_quorum::{blobs::BlobId, prelude::*};
@@ -38,7 +40,7 @@ impl Clipboard {
     }
 
     fn publish(&mut self, notice: &mut Notice) {
-        let text = files::write_clipboard(&self.copies.items());
+        let text = formats::write_clipboard(&self.copies.items());
         notice.copy(&text, "Copied");
         self.texts.push(text);
     }
@@ -46,8 +48,8 @@ impl Clipboard {
     /// Returns the elements for a text from elsewhere: those from Excalidraw, or the text itself.
     fn elements(text: &str, toolbox: &Toolbox, notice: &mut Notice) -> Option<Vec<Item>> {
         check_size(text.len() as u64).inspect_err(|reason| notice.show(reason)).ok()?;
-        let scene = files::read(text.as_bytes()).ok().or_else(|| {
-            let drawn = text::drawn(text, Vec2::ZERO, toolbox.text_size(), toolbox.look)?;
+        let scene = formats::read(text.as_bytes()).ok().or_else(|| {
+            let drawn = draft::drawn(text, Vec2::ZERO, toolbox.text_size(), toolbox.look)?;
             let differences = Difference::of_text(text, &toolbox.look).collect();
             Some(Scene { items: vec![drawn.into()], differences, ..default() })
         })?;

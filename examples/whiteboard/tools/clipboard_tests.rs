@@ -4,8 +4,8 @@
 use super::*;
 use crate::{
     board::{Area, Board, BoardPlugin, Change, Drawn, ElementId, Look, Place, Revise, ShapeKind},
-    canvas::Shown,
-    draw_queue::{DrawQueue, draw_next},
+    editor::Shown,
+    transfer::draw_queue::{DrawQueue, draw_next},
 };
 use bevy::ecs::system::RunSystemOnce;
 use bevy_quorum::playtest::{Guest, Party};
@@ -163,7 +163,7 @@ fn a_file_waits_for_the_pictures_of_an_earlier_one() {
 #[test]
 fn pasted_elements_keep_their_order_and_are_one_undo_step() {
     let mut desk = Desk::new();
-    let text = files::write_clipboard(&[ellipse(), picture(), ellipse()]);
+    let text = formats::write_clipboard(&[ellipse(), picture(), ellipse()]);
     assert_eq!(desk.paste(FileDrag::Pasted(text)), ["ellipse", "picture", "ellipse"]);
     assert!(desk.undo().is_empty());
 }

@@ -1,14 +1,10 @@
 //! Copies of elements, for duplicating and pasting.
 
-use super::{
-    Selection,
-    contents::{Locked, with_contents},
-};
 use crate::{
     board::{AddPicture, Board, Change, Drafts, ElementId, Kind, Record, Revise},
-    canvas::Shown,
-    files::Item,
-    pictures,
+    editor::{Locked, Selection, Shown, with_contents},
+    formats::Item,
+    transfer::pictures,
 };
 use bevy::prelude::*;
 use bevy_quorum::{blobs::BlobId, prelude::*};

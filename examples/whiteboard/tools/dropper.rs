@@ -1,13 +1,10 @@
 //! Takes the colour of an element, for the selected elements and for what this person draws next.
 
-use super::{
-    Command, Tool, Toolbox,
-    pointer::{Motion, Pointer},
-    select::REACH_PX,
-};
+use super::select::REACH_PX;
 use crate::{
     board::{Board, LookChange},
-    canvas::{Shown, View, hit},
+    drawing::hit,
+    editor::{Command, Motion, Pointer, Shown, Tool, Toolbox, View},
 };
 use bevy::prelude::*;
 

@@ -1,18 +1,21 @@
 //! The commands that change the selected elements.
 
-use super::{
-    Alignment, Axis, Command, Selection, Toolbox, Write, align,
-    arrows::{Attached, propose_places},
-    clipboard::Clipboard,
-    contents::{Locked, contents, with_contents},
-    copies::Copies,
-    font_size, steps,
-    text::fit::{self, Growth, Label},
-};
+use super::{Write, clipboard::Clipboard, copies::Copies};
+use crate::editor::Direction;
 use crate::{
-    board::{Area, Board, Change, Drafts, Drawn, ElementId, LookChange, Rank, Record, Restack, Revise, StackPosition},
-    canvas::{Shown, hit},
-    panels::Notice,
+    board::{
+        Area, Board, Change, Drafts, Drawn, ElementId, LookChange, Rank, Record, Restack, Revise, StackPosition, steps,
+    },
+    drawing::{
+        fit::{self, Growth, Label},
+        font_size, hit,
+    },
+    editor::{
+        Alignment, Axis, Command, Locked, Notice, Selection, Shown, Toolbox, align,
+        arrows::{Attached, propose_places},
+        contents::contents,
+        with_contents,
+    },
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
@@ -22,15 +25,6 @@ use std::collections::{BTreeMap, BTreeSet};
 /// clear what is in which one.
 const DUPLICATE_OFFSET: Vec2 = Vec2::splat(10.0);
 const FRAME_GAP: f32 = 20.0;
-
-/// A direction in the stack.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Direction {
-    Top,
-    Up,
-    Down,
-    Bottom,
-}
 
 /// Everything that the commands use.
 struct Edit<'a> {

@@ -1,13 +1,10 @@
 //! The eraser removes every stroke and shape that it touches between press and release. The inside of a note or
 //! a filled shape counts only if nothing else is touched, so that people can erase what they drew on it.
 
-use super::{
-    Tool,
-    pointer::{Motion, Pointer},
-};
 use crate::{
     board::{Board, Change, Drafts, ElementId, Revise},
-    canvas::{Shown, View, hit},
+    drawing::hit,
+    editor::{Motion, Pointer, Shown, Tool, View},
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;

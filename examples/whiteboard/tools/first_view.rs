@@ -1,14 +1,11 @@
 //! Shows the drawing to people who open a board or a file. It may lie far away from the board's origin.
 
-use super::{
-    PenTip,
-    zoom_to_fit::{everything, fit, zoom_to_fit},
-};
+use super::zoom_to_fit::{everything, fit, zoom_to_fit};
+use crate::editor::Opened;
+use crate::editor::free_area;
 use crate::{
     board::Board,
-    canvas::{Shown, View},
-    loading::Loading,
-    panels,
+    editor::{PenTip, Shown, View, loading::Loading},
 };
 use bevy::{prelude::*, window::PrimaryWindow};
 
@@ -37,21 +34,17 @@ pub fn show_drawing(
     }
     let is_in_use = *view != View::default() || tip.0.is_some();
     if !is_in_use && loading.is_done() && !is_visible(everything(&board, &shown), window.size()) {
-        *view = zoom_to_fit(&board, &shown, panels::free_area(window.size()));
+        *view = zoom_to_fit(&board, &shown, free_area(window.size()));
     }
     if is_in_use || loading.is_done() {
         *first = FirstView::Over;
     }
 }
 
-/// Where the elements of a file lie that was just opened.
-#[derive(Resource, Default)]
-pub struct Opened(pub Option<Rect>);
-
 /// Moves the view to the elements of a file, unless all of them are in sight.
 pub fn show_opened(mut opened: ResMut<Opened>, window: Single<&Window, With<PrimaryWindow>>, mut view: ResMut<View>) {
     let Some(area) = opened.bypass_change_detection().0.take() else { return };
-    let free = panels::free_area(window.size());
+    let free = free_area(window.size());
     if [area.min, area.max].iter().any(|corner| !free.contains(view.to_screen(*corner))) {
         *view = fit(&[area], free);
     }
@@ -83,7 +76,7 @@ mod tests {
         assert_eq!(view_of(Rect::new(400.0, 300.0, 500.0, 350.0)), View::default());
         let far = Rect::new(-9000.0, 300.0, -8000.0, 4000.0);
         let view = view_of(far);
-        let free = panels::free_area(Window::default().size());
+        let free = free_area(Window::default().size());
         assert!(free.contains(view.to_screen(far.center())) && view.zoom < 1.0, "{view:?}");
     }
 

@@ -1,11 +1,6 @@
 //! Moves and zooms the board with the hand, the wheel, the keyboard or two fingers.
 
-use super::{
-    Tool,
-    keys::Modifiers,
-    pointer::{Motion, Pointer},
-};
-use crate::canvas::View;
+use crate::editor::{Modifiers, Motion, Pointer, Tool, View};
 use bevy::{
     input::{
         gestures::PinchGesture,

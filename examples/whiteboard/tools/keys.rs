@@ -1,107 +1,18 @@
 //! Keyboard shortcuts, and the commands they share with the panels.
 
-use super::{Alignment, Axis, Direction, PenTip, Pointer, Selection, Tool, Toolbox, input_queue::Typing, steps};
+use crate::editor::{Command, Modifiers, letter_of};
 use crate::{
-    board::{Drafts, LookChange},
-    canvas::Shown,
-    files::Format,
-    panels::{Notice, Open},
-    theme::Theme,
+    board::{Drafts, steps},
+    drawing::theme::Theme,
+    editor::{Alignment, Axis, Direction, Notice, Open, PenTip, Pointer, Selection, Shown, Tool, Toolbox, Typing},
+    formats::Format,
 };
-use bevy::{
-    input::keyboard::{Key, KeyboardInput},
-    prelude::*,
-};
+use bevy::{input::keyboard::KeyboardInput, prelude::*};
 use bevy_quorum::prelude::*;
 
 /// How far an arrow key moves the selection, without and with Shift, in board pixels.
 const NEAR_PX: f32 = 1.0;
 const FAR_PX: f32 = 5.0;
-
-/// What a key or a button does.
-#[derive(Message, Clone, Copy, Debug, PartialEq)]
-pub enum Command {
-    /// Selects a tool.
-    Take(Tool),
-    /// Changes the look of new elements, and of the selected ones.
-    Look(LookChange),
-    /// Changes the font size of new texts, and of the selected ones. In board pixels.
-    TextSize(f32),
-    Undo,
-    Redo,
-    SelectAll,
-    /// Writes in the selected text or shape.
-    Write,
-    /// Erases the selected elements. So does `Cut`, which also copies them.
-    Delete,
-    Duplicate,
-    Copy,
-    Cut,
-    /// Adds what was copied, or the picture in the system's clipboard.
-    Paste,
-    /// Adds files that this person chooses.
-    ChooseFile,
-    /// Saves the board to a file.
-    Save(Format),
-    /// Saves the selected elements to a file.
-    SaveSelected(Format),
-    /// Copies the selected elements, or the board, as a picture for other programs.
-    CopyPicture,
-    /// Moves the selected elements by a distance in board pixels.
-    Nudge(Vec2),
-    /// Continues a nudge while the key repeats. One undo takes back the whole movement.
-    KeepNudging(Vec2),
-    Restack(Direction),
-    Align(Alignment),
-    /// Mirrors the selected elements from left to right, or from top to bottom.
-    Flip(Axis),
-    Group,
-    Ungroup,
-    /// Locks the selected elements, or unlocks them if all of them are locked.
-    Lock,
-    /// Zooms around the middle of the window.
-    ZoomIn,
-    ZoomOut,
-    ZoomReset,
-    ZoomToFit,
-    ZoomToSelection,
-    /// Keeps the tool after drawing a shape, or returns to the selection.
-    KeepTool,
-    SwitchTheme,
-    /// Shows or hides the dots behind the drawing.
-    SwitchGrid,
-    /// Shows or hides the panels.
-    SwitchPanels,
-    /// Keeps this person from changing anything, or stops that.
-    SwitchReadOnly,
-    /// Shows or hides sizes and positions.
-    SwitchNumbers,
-    /// Makes dragged elements snap to others, or stops that.
-    SwitchSnapping,
-    /// Makes a drag on the empty board draw a lasso instead of a box, or stops that.
-    SwitchLasso,
-    /// Adds again what somebody else deleted while this person was dragging it.
-    BringBack,
-    /// Opens a dialog, or closes it if it is open.
-    Toggle(Open),
-    /// Abandons what the pointer is doing, closes the open dialog, or drops the selection.
-    Close,
-}
-
-impl Command {
-    /// Returns whether this is only for people who may draw.
-    fn is_for_drawing(self) -> bool {
-        match self {
-            Self::Take(tool) => tool != Tool::Hand,
-            Self::ZoomIn | Self::ZoomOut | Self::ZoomReset | Self::ZoomToFit | Self::ZoomToSelection => false,
-            Self::SwitchTheme | Self::SwitchGrid | Self::SwitchPanels | Self::SwitchReadOnly | Self::SwitchNumbers => {
-                false
-            }
-            Self::Toggle(_) | Self::Close | Self::Save(_) | Self::CopyPicture => false,
-            _ => true,
-        }
-    }
-}
 
 /// The shortcuts in the help dialog.
 pub const SHORTCUTS: [(&str, &str); 51] = [
@@ -158,25 +69,6 @@ pub const SHORTCUTS: [(&str, &str); 51] = [
     ("This list", "?"),
 ];
 
-/// The modifier keys that are held. The command key counts as Ctrl.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Modifiers {
-    pub control: bool,
-    pub shift: bool,
-    pub alt: bool,
-}
-
-impl Modifiers {
-    pub fn of(keys: &ButtonInput<KeyCode>) -> Self {
-        use KeyCode as K;
-        Self {
-            control: keys.any_pressed([K::ControlLeft, K::ControlRight, K::SuperLeft, K::SuperRight]),
-            shift: keys.any_pressed([K::ShiftLeft, K::ShiftRight]),
-            alt: keys.any_pressed([K::AltLeft, K::AltRight]),
-        }
-    }
-}
-
 /// Turns key presses into commands, unless the person is typing text. Behind a dialog, it ignores those for drawing.
 pub fn read_keys(
     mut presses: MessageReader<KeyboardInput>,
@@ -205,19 +97,6 @@ pub fn read_keys(
 pub fn is_shortcut(letter: &str, Modifiers { control, shift, alt }: Modifiers) -> bool {
     let anywhere = KeyCode::Unidentified(bevy::input::keyboard::NativeKeyCode::Unidentified);
     if alt { with_alt(letter, shift).is_some() } else { control && with_control(letter, anywhere, shift).is_some() }
-}
-
-/// Returns the letter that a key stands for in shortcuts. On layouts without Latin letters, that is the letter in the
-/// key's code, such as `KeyZ`.
-pub fn shortcut_letter(typed: &str, code: &str) -> String {
-    code.strip_prefix("Key").filter(|_| !typed.is_ascii()).unwrap_or(typed).to_lowercase()
-}
-
-pub fn letter_of(press: &KeyboardInput) -> String {
-    match &press.logical_key {
-        Key::Character(typed) => shortcut_letter(typed, &format!("{:?}", press.key_code)),
-        _ => String::new(),
-    }
 }
 
 fn command_of(press: &KeyboardInput, modifiers: Modifiers) -> Option<Command> {
@@ -366,7 +245,7 @@ pub fn run_commands(
                 undo_or_redo(&mut drafts, &rooms, Drafts::undo);
             }
             Command::Redo if shown.preview.can_redo => undo_or_redo(&mut drafts, &rooms, Drafts::redo),
-            // See `edit`, `zoom_to_fit` and `files::download`.
+            // See `edit`, `zoom_to_fit` and `transfer::download`.
             _ => {}
         }
     }

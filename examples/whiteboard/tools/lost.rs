@@ -1,9 +1,9 @@
 //! Brings back elements that somebody else deleted while this person was dragging them.
 
-use super::{Command, Motion, Pointer, Selection, Toolbox, copies::Copies};
+use super::copies::Copies;
 use crate::{
     board::{Board, Drafts, ElementId},
-    canvas::Shown,
+    editor::{Command, Motion, Pointer, Selection, Shown, Toolbox},
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;

@@ -1,14 +1,10 @@
 //! Opens the menu where the pointer is, and selects what lies there.
 
-use super::{
-    Motion, Pointer, Selection, Tool, Toolbox,
-    select::{Gesture, REACH_PX, abandon},
-    selection::with_groups,
-};
+use super::select::{Gesture, REACH_PX, abandon};
 use crate::{
     board::Board,
-    canvas::{Shown, View, hit},
-    panels::Open,
+    drawing::hit,
+    editor::{Motion, Open, Pointer, Selection, Shown, Tool, Toolbox, View, selection::with_groups},
 };
 use bevy::{prelude::*, window::RequestRedraw};
 use std::time::Duration;

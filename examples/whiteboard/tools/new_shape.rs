@@ -1,14 +1,10 @@
 //! Draws a shape between the point where the pointer is pressed and the one where it is released.
 
-use super::{
-    Selection, Tool, Toolbox, arrows,
-    keys::Modifiers,
-    pointer::{Motion, Pointer},
-    steps,
-};
+use crate::drawing::FRAME_TEXT_PX;
+use crate::editor::{NewShape, Sketch};
 use crate::{
-    board::{Area, Board, Content, Drafts, Drawn, ElementId, Kind, Look, Rgb, ShapeKind},
-    canvas::{Shown, View},
+    board::{Area, Board, Content, Drafts, Drawn, ElementId, Kind, Look, Rgb, ShapeKind, steps},
+    editor::{Modifiers, Motion, Pointer, Selection, Shown, Tool, Toolbox, View, arrows},
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
@@ -19,22 +15,9 @@ const SIZE_MIN_PX: f32 = 4.0;
 /// With Shift, lines have angles that are multiples of this.
 const ANGLE_STEP: f32 = PI / 12.0;
 
-/// The font size of a new frame's name, in board pixels.
-pub const FRAME_TEXT_PX: f32 = 14.0;
 const FRAME_NAME: &str = "Frame";
 const FRAME_COLOR: Rgb = [0xbb; 3];
 const FRAME_WIDTH_PX: f32 = 2.0;
-
-/// The shape that this person is drawing, if any.
-#[derive(Resource, Default)]
-pub struct NewShape(pub Option<Sketch>);
-
-pub struct Sketch {
-    /// The id that the shape will have on the board.
-    pub id: ElementId,
-    pub drawn: Drawn,
-    from: Vec2,
-}
 
 /// Draws a shape while the pointer is pressed. When it is released, proposes the shape and selects it.
 pub fn draw(

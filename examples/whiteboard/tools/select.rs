@@ -1,20 +1,19 @@
 //! The selection tool: selects elements, moves and turns them, and changes their size.
 
-use super::{
-    HANDLES, Handle, Lost, Selection, SelectionFrame, Tool, Toolbox, Write,
-    arrows::{Attached, propose_places},
-    contents::{Locked, with_contents},
-    copies::Copies,
-    keys::Modifiers,
-    new_shape::with_round_angle,
-    pointer::{Motion, Pointer},
-    selection::{enclosed, with_groups},
-    snap::Targets,
-    text::fit::{self, Growth, Label},
-};
+use super::{Lost, Write, copies::Copies, new_shape::with_round_angle};
 use crate::{
     board::{Area, Board, Drafts, ElementId, Kind, Record, ShapeKind},
-    canvas::{Shown, View, hit},
+    drawing::{
+        fit::{self, Growth, Label},
+        hit,
+    },
+    editor::{
+        HANDLES, Handle, Locked, Modifiers, Motion, Pointer, Selection, SelectionFrame, Shown, Tool, Toolbox, View,
+        arrows::{Attached, propose_places},
+        selection::{enclosed, with_groups},
+        snap::Targets,
+        with_contents,
+    },
 };
 use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_quorum::prelude::*;

@@ -1,10 +1,8 @@
 //! The commands that zoom. One of them shows everything on the board, for people who have lost their way.
 
-use super::{Command, Selection};
 use crate::{
     board::Board,
-    canvas::{Shown, View, ZOOM_RANGE},
-    panels::free_area,
+    editor::{Command, Selection, Shown, View, ZOOM_RANGE, free_area},
 };
 use bevy::{prelude::*, window::PrimaryWindow};
 

@@ -19,7 +19,11 @@ mod playtest;
 #[cfg(unix)]
 mod relayed;
 #[cfg(unix)]
+mod together;
+#[cfg(unix)]
 mod tools;
+#[cfg(unix)]
+mod tours;
 #[cfg(unix)]
 mod windows;
 
@@ -46,9 +50,14 @@ fn trials() -> Vec<Trial> {
     let display = Requirement::new("BEVY_QUORUM_DISPLAY", no_display);
     let relay = Requirement::new("BEVY_QUORUM_RELAY", missing_program(&["turnserver"]));
 
-    // The tour takes longest, so it starts first.
-    let mut trials = tests! { display:
-        tools::a_tour_of_all_tools_leaves_the_expected_drawing,
+    // Tours take longest, so they start first.
+    let tour = |file: std::path::PathBuf| {
+        let name = format!("tours::{}", file.file_stem().unwrap().display());
+        display.test(&name, move || tours::follow(&file))
+    };
+    let mut trials: Vec<_> = tours::all().into_iter().map(tour).collect();
+    trials.extend(together::TESTS.iter().map(|(name, test)| display.test(&format!("together::{name}"), *test)));
+    trials.extend(tests! { display:
         tools::people_draw_change_and_delete_shapes_with_mouse_and_keyboard,
         tools::a_window_opens_a_file_exports_it_and_closes,
         tools::people_add_files_draw_several_shapes_in_a_row_and_switch_boards,
@@ -61,7 +70,7 @@ fn trials() -> Vec<Trial> {
         tools::a_shape_that_somebody_deletes_during_a_drag_stays_deleted_and_can_return,
         playtest::the_fight_goes_on_when_the_leader_is_killed_with_its_button,
         windows::three_windows_show_the_same_strokes,
-    };
+    });
     trials.extend(tests! { input_method: tools::people_write_with_dead_keys_an_input_method_and_the_clipboard, });
     trials.extend(tests! { relay: relayed::relay_only_peers_connect_through_a_relay_and_report_it, });
     trials

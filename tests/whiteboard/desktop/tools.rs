@@ -1,26 +1,9 @@
 //! Uses the whiteboard's tools as a person would: with the mouse and the keyboard, in real windows.
 
-use crate::support::{DraggedFile, InputMethod, Lab, OnFailure, Person, VirtualScreen, Whiteboard, eventually};
+use crate::support::{DraggedFile, InputMethod, Lab, Person, VirtualScreen, Whiteboard, eventually};
 use image::RgbImage;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::{fs, os::unix::fs::PermissionsExt, thread, time::Duration};
-
-/// Returns what a saved drawing says about its elements: enough to notice when a tool does something else.
-fn summary(scene: &Value) -> Vec<Value> {
-    let elements = scene["elements"].as_array().unwrap();
-    let summary = elements.iter().map(|element| {
-        // How many points a hand-drawn line has depends on the display's speed.
-        let sides = if element["type"] == "freedraw" { &[][..] } else { &["x", "y", "width", "height"] };
-        let numbers = ["opacity", "strokeWidth", "roughness", "fontSize"].iter().chain(sides);
-        let numbers = numbers.filter_map(|name| element[name].as_f64());
-        let degrees = element["angle"].as_f64().unwrap().to_degrees();
-        let groups = element["groupIds"].as_array().unwrap().len();
-        let words = ["type", "strokeStyle", "strokeColor", "backgroundColor", "originalText", "name"];
-        let words = words.iter().filter(|word| element.get(word).is_some()).map(|word| element[word].clone());
-        words.chain(numbers.chain([degrees, groups as f64]).map(|number| json!(number.round() as i64))).collect()
-    });
-    summary.collect()
-}
 
 pub fn people_draw_change_and_delete_shapes_with_mouse_and_keyboard() {
     let screen = VirtualScreen::start();
@@ -58,44 +41,6 @@ pub fn people_draw_change_and_delete_shapes_with_mouse_and_keyboard() {
     ada.press("ctrl+z");
     let last = ada.sees(&[("arrow", 1), ("rectangle", 2), ("text", 1)]);
     other.wait("the same board", |status| status.digest == last);
-}
-
-/// `tests/browser/tools.test.mjs` does the same on a page.
-pub fn a_tour_of_all_tools_leaves_the_expected_drawing() {
-    let screen = VirtualScreen::start();
-    let lab = Lab::new();
-    let tour: Value = serde_json::from_str(include_str!("../../support/tour.json")).unwrap();
-    let ada = Person::sit_down(&screen, &lab, None);
-    let (mut digest, mut elements) = (String::new(), Vec::new());
-    for step in tour["steps"].as_array().unwrap() {
-        let _step = OnFailure(format!("Ada {}", step["what"].as_str().unwrap()));
-        let actions = step["do"].as_array().unwrap().iter().map(|action| action.as_str().unwrap());
-        actions.for_each(|action| ada.follow(action));
-        if let Some(counts) = step["elements"].as_object() {
-            elements = counts.iter().map(|(kind, count)| (kind.as_str(), count.as_u64().unwrap() as usize)).collect();
-        }
-        for pixel in step["pixels"].as_array().into_iter().flatten() {
-            let (x, y, color): (_, _, Value) = serde_json::from_value(pixel.clone()).unwrap();
-            let color = if color.is_array() { color } else { json!([color, color, color]) };
-            ada.sees_pixel("a step of the tour", (x, y), serde_json::from_value(color).unwrap());
-        }
-        if step["saves"].is_array() {
-            Person::finds_saved(&lab, &step["saves"]);
-        } else if step["same"] == true {
-            if step["pixels"].is_null() {
-                thread::sleep(Duration::from_secs(1));
-            }
-            assert_eq!(ada.sees(&elements), digest, "{step}");
-        } else {
-            ada.sees_change(&digest);
-            digest = ada.sees(&elements);
-        }
-        if step["picture"] == true {
-            ada.sees_what_is_saved(&lab);
-        }
-    }
-    let drawing = json!(summary(&ada.leave(&lab)));
-    assert!(drawing == tour["drawing"], "the tour has left {drawing}");
 }
 
 pub fn a_window_opens_a_file_exports_it_and_closes() {

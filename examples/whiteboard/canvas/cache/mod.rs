@@ -12,12 +12,11 @@ mod tiles;
 pub use tiles::Block;
 
 use super::{
-    View,
     camera::Sight,
     footprint::{Damage, Footprint},
     layers::{Cached, Layers, Missed},
 };
-use crate::theme::Theme;
+use crate::{drawing::theme::Theme, editor::View};
 use bevy::{
     asset::RenderAssetUsages,
     image::ToExtents,

@@ -5,9 +5,8 @@
 
 use crate::{
     board::Stroke,
-    canvas::{View, brush, detail::Detail},
-    theme::Theme,
-    tools::PenTip,
+    drawing::{brush, detail::Detail, theme::Theme},
+    editor::{PenTip, View},
 };
 use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_egui::{EguiContexts, egui::Order};

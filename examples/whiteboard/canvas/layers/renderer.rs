@@ -4,7 +4,7 @@
 //! panels. A single pass combines them in the window, in place of the one in which Bevy would copy the first.
 
 use super::{Block, Cached, Layers, beside};
-use crate::window;
+use crate::platform::waker;
 use bevy::{
     camera::CameraOutputMode,
     core_pipeline::{Core2d, Core2dSystems, upscaling::upscaling},
@@ -44,7 +44,7 @@ pub fn report_missed_frames(app: &mut App) {
     let missed = Missed::default();
     app.insert_resource(missed.clone());
     // Tests have neither a renderer nor a window to wake.
-    let Some(waker) = app.get_sub_app(RenderApp).map(|_| window::waker(app)) else { return };
+    let Some(waker) = app.get_sub_app(RenderApp).map(|_| waker(app)) else { return };
     let report = move |mut updated: ResMut<Updated>, pipelines: Res<PipelineCache>| {
         let is_compiling = is_compiling(&pipelines);
         missed.0.fetch_or(!std::mem::take(&mut updated.0) || is_compiling, Ordering::Relaxed);

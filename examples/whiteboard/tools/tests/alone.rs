@@ -3,8 +3,8 @@
 use super::*;
 use crate::{
     board::{AddPicture, FileFields},
-    draw_queue::DrawQueue,
-    files::{Format, Item, Reason, Save, Saved},
+    formats::{Format, Item},
+    transfer::{Reason, Save, Saved, draw_queue::DrawQueue},
 };
 use bevy::ecs::message::MessageCursor;
 

@@ -1,7 +1,7 @@
 //! Arrows and labels from an Excalidraw file follow their shapes.
 
 use super::*;
-use crate::files::{self, Item};
+use crate::formats::{self, Item};
 use serde_json::{Value, json};
 
 const FILE: &[u8] = include_bytes!("../../../../tests/support/diagram.excalidraw");
@@ -18,13 +18,13 @@ fn id(element: usize) -> ElementId {
 }
 
 fn save(items: &[Item]) -> Value {
-    serde_json::from_str::<Value>(&files::write_clipboard(items)).unwrap()["elements"].take()
+    serde_json::from_str::<Value>(&formats::write_clipboard(items)).unwrap()["elements"].take()
 }
 
 impl Lab {
     fn with_diagram() -> Self {
         let (mut lab, first) = Self::with_box();
-        for (index, item) in files::read(FILE).unwrap().items.iter().enumerate() {
+        for (index, item) in formats::read(FILE).unwrap().items.iter().enumerate() {
             lab.propose(|drafts, room| drafts.add(room, id(index), &item.drawn, false));
         }
         lab.revise(first, Change::Erase);
@@ -35,7 +35,7 @@ impl Lab {
     fn seen(&mut self) -> Vec<Item> {
         let world = &*self.world();
         let drawn = |index| world.resource::<Shown>().get(world.resource(), id(index)).unwrap().drawn.clone();
-        let items = files::read(FILE).unwrap().items.into_iter().enumerate();
+        let items = formats::read(FILE).unwrap().items.into_iter().enumerate();
         items.map(|(index, item)| Item { drawn: drawn(index), ..item }).collect()
     }
 

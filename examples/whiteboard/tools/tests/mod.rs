@@ -9,18 +9,22 @@ mod slow_frames;
 mod texts;
 mod together;
 
-use super::Command;
 use super::*;
+use crate::board::{Look, ShapeKind};
 use crate::{
     board::{Area, Board, BoardPlugin, Change, Content, Drafts, Drawn, ElementId, LookChange, Place, Record, Revise},
-    canvas::{Shown, View, update_shown},
-    draw_queue::{DrawQueue, draw_next},
-    dropped_files::FileDrag,
-    files::SavePlugin,
-    loading::Loading,
-    panels::{Notice, Open},
-    presence::{People, PresencePlugin},
-    theme::Theme,
+    drawing::theme::Theme,
+    editor::{Command, Notice, Open, People, Shown, View, loading::Loading, update_shown},
+    presence::PresencePlugin,
+    transfer::{
+        SavePlugin,
+        draw_queue::{DrawQueue, draw_next},
+        dropped_files::FileDrag,
+    },
+};
+use crate::{
+    drawing::font_size,
+    editor::{Alignment, Axis, Direction, Tool, Writer, arrows, input::pen_pressure},
 };
 use bevy::{
     ecs::system::RunSystemOnce,

@@ -53,7 +53,7 @@ fn a_shape_stays_tall_enough_for_its_text() {
     let (mut lab, id) = Lab::with_box();
     lab.select(&[id]).run(Command::Write).write("one two\nthree").stop_writing();
     assert_eq!(lab.area(id), area(BOX));
-    let height = |lines: f32, font_size: f32| lines * 1.25 * font_size + 2.0 * crate::canvas::letters::PADDING_PX;
+    let height = |lines: f32, font_size: f32| lines * 1.25 * font_size + 2.0 * crate::drawing::letters::PADDING_PX;
     assert_eq!(lab.run(Command::TextSize(36.0)).area(id).px().height(), height(2.0, 36.0));
     let middle = lab.area(id).px().center().y as i32;
     assert_eq!(lab.drag((300, middle), (220, middle)).area(id).px().size(), Vec2::new(120.0, height(3.0, 36.0)));
@@ -123,7 +123,7 @@ fn of_two_people_who_write_in_one_shape_the_overwritten_one_keeps_their_text() {
 #[test]
 fn what_is_being_typed_reaches_the_board_before_saving_leaving_or_closing_the_window() {
     let endings: [fn(&mut World); 3] = [
-        |world| _ = world.write_message(Command::Save(crate::files::Format::Svg)),
+        |world| _ = world.write_message(Command::Save(crate::formats::Format::Svg)),
         |world| _ = world.write_message(Command::Toggle(Open::Boards)),
         |world| _ = world.write_message(WindowCloseRequested { window: WINDOW }),
     ];

@@ -10,8 +10,9 @@ mod window;
 use super::*;
 use crate::{
     board::{LivePiece, Version},
-    canvas::{ZOOM_RANGE, triangles},
-    files::{Format, Item},
+    drawing::triangles,
+    editor::ZOOM_RANGE,
+    formats::{Format, Item},
 };
 use bevy::tasks::block_on;
 use bevy_quorum::playtest::Rehearsal;

@@ -1,14 +1,16 @@
 //! A whiteboard with its canvas and its panels. It builds all meshes, but has no screen to show them on.
 
 use crate::{
-    boards::BoardsPlugin,
     canvas::CanvasPlugin,
-    continuation::Continuation,
-    dropped_files::FileOverBoard,
-    folder::Folder,
-    loading::{LoadingPlugin, StartOwnBoard},
-    majority::MajorityPlugin,
-    panels::{Notice, PanelsPlugin},
+    editor::{
+        Notice,
+        loading::{LoadingPlugin, StartOwnBoard},
+        majority::MajorityPlugin,
+    },
+    native::folder::Folder,
+    panels::PanelsPlugin,
+    recent::BoardsPlugin,
+    transfer::dropped_files::FileOverBoard,
 };
 use bevy::prelude::*;
 use bevy_egui::{
@@ -33,7 +35,7 @@ pub fn window(app: &mut App) {
         .init_resource::<ClearColor>()
         .init_resource::<EguiGlobalSettings>()
         .init_resource::<FileOverBoard>()
-        .insert_resource(Continuation { folder, wanted: None, rendezvous: Vec::new(), may_listen: false })
+        .insert_resource(crate::recent::BoardFolder(folder.path().to_owned()))
         .insert_resource(Boards { _folder: boards })
         .add_message::<StartOwnBoard>()
         .add_plugins((

@@ -1,0 +1,216 @@
+//! The status line that `--status-json` prints for scripts.
+
+use crate::{
+    board::{Board, Version},
+    transfer::draw_queue::DrawQueue,
+};
+use bevy::prelude::*;
+use bevy_quorum::link::Route;
+use bevy_quorum::{
+    prelude::{Blob, Peer, Permission, RendezvousState, Room, RoomStatus},
+    raft::NodeId,
+};
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Updates [`StatusChange`].
+pub struct StatusPlugin;
+
+#[derive(SystemSet, Clone, Debug, PartialEq, Eq, Hash)]
+pub struct StatusSystems;
+
+impl Plugin for StatusPlugin {
+    fn build(&self, app: &mut App) {
+        app.init_resource::<StatusChange>().add_systems(PostUpdate, update.in_set(StatusSystems));
+    }
+}
+
+/// The latest status line, and whether it changed this frame.
+#[derive(Resource, Debug, Default)]
+pub struct StatusChange {
+    last: Option<StatusLine>,
+    changed: bool,
+    board: Option<(Version, BoardSummary)>,
+}
+
+/// What the status line says about the board.
+#[derive(Clone, Debug, Default)]
+pub struct BoardSummary {
+    digest: String,
+    elements: BTreeMap<&'static str, usize>,
+}
+
+impl StatusChange {
+    /// Returns the status line, or `None` if it hasn't changed since the previous frame.
+    pub fn line(&self) -> Option<&StatusLine> {
+        self.last.as_ref().filter(|_| self.changed)
+    }
+}
+
+fn update(
+    rooms: Query<&Room>,
+    routes: Query<(&Peer, &Route)>,
+    files: Query<&Blob>,
+    board: Res<Board>,
+    queue: Res<DrawQueue>,
+    mut change: ResMut<StatusChange>,
+) {
+    change.changed = false;
+    let Ok(room) = rooms.single() else { return };
+    let mut status = room.status().clone();
+    status.pending += queue.len();
+    let version = board.version();
+    let summary = match change.board.take().filter(|(of, _)| *of == version) {
+        Some((_, summary)) => summary,
+        None => BoardSummary { digest: board.digest().to_string(), elements: board.kinds() },
+    };
+    let files: BTreeSet<_> = files.iter().map(Blob::id).collect();
+    let wanted = room.downloads().len().min(files.len());
+    let blobs = Blobs { held: files.len() - wanted, wanted };
+    let routes = routes.iter().map(|(peer, route)| (node_name(peer.node), route.name())).collect();
+    let line = StatusLine { routes, ..StatusLine::new(&status, summary.clone(), blobs) };
+    change.board = Some((version, summary));
+    if status.node.is_some() && change.last.as_ref() != Some(&line) {
+        change.last = Some(line);
+        change.changed = true;
+    }
+}
+
+/// Scripts rely on the fields and their order.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct StatusLine {
+    node: Option<String>,
+    role: String,
+    leader: Option<String>,
+    term: u64,
+    commit: u64,
+    applied: u64,
+    voters: Vec<String>,
+    learners: Vec<String>,
+    peers: Vec<String>,
+    pending: usize,
+    strokes: usize,
+    digest: String,
+    relayed: Vec<String>,
+    rendezvous: &'static str,
+    permission: Option<&'static str>,
+    blobs: Blobs,
+    /// The number of shown elements of each kind.
+    elements: BTreeMap<&'static str, usize>,
+    /// How each connected peer is reached.
+    routes: BTreeMap<String, &'static str>,
+}
+
+/// The number of pictures whose files are here, and of those that are still missing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Blobs {
+    held: usize,
+    wanted: usize,
+}
+
+impl StatusLine {
+    pub fn new(status: &RoomStatus, board: BoardSummary, blobs: Blobs) -> Self {
+        let BoardSummary { digest, elements } = board;
+        Self {
+            node: status.node.map(node_name),
+            role: status.role.to_string(),
+            leader: status.leader.map(node_name),
+            term: status.term.0,
+            commit: status.commit.0,
+            applied: status.applied.0,
+            voters: node_names(&status.voters),
+            learners: node_names(&status.learners),
+            peers: node_names(&status.peers),
+            pending: status.pending,
+            strokes: elements.get("stroke").copied().unwrap_or_default(),
+            digest,
+            relayed: node_names(&status.relayed),
+            rendezvous: rendezvous_name(&status.rendezvous),
+            permission: status.permission.map(permission_name),
+            blobs,
+            elements,
+            routes: BTreeMap::new(),
+        }
+    }
+
+    pub fn json(&self) -> String {
+        serde_json::to_string(self).expect("strings and numbers can be written as JSON")
+    }
+}
+
+fn rendezvous_name(rendezvous: &RendezvousState) -> &'static str {
+    match rendezvous {
+        RendezvousState::Connecting => "connecting",
+        RendezvousState::Connected => "connected",
+        RendezvousState::Lost(_) => "lost",
+        RendezvousState::Full(_) => "full",
+        RendezvousState::Blocked(_) => "blocked",
+    }
+}
+
+fn permission_name(permission: Permission) -> &'static str {
+    match permission {
+        Permission::Viewer => "viewer",
+        Permission::Editor => "editor",
+        Permission::Owner => "owner",
+    }
+}
+
+fn node_name(node: NodeId) -> String {
+    node.to_string()
+}
+
+fn node_names(nodes: &[NodeId]) -> Vec<String> {
+    nodes.iter().copied().map(node_name).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use bevy_quorum::raft::{LogIndex, Role, Term};
+
+    #[test]
+    fn the_released_values_keep_their_names() {
+        use crate::board::{
+            Kind,
+            ShapeKind::{Arrow, Diamond, Ellipse, Frame, Line, Rectangle, Text},
+        };
+        use RendezvousState::{Blocked, Connected, Connecting, Full, Lost};
+
+        let roles = [Role::Waiting, Role::Follower, Role::Candidate, Role::Leader];
+        assert_eq!(roles.map(|role| role.to_string()), ["waiting", "follower", "candidate", "leader"]);
+        let states = [Connecting, Connected, Lost(default()), Full(default()), Blocked(default())];
+        assert_eq!(states.each_ref().map(rendezvous_name), ["connecting", "connected", "lost", "full", "blocked"]);
+        let permissions = [Permission::Viewer, Permission::Editor, Permission::Owner];
+        assert_eq!(permissions.map(permission_name), ["viewer", "editor", "owner"]);
+        let shapes = [Rectangle, Ellipse, Diamond, Line, Arrow, Text, Frame].map(|shape| Kind::Shape(shape).name());
+        assert_eq!(shapes, ["rectangle", "ellipse", "diamond", "line", "arrow", "text", "frame"]);
+        assert_eq!([Kind::Stroke, Kind::Picture].map(Kind::name), ["stroke", "picture"]);
+    }
+
+    #[test]
+    fn the_status_line_has_the_documented_fields_in_order() {
+        let status = RoomStatus {
+            node: Some(NodeId(0xbeef)),
+            term: Term(2),
+            commit: LogIndex(9),
+            applied: LogIndex(8),
+            voters: vec![NodeId(1), NodeId(0xbeef)],
+            pending: 3,
+            permission: Some(Permission::Viewer),
+            ..RoomStatus::default()
+        };
+        let elements = [("ellipse", 1), ("stroke", 5)].into();
+        let board = BoardSummary { digest: "ab".into(), elements };
+        assert_eq!(
+            StatusLine::new(&status, board, Blobs { held: 1, wanted: 2 }).json(),
+            concat!(
+                r#"{"node":"000000000000beef","role":"waiting","leader":null,"term":2,"commit":9,"applied":8,"#,
+                r#""voters":["0000000000000001","000000000000beef"],"learners":[],"peers":[],"#,
+                r#""pending":3,"strokes":5,"digest":"ab","relayed":[],"rendezvous":"connecting","#,
+                r#""permission":"viewer","blobs":{"held":1,"wanted":2},"#,
+                r#""elements":{"ellipse":1,"stroke":5},"routes":{}}"#,
+            )
+        );
+    }
+}

@@ -1,0 +1,223 @@
+//! Draws text as the outlines of its letters, so that it is sharp at every zoom.
+
+mod breaks;
+mod cache;
+#[cfg(not(target_arch = "wasm32"))]
+mod caret;
+mod line;
+mod outlines;
+mod shaping;
+#[cfg(test)]
+pub mod tests;
+
+#[cfg(not(target_arch = "wasm32"))]
+pub use shaping::{is_right_to_left, needs_shaping};
+
+use super::{
+    Triangles,
+    fonts::{Face, File},
+};
+use crate::board::{LINE_HEIGHT, Look, ShapeKind};
+use bevy::prelude::*;
+use line::{BOX, Glyph, Line};
+use std::{collections::BTreeSet, f32::consts::FRAC_1_SQRT_2, ops::Range, sync::Arc};
+
+/// Text is legible if its font size is at least this many times the tolerance: four pixels on screen.
+const LEGIBLE: f32 = 40.0;
+/// The height of small letters without ascenders, as a share of the font size.
+const X_HEIGHT: f32 = 0.55;
+/// The space between a shape's line and the text inside it, in board pixels.
+pub const PADDING_PX: f32 = 8.0;
+/// The baseline's distance from the top of its line, as a share of the font size.
+const BASELINE: f32 = 0.95;
+/// The height of the line that stands for a letter until its font arrives, as a share of the font size.
+const PLACEHOLDER_HEIGHT: f32 = 0.1;
+
+/// The font of a text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Font {
+    /// The font of the panels.
+    Plain,
+    Handwriting,
+}
+
+impl Font {
+    pub fn of(look: &Look) -> Self {
+        if look.is_sketchy { Self::Handwriting } else { Self::Plain }
+    }
+
+    /// Returns the fonts that are searched for a letter. Letters that the handwriting lacks are plain.
+    pub fn faces(self) -> &'static [Face] {
+        if self == Self::Handwriting { &Face::ALL } else { &Face::ALL[1..] }
+    }
+
+    /// Requests the font files for a text's letters beyond ASCII, and returns their states.
+    pub fn request(self, text: &str) -> Vec<File> {
+        let faces = text.chars().filter(|letter| !letter.is_ascii()).map(|letter| self.letter(letter).0.face);
+        faces.collect::<BTreeSet<_>>().into_iter().map(Face::request).collect()
+    }
+
+    /// Returns the size of a text, as a multiple of the font size.
+    pub fn measure(self, text: &str) -> Vec2 {
+        size(&self.rows(text, None))
+    }
+
+    /// Lays out a text that fills an area, in board pixels.
+    pub fn inside(self, text: &str, area: Rect) -> Layout<'_> {
+        let rows = self.rows(text, None);
+        let scale = area.size() / size(&rows);
+        let left = |row: &Row| if row.is_right_to_left { area.max.x - row.line.width * scale.x } else { area.min.x };
+        Layout::new(rows, scale, area.min.y, left)
+    }
+
+    /// Lays out a text around a point, broken into lines of this width. All lengths are in board pixels.
+    pub fn centered(self, text: &str, font_size: f32, center: Vec2, width: f32) -> Layout<'_> {
+        let rows = self.rows(text, Some(width / font_size));
+        let top = center.y - size(&rows).y * font_size / 2.0;
+        Layout::new(rows, Vec2::splat(font_size), top, |row| center.x - row.line.width * font_size / 2.0)
+    }
+
+    /// Returns how wide the lines inside a shape may be, in board pixels. A long word may reach beyond the part that is
+    /// meant for text, so that it isn't broken.
+    pub fn label_width(self, text: &str, font_size: f32, kind: ShapeKind, area: Rect) -> f32 {
+        let [usual, full] = [label_share(kind), 1.0].map(|share| area.width() * share - 2.0 * PADDING_PX);
+        if usual == full {
+            return full;
+        }
+        let line = |paragraph| Line::new(self, paragraph, shaping::is_right_to_left(paragraph));
+        let words = text.split('\n').map(|paragraph| breaks::widest_word(paragraph, &line(paragraph)));
+        (words.fold(0.0, f32::max) * font_size + 1.0).max(usual).min(full)
+    }
+
+    /// Lays out the beginning of a text above an area, as far as it fits into one line. All lengths are in board pixels.
+    pub fn above(self, text: &str, font_size: f32, area: Rect) -> Layout<'_> {
+        let mut rows = self.rows(text, Some(area.width() / font_size));
+        if let [first, _, ..] = &mut rows[..] {
+            first.line = Line::new(self, &format!("{}…", first.text), first.is_right_to_left);
+            rows.truncate(1);
+        }
+        Layout::new(rows, Vec2::splat(font_size), area.min.y - LINE_HEIGHT * font_size, |_| area.min.x)
+    }
+
+    /// Breaks a text into lines that are at most this wide, as a multiple of the font size. Longer words are broken, too.
+    pub fn wrapped(self, text: &str, width_max: f32) -> Vec<&str> {
+        self.rows(text, Some(width_max)).iter().map(|row| row.text).collect()
+    }
+
+    /// Returns the first letter of a text that the fonts lack. It is drawn as a box.
+    pub fn first_missing(self, text: &str) -> Option<char> {
+        text.chars()
+            .find(|letter| !letter.is_control() && *letter != BOX && self.letter(*letter).0 == self.letter(BOX).0)
+    }
+
+    fn rows(self, text: &str, width_max: Option<f32>) -> Vec<Row<'_>> {
+        let (mut rows, mut start) = (Vec::new(), 0);
+        for paragraph in text.split('\n') {
+            let is_right_to_left = shaping::is_right_to_left(paragraph);
+            let whole = Line::new(self, paragraph, is_right_to_left);
+            let row = |part: Range<usize>| {
+                let (start, text) = (start + part.start, &paragraph[part]);
+                let line = if text == paragraph { whole.clone() } else { Line::new(self, text, is_right_to_left) };
+                Row { text, start, line, is_right_to_left, corner: Vec2::ZERO }
+            };
+            match width_max {
+                Some(width) => rows.extend(breaks::lines(paragraph, &whole, width).into_iter().map(row)),
+                None => rows.push(row(0..paragraph.len())),
+            }
+            start += paragraph.len() + 1;
+        }
+        rows
+    }
+}
+
+/// Returns the share of a shape's width and height that the largest rectangle inside it has.
+pub fn label_share(kind: ShapeKind) -> f32 {
+    match kind {
+        ShapeKind::Ellipse => FRAC_1_SQRT_2,
+        ShapeKind::Diamond => 0.5,
+        _ => 1.0,
+    }
+}
+
+/// A line with its place in a text and on the board.
+struct Row<'a> {
+    text: &'a str,
+    /// The line's offset in the whole text, in bytes.
+    #[cfg_attr(target_arch = "wasm32", expect(dead_code, reason = "browsers draw the caret"))]
+    start: usize,
+    line: Arc<Line>,
+    is_right_to_left: bool,
+    /// The top left corner, in board pixels.
+    corner: Vec2,
+}
+
+fn size(rows: &[Row]) -> Vec2 {
+    Vec2::new(rows.iter().map(|row| row.line.width).fold(0.2, f32::max), rows.len() as f32 * LINE_HEIGHT)
+}
+
+/// A text on the board.
+pub struct Layout<'a> {
+    rows: Vec<Row<'a>>,
+    /// The font size in both directions, in board pixels.
+    scale: Vec2,
+}
+
+impl<'a> Layout<'a> {
+    fn new(mut rows: Vec<Row<'a>>, scale: Vec2, top: f32, left: impl Fn(&Row) -> f32) -> Self {
+        for (number, row) in rows.iter_mut().enumerate() {
+            row.corner = Vec2::new(left(row), top + number as f32 * LINE_HEIGHT * scale.y);
+        }
+        Self { rows, scale }
+    }
+
+    /// Returns the letters' triangles. Requests the fonts that haven't arrived, and draws placeholders for their letters.
+    pub fn letters(&self, tolerance: f32) -> Triangles {
+        let doublings = outlines::doublings(tolerance / self.scale.y);
+        let mut triangles = Triangles::new();
+        for row in &self.rows {
+            for run in row.line.glyphs.chunk_by(|a, b| a.letter.face == b.letter.face) {
+                let Some(file) = run[0].letter.face.request().bytes() else {
+                    self.add_bar(&mut triangles, row, run, PLACEHOLDER_HEIGHT);
+                    continue;
+                };
+                for glyph in run {
+                    let pen = Vec2::new(glyph.left, BASELINE) + glyph.offset;
+                    let place = |at| row.corner + (pen + at) * self.scale;
+                    outlines::append(&mut triangles, file, glyph.letter, doublings, place);
+                }
+            }
+        }
+        triangles
+    }
+
+    /// Returns whether a point lies on one of the lines.
+    pub fn contains(&self, at: Vec2) -> bool {
+        let size = |row: &Row| Vec2::new(row.line.width, LINE_HEIGHT) * self.scale;
+        self.rows.iter().any(|row| Rect::from_corners(row.corner, row.corner + size(row)).contains(at))
+    }
+
+    /// Returns whether people can read the text with this tolerance.
+    pub fn is_legible(&self, tolerance: f32) -> bool {
+        self.scale.y >= LEGIBLE * tolerance
+    }
+
+    /// Returns a bar for each word, for a text that is too small to be read.
+    pub fn bars(&self) -> Triangles {
+        let mut triangles = Triangles::new();
+        for row in &self.rows {
+            for word in row.line.glyphs.split(|glyph| row.text.as_bytes().get(glyph.source) == Some(&b' ')) {
+                self.add_bar(&mut triangles, row, word, X_HEIGHT);
+            }
+        }
+        triangles
+    }
+
+    fn add_bar(&self, triangles: &mut Triangles, row: &Row, glyphs: &[Glyph], height: f32) {
+        let Some((first, last)) = glyphs.first().zip(glyphs.last()) else { return };
+        let (left, right, top) = (first.left, last.left + last.width, BASELINE - height);
+        let corners = [(left, top), (right, top), (right, BASELINE), (left, BASELINE)];
+        let index = triangles.vertices.len() as u32;
+        triangles.vertices.extend(corners.map(|at| (row.corner + Vec2::from(at) * self.scale).to_array()));
+        triangles.indices.extend([0, 1, 2, 0, 2, 3].map(|corner| index + corner));
+    }
+}

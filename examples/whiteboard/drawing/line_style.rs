@@ -1,0 +1,236 @@
+//! Dashed and dotted lines, and lines that look drawn by hand.
+
+use super::{
+    Triangles, brush,
+    tessellation::{self, TOLERANCE_PX},
+};
+use crate::board::{
+    DASHES_MAX, LineStyle, Look, Pressure, SKETCH_POINTS_MAX, ShapeKind, Stroke,
+    path::{self, Curve, Segment},
+    shaft,
+};
+use bevy::math::Vec2;
+
+/// The length of a dash in board pixels.
+const DASH_PX: f32 = 8.0;
+/// The space between two dots, without the width of the line.
+const DOT_GAP_PX: f32 = 6.0;
+/// How far a hand-drawn line strays, as a share of its length, and at most this many pixels.
+const STRAY: f32 = 0.006;
+const STRAY_MAX_PX: f32 = 1.8;
+/// The number of straight pieces per curve in a hand-drawn line.
+const PIECES_PER_CURVE: u16 = 4;
+/// The number of times that a hand-drawn line changes its direction.
+const WAVES: f32 = 14.0;
+
+/// A line that draws a shape, or a part of it. A shape that looks drawn by hand has several.
+pub struct Part {
+    pub points: Vec<(f32, f32)>,
+    /// The lengths of its dashes and of the gaps between them, in board pixels. Dots have no length.
+    pub dashes: Option<(f32, f32)>,
+}
+
+/// Returns the lines that draw the line of a shape.
+pub fn parts(kind: ShapeKind, line: &Stroke, look: &Look) -> Vec<Part> {
+    let points: Vec<_> = line.points().collect();
+    let attempts = match (look.is_sketchy, look.line) {
+        (false, _) => vec![points],
+        (true, LineStyle::Solid) => vec![sketch(&points, 1), sketch(&points, 2)],
+        (true, _) => vec![sketch(&points, 1)],
+    };
+    if look.line == LineStyle::Solid {
+        return attempts.into_iter().map(|points| Part { points, dashes: None }).collect();
+    }
+    let dashed = |points: &[(f32, f32)]| Part { points: points.to_vec(), dashes: pattern(points, look) };
+    let parts = attempts.iter().flat_map(|points| match kind {
+        ShapeKind::Arrow => {
+            // Its heads aren't dashed, so that one sees where it points.
+            let (shaft, points) = (shaft(line.grid()), line.points().collect::<Vec<_>>());
+            let heads = [&points[..=*shaft.start()], &points[*shaft.end()..]].into_iter().filter(|head| head.len() > 1);
+            let heads = heads.map(|head| Part { points: head.to_vec(), dashes: None });
+            [dashed(&points[shaft])].into_iter().chain(heads).collect()
+        }
+        _ => vec![dashed(points)],
+    });
+    parts.collect()
+}
+
+/// Tessellates the line of a shape.
+pub fn line(kind: ShapeKind, line: &Stroke, look: &Look, width: f32, tolerance: f32) -> Triangles {
+    let mut all = Triangles::new();
+    let mut add = |triangles| tessellation::append(&mut all, &triangles, |at| at);
+    for Part { points, dashes } in parts(kind, line, look) {
+        match dashes {
+            None => add(tessellation::line(&points, &[], width, tolerance)),
+            Some((dash, gap)) => {
+                let dashes = split(&exact_pieces(&points), dash, dash + gap);
+                dashes.iter().for_each(|dash| add(tessellation::tessellate(dash, width, tolerance)));
+            }
+        }
+    }
+    all
+}
+
+/// Returns the lengths of a line's dashes and gaps. Closed lines end with a gap, and others with a dash. Returns `None`
+/// if the line is too short for two dashes.
+fn pattern(points: &[(f32, f32)], look: &Look) -> Option<(f32, f32)> {
+    let (length, width) = (length(&exact_pieces(points)), look.width_px());
+    if look.line == LineStyle::Dotted {
+        let count = (length / (DOT_GAP_PX + width)).round().min(DASHES_MAX as f32 - 1.0);
+        return (count >= 1.0).then_some((0.0, length / count));
+    }
+    // Round ends make each dash longer by the line's width. So a dash and the line's width are half a period.
+    let last = if points.first() == points.last() { 0.0 } else { 0.5 };
+    let count = ((length + last * width) / (2.0 * DASH_PX + width) - last).round().min(DASHES_MAX as f32 - 1.0);
+    let period = (length + last * width) / (count + last);
+    let dash = (period - width) / 2.0;
+    (count >= 1.0).then_some((dash, period - dash))
+}
+
+fn straight_pieces(points: &[(f32, f32)], pieces: impl Fn(Curve) -> u16) -> Vec<Vec2> {
+    let pressures = vec![Pressure::EVEN; points.len()];
+    path::dabs(points, &pressures, 1.0, pieces).iter().map(|dab| dab.center.into()).collect()
+}
+
+fn exact_pieces(points: &[(f32, f32)]) -> Vec<Vec2> {
+    straight_pieces(points, |curve| brush::pieces(curve, TOLERANCE_PX))
+}
+
+/// Splits a line into the paths of its dashes.
+fn split(line: &[Vec2], dash: f32, period: f32) -> Vec<Vec<Segment>> {
+    let is_closed = line.first() == line.last();
+    let count = (length(line) / period + 0.01) as usize + usize::from(!is_closed);
+    (0..count.max(1)).map(|number| number as f32 * period).map(|from| part(line, from, from + dash)).collect()
+}
+
+/// Returns the part of a line between two distances from its beginning.
+fn part(line: &[Vec2], from: f32, to: f32) -> Vec<Segment> {
+    let (mut path, mut walked) = (Vec::new(), 0.0);
+    for ends in line.windows(2) {
+        let length = ends[0].distance(ends[1]);
+        let at = |distance: f32| {
+            let point = ends[0].lerp(ends[1], ((distance - walked) / length.max(f32::EPSILON)).clamp(0.0, 1.0));
+            (point.x, point.y)
+        };
+        if path.is_empty() && from <= walked + length {
+            path.push(Segment::Start(at(from)));
+        }
+        if !path.is_empty() && to > from {
+            path.push(Segment::Line(at(to.min(walked + length))));
+        }
+        walked += length;
+        if to <= walked {
+            break;
+        }
+    }
+    path
+}
+
+fn length(line: &[Vec2]) -> f32 {
+    line.windows(2).map(|ends| ends[0].distance(ends[1])).sum()
+}
+
+/// Returns a line that strays from the original. Each `attempt` strays in another way.
+fn sketch(points: &[(f32, f32)], attempt: u32) -> Vec<(f32, f32)> {
+    // More points between those of a curve would make it sharper, so it is replaced by straight pieces first.
+    let line = straight_pieces(points, |_| PIECES_PER_CURVE);
+    let length = length(&line).max(1.0);
+    let stray = (length * STRAY).min(STRAY_MAX_PX);
+    // The same shape strays in the same way everywhere on the board.
+    let seed = attempt ^ (length.to_bits() << 3);
+    let offset = |walked: f32| {
+        let wave = walked / length * WAVES;
+        Vec2::new(noise(wave, seed), noise(wave, seed.wrapping_add(0x9e37))) * stray
+    };
+    let (mut sketched, mut walked) = (Vec::new(), 0.0);
+    for ends in line.windows(2) {
+        let side = ends[0].distance(ends[1]);
+        let steps = (side / length * SKETCH_POINTS_MAX as f32 / 2.0) as u32 + 1;
+        sketched.extend(
+            (0..steps)
+                .map(|step| step as f32 / steps as f32)
+                .map(|t| ends[0].lerp(ends[1], t) + offset(walked + side * t)),
+        );
+        walked += side;
+    }
+    sketched.extend(line.last().map(|end| *end + offset(length)));
+    sketched.into_iter().map(|point| (point.x, point.y)).collect()
+}
+
+/// Returns a smooth random value between -1 and 1.
+fn noise(at: f32, seed: u32) -> f32 {
+    let random = |number: u32| {
+        let mixed = (number ^ seed).wrapping_mul(0x9e37_79b1);
+        let mixed = (mixed ^ (mixed >> 15)).wrapping_mul(0x85eb_ca77);
+        (mixed ^ (mixed >> 13)) as f32 / u32::MAX as f32 * 2.0 - 1.0
+    };
+    let (number, part) = (at.floor(), at.fract());
+    let (from, to) = (random(number as u32), random(number as u32 + 1));
+    from + (to - from) * part * part * (3.0 - 2.0 * part)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::{
+        board::{Area, Drawn},
+        drawing::triangles,
+    };
+
+    const STRAIGHT: [(f32, f32); 2] = [(0.0, 0.0), (100.0, 0.0)];
+
+    #[test]
+    fn a_dashed_line_ends_with_a_dash_or_meets_itself() {
+        let dashes = |points: &[(f32, f32)], line| {
+            let (dash, gap) = pattern(points, &Look { line, ..Look::plain([0; 3], 32) }).unwrap();
+            split(&exact_pieces(points), dash, dash + gap)
+        };
+        let dots = dashes(&STRAIGHT, LineStyle::Dotted);
+        assert_eq!((dots.len(), dots[1].as_slice()), (11, [Segment::Start((10.0, 0.0))].as_slice()));
+        assert_eq!(dots[10], [Segment::Start((100.0, 0.0))]);
+        let dashed = dashes(&STRAIGHT, LineStyle::Dashed);
+        let Segment::Line((end, _)) = dashed[dashed.len() - 1][1] else { panic!("not a dash") };
+        assert!((end - 100.0).abs() < 0.01, "{end}");
+        let square = [(0.0, 0.0), (50.0, 0.0), (50.0, 50.0), (0.0, 50.0), (0.0, 0.0)];
+        let dots = dashes(&square, LineStyle::Dotted);
+        assert_ne!(dots[0], dots[dots.len() - 1], "the first and the last dot are different ones");
+    }
+
+    #[test]
+    fn a_dash_bends_with_its_line() {
+        let corner = [Vec2::ZERO, Vec2::new(10.0, 0.0), Vec2::new(10.0, 10.0)];
+        let around = [Segment::Start((8.0, 0.0)), Segment::Line((10.0, 0.0)), Segment::Line((10.0, 6.0))];
+        assert_eq!(part(&corner, 8.0, 16.0), around);
+    }
+
+    #[test]
+    fn no_shape_is_more_expensive_than_estimated() {
+        arbtest::arbtest(|u| {
+            let mut side = || {
+                Ok(*u.choose(&[1.0_f32, 30.0, 3_000.0, 900_000.0])? * (0.5 + f32::from(u.arbitrary::<u8>()?) / 512.0))
+            };
+            let area = Area::between(Vec2::ZERO, Vec2::new(side()?, side()?)).unwrap();
+            let kinds =
+                [ShapeKind::Rectangle, ShapeKind::Ellipse, ShapeKind::Diamond, ShapeKind::Line, ShapeKind::Arrow];
+            let look = Look {
+                line: *u.choose(&[LineStyle::Solid, LineStyle::Dashed, LineStyle::Dotted])?,
+                is_sketchy: u.arbitrary()?,
+                fill: u.arbitrary()?,
+                ..Look::plain([0; 3], u.int_in_range(1..=2048)?)
+            };
+            let drawn = Drawn::shape(*u.choose(&kinds)?, area, look, None).unwrap();
+            let vertices: usize = triangles(&drawn).iter().map(|(triangles, _)| triangles.vertices.len()).sum();
+            assert!(vertices as u64 <= 3 * drawn.cost(), "{vertices} > 3 · {} for {drawn:?}", drawn.cost());
+            Ok(())
+        });
+    }
+
+    #[test]
+    fn a_hand_drawn_line_stays_close_to_the_original() {
+        let [one, other] = [1, 2].map(|attempt| sketch(&STRAIGHT, attempt));
+        assert!(one != other && one.len() as u64 <= SKETCH_POINTS_MAX);
+        assert!(one.iter().chain(&other).all(|(_, y)| y.abs() <= STRAY_MAX_PX));
+        assert!(one.iter().any(|(_, y)| y.abs() > 0.1));
+    }
+}

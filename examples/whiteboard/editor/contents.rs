@@ -1,0 +1,63 @@
+//! What lies inside frames, and moves with them. Nothing stores that: the elements in a frame are those that lie entirely
+//! inside it when somebody moves it.
+
+use super::Shown;
+use crate::{
+    board::{Board, ElementId, Record},
+    drawing::hit::encloses,
+};
+use bevy::math::Rect;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// If more frames are selected, only the first of them count, so that a board full of frames can't freeze the window.
+const FRAMES_MAX: usize = 100;
+
+/// Whether locked frames and elements count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Locked {
+    /// For copies and pictures.
+    Included,
+    /// For changes.
+    Excluded,
+}
+
+/// Adds what lies in selected frames.
+pub fn with_contents(
+    selected: &BTreeSet<ElementId>,
+    locked: Locked,
+    board: &Board,
+    shown: &Shown,
+) -> BTreeSet<ElementId> {
+    selected.iter().copied().chain(contents(selected, locked, board, shown).into_keys()).collect()
+}
+
+/// Returns the elements that lie in selected frames, each with the smallest of the frames around it.
+///
+/// If something in a frame is selected, too, the frame counts as empty: the person has chosen what belongs together. So a
+/// duplicate that covers the original takes only its own elements with it.
+pub fn contents(
+    selected: &BTreeSet<ElementId>,
+    locked: Locked,
+    board: &Board,
+    shown: &Shown,
+) -> BTreeMap<ElementId, ElementId> {
+    let counts = |record: &Record| locked == Locked::Included || !record.ties.is_locked;
+    let records: Vec<_> = selected.iter().filter_map(|id| Some((*id, shown.get(board, *id)?))).collect();
+    let frames = records.iter().filter(|(_, record)| record.drawn.is_frame() && counts(record)).take(FRAMES_MAX);
+    let frames = frames.map(|(id, record)| (*id, record.drawn.area.px()));
+    let is_whole = |(frame, area): &(ElementId, Rect)| {
+        !records.iter().any(|(id, record)| id != frame && encloses(*area, record.drawn.area.bounds()))
+    };
+    let mut frames: Vec<_> = frames.filter(is_whole).collect();
+    if frames.is_empty() {
+        return BTreeMap::new();
+    }
+    frames.sort_by(|(_, a), (_, b)| a.size().element_product().total_cmp(&b.size().element_product()));
+    let others = shown.elements(board).into_iter().filter(|(id, record)| counts(record) && !selected.contains(id));
+    let inside = others.filter_map(|(id, record)| {
+        let bounds = record.drawn.area.bounds();
+        let (frame, _) = frames.iter().find(|(_, area)| encloses(*area, bounds))?;
+        Some((id, *frame))
+    });
+    inside.collect()
+}

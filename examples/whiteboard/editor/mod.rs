@@ -1,0 +1,51 @@
+//! This person's state, which tools, panels and the canvas share: the view, the selection, what is being drawn, and what
+//! the others are doing.
+
+pub mod align;
+pub mod arrows;
+pub mod command;
+pub mod contents;
+pub mod draft;
+pub mod frame;
+pub mod input;
+pub mod loading;
+pub mod majority;
+pub mod new_shape;
+pub mod notice;
+pub mod open;
+pub mod past;
+pub mod pen_tip;
+pub mod people;
+pub mod screen;
+pub mod selection;
+pub mod sets;
+pub mod sharing;
+pub mod shown;
+pub mod snap;
+pub mod toolbox;
+pub mod trail;
+pub mod view;
+pub mod writer;
+
+pub use align::{Alignment, Axis};
+pub use arrows::holders;
+pub use command::*;
+pub use contents::{Locked, with_contents};
+pub use draft::Draft;
+pub use frame::{HANDLES, Handle, SelectionFrame};
+pub use input::*;
+pub use new_shape::*;
+pub use notice::*;
+pub use open::*;
+pub use past::*;
+pub use pen_tip::*;
+pub use people::*;
+pub use screen::*;
+pub use selection::Selection;
+pub use sets::*;
+pub use shown::{Shown, update_shown};
+pub use snap::Guide;
+pub use toolbox::*;
+pub use trail::*;
+pub use view::*;
+pub use writer::*;

@@ -1,0 +1,83 @@
+//! What to tell this person: a short message, or that something was copied.
+
+use crate::platform::Clip;
+use bevy::prelude::*;
+use web_time::Instant;
+
+const RESCUED: &str = "Your text couldn't stay on the board. It is in your clipboard";
+/// The message being shown, if any.
+#[derive(Resource, Default)]
+pub struct Notice {
+    pub text: Option<(String, Instant)>,
+    /// Something for the clipboard, and the message to show once it is copied.
+    pub to_copy: Option<(Clip, &'static str)>,
+    /// A lost text that is being copied, and whether that has failed. It is then copied again after the next click,
+    /// because browsers refuse to copy while nobody uses the page.
+    rescued: Option<(String, bool)>,
+}
+
+impl Notice {
+    pub fn show(&mut self, text: impl Into<String>) {
+        self.text = Some((text.into(), Instant::now()));
+    }
+
+    #[cfg(test)]
+    pub fn text(&self) -> Option<&str> {
+        self.text.as_ref().map(|(text, _)| text.as_str())
+    }
+
+    #[cfg(test)]
+    pub fn is_copying(&self, text: &str) -> bool {
+        matches!(&self.to_copy, Some((Clip::Text(copied), _)) if copied == text)
+    }
+
+    /// Copies `text` to the clipboard, then shows `message`.
+    pub fn copy(&mut self, text: &str, message: &'static str) {
+        self.to_copy = Some((Clip::Text(text.to_owned()), message));
+    }
+
+    /// Copies a text that the board hasn't kept.
+    pub fn rescue(&mut self, text: String) {
+        self.copy(&text, RESCUED);
+        self.rescued = Some((text, false));
+    }
+
+    pub fn report_copy(&mut self, result: Result<&'static str, String>) {
+        match (result, self.rescued.take()) {
+            (Ok(message), _) => self.show(message),
+            (Err(reason), None) => self.show(format!("Can't copy: {reason}")),
+            (Err(_), Some((text, _))) => {
+                self.rescued = Some((text, true));
+                self.show("Your text couldn't stay on the board. Click anywhere to copy it");
+            }
+        }
+    }
+
+    pub fn retry_rescue(&mut self) {
+        if let Some((text, _)) = self.rescued.take_if(|(_, has_failed)| *has_failed) {
+            self.copy(&text, RESCUED);
+        }
+    }
+
+    /// Copies a PNG file to the clipboard, so that people can paste it into other programs, then shows `message`.
+    pub fn copy_picture(&mut self, file: Vec<u8>, message: &'static str) {
+        self.to_copy = Some((Clip::Picture(file), message));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lost_text_that_cannot_be_copied_gets_a_second_try() {
+        let mut notice = Notice::default();
+        notice.rescue("An idea".to_owned());
+        for is_retried in [true, false] {
+            notice.to_copy = None;
+            notice.report_copy(Err("the page has no focus".to_owned()));
+            notice.retry_rescue();
+            assert_eq!(notice.is_copying("An idea"), is_retried);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+//! Which dialog or menu is open.
+
+use bevy::prelude::*;
+use bevy_quorum::raft::NodeId;
+
+/// The open dialog. There is never more than one.
+#[derive(Resource, Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Open {
+    #[default]
+    Nothing,
+    Share,
+    Help,
+    /// The details behind the status line.
+    Status,
+    Palette,
+    /// The menu for the selected elements, or for the board.
+    Menu,
+    /// The menu in the corner.
+    MainMenu,
+    /// The list of this person's boards.
+    Boards,
+    /// The list of everybody on the board.
+    People,
+    /// What somebody may do, and how to change that.
+    Person(NodeId),
+    /// Asks whether to remove somebody.
+    Remove(NodeId),
+    /// Asks whether to replace the board's links.
+    RenewLinks,
+    /// Asks whether to continue without the people who are missing.
+    Continue,
+    /// Says that nobody, or too few people, have the board open.
+    NotOpenYet,
+}
+
+impl Open {
+    /// Returns whether this dialog dims the board and takes all clicks.
+    pub fn covers_board(self) -> bool {
+        !matches!(
+            self,
+            Self::Nothing | Self::Status | Self::Palette | Self::People | Self::Person(_) | Self::Menu | Self::MainMenu
+        )
+    }
+}

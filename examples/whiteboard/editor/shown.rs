@@ -1,0 +1,173 @@
+//! The board as this person sees it: the committed elements, with their own drafts and everybody's drags applied on top.
+
+use super::SeenBoard;
+use super::{People, Writing};
+use crate::{
+    board::{Area, Board, Content, Drafts, ElementId, Preview, Record, Version},
+    drawing::theme::ERASING_OPACITY,
+};
+use bevy::prelude::*;
+use bevy_quorum::prelude::*;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The difference between the committed board and what this person sees.
+#[derive(Resource, Default)]
+pub struct Shown {
+    pub preview: Preview,
+    /// Elements that the eraser has touched. They are erased when it is lifted.
+    pub erasing: BTreeSet<ElementId>,
+    /// Where this person is dragging elements to.
+    pub dragging: BTreeMap<ElementId, Area>,
+    /// How far this person's latest drag has moved all its elements, in board pixels.
+    pub moved_by: Vec2,
+    /// Whether this person is dragging copies, so that the originals stay visible.
+    pub is_copying: bool,
+    /// Everything that somebody is dragging, and the shapes in which somebody is writing, as they look now.
+    pub moving: BTreeMap<ElementId, Record>,
+    /// The elements of the board that aren't visible as they are.
+    pub hidden: BTreeSet<ElementId>,
+    computed_for: Option<(Version, u64, NodeId)>,
+    moved_to: BTreeMap<ElementId, Area>,
+    /// What somebody is writing in which element, and the area that it needs. This person's own text is in a text field
+    /// instead.
+    rewritten: BTreeMap<ElementId, (Option<Content>, Option<Area>)>,
+}
+
+impl Shown {
+    /// Returns whether a committed element is visible as it is on the board.
+    pub fn shows(&self, id: ElementId) -> bool {
+        !self.hidden.contains(&id)
+    }
+
+    /// Returns whether an element of the preview is visible as it is there.
+    pub fn shows_draft(&self, id: ElementId) -> bool {
+        !self.moving.contains_key(&id) && !self.rewritten.contains_key(&id)
+    }
+
+    /// Returns how opaque an element of the board is, from zero to one.
+    pub fn opacity(&self, id: ElementId) -> f32 {
+        if self.erasing.contains(&id) { ERASING_OPACITY } else { 1.0 }
+    }
+
+    /// Returns an element as this person sees it, or `None` if it isn't visible.
+    pub fn get<'a>(&'a self, board: &'a Board, id: ElementId) -> Option<&'a Record> {
+        self.moving.get(&id).or_else(|| self.settled(board, id))
+    }
+
+    /// Returns an element as it is without anybody's drag.
+    pub fn settled<'a>(&'a self, board: &'a Board, id: ElementId) -> Option<&'a Record> {
+        let is_visible = |record: &&Record| record.is_shown() && !self.preview.hidden.contains(&id);
+        let draft = self.preview.shown.get(&id).map(|(record, _)| record);
+        draft.or_else(|| board.get(id).filter(is_visible))
+    }
+
+    /// Puts all dragged elements back until the next update.
+    pub fn forget_drags(&mut self) {
+        self.moving.clear();
+        self.hidden.clone_from(&self.preview.hidden);
+        self.computed_for = None;
+    }
+
+    /// Returns everything that this person sees, from bottom to top.
+    pub fn elements<'a>(&'a self, board: &'a Board) -> Vec<(ElementId, &'a Record)> {
+        let mut elements: Vec<_> = self.unsorted(board).collect();
+        elements.sort_by_key(|(id, record)| (record.level, *id));
+        elements
+    }
+
+    /// Returns the same in any order, for searches that can stop early.
+    pub fn unsorted<'a>(&'a self, board: &'a Board) -> impl Iterator<Item = (ElementId, &'a Record)> {
+        self.with_changes(board.pictures().chain(board.shown()))
+    }
+
+    /// Returns the pictures that this person sees, in any order.
+    pub fn pictures<'a>(&'a self, board: &'a Board) -> impl Iterator<Item = (ElementId, &'a Record)> {
+        self.with_changes(board.pictures()).filter(|(_, record)| record.is_picture())
+    }
+
+    fn with_changes<'a>(
+        &'a self,
+        committed: impl Iterator<Item = (ElementId, &'a Record)>,
+    ) -> impl Iterator<Item = (ElementId, &'a Record)> {
+        let committed = committed.filter(|(id, _)| self.shows(*id));
+        let drafts = self.preview.shown.iter().map(|(id, (record, _))| (*id, record));
+        let drafts = drafts.filter(|(id, _)| !self.moving.contains_key(id));
+        let moving = self.moving.iter().map(|(id, record)| (*id, record));
+        committed.chain(drafts).chain(moving)
+    }
+}
+
+/// Recomputes the preview when the board, the drafts, or somebody's drag changes.
+pub fn update_shown(
+    (board, drafts, people, writing): (SeenBoard, Res<Drafts>, Res<People>, Res<Writing>),
+    rooms: Query<&Room>,
+    mut shown: ResMut<Shown>,
+) {
+    if board.is_past() {
+        *shown = Shown::default();
+        return;
+    }
+    let me = rooms.iter().find_map(|room| room.status().node).unwrap_or(NodeId(0));
+    let current = (board.version(), drafts.version(), me);
+    let is_outdated = shown.computed_for != Some(current);
+    if is_outdated {
+        shown.preview = drafts.preview(&board, me);
+        shown.computed_for = Some(current);
+    }
+    let mut moved_to = people.dragged();
+    moved_to.extend(&shown.dragging);
+    let own = writing.0.iter().map(|draft| (draft.id, (None, draft.new_area())));
+    let others = people.texts().filter_map(|text| Some((text.id, text.drawn()?)));
+    let others = others.map(|(id, drawn)| (id, (drawn.text.clone(), drawn.text.map(|_| drawn.area))));
+    let rewritten: BTreeMap<_, _> = others.chain(own).collect();
+    if is_outdated || shown.moved_to != moved_to || shown.rewritten != rewritten {
+        let moving = moved_to.iter().filter_map(|(id, area)| Some((*id, shown.settled(&board, *id)?.placed(*area)?)));
+        let mut moving: BTreeMap<_, _> = moving.collect();
+        moving.retain(|id, record| shown.dragging.contains_key(id) || record.drawn.is_affordable());
+        for (id, (text, area)) in &rewritten {
+            let Some(record) = moving.get(id).or_else(|| shown.settled(&board, *id)) else { continue };
+            moving
+                .extend(record.rewritten(text.clone(), area.unwrap_or(record.drawn.area)).map(|record| (*id, record)));
+        }
+        shown.moving = moving;
+        let copied: BTreeSet<_> = people.copied().chain(shown.dragging.keys().filter(|_| shown.is_copying)).collect();
+        let moved = shown.moving.keys().filter(|id| !copied.contains(id));
+        shown.hidden = shown.preview.hidden.iter().chain(moved).chain(rewritten.keys()).copied().collect();
+        shown.rewritten = rewritten;
+        shown.moved_to = moved_to;
+    }
+}
+
+#[cfg(all(test, feature = "playtest"))]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::{
+        board::{AddShape, BoardPlugin, LiveText, Look, ShapeKind},
+        presence::PresencePlugin,
+    };
+    use bevy::ecs::system::RunSystemOnce;
+    use bevy_quorum::playtest::Rehearsal;
+
+    #[test]
+    fn a_text_grows_while_somebody_else_changes_it() {
+        let (id, kind, look) = (ElementId(1), ShapeKind::Text, Look::plain([0; 3], 16));
+        let area = |width| Area::between(Vec2::ZERO, Vec2::new(width, 25.0)).unwrap();
+        let mut rehearsal = Rehearsal::new(|app| _ = app.add_plugins(BoardPlugin));
+        let add =
+            AddShape { id, continued: false, kind, area: area(20.0), look, text: Content::tidied("Hi"), route: None };
+        rehearsal.play(NodeId(1), &add).unwrap();
+        let mut app = App::new();
+        app.insert_resource(rehearsal.app().world().resource::<Board>().clone())
+            .init_resource::<Drafts>()
+            .init_resource::<Writing>()
+            .init_resource::<Shown>()
+            .add_plugins(PresencePlugin);
+        let (room, from, permission) = (app.world_mut().spawn_empty().id(), NodeId(2), Permission::Editor);
+        let value = LiveText { id, kind, area: area(150.0), look, text: Content::tidied("Hi everybody"), ended: false };
+        app.world_mut().trigger(Whispered { room, from, permission, value });
+        app.world_mut().run_system_once(update_shown).unwrap();
+        let seen = &app.world().resource::<Shown>().moving[&id].drawn;
+        assert_eq!((seen.area, &seen.text), (area(150.0), &Content::tidied("Hi everybody")));
+    }
+}

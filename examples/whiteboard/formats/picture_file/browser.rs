@@ -1,0 +1,57 @@
+//! Lets the browser decode and convert pictures. That keeps the page small, and its only thread free.
+
+use super::{Header, PictureError, QUALITY, SIDE_MAX, check_shared, damaged};
+use image::RgbaImage;
+use js_sys::{ArrayBuffer, Uint8Array};
+use wasm_bindgen::prelude::*;
+use web_sys::ImageBitmap;
+
+#[wasm_bindgen(module = "/examples/whiteboard/formats/picture_file/browser.js")]
+extern "C" {
+    #[wasm_bindgen(catch)]
+    async fn run(file: &[u8], output: &str, side_max: u32, quality: f32) -> Result<JsValue, JsValue>;
+}
+
+#[wasm_bindgen]
+extern "C" {
+    /// A file or its pixels.
+    type Output;
+    #[wasm_bindgen(method, getter)]
+    fn width(this: &Output) -> u32;
+    #[wasm_bindgen(method, getter)]
+    fn height(this: &Output) -> u32;
+    #[wasm_bindgen(method, getter)]
+    fn bytes(this: &Output) -> ArrayBuffer;
+}
+
+/// Returns an upright JPEG or PNG file without metadata.
+pub(super) async fn convert(file: &[u8], header: &Header, side_max: u32) -> Result<Vec<u8>, PictureError> {
+    let output: Output = ask(file, if header.is_photo { "image/jpeg" } else { "image/png" }, side_max).await?;
+    Ok(Uint8Array::new(&output.bytes()).to_vec())
+}
+
+/// Decodes a picture on the board.
+pub async fn decode(file: &[u8]) -> Result<RgbaImage, PictureError> {
+    check_shared(file)?;
+    let output: Output = ask(file, "pixels", SIDE_MAX).await?;
+    let pixels = Uint8Array::new(&output.bytes()).to_vec();
+    RgbaImage::from_raw(output.width(), output.height(), pixels).ok_or_else(|| damaged("it is incomplete"))
+}
+
+/// Decodes a picture on the board, scales it down to `side_max`, and leaves its pixels with the browser.
+pub async fn bitmap(file: &[u8], side_max: u32) -> Result<ImageBitmap, PictureError> {
+    check_shared(file)?;
+    ask(file, "bitmap", side_max).await
+}
+
+async fn ask<T: JsCast>(file: &[u8], output: &str, side_max: u32) -> Result<T, PictureError> {
+    let answer = run(file, output, side_max, f32::from(QUALITY) / 100.0).await;
+    answer.map(JsCast::unchecked_into).map_err(|error| match error.as_string().as_deref() {
+        Some("damaged") => damaged("the browser can't decode it"),
+        Some("scrambled") => PictureError::Scrambled,
+        _ => {
+            bevy::log::warn!("the browser can't convert a picture: {error:?}");
+            PictureError::Unsupported
+        }
+    })
+}

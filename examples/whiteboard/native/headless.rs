@@ -1,0 +1,96 @@
+//! Runs a full peer without a window. It sleeps until something arrives.
+
+use crate::{board::Drafts, platform::log};
+use bevy::{
+    app::{PluginsState, ScheduleRunnerPlugin},
+    prelude::*,
+};
+use bevy_quorum::prelude::AppWaker;
+use std::{
+    sync::{Arc, Condvar, Mutex, PoisonError},
+    task::Wake,
+    time::{Duration, Instant},
+};
+
+/// The minimum time between two updates.
+const UPDATE_INTERVAL_MIN: Duration = Duration::from_millis(5);
+/// The maximum time between two updates.
+const UPDATE_INTERVAL_MAX: Duration = Duration::from_millis(50);
+
+pub struct HeadlessPlugin;
+
+impl Plugin for HeadlessPlugin {
+    fn build(&self, app: &mut App) {
+        let alarm = Arc::<Alarm>::default();
+        app.add_plugins((log::quiet(), MinimalPlugins.build().disable::<ScheduleRunnerPlugin>()))
+            .insert_resource(AppWaker::new(alarm.clone().into()))
+            .add_systems(Update, print_refusal)
+            .set_runner(move |app| run(app, &alarm));
+    }
+}
+
+/// Says on standard error why something can't be drawn. There are no panels that could. A large file can be refused
+/// thousands of times for the same reason.
+fn print_refusal(mut drafts: ResMut<Drafts>, mut last: Local<Option<String>>) {
+    if drafts.refusal.is_some()
+        && let Some(reason) = drafts.refusal.take()
+        && last.as_ref() != Some(&reason)
+    {
+        eprintln!("whiteboard: {reason}");
+        *last = Some(reason);
+    }
+}
+
+fn run(mut app: App, alarm: &Alarm) -> AppExit {
+    while app.plugins_state() == PluginsState::Adding {
+        bevy::tasks::tick_global_task_pools_on_main_thread();
+    }
+    app.finish();
+    app.cleanup();
+    loop {
+        let started = Instant::now();
+        app.update();
+        if let Some(exit) = app.should_exit() {
+            return exit;
+        }
+        std::thread::sleep(UPDATE_INTERVAL_MIN.saturating_sub(started.elapsed()));
+        alarm.wait(UPDATE_INTERVAL_MAX.saturating_sub(started.elapsed()));
+    }
+}
+
+/// Wakes the update loop.
+#[derive(Default)]
+struct Alarm {
+    is_set: Mutex<bool>,
+    changed: Condvar,
+}
+
+impl Alarm {
+    /// Waits until the alarm is set, or until the timeout. Returns immediately if it has been set since the last wait.
+    fn wait(&self, timeout: Duration) {
+        let is_set = self.is_set.lock().unwrap_or_else(PoisonError::into_inner);
+        let waited = self.changed.wait_timeout_while(is_set, timeout, |is_set| !*is_set);
+        *waited.unwrap_or_else(PoisonError::into_inner).0 = false;
+    }
+}
+
+impl Wake for Alarm {
+    fn wake(self: Arc<Self>) {
+        *self.is_set.lock().unwrap_or_else(PoisonError::into_inner) = true;
+        self.changed.notify_one();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn waiting_for_an_alarm_that_is_already_set_returns_immediately() {
+        let alarm = Arc::<Alarm>::default();
+        alarm.clone().wake();
+        let started = Instant::now();
+        alarm.wait(Duration::from_secs(60));
+        assert!(started.elapsed() < Duration::from_secs(60));
+    }
+}

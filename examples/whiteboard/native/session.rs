@@ -1,0 +1,276 @@
+//! Takes part in a board as a native program, with or without a window: enters the room, prints the link, and ends with
+//! an error message if the board can't be opened.
+
+use super::{
+    cli::Arguments,
+    continuation::{Continuation, ContinuationPlugin, ContinuationSystems, OwnServer, Successor},
+    errors::Failure,
+    export::ExportPlugin,
+    folder::Folder,
+    name_file::keep_name,
+    output::Output,
+    setup::Setup,
+};
+use crate::recent::BoardFolder;
+use crate::{
+    app::status_json::{StatusChange, StatusPlugin, StatusSystems},
+    board::{self, Board, Drafts},
+    editor::{People, View, loading::StartOwnBoard, sharing::Sharing},
+    recent::OpenBoard,
+    transfer::{
+        draw_queue::{DrawQueue, draw_next},
+        dropped_files::DroppedFilesSystems,
+        pictures::{self, PictureQueue},
+    },
+};
+use bevy::prelude::*;
+use bevy_quorum::{
+    link::{NetworkReport, Obstacle, Rendezvous, ServerKind},
+    prelude::*,
+    replicate::Upgraded,
+};
+use std::{
+    path::Path,
+    time::{Duration, Instant},
+};
+
+/// How long a first visit waits for the signaling server to let it in.
+const SERVER_TIMEOUT: Duration = Duration::from_secs(10);
+
+#[derive(Resource)]
+struct CommandLine(Arguments);
+
+/// The signaling server that a first visit needs, and when this peer began trying to reach it.
+#[derive(Resource)]
+struct RequiredServer {
+    url: String,
+    since: Instant,
+}
+
+/// Enters the room of `setup` at startup, and adds `elements` and `pictures` there.
+pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue, pictures: PictureQueue) {
+    if args.status_json {
+        app.add_plugins(StatusPlugin).add_systems(PostUpdate, print_status.after(StatusSystems));
+    }
+    match (&args.name, args.headless) {
+        (None, false) => {
+            // With `--data`, the surrounding folder isn't ours.
+            if let Some(boards) = setup.continuation.folder.path().parent().filter(|_| args.data.is_none()) {
+                keep_name(app, boards);
+            }
+            let recall = board::recall_my_name.run_if(not(resource_exists::<board::WasAsked>));
+            app.add_systems(Update, recall.before(board::introduce_myself));
+        }
+        // Nobody needs to know a server that only keeps the board.
+        (None, true) => {}
+        (Some(_), true) => _ = app.add_systems(Update, board::introduce_myself),
+        (Some(_), false) => {}
+    }
+    if let Some((path, format)) = args.export.clone() {
+        app.add_plugins(ExportPlugin { path, format });
+    }
+    let mut setup = Some(setup);
+    app.add_plugins(ContinuationPlugin)
+        .add_message::<StartOwnBoard>()
+        .add_message::<OpenBoard>()
+        .init_resource::<Output>()
+        .add_observer(|_: On<Upgraded>| eprintln!("whiteboard: {}", crate::panels::UPGRADED))
+        .insert_resource(args.sharing())
+        .insert_resource(CommandLine(args))
+        .insert_resource(elements)
+        .init_resource::<BoardFolder>()
+        .add_systems(PreUpdate, name_folder)
+        .insert_resource(pictures)
+        .add_systems(Startup, move |mut commands: Commands| {
+            if let Some(setup) = setup.take() {
+                enter(&mut commands, setup);
+            }
+        })
+        .add_systems(
+            Update,
+            (
+                remember_address,
+                print_invitation,
+                (draw_next, pictures::add_next).after(DroppedFilesSystems),
+                exit_if_failed,
+                exit_if_unreachable,
+                print_obstacle.run_if(not(resource_exists::<RequiredServer>)),
+                switch_boards,
+            )
+                .after(ContinuationSystems),
+        );
+}
+
+fn enter(commands: &mut Commands, setup: Setup) {
+    let Setup { room, signaling, continuation, required_server } = setup;
+    commands.insert_resource(continuation);
+    if let Some(signaling) = signaling {
+        commands.insert_resource(OwnServer(signaling));
+    }
+    if let Some(url) = required_server {
+        commands.insert_resource(RequiredServer { url, since: Instant::now() });
+    }
+    commands.spawn(room);
+}
+
+/// Leaves the board for a new one of this person's own, or for one from the list.
+fn switch_boards(
+    (mut starts, mut openings): (MessageReader<StartOwnBoard>, MessageReader<OpenBoard>),
+    mut commands: Commands,
+    (mut board, people, view): (ResMut<Board>, Option<ResMut<People>>, Option<ResMut<View>>),
+    rooms: Query<Entity, With<Room>>,
+    (args, continuation): (Res<CommandLine>, Res<Continuation>),
+    (mut drafts, mut elements, mut pictures): (ResMut<Drafts>, ResMut<DrawQueue>, ResMut<PictureQueue>),
+) {
+    let chosen = openings.read().last().map(|opening| Path::new(&opening.0));
+    let setup = match chosen {
+        _ if starts.read().count() > 0 => Setup::own_board(&args.0, &continuation.folder),
+        Some(folder) if folder != continuation.folder.path() => Setup::in_folder(&args.0, folder),
+        _ => return,
+    };
+    match setup {
+        Ok(setup) => {
+            // Nothing of the old board may stay on the screen.
+            *board = Board::default();
+            if let (Some(mut people), Some(mut view)) = (people, view) {
+                (*people, *view) = (People::default(), View::default());
+            }
+            rooms.iter().for_each(|room| commands.entity(room).despawn());
+            // Strokes drawn while waiting stay with the board that they were drawn on.
+            *drafts = Drafts::default();
+            if !elements.is_empty() || !pictures.is_empty() {
+                drafts.refusal = Some("The rest of the file wasn't added to the board that you left.".to_owned());
+            }
+            (*elements, *pictures) = default();
+            commands.remove_resource::<OwnServer>();
+            commands.remove_resource::<RequiredServer>();
+            enter(&mut commands, setup);
+        }
+        Err(failure) => drafts.refusal = Some(failure.to_string()),
+    }
+}
+
+/// Stores the address of this machine's signaling server next to the board, once the room has locked the folder.
+fn remember_address(
+    rooms: Query<&Room>,
+    server: Option<Res<OwnServer>>,
+    continuation: Res<Continuation>,
+    mut written_to: Local<Option<Folder>>,
+) -> Result {
+    let (Some(server), Ok(room)) = (server, rooms.single()) else { return Ok(()) };
+    let folder = &continuation.folder;
+    if room.status().node.is_none() || written_to.as_ref() == Some(folder) {
+        return Ok(());
+    }
+    *written_to = Some(folder.clone());
+    let (address, previous) = (server.0.address(), folder.last_listen_address());
+    if let Some(previous) = previous.filter(|previous| *previous != address) {
+        eprintln!("whiteboard: the board's address changed from {previous} to {address}; send people the new link");
+    }
+    Ok(folder.remember_address(address, &server.0.url())?)
+}
+
+/// Prints the link once people can join with it, and again when the board gets a new one.
+fn print_invitation(
+    rooms: Query<(&Room, &RoomState)>,
+    (output, sharing): (Res<Output>, Res<Sharing>),
+    mut printed: Local<Option<Invitation>>,
+) {
+    for (room, state) in &rooms {
+        let can_join = matches!(state, RoomState::Open) && room.status().rendezvous == RendezvousState::Connected;
+        let invitation = room.invitation().filter(|invitation| can_join && printed.as_ref() != Some(invitation));
+        if let Some(invitation) = invitation {
+            output.line(format!("invite: {}", sharing.link(invitation)));
+            *printed = Some(invitation.clone());
+        }
+    }
+}
+
+/// Exits with the room's error. A window stays open and shows the error instead, unless a script waits for the
+/// program and no board has been shown.
+fn exit_if_failed(
+    rooms: Query<&RoomState, (Changed<RoomState>, Without<Successor>)>,
+    args: Res<CommandLine>,
+    mut was_open: Local<bool>,
+    mut exit: MessageWriter<AppExit>,
+) {
+    let (headless, is_for_script) = (args.0.headless, args.0.is_for_script());
+    for state in &rooms {
+        match state {
+            RoomState::Open | RoomState::Joining => *was_open = true,
+            RoomState::Failed(error) if !headless && (*was_open || !is_for_script) => {
+                Failure::Room(error.to_string()).report();
+            }
+            RoomState::Failed(error) => exit_with(&Failure::Room(error.to_string()), &mut exit),
+            _ => {}
+        }
+    }
+}
+
+/// Ends a first visit if the signaling server takes too long to let this peer in.
+fn exit_if_unreachable(
+    rooms: Query<(&Room, &NetworkReport)>,
+    server: Option<Res<RequiredServer>>,
+    mut commands: Commands,
+    mut exit: MessageWriter<AppExit>,
+) {
+    let (Some(server), Ok((room, network))) = (server, rooms.single()) else { return };
+    let mut others = network.servers.iter().filter(|other| other.kind != ServerKind::Own);
+    if others.any(|other| other.state == Rendezvous::Connected) || !room.status().peers.is_empty() {
+        return commands.remove_resource::<RequiredServer>();
+    }
+    let unreachable = |reason: &str| Failure::Unreachable { url: server.url.clone(), reason: reason.to_owned() };
+    let failure = match &room.status().rendezvous {
+        _ if room.invitation().is_some_and(Invitation::is_online) => Failure::Room(network.obstacle().to_string()),
+        RendezvousState::Connected => Failure::Room(network.obstacle().to_string()),
+        RendezvousState::Connecting => unreachable("it doesn't answer"),
+        RendezvousState::Lost(reason) | RendezvousState::Blocked(reason) => unreachable(reason),
+        RendezvousState::Full(reason) => Failure::ServerFull { reason: reason.clone() },
+    };
+    if server.since.elapsed() > SERVER_TIMEOUT {
+        exit_with(&failure, &mut exit);
+    }
+}
+
+fn print_obstacle(obstacles: Query<&Obstacle, Changed<Obstacle>>) {
+    obstacles.iter().for_each(|obstacle| eprintln!("whiteboard: {obstacle}"));
+}
+
+fn exit_with(failure: &Failure, exit: &mut MessageWriter<AppExit>) {
+    failure.report();
+    exit.write(AppExit::from_code(failure.code()));
+}
+
+fn print_status(change: Res<StatusChange>, output: Res<Output>) {
+    if let Some(line) = change.line() {
+        output.state(line.json());
+    }
+}
+
+/// Tells the list of boards where the open one is stored.
+fn name_folder(continuation: Res<Continuation>, mut folder: ResMut<BoardFolder>) {
+    if continuation.is_changed() {
+        folder.0 = continuation.folder.path().to_owned();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use clap::Parser;
+
+    fn exits_after_failure(arguments: &str) -> bool {
+        let mut app = App::new();
+        app.insert_resource(CommandLine(Arguments::parse_from(arguments.split(' '))));
+        app.world_mut().spawn(RoomState::Failed(RoomError::Unsupported("here")));
+        app.add_systems(Update, exit_if_failed).update();
+        app.should_exit().is_some()
+    }
+
+    #[test]
+    fn a_window_stays_open_to_say_why_its_board_cannot_be_opened() {
+        assert!(!exits_after_failure("whiteboard"));
+        assert!(exits_after_failure("whiteboard --headless"));
+        assert!(exits_after_failure("whiteboard --export board.png"));
+    }
+}

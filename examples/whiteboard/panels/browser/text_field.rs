@@ -1,0 +1,207 @@
+//! A browser text field with one or more lines, placed over the canvas. It supports input methods, phone keyboards, and
+//! everything else that people expect. The board doesn't see the keys typed in it.
+
+use crate::{drawing::theme::Tokens, platform::browser::document};
+use bevy_egui::egui::{Color32, Pos2, Rect};
+use bevy_quorum::prelude::AppWaker;
+use js_sys::Reflect;
+use std::cell::Cell;
+use wasm_bindgen::{JsCast, JsValue, closure::Closure};
+use web_sys::{Document, HtmlElement, KeyboardEvent, PointerEvent};
+
+const ID: &str = "text-field";
+/// The code of every key that an input method handles.
+const COMPOSING_KEY_CODE: u32 = 229;
+
+thread_local! {
+    /// The part of the canvas that people can press without leaving the field.
+    static KEEPS_FOCUS: Cell<Option<Rect>> = const { Cell::new(None) };
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum Lines {
+    One,
+    Many,
+}
+
+/// Opens the field with `text` in it. Returns `false` if the browser can't create it.
+pub fn open(lines: Lines, label: &str, text: &str, length_max: usize, waker: Option<&AppWaker>) -> bool {
+    document::document().is_some_and(|page| create(&page, lines, label, text, length_max, waker.cloned()).is_ok())
+}
+
+/// Moves the field to a position on the canvas, and hides the part that has scrolled out of `visible`.
+pub fn place(rect: Rect, visible: Rect, tokens: &Tokens) {
+    let Some((field, canvas)) = field().zip(document::canvas()) else { return };
+    let corner = canvas.get_bounding_client_rect();
+    let px = |value: f64| format!("{value}px");
+    let style = field.style();
+    for (property, value) in [
+        ("left", px(corner.left() + f64::from(rect.left()))),
+        ("top", px(corner.top() + f64::from(rect.top()))),
+        ("width", px(f64::from(rect.width()))),
+        ("height", px(f64::from(rect.height()))),
+        ("clip-path", format!("inset({}px -4px {}px)", visible.top() - rect.top(), rect.bottom() - visible.bottom())),
+        ("color", css(tokens.text)),
+        ("background", css(tokens.hover)),
+        ("border", format!("1px solid {}", css(tokens.border))),
+    ] {
+        let _ = style.set_property(property, &value);
+    }
+}
+
+/// Moves the field to where its text will be on the board, and gives it the same look. In a field with a width, the text
+/// is centred and broken into lines. `font` is written as in CSS.
+pub fn place_on_board(corner: Pos2, width: Option<f32>, height_max: f32, font: &str, color: Color32) {
+    let Some((field, canvas)) = field().zip(document::canvas()) else { return };
+    let origin = canvas.get_bounding_client_rect();
+    let (left, top) = (origin.left() + f64::from(corner.x), origin.top() + f64::from(corner.y));
+    let style = field.style();
+    for (property, value) in [
+        ("left", format!("{left}px")),
+        ("top", format!("{top}px")),
+        ("width", format!("{}px", width.unwrap_or(0.0).max(0.0))),
+        ("text-align", if width.is_some() { "center" } else { "start" }.to_owned()),
+        ("height", "0".to_owned()),
+        // At the window's edge, the text scrolls.
+        ("max-width", width.map_or(format!("calc(100vw - {left}px)"), |_| "none".to_owned())),
+        ("max-height", format!("{height_max}px")),
+        ("overflow", "hidden".to_owned()),
+        ("border-radius", "0".to_owned()),
+        ("font", font.to_owned()),
+        ("color", css(color)),
+        ("background", "transparent".to_owned()),
+        ("border", "none".to_owned()),
+        ("outline", "none".to_owned()),
+        ("padding", "0".to_owned()),
+        ("resize", "none".to_owned()),
+        ("font-kerning", "none".to_owned()),
+        ("white-space", if width.is_some() { "pre-wrap" } else { "pre" }.to_owned()),
+    ] {
+        let _ = style.set_property(property, &value);
+    }
+    // The field is only as large as its text and the next letter, so that clicks beside it reach the board.
+    if width.is_none() {
+        let _ = style.set_property("width", &format!("calc({}px + 1em)", field.scroll_width()));
+    }
+    let _ = style.set_property("height", &format!("{}px", field.scroll_height()));
+}
+
+/// Returns the height of the field's whole text.
+pub fn text_height() -> f32 {
+    field().map_or(0.0, |field| field.scroll_height() as f32)
+}
+
+pub fn set_text(text: &str) {
+    if let Some(field) = field() {
+        let _ = Reflect::set(&field, &"value".into(), &text.into());
+    }
+}
+
+/// Returns the text in the field, if it is open.
+pub fn text() -> Option<String> {
+    let field = field()?;
+    Reflect::get(&field, &"value".into()).ok()?.as_string()
+}
+
+/// Returns whether the person is typing in the field.
+pub fn has_focus() -> bool {
+    let active = document::document().and_then(|document| document.active_element());
+    active.is_some_and(|element| element.id() == ID)
+}
+
+pub fn focus() {
+    if let Some(field) = field() {
+        let _ = field.focus();
+    }
+}
+
+/// Removes the field and returns the focus to the board.
+pub fn close() {
+    keep_focus_over(None);
+    if let Some(field) = field() {
+        field.remove();
+        focus_board();
+    }
+}
+
+fn create(
+    document: &Document,
+    lines: Lines,
+    label: &str,
+    text: &str,
+    length_max: usize,
+    waker: Option<AppWaker>,
+) -> Result<(), JsValue> {
+    let name = if lines == Lines::One { "input" } else { "textarea" };
+    let field: HtmlElement = document.create_element(name)?.unchecked_into();
+    field.set_id(ID);
+    Reflect::set(&field, &"value".into(), &text.into())?;
+    for (name, value) in [
+        ("aria-label", label),
+        ("maxlength", &length_max.to_string()),
+        ("autocomplete", if lines == Lines::One { "nickname" } else { "off" }),
+        ("enterkeyhint", if lines == Lines::One { "done" } else { "enter" }),
+        ("dir", "auto"),
+        ("spellcheck", "false"),
+    ] {
+        field.set_attribute(name, value)?;
+    }
+    for (property, value) in [
+        ("position", "fixed"),
+        ("box-sizing", "border-box"),
+        ("padding", "0 10px"),
+        ("border-radius", "8px"),
+        // Phones zoom into fields with smaller text.
+        ("font", "16px system-ui, sans-serif"),
+    ] {
+        field.style().set_property(property, value)?;
+    }
+    let done = Closure::<dyn Fn(KeyboardEvent)>::new(move |event: KeyboardEvent| {
+        let ends_text = lines == Lines::One || event.ctrl_key() || event.meta_key();
+        let is_done = event.key() == "Escape" || event.key() == "Enter" && ends_text;
+        // In an input method, Enter may only end a word. Safari reports that key after the composition has ended.
+        if is_done && !event.is_composing() && event.key_code() != COMPOSING_KEY_CODE {
+            focus_board();
+        }
+    });
+    let wake = Closure::<dyn Fn()>::new(move || {
+        if let Some(waker) = &waker {
+            waker.wake();
+        }
+    });
+    // The closures live as long as the field.
+    field.set_onkeydown(Some(done.into_js_value().unchecked_ref()));
+    let wake = wake.into_js_value();
+    field.set_oninput(Some(wake.unchecked_ref()));
+    field.set_onblur(Some(wake.unchecked_ref()));
+    document.body().ok_or(JsValue::UNDEFINED)?.append_child(&field)?;
+    Ok(())
+}
+
+/// Lets people press on a part of the canvas without leaving the field, until it is closed.
+pub fn keep_focus_over(part: Option<Rect>) {
+    KEEPS_FOCUS.set(part);
+}
+
+/// Moves the focus to the canvas after a press on it.
+pub fn leave_on_press(press: PointerEvent) {
+    let at = Pos2::new(press.offset_x() as f32, press.offset_y() as f32);
+    if !KEEPS_FOCUS.get().is_some_and(|part| part.contains(at)) {
+        focus_board();
+    }
+}
+
+fn focus_board() {
+    if let Some(canvas) = document::canvas() {
+        let _ = canvas.focus();
+    }
+}
+
+fn field() -> Option<HtmlElement> {
+    document::document()?.get_element_by_id(ID)?.dyn_into().ok()
+}
+
+fn css(color: Color32) -> String {
+    let [red, green, blue, _] = color.to_array();
+    format!("rgb({red} {green} {blue})")
+}

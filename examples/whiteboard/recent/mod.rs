@@ -1,0 +1,214 @@
+//! The boards that this person has opened. Each has a card with names and a small picture, so that they find it again.
+
+#[cfg(not(target_arch = "wasm32"))]
+mod on_disk;
+
+#[cfg(target_arch = "wasm32")]
+pub mod in_browser;
+
+#[cfg(target_arch = "wasm32")]
+use in_browser as store;
+#[cfg(not(target_arch = "wasm32"))]
+use on_disk as store;
+#[cfg(not(target_arch = "wasm32"))]
+pub use on_disk::{BoardFolder, last_opened};
+pub use store::{Here, list};
+
+use crate::{
+    board::{Board, Kind, Rgb, ShapeKind, Stroke, Version},
+    drawing::font_size,
+    editor::{CanvasSystems, Open, People, loading::Loading},
+};
+use bevy::prelude::*;
+use bevy_quorum::{
+    prelude::*,
+    wire::{ClusterId, InvitationError, OutdatedLink},
+};
+use serde::{Deserialize, Serialize};
+use std::{borrow::Cow, time::Duration};
+use web_time::{Instant, SystemTime};
+
+/// How often the card of the open board is updated. Opening the list updates it, too.
+const INTERVAL: Duration = Duration::from_secs(10);
+/// The maximum number of names on a card.
+const NAMES_MAX: usize = 3;
+/// The maximum length of a title. Longer ones wouldn't fit on a card.
+const TITLE_LETTERS_MAX: usize = 60;
+/// A small picture shows this many of the latest strokes, with this many points each.
+const LINES_MAX: usize = 120;
+const POINTS_MAX: usize = 12;
+/// The number of a stroke's points among which those are chosen.
+const SAMPLES_MAX: usize = 64;
+
+/// Returns the board that a link leads to. A link of the first release still finds a board that is stored here.
+pub fn board_of(link: &str) -> Result<ClusterId, InvitationError> {
+    link.parse::<OutdatedLink>().map(|link| link.cluster()).or_else(|_| Ok(link.parse::<Invitation>()?.cluster))
+}
+
+/// A request to open another board.
+#[derive(Message, Clone, Debug)]
+pub struct OpenBoard(pub String);
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Card {
+    /// The board's folder, or on a page its link.
+    pub place: String,
+    /// What the largest text on the board says.
+    #[serde(default)]
+    pub title: Option<String>,
+    /// Some of the other people.
+    pub people: Vec<String>,
+    /// When the board was last open, in seconds since 1970.
+    pub opened: u64,
+    pub lines: Vec<Line>,
+}
+
+/// A stroke in the small picture. Its coordinates are fractions of the picture's longer side, in steps of 1/255.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Line {
+    pub color: Rgb,
+    pub points: Vec<(u8, u8)>,
+}
+
+/// Keeps the card of the open board up to date.
+pub struct BoardsPlugin;
+
+impl Plugin for BoardsPlugin {
+    fn build(&self, app: &mut App) {
+        // The tools open the list before the canvas is drawn, and its panel reads the cards in the same frame.
+        app.add_message::<OpenBoard>().add_systems(Update, remember.after(CanvasSystems::Draw));
+    }
+}
+
+fn remember(
+    rooms: Query<&Room>,
+    here: store::Here,
+    (board, people, loading, open): (Res<Board>, Res<People>, Res<Loading>, Res<Open>),
+    mut saved: Local<Option<(String, Version, Instant)>>,
+) {
+    let Some(room) = rooms.iter().next().filter(|_| loading.is_done()) else { return };
+    let Some(place) = store::place(room, &here) else { return };
+    let interval = if open.is_changed() && *open == Open::Boards { Duration::ZERO } else { INTERVAL };
+    let is_current = saved.as_ref().is_some_and(|(known, version, when)| {
+        *known == place && (*version == board.version() || when.elapsed() < interval)
+    });
+    // Nobody looks for an empty board.
+    if is_current || board.is_empty() {
+        return;
+    }
+    let mut names = people.names_without(room.status().node);
+    names.truncate(NAMES_MAX);
+    let card = Card {
+        place: place.clone(),
+        people: names,
+        opened: now(),
+        title: title(&board),
+        lines: small_picture(&lines(&board)),
+    };
+    if let Err(error) = store::save(&card) {
+        warn!("can't add this board to the list of boards: {error}");
+    }
+    *saved = Some((place, board.version(), Instant::now()));
+}
+
+fn now() -> u64 {
+    SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_or(0, |time| time.as_secs())
+}
+
+/// Returns the first line of the largest text.
+fn title(board: &Board) -> Option<String> {
+    let texts = board.shown().filter_map(|(_, record)| Some((font_size(&record.drawn)?, record.drawn.text.as_ref()?)));
+    let (_, largest) = texts.reduce(|a, b| if b.0 > a.0 { b } else { a })?;
+    Some(largest.as_str().trim().lines().next()?.chars().take(TITLE_LETTERS_MAX).collect())
+}
+
+/// Returns the lines of the latest elements, except for texts.
+fn lines(board: &Board) -> Vec<Cow<'_, Stroke>> {
+    let drawn = board.shown().map(|(_, record)| &record.drawn);
+    let drawn: Vec<_> = drawn.filter(|drawn| drawn.kind != Kind::Shape(ShapeKind::Text)).collect();
+    drawn[drawn.len().saturating_sub(LINES_MAX)..].iter().map(|drawn| drawn.turned_line()).collect()
+}
+
+/// Simplifies strokes.
+fn small_picture(strokes: &[Cow<'_, Stroke>]) -> Vec<Line> {
+    let points = strokes.iter().flat_map(|stroke| stroke.points()).map(Vec2::from);
+    let Some(area) = points.map(|point| Rect::from_corners(point, point)).reduce(|a, b| a.union(b)) else {
+        return Vec::new();
+    };
+    let scale = 255.0 / area.size().max_element().max(1.0);
+    let small = |point: Vec2| {
+        let point = (point - area.min) * scale;
+        (point.x.round() as u8, point.y.round() as u8)
+    };
+    let line =
+        |stroke: &Stroke| Line { color: stroke.color(), points: corners(stroke).into_iter().map(small).collect() };
+    strokes.iter().map(|stroke| line(stroke)).collect()
+}
+
+/// Returns the points that matter most for a stroke's shape, with Visvalingam's algorithm.
+fn corners(stroke: &Stroke) -> Vec<Vec2> {
+    let step = stroke.grid().len().div_ceil(SAMPLES_MAX - 1).max(1);
+    let mut points: Vec<_> = stroke.points().step_by(step).chain(stroke.points().last()).map(Vec2::from).collect();
+    while points.len() > POINTS_MAX {
+        let areas = points.windows(3).map(|three| (three[0] - three[1]).perp_dot(three[2] - three[1]).abs());
+        let flattest = (1..).zip(areas).min_by(|a, b| a.1.total_cmp(&b.1));
+        points.remove(flattest.expect("there are more than two points").0);
+    }
+    points
+}
+
+impl Card {
+    /// Returns the board's largest text, or who else is there.
+    pub fn title(&self) -> String {
+        if let Some(title) = &self.title {
+            return title.clone();
+        }
+        match &self.people[..] {
+            [] => "Only you".to_owned(),
+            [one] => format!("With {one}"),
+            [others @ .., last] => format!("With {} and {last}", others.join(", ")),
+        }
+    }
+
+    /// Returns when the board was last open.
+    pub fn age(&self) -> String {
+        match now().saturating_sub(self.opened) / (24 * 60 * 60) {
+            0 => "in the last 24 hours".to_owned(),
+            1 => "1 day ago".to_owned(),
+            days => format!("{days} days ago"),
+        }
+    }
+}
+
+pub fn newest_first(mut cards: Vec<Card>) -> Vec<Card> {
+    cards.sort_by(|a, b| b.opened.cmp(&a.opened).then_with(|| a.place.cmp(&b.place)));
+    cards
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_small_picture_shows_the_whole_drawing_in_its_colors() {
+        assert!(small_picture(&[]).is_empty());
+        let long = (0..=500).map(|x| (x as f32 * 2.0 - 300.0, 0.0));
+        let strokes = [Stroke::new([9, 0, 0], 2.0, long), Stroke::new([0, 9, 0], 2.0, [(0.0, 500.0)])];
+        let strokes = strokes.map(Result::unwrap);
+        let lines = small_picture(&strokes.map(Cow::Owned));
+        assert!(lines[0].points.len() <= POINTS_MAX + 1, "{}", lines[0].points.len());
+        assert_eq!((lines[0].points[0], *lines[0].points.last().unwrap()), ((0, 0), (255, 0)));
+        assert_eq!((lines[1].color, lines[1].points[0]), ([0, 9, 0], (77, 128)));
+    }
+
+    #[test]
+    fn the_title_names_the_others() {
+        let title = |people: &[&str]| {
+            Card { people: people.iter().map(|name| (*name).to_owned()).collect(), ..Card::default() }.title()
+        };
+        assert_eq!(title(&[]), "Only you");
+        assert_eq!(title(&["Ada"]), "With Ada");
+        assert_eq!(title(&["Ada", "Bob", "Cy"]), "With Ada, Bob and Cy");
+    }
+}

@@ -1,0 +1,83 @@
+//! The cards of boards on this machine. Each lies in its board's folder.
+
+use super::{Card, newest_first};
+use bevy::prelude::{Res, Resource};
+use bevy_quorum::prelude::Room;
+use std::{
+    fs::{self, File},
+    io::{self, Read},
+    path::{Path, PathBuf},
+};
+
+const CARD_FILE: &str = "card.json";
+/// The file in a board's folder that is locked while the board is open.
+const LOCK_FILE: &str = "room.lock";
+/// Larger files aren't read.
+const CARD_BYTES_MAX: u64 = 256 * 1024;
+
+/// The folder of the open board.
+#[derive(Resource, Default, PartialEq)]
+pub struct BoardFolder(pub PathBuf);
+
+pub type Here<'w> = Res<'w, BoardFolder>;
+
+pub fn place(room: &Room, here: &Here) -> Option<String> {
+    room.status().node?;
+    here.0.to_str().map(str::to_owned)
+}
+
+pub fn save(card: &Card) -> io::Result<()> {
+    fs::write(Path::new(&card.place).join(CARD_FILE), serde_json::to_vec(card)?)
+}
+
+/// Lists the boards next to the open one.
+pub fn list(here: &Here) -> Vec<Card> {
+    here.0.parent().map(cards_in).unwrap_or_default()
+}
+
+/// Returns the board that was open last among those in a folder, except boards that are open in another window.
+pub fn last_opened(boards: &Path) -> Option<PathBuf> {
+    let card = cards_in(boards).into_iter().next()?;
+    Some(card.place.into())
+}
+
+fn cards_in(boards: &Path) -> Vec<Card> {
+    let entries = fs::read_dir(boards).into_iter().flatten().flatten();
+    let closed = entries.map(|entry| entry.path()).filter(|folder| !is_open(folder));
+    newest_first(closed.filter_map(|folder| read(&folder)).collect())
+}
+
+fn is_open(folder: &Path) -> bool {
+    File::open(folder.join(LOCK_FILE)).is_ok_and(|file| file.try_lock().is_err())
+}
+
+fn read(folder: &Path) -> Option<Card> {
+    let mut json = Vec::new();
+    File::open(folder.join(CARD_FILE)).ok()?.take(CARD_BYTES_MAX).read_to_end(&mut json).ok()?;
+    let card: Card = serde_json::from_slice(&json).ok()?;
+    // The folder may have been moved.
+    Some(Card { place: folder.to_str()?.to_owned(), ..card })
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn closed_boards_are_listed_from_newest_to_oldest_and_damaged_cards_are_skipped() {
+        let root = tempfile::tempdir().unwrap();
+        for (name, opened) in [("a", 5), ("b", 9), ("c", 7)] {
+            let place = root.path().join(name);
+            fs::create_dir(&place).unwrap();
+            save(&Card { place: place.to_str().unwrap().to_owned(), opened, ..Card::default() }).unwrap();
+        }
+        fs::write(root.path().join("c").join(CARD_FILE), "{").unwrap();
+        let opened: Vec<_> = cards_in(root.path()).iter().map(|card| card.opened).collect();
+        assert_eq!(opened, [9, 5]);
+        assert_eq!(last_opened(root.path()).unwrap(), root.path().join("b"));
+        let lock = File::create(root.path().join("b").join(LOCK_FILE)).unwrap();
+        lock.lock().unwrap();
+        assert_eq!(last_opened(root.path()).unwrap(), root.path().join("a"), "b is open in another window");
+    }
+}

@@ -1,0 +1,287 @@
+//! Draws strokes from files that people drop on the board or choose, and shows such pictures.
+
+use super::{draw_queue::DrawQueue, pictures::PictureQueue};
+use crate::{
+    editor::{InputQueue, Notice, Opened, ToolSystems, Toolbox, can_draw},
+    formats::{self, Item, Scene, draw_file, picture_file::is_picture},
+};
+use bevy::prelude::*;
+use bevy_quorum::prelude::AppWaker;
+use std::{
+    collections::VecDeque,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+/// The maximum size of a dropped file, in bytes. That is a saved board with about 25,000 elements. The window
+/// freezes while it parses the file.
+pub const DROPPED_BYTES_MAX: u64 = 64 * 1024 * 1024;
+/// The maximum number of files to add at once.
+pub const DROPPED_FILES_MAX: u32 = 16;
+
+#[derive(Message, Clone, Debug, PartialEq)]
+pub enum FileDrag {
+    Over,
+    Left,
+    /// The content of a dropped file, or a sentence explaining why it can't be read.
+    Dropped(Result<Vec<u8>, String>),
+    /// Text from the clipboard. See `tools::clipboard`.
+    Pasted(String),
+    /// The person wants to paste, but the system's clipboard can't be read.
+    PasteDenied,
+}
+
+/// Where events wait that don't come from a system: a browser's, and the files that somebody has chosen.
+#[derive(Resource, Clone, Default)]
+pub struct Inbox {
+    events: Arc<Mutex<VecDeque<FileDrag>>>,
+    waker: Option<AppWaker>,
+}
+
+impl Inbox {
+    pub fn push(&self, event: FileDrag) {
+        let mut events = self.events();
+        // Browsers repeat the event while a file is held still.
+        if event != FileDrag::Over || events.back() != Some(&event) {
+            events.push_back(event);
+        }
+        if let Some(waker) = &self.waker {
+            waker.wake();
+        }
+    }
+
+    fn events(&self) -> MutexGuard<'_, VecDeque<FileDrag>> {
+        self.events.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Whether a file is being dragged over the board.
+#[derive(Resource, Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct FileOverBoard(pub bool);
+
+/// Reads the [`FileDrag`] messages.
+#[derive(SystemSet, Clone, Debug, PartialEq, Eq, Hash)]
+pub struct DroppedFilesSystems;
+
+pub struct DroppedFilesPlugin;
+
+impl Plugin for DroppedFilesPlugin {
+    fn build(&self, app: &mut App) {
+        let waker = app.world().get_resource::<AppWaker>().cloned();
+        app.init_resource::<FileOverBoard>()
+            .insert_resource(Inbox { waker, ..Inbox::default() })
+            .add_message::<FileDrag>()
+            .add_systems(Update, forward.before(DroppedFilesSystems).before(ToolSystems::Act))
+            .add_systems(Update, read_files.in_set(DroppedFilesSystems).run_if(resource_exists::<DrawQueue>));
+        #[cfg(not(target_arch = "wasm32"))]
+        app.add_systems(Update, native::read_events.before(DroppedFilesSystems)).add_systems(
+            Update,
+            (native::choose, crate::transfer::pictures::paste)
+                .after(ToolSystems::Choose)
+                .before(ToolSystems::Act)
+                .run_if(can_draw),
+        );
+    }
+}
+
+fn forward(inbox: Res<Inbox>, input: Option<Res<InputQueue>>, mut messages: MessageWriter<FileDrag>) {
+    // What a browser pastes must not overtake the keys that were pressed before.
+    if input.is_none_or(|input| !input.holds_paste_key()) {
+        messages.write_batch(inbox.events().drain(..));
+    }
+}
+
+fn read_files(
+    mut files: MessageReader<FileDrag>,
+    mut is_over: ResMut<FileOverBoard>,
+    (mut queue, mut pictures, mut opened): (ResMut<DrawQueue>, ResMut<PictureQueue>, ResMut<Opened>),
+    mut notice: ResMut<Notice>,
+    toolbox: Option<Res<Toolbox>>,
+) {
+    let can_draw = can_draw(toolbox);
+    for file in files.read() {
+        is_over.set_if_neq(FileOverBoard(*file == FileDrag::Over));
+        let FileDrag::Dropped(contents) = file else { continue };
+        if !can_draw {
+            notice.show("You can't add files while you only watch");
+            continue;
+        }
+        if let Some(scene) = contents.as_ref().ok().and_then(|contents| formats::embedded::find(contents)) {
+            notice.show(open(&scene, &mut queue, &mut opened));
+            continue;
+        }
+        if let Some(picture) = contents.as_ref().ok().filter(|contents| is_picture(contents)) {
+            pictures.push(picture.clone());
+            continue;
+        }
+        if let Some(scene) = contents.as_ref().ok().filter(|contents| formats::is_scene(contents)) {
+            notice.show(open(scene, &mut queue, &mut opened));
+            continue;
+        }
+        match contents.as_deref().map_err(String::clone).and_then(strokes) {
+            Ok(strokes) => {
+                notice.show(summary(strokes.len()));
+                let scene = Scene { items: strokes.into_iter().map(Item::from).collect(), ..default() };
+                opened.0 = scene.bounds();
+                queue.add_file(scene.items);
+            }
+            Err(reason) => notice.show(reason),
+        }
+    }
+}
+
+/// Adds the elements of an Excalidraw file. Returns what to tell the person.
+fn open(file: &[u8], queue: &mut DrawQueue, opened: &mut Opened) -> String {
+    match formats::read(file) {
+        Ok(scene) => {
+            opened.0 = scene.bounds();
+            let warning = scene.warning().map(|warning| format!(" {warning}")).unwrap_or_default();
+            let text = format!("Added {} from the file.{warning}", formats::counted(scene.items.len()));
+            queue.add_file(scene.items);
+            text
+        }
+        Err(error) => format!("This file can't be opened: {error}."),
+    }
+}
+
+/// Returns a human-readable error if the file is too large.
+pub fn check_size(bytes: u64) -> Result<(), String> {
+    const MEGABYTE: u64 = 1024 * 1024;
+    if bytes <= DROPPED_BYTES_MAX {
+        return Ok(());
+    }
+    let (size, limit) = (bytes.div_ceil(MEGABYTE), DROPPED_BYTES_MAX / MEGABYTE);
+    Err(format!("This file is {size} MB, but the limit is {limit} MB."))
+}
+
+fn strokes(contents: &[u8]) -> Result<Vec<crate::board::Stroke>, String> {
+    let strokes = draw_file::parse(contents)
+        .map_err(|error| format!("This is neither a picture (PNG, JPEG, WebP or GIF) nor a drawing: {error}."))?;
+    if strokes.is_empty() { Err("This file contains no strokes.".to_owned()) } else { Ok(strokes) }
+}
+
+fn summary(strokes: usize) -> String {
+    if strokes == 1 {
+        "Added 1 stroke from the file.".to_owned()
+    } else {
+        format!("Added {strokes} strokes from the file.")
+    }
+}
+
+#[cfg(not(target_arch = "wasm32"))]
+mod native {
+    use super::{DROPPED_FILES_MAX, FileDrag, Inbox, check_size};
+    use crate::editor::Command;
+    use bevy::{ecs::system::NonSendMarker, prelude::*, tasks::IoTaskPool, window::FileDragAndDrop};
+    use rfd::AsyncFileDialog;
+    use std::{
+        fs,
+        path::Path,
+        time::{Duration, Instant},
+    };
+
+    /// Nobody closes a dialog as quickly as this, so it never opened.
+    const CLOSED_AT_ONCE: Duration = Duration::from_millis(300);
+    const NO_DIALOG: &str = "This system can't show files to choose from. Drag them onto the board instead.";
+
+    pub fn read_events(mut events: MessageReader<FileDragAndDrop>, mut files: MessageWriter<FileDrag>) {
+        for file in events.read() {
+            files.write(match file {
+                FileDragAndDrop::HoveredFile { .. } => FileDrag::Over,
+                FileDragAndDrop::HoveredFileCanceled { .. } => FileDrag::Left,
+                FileDragAndDrop::DroppedFile { path_buf, .. } => FileDrag::Dropped(contents(path_buf)),
+            });
+        }
+    }
+
+    /// Lets the person choose files. They are handled like dropped ones. macOS opens the dialog only on the main thread.
+    pub fn choose(mut commands: MessageReader<Command>, inbox: Res<Inbox>, _: NonSendMarker) {
+        if !commands.read().any(|command| *command == Command::ChooseFile) {
+            return;
+        }
+        let (inbox, opened) = (inbox.clone(), Instant::now());
+        let chosen = AsyncFileDialog::new().set_title("Add pictures or drawings").pick_files();
+        let add = async move {
+            match chosen.await {
+                Some(files) => {
+                    let files = files.iter().take(DROPPED_FILES_MAX as usize);
+                    files.for_each(|file| inbox.push(FileDrag::Dropped(contents(file.path()))));
+                }
+                None if opened.elapsed() < CLOSED_AT_ONCE => inbox.push(FileDrag::Dropped(Err(NO_DIALOG.to_owned()))),
+                None => {}
+            }
+        };
+        IoTaskPool::get().spawn(add).detach();
+    }
+
+    fn contents(path: &Path) -> Result<Vec<u8>, String> {
+        let unreadable = |error| format!("This file can't be read: {error}.");
+        check_size(fs::metadata(path).map_err(unreadable)?.len())?;
+        fs::read(path).map_err(unreadable)
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use bevy::{ecs::system::RunSystemOnce, window::FileDragAndDrop};
+    use std::fs;
+
+    /// Drops a file. Returns the number of strokes to draw and the notice.
+    fn dropped(contents: &[u8]) -> (usize, String) {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("strokes.json");
+        fs::write(&path, contents).unwrap();
+        let mut app = App::new();
+        app.add_plugins(DroppedFilesPlugin)
+            .add_message::<FileDragAndDrop>()
+            .add_message::<crate::editor::Command>()
+            .init_resource::<DrawQueue>()
+            .init_resource::<PictureQueue>()
+            .init_resource::<Opened>()
+            .init_resource::<Notice>();
+        let window = Entity::PLACEHOLDER;
+        app.world_mut().write_message(FileDragAndDrop::HoveredFile { window, path_buf: path.clone() });
+        app.update();
+        assert_eq!(*app.world().resource::<FileOverBoard>(), FileOverBoard(true));
+        app.world_mut().write_message(FileDragAndDrop::DroppedFile { window, path_buf: path });
+        app.update();
+        assert_eq!(*app.world().resource::<FileOverBoard>(), FileOverBoard(false));
+        let text = |notice: Res<Notice>| notice.text().unwrap_or_default().to_owned();
+        let text = app.world_mut().run_system_once(text).unwrap();
+        let strokes = app.world().resource::<DrawQueue>().len();
+        assert_eq!(app.world().resource::<Opened>().0.is_some(), strokes > 0, "the person gets to see them");
+        (strokes, text)
+    }
+
+    #[test]
+    fn the_strokes_of_a_dropped_file_are_drawn() {
+        let stroke = r##"{"color":"#112233","width":2,"points":[[0,0],[9,9]]}"##;
+        assert_eq!(dropped(format!("[{stroke}]").as_bytes()), (1, "Added 1 stroke from the file.".to_owned()));
+        assert_eq!(dropped(format!("[{stroke},{stroke}]").as_bytes()).0, 2);
+    }
+
+    #[test]
+    fn a_file_without_strokes_draws_nothing_and_says_why() {
+        for (contents, reason) in
+            [("hello", "neither a picture (PNG"), ("[]", "no strokes"), ("{}", "isn't an Excalidraw file")]
+        {
+            let (strokes, text) = dropped(contents.as_bytes());
+            assert!(strokes == 0 && text.contains(reason), "{text}");
+        }
+    }
+
+    #[test]
+    fn files_over_the_size_limit_are_not_read() {
+        assert!(check_size(DROPPED_BYTES_MAX).is_ok());
+        let error = check_size(DROPPED_BYTES_MAX + 1).unwrap_err();
+        assert!(error.contains("65 MB") && error.contains("64 MB"), "{error}");
+    }
+
+    #[test]
+    fn people_learn_what_looks_different() {
+        let page = r#"{"type":"excalidraw","elements":[{"type":"iframe","width":9,"height":9}]}"#;
+        let text = "Added 1 element from the file. The board can't show embedded pages.";
+        assert_eq!(dropped(page.as_bytes()), (1, text.to_owned()));
+    }
+}

@@ -1,0 +1,10 @@
+//! Brings files onto the board, and the board into files.
+
+pub mod download;
+pub mod draw_queue;
+pub mod dropped_files;
+pub mod pictures;
+pub mod save;
+
+pub use download::{download, request};
+pub use save::{Reason, Save, SavePlugin, Saved};

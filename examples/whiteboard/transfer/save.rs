@@ -1,0 +1,168 @@
+//! Saves the board to a file, once its pictures and fonts have arrived.
+
+use crate::{
+    board::{Board, ElementId, Kind},
+    drawing::{fonts::File, letters::Font},
+    editor::{CanvasSystems, Shown},
+    formats::{Format, Item},
+    platform::job::Job,
+};
+use bevy::prelude::*;
+use bevy_quorum::{blobs::BlobId, prelude::*};
+use bytes::Bytes;
+use std::collections::{BTreeMap, BTreeSet};
+
+const NO_FONT: &str = "a font didn't load. Check your connection, then try again";
+
+/// A request to save the board, or only these elements if there are any.
+#[derive(Message, Clone, Debug, PartialEq)]
+pub struct Save {
+    pub format: Format,
+    pub reason: Reason,
+    pub only: BTreeSet<ElementId>,
+}
+
+impl Save {
+    fn includes(&self, id: ElementId) -> bool {
+        self.only.is_empty() || self.only.contains(&id)
+    }
+
+    /// Requests the fonts that the file needs, and returns their states.
+    fn fonts(&self, board: &Board, shown: &Shown) -> Vec<File> {
+        if self.format == Format::Excalidraw {
+            return Vec::new();
+        }
+        let elements = shown.elements(board).into_iter().filter(|(id, _)| self.includes(*id));
+        let texts = elements.filter_map(|(_, it)| Some((Font::of(&it.drawn.look), it.drawn.text.as_ref()?)));
+        texts.flat_map(|(font, text)| font.request(text.as_str())).collect()
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reason {
+    /// A person wants to have the file.
+    Download,
+    /// A person wants to paste the picture somewhere else.
+    Copy,
+    /// The command line asks for it.
+    #[cfg(not(target_arch = "wasm32"))]
+    Export,
+}
+
+/// The board as a file, or why it can't be saved.
+#[derive(Message, Clone, Debug)]
+pub struct Saved {
+    pub request: Save,
+    pub file: Result<Vec<u8>, String>,
+    /// The number of pictures that had to be left out.
+    pub missing: usize,
+}
+
+impl Saved {
+    /// Says what the file lacks, without a full stop. Returns `None` if it is complete.
+    pub fn warning(&self) -> Option<String> {
+        let pictures = match self.missing {
+            0 => return None,
+            1 => "1 picture is".to_owned(),
+            count => format!("{count} pictures are"),
+        };
+        Some(format!("{pictures} missing. Save again when the other people are back"))
+    }
+}
+
+/// Turns requests to [`Save`] into files.
+pub struct SavePlugin;
+
+impl Plugin for SavePlugin {
+    fn build(&self, app: &mut App) {
+        app.init_resource::<Saving>()
+            .init_resource::<Writer>()
+            .init_resource::<Shown>()
+            .add_message::<Save>()
+            .add_message::<Saved>()
+            .add_observer(receive)
+            .add_observer(give_up)
+            .add_systems(PreUpdate, deliver)
+            // An outdated preview would add the drafts that have just been committed a second time.
+            .add_systems(Update, (load_pictures, finish).chain().after(CanvasSystems::Draw));
+    }
+}
+
+/// What is being saved, and the pictures that have arrived for it.
+#[derive(Resource, Default)]
+struct Saving {
+    request: Option<Save>,
+    /// The pictures that have been requested from the room, and those of them without an answer.
+    requested: BTreeSet<BlobId>,
+    waiting: BTreeSet<BlobId>,
+    files: BTreeMap<BlobId, Bytes>,
+}
+
+/// Writes one file at a time, because a picture of the board takes a lot of memory.
+#[derive(Resource, Default)]
+struct Writer(Job<Saved>);
+
+/// Requests the pictures, including those that people add in the meantime.
+fn load_pictures(
+    mut requests: MessageReader<Save>,
+    mut saving: ResMut<Saving>,
+    rooms: Query<&Room>,
+    (board, shown): (Res<Board>, Res<Shown>),
+) {
+    if let Some(request) = requests.read().last() {
+        *saving = Saving { request: Some(request.clone()), ..default() };
+    }
+    let Saving { request: Some(request), requested, waiting, .. } = &mut *saving else { return };
+    let pictures = shown.pictures(&board).filter(|(id, _)| request.includes(*id));
+    let files = pictures.filter_map(|(_, record)| record.file.as_ref().map(Blob::id));
+    waiting
+        .extend(files.filter(|file| requested.insert(*file) && rooms.iter().any(|room| room.load_blob(*file).is_ok())));
+}
+
+fn receive(loaded: On<BlobLoaded>, mut saving: ResMut<Saving>) {
+    if saving.waiting.remove(&loaded.blob) {
+        saving.files.insert(loaded.blob, loaded.bytes.clone());
+    }
+}
+
+/// Saves the board without a picture that nobody has.
+fn give_up(missing: On<BlobUnavailable>, mut saving: ResMut<Saving>) {
+    saving.waiting.remove(&missing.blob);
+}
+
+fn finish(
+    mut saving: ResMut<Saving>,
+    (board, shown): (Res<Board>, Res<Shown>),
+    (mut writer, waker): (ResMut<Writer>, Option<Res<AppWaker>>),
+    mut saved: MessageWriter<Saved>,
+) {
+    if !writer.0.is_idle() {
+        return;
+    }
+    let Some(request) = saving.request.clone().filter(|_| saving.waiting.is_empty()) else { return };
+    let fonts = request.fonts(&board, &shown);
+    if fonts.iter().any(|file| matches!(file, File::Failed)) {
+        saved.write(Saved { file: Err(NO_FONT.to_owned()), request, missing: 0 });
+        *saving = Saving::default();
+        return;
+    }
+    if fonts.iter().any(|file| file.bytes().is_none()) {
+        return;
+    }
+    let elements = shown.elements(&board).into_iter().filter(|(id, _)| request.includes(*id));
+    let items = elements.map(|(_, record)| {
+        let picture = record.file.as_ref().and_then(|file| saving.files.get(&file.id()));
+        Item { picture: picture.map(|bytes| bytes.to_vec()), ..record.into() }
+    });
+    let (items, missing): (Vec<_>, _) =
+        items.partition(|item| item.drawn.kind != Kind::Picture || item.picture.is_some());
+    let missing = missing.len();
+    writer
+        .0
+        .start(waker.as_deref(), async move { Saved { file: request.format.write(&items).await, request, missing } });
+    *saving = Saving::default();
+}
+
+fn deliver(mut writer: ResMut<Writer>, mut saved: MessageWriter<Saved>) {
+    saved.write_batch(writer.0.take());
+}

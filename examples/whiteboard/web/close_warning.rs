@@ -1,0 +1,50 @@
+//! Makes the browser ask before the page is closed while nobody else has what this person drew.
+
+use crate::{
+    board::Board,
+    editor::Writing,
+    platform::browser::{address::window, events::listen},
+};
+use bevy::prelude::*;
+use bevy_quorum::prelude::*;
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering},
+};
+use web_sys::BeforeUnloadEvent;
+
+pub struct CloseWarningPlugin;
+
+/// Whether the browser should ask.
+#[derive(Resource, Clone, Default)]
+struct ShouldAsk(Arc<AtomicBool>);
+
+impl Plugin for CloseWarningPlugin {
+    fn build(&self, app: &mut App) {
+        let should_ask = ShouldAsk::default();
+        ask_before_unload(should_ask.clone());
+        app.insert_resource(should_ask).add_systems(PostUpdate, update);
+    }
+}
+
+/// Asks if there are unsaved changes, or if this is the only copy of the board.
+fn update(rooms: Query<&Room>, board: Res<Board>, writing: Option<Res<Writing>>, should_ask: Res<ShouldAsk>) {
+    let would_lose = |room: &Room| {
+        let status = room.status();
+        let is_only_copy = status.voters.len() + status.learners.len() <= 1 && !board.is_empty();
+        status.pending > 0 || is_only_copy
+    };
+    let is_typing = writing.is_some_and(|writing| writing.0.as_ref().is_some_and(|draft| draft.is_unsaved()));
+    should_ask.0.store(is_typing || rooms.iter().any(would_lose), Ordering::Relaxed);
+}
+
+fn ask_before_unload(should_ask: ShouldAsk) {
+    let Ok(window) = window() else { return };
+    listen(&window, "beforeunload", move |event: BeforeUnloadEvent| {
+        if should_ask.0.load(Ordering::Relaxed) {
+            event.prevent_default();
+            // Older browsers only ask if this is set, and show their own text.
+            event.set_return_value("");
+        }
+    });
+}

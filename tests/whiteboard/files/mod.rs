@@ -1,0 +1,1 @@
+//! Opens and saves files on the command line.
