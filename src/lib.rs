@@ -139,7 +139,7 @@
 //! | seal a bid, or keep a hand private | [`Room::hide`](replicate::Room::hide), [`Hidden`](state::Hidden): see `examples/cards.rs`. |
 //! | find out which player this app is | `node` in [`Room::status`](replicate::Room::status) |
 //! | list the other players | [`Peer`](replicate::Peer) entities with [`Voter`](replicate::Voter), [`Learner`](replicate::Learner), [`Leader`](replicate::Leader), [`LinkStats`](replicate::LinkStats) |
-//! | keep the history, to replay it or to see who did what | [`Archived`](state::Archived), [`Archive`](replicate::Archive) |
+//! | keep the history, to replay it or to see who did what | [`Archived`](state::Archived), [`Archive`](replicate::Archive), [`Rerun`](replay::Rerun) |
 //! | share images and other large data | [`Room::add_blob`](replicate::Room::add_blob), [`Blob`](state::Blob), `BlobAssetPlugin` |
 //! | remove a player, or let somebody only watch | [`Room::remove`](replicate::Room::remove), [`Room::set_permission`](replicate::Room::set_permission), [`Room::renew_invitation`](replicate::Room::renew_invitation) |
 //! | show the status of the room | [`RoomState`](replicate::RoomState), [`Room::status`](replicate::Room::status) |

@@ -4,6 +4,9 @@
 //! shows it in the same game, in place of a room. The companion crate `bevy_quorum_devtools` does both for any game, with
 //! the variables `QUORUM_RECORD` and `QUORUM_REPLAY`.
 //!
+//! A game that keeps its [archives](crate::state::Archived) needs no recording to look back: a [`Rerun`] computes any
+//! earlier state while the room goes on.
+//!
 //! ```no_run
 //! use bevy_ecs::prelude::*;
 //! use bevy_quorum::{prelude::*, replay::{Playback, Recording}};
@@ -21,6 +24,9 @@
 //! ```
 
 pub use crate::{
-    replicate::recording::{Playback, RECORDING_BYTES_MAX, RECORDING_EVENTS_MAX, Recording},
+    replicate::{
+        recording::{Playback, RECORDING_BYTES_MAX, RECORDING_EVENTS_MAX, Recording},
+        rerun::{Bookmark, Rerun},
+    },
     room::ReplayError,
 };

@@ -71,7 +71,6 @@ impl Archive {
         self.commands.push(command);
     }
 
-    #[cfg(feature = "playtest")]
     pub(crate) fn end(&self) -> Option<LogIndex> {
         self.end
     }

@@ -42,6 +42,7 @@ pub(crate) mod recording;
 mod reflect_core_types;
 mod rejected_commands;
 mod reports;
+pub(crate) mod rerun;
 mod room;
 mod room_handle;
 mod room_internals;

@@ -72,12 +72,27 @@ impl StateWorld {
         twin.expect("this world has the same types and values")
     }
 
+    /// Changes to another state of the same room. Only the values that differ are decoded.
+    ///
+    /// # Errors
+    /// Returns an error if this build can't read the state. The typed values are incomplete then.
+    pub fn replace_store(&mut self, store: Store) -> Result<(), StateError> {
+        let changes = store.changes_since(&self.store, &self.registry)?;
+        self.change_to(store, &changes)
+    }
+
     /// Fills an empty world.
     fn with(mut self, store: Store, changes: &[Change]) -> Result<Self, StateError> {
+        self.change_to(store, changes)?;
+        Ok(self)
+    }
+
+    /// Makes the changes that lead to `store`.
+    fn change_to(&mut self, store: Store, changes: &[Change]) -> Result<(), StateError> {
         changes.iter().try_for_each(|change| self.apply_catching_panics(change))?;
         self.store = store;
         changes.iter().for_each(|change| self.remove_unwanted_by(change));
-        Ok(self)
+        Ok(())
     }
 
     /// Makes a change to the typed values. A value is unreadable if the game's decoder panics.
