@@ -70,6 +70,14 @@ pub struct Item {
     pub picture: Option<Vec<u8>>,
 }
 
+impl Item {
+    /// Keeps the file of a picture.
+    #[allow(dead_code)]
+    pub fn keep_picture(&mut self, file: &bytes::Bytes) {
+        self.picture = Some(file.to_vec());
+    }
+}
+
 impl From<Drawn> for Item {
     fn from(drawn: Drawn) -> Self {
         Self { drawn, ties: Ties::default(), fields: None, picture: None }
@@ -136,11 +144,16 @@ impl Format {
             Self::Excalidraw => Ok(excalidraw::write(items).into_bytes()),
             Self::Svg => Ok(svg::write(items).into_bytes()),
             Self::Png => {
-                let image = png::write(items).await?;
+                let image = png::write(items, png::SIDE_MAX_PX).await?;
                 Ok(embedded::add_to_png(image, &excalidraw::write(items)))
             }
         }
     }
+}
+
+/// Returns a small PNG picture of these elements, without the drawing inside.
+pub async fn preview(items: &[Item]) -> Result<Vec<u8>, String> {
+    png::write(items, png::PREVIEW_SIDE_MAX_PX).await
 }
 
 /// Returns the corners of all triangles, always in the same direction. So, together they are one area without gaps.

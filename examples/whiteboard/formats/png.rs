@@ -17,12 +17,13 @@ use tiny_skia::{
 /// The number of pixels per board pixel.
 const SCALE: f32 = 2.0;
 /// The largest width or height of a picture. Larger boards are drawn smaller. Pages have less memory.
-const SIDE_MAX_PX: f32 = if cfg!(target_arch = "wasm32") { 4096.0 } else { 8192.0 };
+pub const SIDE_MAX_PX: f32 = if cfg!(target_arch = "wasm32") { 4096.0 } else { 8192.0 };
+pub const PREVIEW_SIDE_MAX_PX: f32 = 640.0;
 
 /// Returns a PNG picture of these elements, which are ordered from bottom to top.
-pub async fn write(items: &[Item]) -> Result<Vec<u8>, String> {
+pub async fn write(items: &[Item], side_max_px: f32) -> Result<Vec<u8>, String> {
     let frame = frame(items);
-    let scale = SCALE.min(SIDE_MAX_PX / frame.size().max_element());
+    let scale = SCALE.min(side_max_px / frame.size().max_element());
     let size = (frame.size() * scale).ceil().max(Vec2::ONE);
     let mut canvas = Pixmap::new(size.x as u32, size.y as u32).ok_or("the picture is too large")?;
     canvas.fill(Color::WHITE);

@@ -53,6 +53,7 @@ pub fn download(mut saved: MessageReader<Saved>, mut notice: ResMut<Notice>) {
                 notice.copy_picture(file.clone(), message);
                 continue;
             }
+            (Reason::Preview, _) => continue,
             #[cfg(not(target_arch = "wasm32"))]
             (Reason::Export, _) => continue,
             (_, Err(reason)) => Err(reason.clone()),

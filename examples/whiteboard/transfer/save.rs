@@ -44,6 +44,9 @@ pub enum Reason {
     Download,
     /// A person wants to paste the picture somewhere else.
     Copy,
+    /// A dialog shows what will be saved. The file is a small PNG picture, whatever the format.
+    #[allow(dead_code)]
+    Preview,
     /// The command line asks for it.
     #[cfg(not(target_arch = "wasm32"))]
     Export,
@@ -157,9 +160,13 @@ fn finish(
     let (items, missing): (Vec<_>, _) =
         items.partition(|item| item.drawn.kind != Kind::Picture || item.picture.is_some());
     let missing = missing.len();
-    writer
-        .0
-        .start(waker.as_deref(), async move { Saved { file: request.format.write(&items).await, request, missing } });
+    writer.0.start(waker.as_deref(), async move {
+        let file = match request.reason {
+            Reason::Preview => crate::formats::preview(&items).await,
+            _ => request.format.write(&items).await,
+        };
+        Saved { file, request, missing }
+    });
     *saving = Saving::default();
 }
 
