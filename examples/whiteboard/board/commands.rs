@@ -1,12 +1,14 @@
 //! The commands that add elements or take back actions, and the handlers of all commands.
 
 use super::{
-    AddPicture, Area, Content, ElementId, KeepFields, Look, Route, ShapeKind, Stroke,
+    AddPicture, Adopt, Area, Connection, Content, ElementId, Holds, KeepFields, Look, MoreFields, Picture, PutPicture,
+    Route, ShapeKind, Stroke,
     editor::{BoardParams, Editor},
     edits::Edit,
+    undo::Rule,
 };
 use bevy::prelude::*;
-use bevy_quorum::{prelude::*, wire};
+use bevy_quorum::{prelude::*, raft::LogIndex};
 use serde::{Deserialize, Serialize};
 
 /// Draws a stroke on top of everything else.
@@ -39,7 +41,7 @@ impl AddStroke {
 
 /// Adds a shape or a text on top of everything else.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
-#[portable(name = "shape_add", version = 1, migrate = AddShape::without_route)]
+#[portable(name = "shape_add", version = 2, migrate = super::stored::add_shape)]
 pub struct AddShape {
     pub id: ElementId,
     pub continued: bool,
@@ -49,20 +51,30 @@ pub struct AddShape {
     /// What a text says, or what is written inside a shape.
     pub text: Option<Content>,
     pub route: Option<Box<Route>>,
+    /// What the ends of a line are bound to. The commands of stored boards don't say.
+    pub holds: Option<Holds>,
 }
 
 impl AddShape {
-    fn without_route(version: u16, bytes: &[u8]) -> Option<Self> {
-        let (id, continued, kind, area, look, text) = wire::decode(bytes, bytes.len()).ok().filter(|_| version == 0)?;
-        Some(Self { id, continued, kind, area, look, text, route: None })
+    /// Returns how a line is connected once the command at `index` has added it.
+    pub fn connection(&self, index: LogIndex) -> Option<Connection> {
+        self.holds.filter(|_| self.kind.is_line()).map(|holds| Connection::new(holds, index))
     }
 }
 
 /// Undoes the author's latest action that can be undone.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Portable)]
-pub struct Undo;
+pub struct Revert;
 
 /// Redoes the author's latest undone action.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Portable)]
+pub struct Reapply;
+
+/// The undo in the logs of stored boards. It also erases elements that others have changed.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Portable)]
+pub struct Undo;
+
+/// The redo that belongs to [`Undo`].
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Portable)]
 pub struct Redo;
 
@@ -75,7 +87,19 @@ pub(super) fn add_shape(add: In<Decided<AddShape>>, board: BoardParams) -> Resul
 }
 
 pub(super) fn add_picture(add: In<Decided<AddPicture>>, board: BoardParams) -> Result<(), Reject> {
-    Editor::new(board, &add).add_picture(&add)
+    Editor::new(board, &add).add_picture(&add, Picture::STORED_COST)
+}
+
+pub(super) fn put_picture(put: In<Decided<PutPicture>>, board: BoardParams) -> Result<(), Reject> {
+    Editor::new(board, &put).add_picture(&put.value.0, Picture::COST)
+}
+
+pub(super) fn adopt(adopt: In<Decided<Adopt>>, board: BoardParams) -> Result<(), Reject> {
+    Editor::new(board, &adopt).adopt(&adopt)
+}
+
+pub(super) fn more_fields(more: In<Decided<MoreFields>>, board: BoardParams) -> Result<(), Reject> {
+    Editor::new(board, &more).more_fields(&more)
 }
 
 pub(super) fn edit<T: Edit + Portable>(edit: In<Decided<T>>, board: BoardParams) -> Result<(), Reject> {
@@ -87,9 +111,17 @@ pub(super) fn keep_fields(keep: In<Decided<KeepFields>>, board: BoardParams) -> 
 }
 
 pub(super) fn undo(undo: In<Decided<Undo>>, board: BoardParams) -> Result<(), Reject> {
-    Editor::new(board, &undo).undo()
+    Editor::new(board, &undo).undo(Rule::Stored)
 }
 
 pub(super) fn redo(redo: In<Decided<Redo>>, board: BoardParams) -> Result<(), Reject> {
-    Editor::new(board, &redo).redo()
+    Editor::new(board, &redo).redo(Rule::Stored)
+}
+
+pub(super) fn revert(revert: In<Decided<Revert>>, board: BoardParams) -> Result<(), Reject> {
+    Editor::new(board, &revert).undo(Rule::Sparing)
+}
+
+pub(super) fn reapply(reapply: In<Decided<Reapply>>, board: BoardParams) -> Result<(), Reject> {
+    Editor::new(board, &reapply).redo(Rule::Sparing)
 }

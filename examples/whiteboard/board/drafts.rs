@@ -2,13 +2,16 @@
 //! committed, and survive a restart.
 
 use super::{
-    AddPicture, AddShape, AddStroke, Board, Change, Drawn, ElementId, FileFields, KeepFields, Kind, LookChange, Redo,
-    Revise, Rewrite, Undo,
+    AddPicture, AddShape, AddStroke, Append, Assign, Board, Change, Drawn, ElementId, FileFields, Groups, KeepFields,
+    Kind, LookChange, MoreFields, Place, PlaceEnd, PutPicture, Reapply, Record, Redo, Restack, Revert, Revise, Rewrite,
+    Rgb, Undo,
+    append::PIECE_BYTES,
     edits::{self, Edit},
+    element::{Aspect, Property},
     kept_texts::KeptTexts,
     permission::propose,
     preview::{Overlay, Preview},
-    undo::Timeline,
+    undo::{Flipped, Rule, Timeline},
 };
 use bevy::prelude::*;
 use bevy_quorum::{
@@ -41,9 +44,10 @@ enum Action {
     Shape(Arc<AddShape>),
     Picture(Arc<AddPicture>),
     Keep(Arc<KeepFields>),
+    More(Arc<MoreFields>),
     Edit(Arc<dyn Edit>),
-    Undo,
-    Redo,
+    Undo(Rule),
+    Redo(Rule),
 }
 
 impl Drafts {
@@ -52,29 +56,96 @@ impl Drafts {
     pub fn add(&mut self, room: &Room, id: ElementId, drawn: &Drawn, continued: bool) -> Result<(), ProposeError> {
         if let Kind::Shape(kind) = drawn.kind {
             let Drawn { area, look, ref text, .. } = *drawn;
-            let add = AddShape { id, continued, kind, area, look, text: text.clone(), route: drawn.route.clone() };
+            let (mut text, route, holds) = (text.clone(), drawn.route.clone(), Some(drawn.holds));
+            // A route can take most of the command.
+            let rest = Append::split_off(id, &mut text, if route.is_some() { PIECE_BYTES / 3 } else { PIECE_BYTES });
+            let add = AddShape { id, continued, kind, area, look, text, route, holds };
             self.wait(propose(room, &add)?, Action::Shape(Arc::new(add)));
-            return Ok(());
+            self.edit(room, rest)?;
+            return self.put_in_frame(room, id, drawn.frame);
         }
         for add in AddStroke::all_of(id, &drawn.turned_line(), drawn.look.opacity) {
             let add = AddStroke { continued: add.continued || continued, ..add };
+            let id = add.id;
             self.wait(propose(room, &add)?, Action::Draw(Arc::new(add)));
+            self.put_in_frame(room, id, drawn.frame)?;
         }
         Ok(())
+    }
+
+    /// Proposes which frame clips a new element, as a part of the previous action.
+    pub fn put_in_frame(&mut self, room: &Room, id: ElementId, frame: Option<ElementId>) -> Result<(), ProposeError> {
+        self.edit(room, frame.into_iter().flat_map(|frame| Revise::also([id], Change::Frame(Some(frame)))))
+    }
+
+    /// Proposes the groups and the lock of a new element, as a part of the previous action.
+    pub fn tie(&mut self, room: &Room, id: ElementId, groups: Groups, is_locked: bool) -> Result<(), ProposeError> {
+        let changes = [groups.outermost().map(|_| Change::Groups(groups)), is_locked.then_some(Change::Lock(true))];
+        self.edit(room, changes.into_iter().flatten().flat_map(|change| Revise::also([id], change)))
+    }
+
+    /// Proposes the colour behind the drawing.
+    pub fn set_background(&mut self, room: &Room, color: Option<Rgb>, continued: bool) -> Result<(), ProposeError> {
+        self.edit(room, [Assign { id: ElementId::BOARD, properties: vec![Property::Background(color)], continued }])
+    }
+
+    /// Proposes to make an element as it was `then`. `present` is the element as it is now, even if it is erased. Returns
+    /// whether anything differs.
+    pub fn restore(
+        &mut self,
+        room: &Room,
+        id: ElementId,
+        then: &Record,
+        present: Option<&Record>,
+        continued: bool,
+    ) -> Result<bool, ProposeError> {
+        let Some(present) = present else {
+            let Drawn { area, look, frame, .. } = then.drawn;
+            if let Some(file) = then.file.clone() {
+                self.add_picture(room, AddPicture { id, area, file, continued }, look.opacity)?;
+                self.put_in_frame(room, id, frame)?;
+            } else {
+                self.add(room, id, &then.drawn, continued)?;
+            }
+            self.tie(room, id, then.groups, then.ties.is_locked)?;
+            self.keep_fields(room, then.fields.iter().map(|fields| (id, fields.clone())).collect())?;
+            self.edit(room, [Assign { id, properties: vec![Property::Level(then.level)], continued: true }])?;
+            return Ok(true);
+        };
+        let value = |record: &Record, aspect| Some(record.property(aspect)?.0);
+        let differing =
+            [Aspect::Shown].into_iter().chain(Aspect::all()).filter(|it| value(then, *it) != value(present, *it));
+        let mut has_proposed = false;
+        // One property at a time, because a command sees a new component only after it has ended.
+        for mut property in differing.filter_map(|aspect| value(then, aspect)) {
+            let rest = if let Property::Text(text) = &mut property {
+                Append::split_off(id, text, PIECE_BYTES)
+            } else {
+                Vec::new()
+            };
+            self.edit(room, [Assign { id, properties: vec![property], continued: continued || has_proposed }])?;
+            self.edit(room, rest)?;
+            has_proposed = true;
+        }
+        Ok(has_proposed)
     }
 
     /// Proposes a picture with an opacity in percent.
     pub fn add_picture(&mut self, room: &Room, add: AddPicture, opacity: u8) -> Result<(), ProposeError> {
         let id = add.id;
-        self.wait(propose(room, &add)?, Action::Picture(Arc::new(add)));
+        self.wait(propose(room, &PutPicture(add.clone()))?, Action::Picture(Arc::new(add)));
         let change = (opacity < 100).then_some(Change::Look(LookChange::Opacity(opacity)));
         self.edit(room, change.into_iter().flat_map(|change| Revise::also([id], change)))
     }
 
     /// Proposes to keep what files say about elements.
     pub fn keep_fields(&mut self, room: &Room, fields: Vec<(ElementId, FileFields)>) -> Result<(), ProposeError> {
-        for keep in KeepFields::all(fields) {
+        let (first, rest) = KeepFields::all(fields);
+        for keep in first {
             self.wait(propose(room, &keep)?, Action::Keep(Arc::new(keep)));
+        }
+        for more in rest {
+            self.wait(propose(room, &more)?, Action::More(Arc::new(more)));
         }
         Ok(())
     }
@@ -85,22 +156,24 @@ impl Drafts {
         room: &Room,
         edits: impl IntoIterator<Item = T>,
     ) -> Result<(), ProposeError> {
-        for edit in edits {
+        for mut edit in edits {
+            let rest = edit.split_off();
             self.wait(propose(room, &edit)?, Action::Edit(Arc::new(edit)));
+            self.edit(room, rest)?;
         }
         Ok(())
     }
 
     /// Proposes undoing this person's latest action.
     pub fn undo(&mut self, room: &Room) -> Result<(), ProposeError> {
-        self.wait(propose(room, &Undo)?, Action::Undo);
+        self.wait(propose(room, &Revert)?, Action::Undo(Rule::Sparing));
         self.undos += 1;
         Ok(())
     }
 
     /// Proposes redoing this person's latest undone action.
     pub fn redo(&mut self, room: &Room) -> Result<(), ProposeError> {
-        self.wait(propose(room, &Redo)?, Action::Redo);
+        self.wait(propose(room, &Reapply)?, Action::Redo(Rule::Sparing));
         Ok(())
     }
 
@@ -130,6 +203,25 @@ impl Drafts {
 
     /// Applies the drafts on top of the board.
     pub fn preview(&self, board: &Board, me: NodeId) -> Preview {
+        let (overlay, timeline) = self.overlay(board, me);
+        overlay.finish(&timeline)
+    }
+
+    /// Returns what undo would do now, and whether it would skip this person's latest action.
+    pub fn try_undo(&self, board: &Board, me: NodeId) -> (Flipped, bool) {
+        let (mut overlay, mut timeline) = self.overlay(board, me);
+        let actions = timeline.count_actions();
+        let flipped = timeline.undo(&mut overlay, LogIndex(u64::MAX / 2), Rule::Sparing);
+        (flipped, timeline.count_actions() + 1 < actions)
+    }
+
+    /// Returns what redo would do now.
+    pub fn try_redo(&self, board: &Board, me: NodeId) -> Flipped {
+        let (mut overlay, mut timeline) = self.overlay(board, me);
+        timeline.redo(&mut overlay, LogIndex(u64::MAX / 2), Rule::Sparing)
+    }
+
+    fn overlay<'a>(&self, board: &'a Board, me: NodeId) -> (Overlay<'a>, Timeline) {
         let mut overlay = Overlay::new(board);
         let mut timeline = board.timeline(me);
         for (index, draft) in (0..).zip(self.waiting.values()) {
@@ -138,7 +230,7 @@ impl Drafts {
             overlay.begin(draft.since);
             draft.action.preview(&mut overlay, &mut timeline, me, index);
         }
-        overlay.finish(&timeline)
+        (overlay, timeline)
     }
 
     fn wait(&mut self, proposal: Proposal, action: Action) {
@@ -151,7 +243,7 @@ impl Drafts {
 impl Action {
     /// Returns `false` for a file's fields, which people neither edit nor undo.
     fn is_change(&self) -> bool {
-        !matches!(self, Self::Keep(_))
+        !matches!(self, Self::Keep(_) | Self::More(_))
     }
 
     /// Does what the command's handler will do.
@@ -161,6 +253,7 @@ impl Action {
             Self::Shape(add) => (add.id, overlay.add_shape(add, me, index), add.continued),
             Self::Picture(add) => (add.id, overlay.add_picture(add, me, index), add.continued),
             Self::Keep(keep) => return overlay.keep_fields(keep),
+            Self::More(more) => return overlay.more_fields(more),
             Self::Edit(edit) => {
                 let touched = edits::apply(&**edit, overlay, index);
                 if !touched.is_empty() {
@@ -168,9 +261,12 @@ impl Action {
                 }
                 return;
             }
-            Self::Undo | Self::Redo => {
-                let step = if matches!(self, Self::Undo) { Timeline::undo } else { Timeline::redo };
-                step(timeline, overlay, index);
+            Self::Undo(rule) => {
+                timeline.undo(overlay, index, *rule);
+                return;
+            }
+            Self::Redo(rule) => {
+                timeline.redo(overlay, index, *rule);
                 return;
             }
         };
@@ -180,7 +276,7 @@ impl Action {
     }
 }
 
-pub(super) fn forget_settled(settled: On<Settled>, mut drafts: ResMut<Drafts>) {
+fn forget_settled(settled: On<Settled>, mut drafts: ResMut<Drafts>) {
     if settled.outcome == Outcome::Undecided {
         return;
     }
@@ -198,36 +294,46 @@ pub(super) fn forget_settled(settled: On<Settled>, mut drafts: ResMut<Drafts>) {
     drafts.texts.settle(settled.proposal, matches!(settled.outcome, Outcome::Committed(_)));
 }
 
-pub(super) fn restore_stroke(restored: On<Restored<AddStroke>>, mut drafts: ResMut<Drafts>) {
-    drafts.wait(restored.proposal, Action::Draw(restored.value.clone()));
-}
-
-pub(super) fn restore_shape(restored: On<Restored<AddShape>>, mut drafts: ResMut<Drafts>) {
-    drafts.wait(restored.proposal, Action::Shape(restored.value.clone()));
-    drafts.texts.keep(restored.value.id, restored.value.text.clone(), Some(restored.proposal));
-}
-
-pub(super) fn restore_picture(restored: On<Restored<AddPicture>>, mut drafts: ResMut<Drafts>) {
-    drafts.wait(restored.proposal, Action::Picture(restored.value.clone()));
-}
-
-pub(super) fn restore_fields(restored: On<Restored<KeepFields>>, mut drafts: ResMut<Drafts>) {
-    drafts.wait(restored.proposal, Action::Keep(restored.value.clone()));
-}
-
-pub(super) fn restore_edit<T: Edit + Portable>(restored: On<Restored<T>>, mut drafts: ResMut<Drafts>) {
-    drafts.wait(restored.proposal, Action::Edit(restored.value.clone()));
-}
-
-pub(super) fn restore_rewrite(restored: On<Restored<Rewrite>>, mut drafts: ResMut<Drafts>) {
-    drafts.wait(restored.proposal, Action::Edit(restored.value.clone()));
-    drafts.texts.keep(restored.value.id, restored.value.text.clone(), Some(restored.proposal));
-}
-
-pub(super) fn restore_undo(restored: On<Restored<Undo>>, mut drafts: ResMut<Drafts>) {
-    drafts.wait(restored.proposal, Action::Undo);
-}
-
-pub(super) fn restore_redo(restored: On<Restored<Redo>>, mut drafts: ResMut<Drafts>) {
-    drafts.wait(restored.proposal, Action::Redo);
+/// Keeps the drafts in step with the room's proposals, including those from before a restart.
+pub(super) fn follow_proposals(app: &mut App) {
+    fn restore<T: Portable>(app: &mut App, action: fn(Arc<T>) -> Action) {
+        app.add_observer(move |restored: On<Restored<T>>, mut drafts: ResMut<Drafts>| {
+            drafts.wait(restored.proposal, action(restored.value.clone()));
+        });
+    }
+    fn edit<T: Edit + Portable>(app: &mut App) {
+        restore::<T>(app, |edit| Action::Edit(edit));
+    }
+    restore(app, Action::Draw);
+    restore(app, Action::Shape);
+    restore(app, Action::Picture);
+    restore::<PutPicture>(app, |put| Action::Picture(Arc::new(put.0.clone())));
+    restore(app, Action::Keep);
+    restore(app, Action::More);
+    restore::<Undo>(app, |_| Action::Undo(Rule::Stored));
+    restore::<Redo>(app, |_| Action::Redo(Rule::Stored));
+    restore::<Revert>(app, |_| Action::Undo(Rule::Sparing));
+    restore::<Reapply>(app, |_| Action::Redo(Rule::Sparing));
+    for add in [
+        edit::<Revise>,
+        edit::<Place>,
+        edit::<PlaceEnd>,
+        edit::<Restack>,
+        edit::<Rewrite>,
+        edit::<Assign>,
+        edit::<Append>,
+    ] {
+        add(app);
+    }
+    app.init_resource::<Drafts>()
+        .add_observer(forget_settled)
+        .add_observer(|add: On<Restored<AddShape>>, mut drafts: ResMut<Drafts>| {
+            drafts.texts.keep(add.value.id, add.value.text.clone(), Some(add.proposal));
+        })
+        .add_observer(|rewrite: On<Restored<Rewrite>>, mut drafts: ResMut<Drafts>| {
+            drafts.texts.keep(rewrite.value.id, rewrite.value.text.clone(), Some(rewrite.proposal));
+        })
+        .add_observer(|append: On<Restored<Append>>, mut drafts: ResMut<Drafts>| {
+            drafts.texts.extend(append.value.id, &append.value.more, append.proposal);
+        });
 }

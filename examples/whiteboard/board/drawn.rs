@@ -1,7 +1,8 @@
 //! What an element looks like, computed from its original and from what people changed about it.
 
 use super::{
-    Area, Content, Ink, Look, Picture, Pressure, Route, Shape, ShapeKind, Stroke, StrokeError, codec,
+    Area, Bends, Connection, Content, ElementId, FillStyle, Head, Holds, Ink, Look, Picture, Pressure, Route, Shape,
+    ShapeKind, Stroke, StrokeError, codec,
     cost::{COST_MAX, fill_cost, line_cost},
     stroke::{COORDINATE_MAX, Point, STEPS_PER_PX},
     text::LINE_HEIGHT,
@@ -9,6 +10,11 @@ use super::{
 use bevy::math::{Rect, Vec2};
 use bevy_quorum::{prelude::NodeId, raft::LogIndex};
 use std::{borrow::Cow, sync::Arc};
+
+/// How far a head that isn't part of the line reaches from its end, in board pixels.
+const HEAD_PX: f32 = 20.0;
+/// The approximate number of vertices of hatching.
+const HATCHING_COST: u64 = 1_500;
 
 /// What an element was when it was added.
 #[derive(Clone, Copy)]
@@ -66,6 +72,7 @@ impl Kind {
             Self::Shape(ShapeKind::Arrow) => "arrow",
             Self::Shape(ShapeKind::Text) => "text",
             Self::Shape(ShapeKind::Frame) => "frame",
+            Self::Shape(ShapeKind::Polygon) => "polygon",
             Self::Picture => "picture",
         }
     }
@@ -77,6 +84,7 @@ pub struct Appearance<'a> {
     pub area: Option<Area>,
     pub look: Option<Look>,
     pub text: Option<&'a Content>,
+    pub connection: Option<&'a Connection>,
 }
 
 /// An element as it appears on the board.
@@ -87,16 +95,23 @@ pub struct Drawn {
     pub look: Look,
     /// The element's line before its area is turned. Those of pictures and texts aren't drawn.
     pub line: Arc<Stroke>,
-    /// What a text says, what is written inside a shape, or the name of a frame.
+    /// What a text says, the label of a shape or a line, or the name of a frame.
     pub text: Option<Content>,
-    /// The bends and heads of an arrow, unless it is a plain one.
+    /// The bends and heads of a line or an arrow, unless it is a plain one, or the corners of a polygon.
     pub route: Option<Box<Route>>,
+    /// The shapes that the ends of a line are bound to.
+    pub holds: Holds,
+    /// How far the label of a line is from its middle, in board pixels.
+    pub label_offset: Vec2,
+    /// The frame that hides what sticks out of it, and its area if something does.
+    pub frame: Option<ElementId>,
+    pub clip: Option<Area>,
 }
 
 impl Drawn {
     /// Applies what people changed to the original.
     pub fn new(origin: Origin, changed: Appearance) -> Result<Self, StrokeError> {
-        let Appearance { area, look, text } = changed;
+        let Appearance { area, look, text, connection } = changed;
         match origin {
             Origin::Ink(ink) => {
                 // The command's handler has checked the stroke.
@@ -112,44 +127,46 @@ impl Drawn {
             }
             Origin::Shape(Shape { kind, route, .. }) => {
                 let (area, look) = area.zip(look).ok_or(StrokeError::Malformed("a shape without a place"))?;
-                Self::shape(*kind, area, look, text.cloned())?.along(route.clone())
+                let Connection { holds, route: changed, label_offset: (x, y), .. } =
+                    connection.cloned().unwrap_or_default();
+                let drawn = Self::shape(*kind, area, look, text.cloned())?.along(changed.or_else(|| route.clone()))?;
+                Ok(Self { holds, label_offset: Vec2::new(x.into(), y.into()) / STEPS_PER_PX, ..drawn })
             }
             Origin::Picture(picture) => Self::picture(area.unwrap_or(picture.area), look.unwrap_or(Look::PICTURE)),
         }
     }
 
     pub fn shape(kind: ShapeKind, area: Area, look: Look, text: Option<Content>) -> Result<Self, StrokeError> {
-        if text.is_some() && !kind.can_have_text() || text.is_none() && kind == ShapeKind::Text {
-            return Err(StrokeError::Malformed("a line with text, or a text without any"));
+        if text.is_none() && kind == ShapeKind::Text {
+            return Err(StrokeError::Malformed("a text without letters"));
         }
         let look = Look { fill: look.fill.filter(|_| kind.is_closed()), ..look };
-        Ok(Self { kind: Kind::Shape(kind), area, look, line: Arc::new(kind.outline(area, &look)?), text, route: None })
+        Ok(Self { text, ..Self::plain(Kind::Shape(kind), area, look, outline(kind, area, &look, None)?) })
     }
 
-    /// Returns the same arrow with a route, if there is one.
+    fn plain(kind: Kind, area: Area, look: Look, line: Stroke) -> Self {
+        let (text, route, holds, label_offset, frame, clip) = Default::default();
+        Self { kind, area, look, line: Arc::new(line), text, route, holds, label_offset, frame, clip }
+    }
+
+    /// Returns the same line or polygon with a route, if there is one.
     pub fn along(self, route: Option<Box<Route>>) -> Result<Self, StrokeError> {
         let Some(route) = route else { return Ok(self) };
-        if self.kind != Kind::Shape(ShapeKind::Arrow) || !route.is_valid() {
-            return Err(StrokeError::Malformed("an invalid route, or a route without an arrow"));
+        if !(self.is_line() || self.kind == Kind::Shape(ShapeKind::Polygon)) || !route.is_valid() {
+            return Err(StrokeError::Malformed("an invalid route, or a route without a line"));
         }
-        Ok(Self { line: Arc::new(route.outline(self.area, &self.look)?), route: Some(route), ..self })
+        let area = self.area;
+        Self { route: Some(route), ..self }.placed(area)
     }
 
     pub fn picture(area: Area, look: Look) -> Result<Self, StrokeError> {
-        Ok(Self { kind: Kind::Picture, area, look, line: Arc::new(frame(area)?), text: None, route: None })
+        Ok(Self::plain(Kind::Picture, area, look, frame(area)?))
     }
 
     /// Returns an opaque stroke that isn't on the board yet.
     pub fn stroke(line: Stroke) -> Self {
         let look = Look::plain(line.color(), line.width_steps());
-        Self {
-            kind: Kind::Stroke,
-            area: Area::around(line.grid()),
-            look,
-            line: Arc::new(line),
-            text: None,
-            route: None,
-        }
+        Self::plain(Kind::Stroke, Area::around(line.grid()), look, line)
     }
 
     /// Returns the same element with another opacity, in percent.
@@ -165,12 +182,15 @@ impl Drawn {
     /// Returns the same without text.
     fn outline_cost(&self) -> u64 {
         match self.kind {
-            Kind::Picture => Picture::COST,
+            Kind::Picture => Picture::COST.into(),
             Kind::Shape(ShapeKind::Text) => 0,
             Kind::Stroke => self.line.cost(),
             Kind::Shape(_) => {
                 let inside = self.look.fill.map_or(0, |_| fill_cost(self.line.grid()));
-                line_cost(&self.line, self.look.line, self.look.is_sketchy) + inside
+                let is_hatched = self.look.fill.is_some() && self.look.fill_style != FillStyle::Solid;
+                line_cost(&self.line, self.look.line, self.look.is_sketchy)
+                    + inside
+                    + HATCHING_COST * u64::from(is_hatched)
             }
         }
     }
@@ -184,10 +204,7 @@ impl Drawn {
     pub fn placed(&self, area: Area) -> Result<Self, StrokeError> {
         let line = match self.kind {
             Kind::Stroke => self.line.moved(self.area, area)?,
-            Kind::Shape(kind) => match &self.route {
-                Some(route) => route.outline(area, &self.look)?,
-                None => kind.outline(area, &self.look)?,
-            },
+            Kind::Shape(kind) => outline(kind, area, &self.look, self.route.as_deref())?,
             Kind::Picture => frame(area)?,
         };
         Ok(Self { area, line: Arc::new(line), ..self.clone() })
@@ -196,7 +213,10 @@ impl Drawn {
     /// Returns the same element with other colours or another width.
     pub fn styled(&self, look: Look) -> Result<Self, StrokeError> {
         match self.kind {
-            Kind::Shape(kind) => Self::shape(kind, self.area, look, self.text.clone())?.along(self.route.clone()),
+            Kind::Shape(kind) => {
+                Self { look: Look { fill: look.fill.filter(|_| kind.is_closed()), ..look }, ..self.clone() }
+                    .placed(self.area)
+            }
             Kind::Stroke => Ok(Self { look, line: Arc::new(self.line.with_look(&look)?), ..self.clone() }),
             Kind::Picture => Ok(Self { look, ..self.clone() }),
         }
@@ -223,14 +243,71 @@ impl Drawn {
     /// Returns a rectangle around the element, with the width of its line and space for a frame's name.
     pub fn bounds(&self) -> Rect {
         let name = if self.is_frame() && self.text.is_some() { LINE_HEIGHT * self.look.text_px() } else { 0.0 };
-        // An arrow's heads and bends reach beyond its area.
-        let arrow = (self.kind == Kind::Shape(ShapeKind::Arrow)).then(|| self.points()).into_iter().flatten();
-        arrow.fold(self.area.bounds(), |bounds, point| bounds.union_point(point)).inflate(self.line.reach() + name)
+        // Heads and bends reach beyond the area.
+        let beyond = (self.kind == Kind::Shape(ShapeKind::Arrow) || self.route.is_some()).then(|| self.points());
+        let mut bounds = beyond.into_iter().flatten().fold(self.area.bounds(), |all, point| all.union_point(point));
+        for (head, end) in self.heads().into_iter().zip(self.area.ends()) {
+            if !matches!(head, Head::None | Head::Arrow) {
+                bounds =
+                    bounds.union(Rect::from_center_half_size(end, Vec2::splat(HEAD_PX + 2.0 * self.look.width_px())));
+            }
+        }
+        if let Some(label) = self.text.as_ref().filter(|_| self.is_line()) {
+            let size = label.size_at_most() * self.look.text_px();
+            let size = if self.area.turn == 0 { size } else { Vec2::splat(size.length()) };
+            bounds = bounds.union(Rect::from_center_size(self.label_center(), size));
+        }
+        bounds.inflate(self.line.reach() + name)
+    }
+
+    /// Returns what an arrow has at its start and at its tip.
+    pub fn heads(&self) -> [Head; 2] {
+        match self.kind {
+            Kind::Shape(kind) => heads(kind, &self.look, self.route.as_deref()),
+            _ => [Head::None; 2],
+        }
+    }
+
+    pub fn bends(&self) -> Bends {
+        self.look.bends.or(self.route.as_ref().map(|route| route.bends)).unwrap_or(Bends::Sharp)
+    }
+
+    /// Returns the route of a line, with the bends that somebody has chosen.
+    pub fn route_or_straight(&self) -> Cow<'_, Route> {
+        chosen_route(self.area, &self.look, self.route.as_deref())
+    }
+
+    /// Returns the ends and bends of a line, or the corners of a polygon, as they lie on the board. There are at least two.
+    pub fn corners(&self) -> Vec<Vec2> {
+        let route = self.route_or_straight();
+        let is_polygon = self.kind == Kind::Shape(ShapeKind::Polygon);
+        let points = if is_polygon { route.corners_in(self.area) } else { route.points_in(self.area) };
+        points.into_iter().map(|point| self.area.turn_point(point.px().into())).collect()
+    }
+
+    /// Returns where the middle of a line's label lies on the board, in pixels.
+    pub fn label_center(&self) -> Vec2 {
+        self.middle_in(self.area) + self.label_offset
+    }
+
+    /// Returns the same element for copies of the shapes and the frame that it names. Those without a copy are dropped.
+    pub fn renumbered(mut self, copy: impl Fn(ElementId) -> Option<ElementId>) -> Self {
+        self.holds = self.holds.map(|hold| Some(super::Hold { shape: copy(hold?.shape)?, ..hold? }));
+        self.frame = self.frame.and_then(copy);
+        self
+    }
+
+    /// Returns the elements on which this one's appearance depends.
+    pub fn leaders(&self) -> impl Iterator<Item = ElementId> + use<> {
+        self.holds.into_iter().flatten().map(|hold| hold.shape).chain(self.frame)
     }
 
     /// Returns where the label of an arrow belongs if the arrow has this area, in pixels.
     pub fn middle_in(&self, area: Area) -> Vec2 {
-        self.route.as_ref().map_or(area.px().center(), |route| area.turn_point(route.middle_in(area).px().into()))
+        if self.route.is_none() {
+            return area.px().center();
+        }
+        area.turn_point(self.route_or_straight().middle_in(area).px().into())
     }
 
     /// Returns whether this is a line or an arrow.
@@ -244,13 +321,13 @@ impl Drawn {
 
     /// Returns whether people can write in the element.
     pub fn can_have_text(&self) -> bool {
-        matches!(self.kind, Kind::Shape(kind) if kind.can_have_text())
+        matches!(self.kind, Kind::Shape(_))
     }
 
     /// Returns the same element with another text. Returns `None` if it can't say that.
     pub fn saying(&self, text: Option<Content>) -> Option<Self> {
         let Kind::Shape(kind) = self.kind else { return None };
-        Self::shape(kind, self.area, self.look, text).ok()?.along(self.route.clone()).ok()
+        (text.is_some() || kind != ShapeKind::Text).then(|| Self { text, ..self.clone() })
     }
 
     /// Returns whether the whole area belongs to the element, and not only its line.
@@ -267,4 +344,39 @@ fn frame(area: Area) -> Result<Stroke, StrokeError> {
     let Area { x, y, width, height, .. } = area;
     let corners = [(x, y), (x + width, y), (x + width, y + height), (x, y + height), (x, y)];
     Stroke::from_grid([0; 3], 1, corners.map(|(x, y)| Point { x, y }).into(), Vec::new())
+}
+
+fn heads(kind: ShapeKind, look: &Look, route: Option<&Route>) -> [Head; 2] {
+    let [start, tip] =
+        route.map_or([false, true], |route| route.heads).map(|has| if has { Head::Arrow } else { Head::None });
+    if kind == ShapeKind::Arrow {
+        [look.start_head.unwrap_or(start), look.end_head.unwrap_or(tip)]
+    } else {
+        [Head::None; 2]
+    }
+}
+
+fn chosen_route<'a>(area: Area, look: &Look, route: Option<&'a Route>) -> Cow<'a, Route> {
+    let straight = || {
+        let points = vec![Point { x: area.x, y: area.y }, Point { x: area.x + area.width, y: area.y + area.height }];
+        Cow::Owned(Route { points, bends: Bends::Sharp, heads: [false, true], gaps_px: [0; 2] })
+    };
+    let mut route = route.map_or_else(straight, Cow::Borrowed);
+    if let Some(bends) = look.bends.filter(|bends| *bends != route.bends) {
+        route.to_mut().bends = bends;
+    }
+    route
+}
+
+/// Returns the line that draws a shape. Of an arrow's heads, it has only the usual open ones.
+fn outline(kind: ShapeKind, area: Area, look: &Look, route: Option<&Route>) -> Result<Stroke, StrokeError> {
+    let is_plain = route.is_none() && (look.start_head, look.end_head, look.bends) == (None, None, None);
+    match kind {
+        ShapeKind::Polygon if route.is_some() => chosen_route(area, look, route).closed_outline(area, look),
+        ShapeKind::Line | ShapeKind::Arrow if !is_plain => {
+            let heads = heads(kind, look, route).map(|head| head == Head::Arrow);
+            Route { heads, ..chosen_route(area, look, route).into_owned() }.outline(area, look)
+        }
+        _ => kind.outline(area, look),
+    }
 }

@@ -5,15 +5,18 @@
 //! another entity, with their undo history. An erased element is kept as long as somebody can bring it back.
 
 use super::{
-    AddPicture, AddShape, AddStroke, Appearance, Binding, Drawn, ElementId, FileFields, KeepFields, Layer, Level, Mark,
-    Origin, Picture, Placement, Shape, Stroke, Style, Text, codec,
+    AddPicture, AddShape, AddStroke, Adopt, Align, Appearance, Background, Binding, Connection, Drawn, ElementId,
+    FileFields, KeepFields, Layer, LookChange, Mark, MoreFields, Origin, Picture, Placement, Shape, ShapeKind, Stroke,
+    Style, Text, Typeface, codec,
+    connection::Remains,
     edits::{self, Edit},
     element::{Aspect, Elements, Property},
     pages::{PAGE_LENGTH, PAGES_MAX, Page, PageId, Pages},
-    undo::{Timeline, Touch},
+    shared_elements::{Originals, SharedElements},
+    undo::{Flipped, Rule, Timeline, Touch},
 };
-use bevy::{ecs::component::Mutable, prelude::*};
-use bevy_quorum::{prelude::*, raft::LogIndex, state::SharedValue};
+use bevy::prelude::*;
+use bevy_quorum::{prelude::*, raft::LogIndex};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
@@ -63,9 +66,6 @@ impl Ink {
     }
 }
 
-/// What an element was when it was added.
-type Originals = (Option<&'static Ink>, Option<&'static Shape>, Option<&'static Picture>);
-
 /// Everything that the handlers of the board's commands use.
 pub type BoardParams<'w, 's> = (
     RoomCommands<'w>,
@@ -77,6 +77,13 @@ pub type BoardParams<'w, 's> = (
         Shared<'w, 's, &'static mut Layer>,
         Shared<'w, 's, &'static mut Text>,
         Shared<'w, 's, &'static mut Binding>,
+    ),
+    (
+        Shared<'w, 's, &'static mut Connection>,
+        Shared<'w, 's, &'static mut Background>,
+        Shared<'w, 's, &'static ElementId>,
+        Shared<'w, 's, &'static Remains>,
+        Shared<'w, 's, &'static Blob, With<Picture>>,
     ),
     (Lookup<'w, Artist>, Shared<'w, 's, &'static mut Timeline>),
     (Lookup<'w, PageId>, Shared<'w, 's, &'static Page>),
@@ -92,31 +99,13 @@ pub struct Editor<'w, 's> {
     index: LogIndex,
 }
 
-/// The elements, by the ids that their authors gave them.
-struct SharedElements<'w, 's> {
-    room: RoomCommands<'w>,
-    ids: Lookup<'w, ElementId>,
-    originals: Shared<'w, 's, Originals>,
-    fields: Shared<'w, 's, &'static FileFields>,
-    marks: Shared<'w, 's, &'static mut Mark>,
-    placements: Shared<'w, 's, &'static mut Placement>,
-    styles: Shared<'w, 's, &'static mut Style>,
-    layers: Shared<'w, 's, &'static mut Layer>,
-    texts: Shared<'w, 's, &'static mut Text>,
-    bindings: Shared<'w, 's, &'static mut Binding>,
-    page_ids: Lookup<'w, PageId>,
-    pages: Shared<'w, 's, &'static Page>,
-    totals: ResMut<'w, Totals>,
-    /// Why the command has to be rejected.
-    problem: Option<Reject>,
-}
-
 impl<'w, 's> Editor<'w, 's> {
     pub fn new<T>(board: BoardParams<'w, 's>, command: &Decided<T>) -> Self {
         let (
             room,
             (ids, originals, fields),
             (marks, placements, styles, layers, texts, bindings),
+            (connections, backgrounds, identities, remains, files),
             (people, timelines),
             (page_ids, pages),
             totals,
@@ -132,6 +121,13 @@ impl<'w, 's> Editor<'w, 's> {
             layers,
             texts,
             bindings,
+            connections,
+            backgrounds,
+            identities,
+            remains,
+            files,
+            lines: default(),
+            deleted: default(),
             page_ids,
             pages,
             totals,
@@ -155,28 +151,35 @@ impl<'w, 's> Editor<'w, 's> {
     pub fn add_shape(&mut self, add: &AddShape) -> Result<(), Reject> {
         let (author, index) = (self.author, self.index);
         let shape = Shape { author, index, kind: add.kind, route: add.route.clone() };
-        let appearance = Appearance { area: Some(add.area), look: Some(add.look), text: add.text.as_ref() };
+        let appearance =
+            Appearance { area: Some(add.area), look: Some(add.look), text: add.text.as_ref(), connection: None };
         let drawn = add.area.is_valid().then(|| Drawn::new(Origin::Shape(&shape), appearance).ok()).flatten();
         let drawn = drawn.filter(Drawn::is_affordable).or_reject("the board can't show this shape")?;
         let cost = drawn.cost();
-        let placement = Placement { area: add.area, writer: index };
-        let style = Style::new(add.look);
-        match add.text.clone() {
-            Some(content) => {
-                let text = Text { content: Some(content), writer: index };
-                self.add(add.id, cost, add.continued, (shape, placement, style, text))
-            }
-            None => self.add(add.id, cost, add.continued, (shape, placement, style)),
+        let is_valid = add.holds.iter().flatten().flatten().all(|hold| hold.is_valid());
+        if !is_valid || add.kind == ShapeKind::Polygon && add.route.is_none() {
+            return Err(Reject::because("the board can't show this shape"));
+        }
+        let always = (shape, Placement { area: add.area, writer: index }, Style::new(add.look));
+        let text = add.text.clone().map(|content| Text { content: Some(content), writer: index });
+        match (text, add.connection(index)) {
+            (Some(text), Some(connection)) => self.add(add.id, cost, add.continued, (always, text, connection)),
+            (Some(text), None) => self.add(add.id, cost, add.continued, (always, text)),
+            (None, Some(connection)) => self.add(add.id, cost, add.continued, (always, connection)),
+            (None, None) => self.add(add.id, cost, add.continued, always),
         }
     }
 
     /// Adds a picture beneath everything that is drawn.
-    pub fn add_picture(&mut self, add: &AddPicture) -> Result<(), Reject> {
+    pub fn add_picture(&mut self, add: &AddPicture, cost: u32) -> Result<(), Reject> {
         if !Picture::is_valid_area(add.area) || !Picture::KINDS.contains(&add.file.kind()) {
             return Err(Reject::because("the board can't show this picture"));
         }
-        let picture = Picture { author: self.author, index: self.index, area: add.area };
-        self.add(add.id, Picture::COST, add.continued, (picture, add.file.clone()))
+        if cost == Picture::COST && !self.elements.has_space_for(add.file.id()) {
+            return Err(Reject::because(format!("a board can show at most {} different pictures", Picture::FILES_MAX)));
+        }
+        let picture = Picture { author: self.author, index: self.index, area: add.area, cost };
+        self.add(add.id, cost.into(), add.continued, (picture, add.file.clone()))
     }
 
     /// Keeps what a file says about elements that the author has added.
@@ -192,6 +195,54 @@ impl<'w, 's> Editor<'w, 's> {
         }
         self.make_space();
         self.elements.check()
+    }
+
+    /// Continues the fields of an element that the author has added.
+    pub fn more_fields(&mut self, more: &MoreFields) -> Result<(), Reject> {
+        let elements = &mut self.elements;
+        let Some(entity) = elements.ids.get(&more.id) else { return Ok(()) };
+        let author = elements.originals.get(entity).ok().and_then(Origin::of).map(Origin::author);
+        let longer = elements.fields.get(entity).ok().and_then(|kept| more.after(kept));
+        if let Some(longer) = longer.filter(|_| author == Some(self.author)) {
+            elements.totals.bytes += more.more.len() as u32;
+            elements.room.insert(entity, longer);
+        }
+        self.make_space();
+        self.elements.check()
+    }
+
+    /// Connects a line of a stored board. That counts as a part of the command that added the line.
+    pub fn adopt(&mut self, adopt: &Adopt) -> Result<(), Reject> {
+        let elements = &mut self.elements;
+        let Some(entity) = elements.ids.get(&adopt.id).filter(|it| elements.connections.get(*it).is_err()) else {
+            return Ok(());
+        };
+        let line = elements.originals.get(entity).ok().and_then(|(_, shape, _)| shape.filter(|it| it.kind.is_line()));
+        let Some(added) = line.map(|line| line.index) else { return Ok(()) };
+        let mut connection = Connection::new(adopt.holds.map(|hold| hold.filter(|hold| hold.is_valid())), added);
+        let label = adopt.label.filter(|label| elements.is_shown(label.id) && elements.is_shown(adopt.id));
+        let label = label.filter(|_| elements.texts.get(entity).is_err()).and_then(|label| {
+            let text = elements.ids.get(&label.id)?;
+            elements.originals.get(text).ok()?.1.filter(|shape| shape.kind == ShapeKind::Text)?;
+            Some((label, elements.property(label.id, Aspect::Text)?, elements.style(text)?.look))
+        });
+        if let Some((label, (text, writer), look)) = label {
+            let typeface = if look.is_sketchy { Typeface::Hand } else { Typeface::Sans };
+            let changes = [
+                LookChange::TextSize(label.text_size),
+                LookChange::LabelColor(Some(look.color)),
+                LookChange::Typeface(Some(typeface)),
+                LookChange::TextAlign(Some(Align::Start)),
+            ];
+            let style = elements.style(entity).or_reject("the line has no look")?;
+            let style = changes.into_iter().fold(style, |style, change| style.with(&Property::LookPart(change), added));
+            elements.room.insert(entity, style);
+            elements.set(adopt.id, text, writer);
+            elements.set(label.id, Property::Shown(false), self.index);
+            connection.label_offset = label.offset;
+        }
+        elements.room.insert(entity, connection);
+        elements.check()
     }
 
     fn add(&mut self, id: ElementId, cost: u64, continued: bool, original: impl Bundle) -> Result<(), Reject> {
@@ -218,26 +269,26 @@ impl<'w, 's> Editor<'w, 's> {
         }
         // Somebody else may also have made the same change.
         let changes = edit.changes(&self.elements, self.index);
-        let is_there = changes.iter().any(|(id, _)| self.elements.is_shown(*id));
+        let is_there = changes.iter().any(|(id, property)| edits::applies(&self.elements, *id, property));
         if is_there { Ok(()) } else { Err(Reject::because("somebody else erased it first")) }
     }
 
     /// Undoes the author's latest action that can be undone.
-    pub fn undo(&mut self) -> Result<(), Reject> {
-        self.step(Timeline::undo).or_reject("there is nothing to undo")?;
+    pub fn undo(&mut self, rule: Rule) -> Result<(), Reject> {
+        self.step(Timeline::undo, rule).or_reject("there is nothing to undo")?;
         self.elements.check()
     }
 
     /// Redoes the author's latest undone action.
-    pub fn redo(&mut self) -> Result<(), Reject> {
-        self.step(Timeline::redo).or_reject("there is nothing to redo")?;
+    pub fn redo(&mut self, rule: Rule) -> Result<(), Reject> {
+        self.step(Timeline::redo, rule).or_reject("there is nothing to redo")?;
         self.elements.check()
     }
 
-    fn step(&mut self, step: fn(&mut Timeline, &mut dyn Pages, LogIndex) -> bool) -> Option<()> {
+    fn step(&mut self, step: fn(&mut Timeline, &mut dyn Pages, LogIndex, Rule) -> Flipped, rule: Rule) -> Option<()> {
         let person = self.people.get(&Artist(self.author))?;
         let mut timeline = self.timelines.get_mut(person).ok()?;
-        step(&mut timeline, &mut self.elements, self.index).then_some(())
+        step(&mut timeline, &mut self.elements, self.index, rule).has_changed.then_some(())
     }
 
     /// Adds an action to its author's undo history.
@@ -279,165 +330,5 @@ impl<'w, 's> Editor<'w, 's> {
             let forgotten = timeline.clear(&mut self.elements);
             self.elements.delete_unreachable(forgotten);
         }
-    }
-}
-
-impl SharedElements<'_, '_> {
-    /// Returns an error if the board is too full, or if an element can't be changed like this.
-    fn check(&mut self) -> Result<(), Reject> {
-        let Totals { shown, bytes, cost } = *self.totals;
-        let fits = shown <= ELEMENTS_MAX && bytes <= BOARD_BYTES_MAX && cost <= BOARD_COST_MAX;
-        match self.problem.take() {
-            Some(problem) => Err(problem),
-            None if fits => Ok(()),
-            None => Err(Reject::because("the board is full")),
-        }
-    }
-
-    fn style(&self, entity: SharedId) -> Option<Style> {
-        let original = || Drawn::new(Origin::of(self.originals.get(entity).ok()?)?, Appearance::default()).ok();
-        self.styles.get(entity).ok().copied().or_else(|| Some(Style::new(original()?.look)))
-    }
-
-    fn binding(&self, entity: SharedId) -> Binding {
-        self.bindings.get(entity).ok().copied().unwrap_or_default()
-    }
-
-    /// Returns what an element costs to draw if `change` is made. Returns `None` if it can't be drawn then.
-    fn cost(&self, entity: SharedId, change: Option<&Property>) -> Option<u64> {
-        let (placement, style) = (self.placements.get(entity).ok(), self.styles.get(entity).ok());
-        let text = self.texts.get(entity).ok();
-        let mut appearance = Appearance {
-            area: placement.map(|placement| placement.area),
-            look: style.map(|style| style.look),
-            text: text.and_then(|text| text.content.as_ref()),
-        };
-        match change {
-            Some(Property::Area(area)) => appearance.area = Some(*area),
-            Some(Property::Look(look)) => appearance.look = Some(*look),
-            Some(Property::Text(text)) => appearance.text = text.as_ref(),
-            _ => {}
-        }
-        let is_original = appearance.area.is_none() && appearance.look.is_none();
-        match self.originals.get(entity).ok()? {
-            (Some(ink), ..) if is_original => Some(u64::from(ink.cost)),
-            originals => {
-                let drawn = Drawn::new(Origin::of(originals)?, appearance).ok()?;
-                drawn.is_affordable().then(|| drawn.cost())
-            }
-        }
-    }
-
-    /// Updates the totals for an element that will look different.
-    fn count_change(&mut self, entity: SharedId, change: &Property) {
-        let before = self.cost(entity, None).unwrap_or(0);
-        match self.cost(entity, Some(change)) {
-            Some(after) => self.totals.cost = (self.totals.cost + after).saturating_sub(before),
-            None => self.problem = Some(Reject::because("the board can't show this so large or so far away")),
-        }
-    }
-
-    fn set_shown(&mut self, entity: SharedId, shown: bool, writer: LogIndex) {
-        let cost = self.cost(entity, None).unwrap_or(0);
-        let Ok(mut mark) = self.marks.get_mut(entity) else { return };
-        let totals = &mut self.totals;
-        match (mark.shown, shown) {
-            (false, true) => (totals.shown, totals.cost) = (totals.shown + 1, totals.cost + cost),
-            (true, false) => (totals.shown, totals.cost) = (totals.shown - 1, totals.cost.saturating_sub(cost)),
-            _ => {}
-        }
-        *mark = Mark { shown, writer };
-    }
-
-    /// Deletes the erased elements of forgotten actions, which nobody can bring back.
-    fn delete_unreachable(&mut self, forgotten: Vec<Touch>) {
-        for touch in forgotten.iter().filter(|touch| touch.before == Property::Shown(true)) {
-            let Some(entity) = self.ids.get(&touch.id) else { continue };
-            if self.marks.get(entity).is_ok_and(|mark| !mark.shown && mark.writer == touch.writer) {
-                let ink = self.originals.get(entity).ok().and_then(|(ink, ..)| ink);
-                let fields = self.fields.get(entity).map_or(0, |fields| fields.as_str().len());
-                self.totals.bytes -= (ink.map_or(0, |ink| ink.encoded.len()) + fields) as u32;
-                self.room.despawn(entity);
-            }
-        }
-    }
-}
-
-impl Elements for SharedElements<'_, '_> {
-    fn property(&self, id: ElementId, aspect: Aspect) -> Option<(Property, LogIndex)> {
-        let entity = self.ids.get(&id)?;
-        let origin = || Origin::of(self.originals.get(entity).ok()?);
-        let original = || Drawn::new(origin()?, Appearance::default()).ok();
-        Some(match aspect {
-            Aspect::Shown => self.marks.get(entity).ok().map(|mark| (Property::Shown(mark.shown), mark.writer))?,
-            Aspect::Area => match self.placements.get(entity) {
-                Ok(placement) => (Property::Area(placement.area), placement.writer),
-                Err(_) => (Property::Area(original()?.area), origin()?.index()),
-            },
-            Aspect::Look | Aspect::LookPart(_) => self.style(entity)?.property(aspect)?,
-            Aspect::Level => match self.layers.get(entity) {
-                Ok(layer) => (Property::Level(layer.level), layer.writer),
-                Err(_) => (Property::Level(Level::new(origin()?.index())), origin()?.index()),
-            },
-            Aspect::Ties | Aspect::Group | Aspect::Locked => self.binding(entity).property(aspect),
-            Aspect::Text => match (self.texts.get(entity), origin()?) {
-                (Ok(text), _) => (Property::Text(text.content.clone()), text.writer),
-                (Err(_), Origin::Shape(shape)) if shape.kind.can_have_text() => (Property::Text(None), shape.index),
-                _ => return None,
-            },
-        })
-    }
-
-    fn set(&mut self, id: ElementId, property: Property, writer: LogIndex) {
-        let Some(entity) = self.ids.get(&id) else { return };
-        if matches!(property, Property::Area(_) | Property::Text(_)) {
-            self.count_change(entity, &property);
-        }
-        match property {
-            Property::Shown(shown) => self.set_shown(entity, shown, writer),
-            Property::Area(area) => {
-                put(&mut self.placements, &mut self.room, entity, Placement { area, writer });
-            }
-            Property::Look(_) | Property::LookPart(_) => {
-                let Some(style) = self.style(entity).map(|style| style.with(&property, writer)) else { return };
-                self.count_change(entity, &Property::Look(style.look));
-                put(&mut self.styles, &mut self.room, entity, style);
-            }
-            Property::Level(level) => put(&mut self.layers, &mut self.room, entity, Layer { level, writer }),
-            Property::Ties(_) | Property::Group(_) | Property::Locked(_) => {
-                let binding = self.binding(entity).with(&property, writer);
-                put(&mut self.bindings, &mut self.room, entity, binding);
-            }
-            Property::Text(content) => put(&mut self.texts, &mut self.room, entity, Text { content, writer }),
-        }
-    }
-}
-
-impl Pages for SharedElements<'_, '_> {
-    fn page(&self, id: PageId) -> &[Touch] {
-        self.page_ids.get(&id).and_then(|entity| self.pages.get(entity).ok()).map_or(&[], |page| &page.0)
-    }
-
-    fn add_page(&mut self, id: PageId, page: Page) {
-        self.room.spawn((id, page));
-    }
-
-    fn remove_page(&mut self, id: PageId) {
-        if let Some(entity) = self.page_ids.get(&id) {
-            self.room.despawn(entity);
-        }
-    }
-}
-
-/// Changes a component, or adds it.
-fn put<C: Component<Mutability = Mutable> + SharedValue>(
-    components: &mut Shared<&'static mut C>,
-    room: &mut RoomCommands,
-    entity: SharedId,
-    value: C,
-) {
-    match components.get_mut(entity) {
-        Ok(mut component) => *component = value,
-        Err(_) => room.insert(entity, value),
     }
 }

@@ -2,13 +2,13 @@
 //! a person's preview.
 
 use super::{
-    Area, Content, ElementId, Level, LineStyle, Look, Rgb,
-    element::{Elements, Property},
+    Append, Area, Content, ElementId, Groups, Level, LookChange,
+    append::PIECE_BYTES,
+    element::{Aspect, Elements, Property},
     undo::Touch,
 };
 use bevy_quorum::{prelude::*, raft::LogIndex, wire};
 use serde::{Deserialize, Serialize};
-use std::mem::discriminant;
 
 /// The maximum number of elements that one command can change.
 pub const EDITED_MAX: usize = 400;
@@ -21,18 +21,27 @@ pub trait Edit: Send + Sync {
     fn changes(&self, elements: &dyn Elements, index: LogIndex) -> Vec<(ElementId, Property)>;
     /// Whether this belongs to the same action as the author's previous command, so that both are undone together.
     fn is_continued(&self) -> bool;
+    /// Shortens a text that doesn't fit into the command, and returns the commands that add the rest.
+    fn split_off(&mut self) -> Vec<Append> {
+        Vec::new()
+    }
 }
 
-/// Carries out a command at `index`. Ignores elements that have been erased. Returns what it changed.
+/// Carries out a command at `index`. Erased elements can only come back. Returns what it changed.
 pub fn apply(edit: &dyn Edit, elements: &mut dyn Elements, index: LogIndex) -> Vec<Touch> {
     let changes = edit.changes(elements, index).into_iter().filter_map(|(id, property)| {
         let (before, before_writer) = elements.property(id, property.aspect())?;
-        (before != property && elements.is_shown(id)).then(|| {
+        (before != property && applies(elements, id, &property)).then(|| {
             elements.set(id, property, index);
             Touch { id, before, before_writer, writer: index }
         })
     });
     changes.collect()
+}
+
+/// Returns whether a property can be changed at the moment.
+pub fn applies(elements: &dyn Elements, id: ElementId, property: &Property) -> bool {
+    matches!(property, Property::Shown(true) | Property::Background(_)) || elements.is_shown(id)
 }
 
 /// Returns the change that a command at `index` makes when it adds an element.
@@ -52,42 +61,18 @@ pub struct Revise {
 pub enum Change {
     Erase,
     Look(LookChange),
+    /// Replaces all groups by this one.
     Group(Option<u64>),
     Lock(bool),
-}
-
-/// A change of one part of a [`Look`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum LookChange {
-    Color(Rgb),
-    Width(u16),
-    Fill(Option<Rgb>),
-    Opacity(u8),
-    Line(LineStyle),
-    Sketchy(bool),
-    SharpCorners(bool),
-    TextSize(u16),
-}
-
-impl LookChange {
-    /// Returns which of the [`Look::parts`] this changes.
-    pub fn part(self) -> usize {
-        let is_same = |part: &Self| discriminant(part) == discriminant(&self);
-        Look::PICTURE.parts().iter().position(is_same).expect("a look has all parts")
-    }
-
-    pub fn apply(self, look: Look) -> Look {
-        match self {
-            Self::Color(color) => Look { color, ..look },
-            Self::Width(width) => Look { width, ..look },
-            Self::Fill(fill) => Look { fill, ..look },
-            Self::Opacity(opacity) => Look { opacity, ..look },
-            Self::Line(line) => Look { line, ..look },
-            Self::Sketchy(is_sketchy) => Look { is_sketchy, ..look },
-            Self::SharpCorners(has_sharp_corners) => Look { has_sharp_corners, ..look },
-            Self::TextSize(text_size) => Look { text_size, ..look },
-        }
-    }
+    Groups(Groups),
+    /// Adds a group inside the first `depth` ones.
+    Nest {
+        group: u64,
+        depth: u8,
+    },
+    /// Leaves a group, but not those inside or around it.
+    Unnest(u64),
+    Frame(Option<ElementId>),
 }
 
 impl Revise {
@@ -103,14 +88,44 @@ impl Revise {
 }
 
 impl Edit for Revise {
-    fn changes(&self, _: &dyn Elements, _: LogIndex) -> Vec<(ElementId, Property)> {
-        let property = match self.change {
+    fn changes(&self, elements: &dyn Elements, _: LogIndex) -> Vec<(ElementId, Property)> {
+        let groups = |id| match elements.property(id, Aspect::Groups) {
+            Some((Property::Groups(groups), _)) => groups,
+            _ => Groups::default(),
+        };
+        let property = |id| match self.change {
+            Change::Groups(groups) => Property::Groups(groups),
+            Change::Nest { group, depth } => Property::Groups(groups(id).with(group, depth.into())),
+            Change::Unnest(group) => Property::Groups(groups(id).without(group)),
+            Change::Frame(frame) => Property::Frame(frame),
             Change::Erase => Property::Shown(false),
             Change::Look(change) => Property::LookPart(change),
             Change::Group(group) => Property::Group(group),
             Change::Lock(is_locked) => Property::Locked(is_locked),
         };
-        self.ids.as_slice().iter().map(|id| (*id, property.clone())).collect()
+        self.ids.as_slice().iter().map(|id| (*id, property(*id))).collect()
+    }
+
+    fn is_continued(&self) -> bool {
+        self.continued
+    }
+}
+
+/// Gives an element some properties, in this order. It can also bring back an erased one.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
+pub struct Assign {
+    pub id: ElementId,
+    pub properties: Vec<Property>,
+    pub continued: bool,
+}
+
+/// The maximum number of properties that one command assigns. Each may make every peer compute an outline.
+const ASSIGNED_MAX: usize = 32;
+
+impl Edit for Assign {
+    fn changes(&self, _: &dyn Elements, _: LogIndex) -> Vec<(ElementId, Property)> {
+        let valid = self.properties.iter().take(ASSIGNED_MAX).filter(|property| property.is_valid());
+        valid.map(|property| (self.id, property.clone())).collect()
     }
 
     fn is_continued(&self) -> bool {
@@ -207,8 +222,14 @@ impl Edit for Rewrite {
             Some((seen, present)) => self.area.following(seen, present),
             None => Some(self.area).filter(|area| area.is_valid()),
         };
-        let area = area.map(|area| (self.id, Property::Area(area)));
+        // The label of a line doesn't need space.
+        let is_line = elements.property(self.id, Aspect::Route).is_some();
+        let area = area.filter(|_| !is_line).map(|area| (self.id, Property::Area(area)));
         [(self.id, Property::Text(self.text.clone()))].into_iter().chain(area).collect()
+    }
+
+    fn split_off(&mut self) -> Vec<Append> {
+        Append::split_off(self.id, &mut self.text, PIECE_BYTES)
     }
 
     fn is_continued(&self) -> bool {

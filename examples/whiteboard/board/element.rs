@@ -1,8 +1,8 @@
-//! What strokes, shapes and pictures have in common: an id, a place, a look, and a level in the stack.
+//! What strokes, shapes and pictures have in common: an id, a place, a level, and the properties that commands change.
 
-use super::{Area, Content, LookChange, Rgb, STEPS_PER_PX};
+use super::{Area, Content, End, Groups, Hold, Look, LookChange, Rgb, Route, Ties, stored};
 use bevy::prelude::Component;
-use bevy_quorum::{prelude::Portable, raft::LogIndex, wire};
+use bevy_quorum::{prelude::Portable, raft::LogIndex};
 use serde::{Deserialize, Serialize};
 
 /// An element's id. Its author chooses it at random, so the element has an id before it is committed.
@@ -12,6 +12,9 @@ use serde::{Deserialize, Serialize};
 pub struct ElementId(pub u64);
 
 impl ElementId {
+    /// Stands for the board itself in changes of its [`Background`].
+    pub const BOARD: Self = Self(0);
+
     pub fn random() -> Self {
         Self(getrandom::u64().expect("the operating system provides random numbers"))
     }
@@ -31,44 +34,6 @@ pub struct Placement {
     pub writer: LogIndex,
 }
 
-/// An element's look, and which commands last changed it. Opaque strokes have this once somebody changes it.
-#[derive(Component, Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Portable)]
-#[portable(version = 1, migrate = Style::with_one_writer)]
-pub struct Style {
-    pub look: Look,
-    /// The writer of each [part](Look::parts), or zero if nobody has changed it.
-    pub writers: [LogIndex; Look::PARTS],
-}
-
-impl Style {
-    pub fn new(look: Look) -> Self {
-        Self { look, writers: Default::default() }
-    }
-
-    /// Returns the look or a part of it, and the command that last changed that.
-    pub fn property(&self, aspect: Aspect) -> Option<(Property, LogIndex)> {
-        Some(match aspect {
-            Aspect::LookPart(part) => (Property::LookPart(*self.look.parts().get(part)?), self.writers[part]),
-            _ => (Property::Look(self.look), self.writers.into_iter().max()?),
-        })
-    }
-
-    /// Returns the style after a command has changed a property.
-    pub fn with(mut self, property: &Property, writer: LogIndex) -> Self {
-        match *property {
-            Property::Look(look) => self = Self { look, writers: [writer; Look::PARTS] },
-            Property::LookPart(change) => (self.look, self.writers[change.part()]) = (change.apply(self.look), writer),
-            _ => {}
-        }
-        self
-    }
-
-    fn with_one_writer(version: u16, bytes: &[u8]) -> Option<Self> {
-        let (look, writer) = wire::decode(bytes, bytes.len()).ok().filter(|_| version == 0)?;
-        Some(Self { look, writers: [writer; Look::PARTS] })
-    }
-}
-
 /// An element's level in the stack, and which command put it there. Elements have this once somebody changes it.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Portable)]
 pub struct Layer {
@@ -76,129 +41,16 @@ pub struct Layer {
     pub writer: LogIndex,
 }
 
-/// What an element is tied to, and which commands last changed that. Elements have this once somebody groups or locks
-/// them.
+/// The colour behind the drawing, and the command that chose it. A board has this once somebody does.
 #[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Portable)]
-#[portable(version = 1, migrate = Binding::with_one_writer)]
-pub struct Binding {
-    pub ties: Ties,
-    /// The writers of the group and of the lock, or zero if nobody has changed them.
-    pub writers: [LogIndex; 2],
+pub struct Background {
+    pub color: Option<Rgb>,
+    pub writer: LogIndex,
 }
 
-impl Binding {
-    /// Returns the ties or one of them, and the command that last changed that.
-    pub fn property(&self, aspect: Aspect) -> (Property, LogIndex) {
-        let [grouped, locked] = self.writers;
-        match aspect {
-            Aspect::Group => (Property::Group(self.ties.group), grouped),
-            Aspect::Locked => (Property::Locked(self.ties.is_locked), locked),
-            _ => (Property::Ties(self.ties), grouped.max(locked)),
-        }
-    }
-
-    /// Returns the binding after a command has changed a property.
-    pub fn with(mut self, property: &Property, writer: LogIndex) -> Self {
-        let [grouped, locked] = &mut self.writers;
-        match *property {
-            Property::Ties(ties) => (self.ties, *grouped, *locked) = (ties, writer, writer),
-            Property::Group(group) => (self.ties.group, *grouped) = (group, writer),
-            Property::Locked(is_locked) => (self.ties.is_locked, *locked) = (is_locked, writer),
-            _ => {}
-        }
-        self
-    }
-
-    fn with_one_writer(version: u16, bytes: &[u8]) -> Option<Self> {
-        let (ties, writer) = wire::decode(bytes, bytes.len()).ok().filter(|_| version == 0)?;
-        Some(Self { ties, writers: [writer; 2] })
-    }
-}
-
-/// What an element is tied to.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Ties {
-    /// Elements of the same group are selected together. The number is chosen at random.
-    pub group: Option<u64>,
-    /// Whether the element stays where it is.
-    pub is_locked: bool,
-}
-
-/// What people can choose about an element's appearance. Strokes use only the colour, the width and the opacity.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Look {
-    pub color: Rgb,
-    /// In grid steps.
-    pub width: u16,
-    /// The colour inside a shape.
-    pub fill: Option<Rgb>,
-    /// In percent. Larger values mean 100.
-    pub opacity: u8,
-    pub line: LineStyle,
-    /// Whether the line looks drawn by hand.
-    pub is_sketchy: bool,
-    /// Whether a rectangle has sharp instead of round corners.
-    pub has_sharp_corners: bool,
-    /// The font size of the text inside a shape, in grid steps.
-    pub text_size: u16,
-}
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum LineStyle {
-    #[default]
-    Solid,
-    Dashed,
-    Dotted,
-}
-
-impl Look {
-    /// The look of a picture, of which only the opacity matters.
-    pub const PICTURE: Self = Self::plain([0; 3], 1);
-    pub const PARTS: usize = 8;
-
-    /// Returns the look of a solid, opaque line.
-    pub const fn plain(color: Rgb, width: u16) -> Self {
-        let text_size = 20 * STEPS_PER_PX as u16;
-        Self {
-            color,
-            width,
-            fill: None,
-            opacity: 100,
-            line: LineStyle::Solid,
-            is_sketchy: false,
-            has_sharp_corners: false,
-            text_size,
-        }
-    }
-
-    /// Returns the parts that people change and undo separately.
-    pub fn parts(self) -> [LookChange; Self::PARTS] {
-        let Self { color, width, fill, opacity, line, is_sketchy, has_sharp_corners, text_size } = self;
-        [
-            LookChange::Color(color),
-            LookChange::Width(width),
-            LookChange::Fill(fill),
-            LookChange::Opacity(opacity),
-            LookChange::Line(line),
-            LookChange::Sketchy(is_sketchy),
-            LookChange::SharpCorners(has_sharp_corners),
-            LookChange::TextSize(text_size),
-        ]
-    }
-
-    /// Returns the width of the line in board pixels.
-    pub fn width_px(&self) -> f32 {
-        f32::from(self.width) / STEPS_PER_PX
-    }
-
-    /// Returns the size of the font in board pixels.
-    pub fn text_px(&self) -> f32 {
-        f32::from(self.text_size) / STEPS_PER_PX
-    }
-
-    /// Returns the opacity as a share of one.
-    pub fn opacity(&self) -> f32 {
-        f32::from(self.opacity.min(100)) / 100.0
+impl Background {
+    pub fn property(self) -> (Property, LogIndex) {
+        (Property::Background(self.color), self.writer)
     }
 }
 
@@ -241,15 +93,24 @@ pub enum Property {
     Shown(bool),
     Area(Area),
     /// All parts at once. Only the undo histories of stored boards contain this.
-    Look(Look),
+    Look(stored::Look),
     Level(Level),
     /// What an element says, if anything.
     Text(Option<Content>),
     /// The group and the lock at once. Only the undo histories of stored boards contain this.
     Ties(Ties),
     LookPart(LookChange),
+    /// The only group.
     Group(Option<u64>),
     Locked(bool),
+    Groups(Groups),
+    Frame(Option<ElementId>),
+    /// The shape that an end of a line is bound to.
+    Hold(End, Option<Hold>),
+    /// The bends of a line, if somebody has changed them.
+    Route(Option<Box<Route>>),
+    /// The colour behind the drawing. It belongs to [`ElementId::BOARD`].
+    Background(Option<Rgb>),
 }
 
 /// The name of a [`Property`].
@@ -265,6 +126,20 @@ pub enum Aspect {
     LookPart(usize),
     Group,
     Locked,
+    Groups,
+    Frame,
+    Hold(End),
+    Route,
+    Background,
+}
+
+impl Aspect {
+    /// Returns everything that can be changed about a shown element, each part once.
+    pub fn all() -> impl Iterator<Item = Self> {
+        let [start, tip] = [End::Start, End::Tip].map(Self::Hold);
+        let whole = [Self::Text, Self::Area, Self::Level, Self::Groups, Self::Locked, Self::Frame, start, tip];
+        whole.into_iter().chain([Self::Route]).chain((0..Look::PARTS).map(Self::LookPart))
+    }
 }
 
 impl Property {
@@ -279,6 +154,22 @@ impl Property {
             Self::LookPart(change) => Aspect::LookPart(change.part()),
             Self::Group(_) => Aspect::Group,
             Self::Locked(_) => Aspect::Locked,
+            Self::Groups(_) => Aspect::Groups,
+            Self::Frame(_) => Aspect::Frame,
+            Self::Hold(end, _) => Aspect::Hold(*end),
+            Self::Route(_) => Aspect::Route,
+            Self::Background(_) => Aspect::Background,
+        }
+    }
+
+    /// Returns whether a command may assign this.
+    pub fn is_valid(&self) -> bool {
+        match self {
+            Self::Area(area) => area.is_valid(),
+            Self::Hold(_, hold) => hold.is_none_or(|hold| hold.is_valid()),
+            Self::Route(route) => route.as_ref().is_none_or(|route| route.is_valid()),
+            Self::Look(_) | Self::Ties(_) => false,
+            _ => true,
         }
     }
 }
@@ -289,6 +180,8 @@ pub trait Elements {
     fn property(&self, id: ElementId, aspect: Aspect) -> Option<(Property, LogIndex)>;
     /// Changes a property of an existing element.
     fn set(&mut self, id: ElementId, property: Property, writer: LogIndex);
+    /// Returns lines that may be bound to an element, including all that were before the present command.
+    fn lines_near(&self, id: ElementId) -> Vec<ElementId>;
 
     fn is_shown(&self, id: ElementId) -> bool {
         matches!(self.property(id, Aspect::Shown), Some((Property::Shown(true), _)))
@@ -313,10 +206,13 @@ pub trait Elements {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+    use crate::board::{Binding, Style};
+    use bevy_quorum::wire;
 
     #[test]
     fn stored_styles_and_bindings_with_one_writer_can_still_be_undone() {
-        let (look, ties, writer) = (Look::plain([1; 3], 8), Ties { group: Some(7), is_locked: true }, LogIndex(300));
+        let (look, ties, writer) =
+            (stored::Look::from(Look::plain([1; 3], 8)), Ties { group: Some(7), is_locked: true }, LogIndex(300));
         let style = Style::migrate(0, &wire::encode(&(look, writer)).unwrap()).unwrap();
         assert_eq!(style.property(Aspect::Look), Some((Property::Look(look), writer)));
         let binding = Binding::migrate(0, &wire::encode(&(ties, writer)).unwrap()).unwrap();

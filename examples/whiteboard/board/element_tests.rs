@@ -14,7 +14,7 @@ fn area(x: i32, y: i32) -> Area {
 impl Lab {
     fn add_shape(&mut self, who: NodeId, id: u64) -> Result<(), String> {
         let (id, kind, area) = (ElementId(id), ShapeKind::Rectangle, area(0, 0));
-        self.play(who, &AddShape { id, continued: false, kind, area, look: LOOK, text: None, route: None })
+        self.play(who, &AddShape { id, continued: false, kind, area, look: LOOK, text: None, route: None, holds: None })
     }
 
     fn place(&mut self, who: NodeId, id: u64, area: Area) -> Result<(), String> {
@@ -165,6 +165,7 @@ fn places_and_looks_that_nobody_can_draw_are_refused() {
         look,
         text: None,
         route: None,
+        holds: None,
     };
     assert_eq!(lab.play(BOB, &add), refused("the board can't show this shape"));
     assert_eq!(lab.board().digest(), before);
@@ -190,8 +191,16 @@ fn the_later_of_two_texts_holds() {
     let mut lab = Lab::new();
     let (id, text) = (ElementId(1), |text| Content::tidied(text).unwrap());
     let look = LOOK;
-    let add =
-        |text| AddShape { id, continued: false, kind: ShapeKind::Text, area: area(0, 0), look, text, route: None };
+    let add = |text| AddShape {
+        id,
+        continued: false,
+        kind: ShapeKind::Text,
+        area: area(0, 0),
+        look,
+        text,
+        route: None,
+        holds: None,
+    };
     assert_eq!(lab.play(ADA, &add(None)), refused("the board can't show this shape"));
     lab.play(ADA, &add(Some(text("Hello")))).unwrap();
     let rewrite = |new, x| Rewrite::new(id, Some(text(new)), area(x, 0));
@@ -238,7 +247,7 @@ fn a_shape_has_space_for_the_longest_text() {
 #[test]
 fn only_the_author_adds_what_a_file_says_and_it_goes_with_the_element() {
     let mut lab = Lab::new();
-    let keep = KeepFields::all(vec![(ElementId(1), FileFields::try_from("[{}]".to_owned()).unwrap())]).remove(0);
+    let keep = KeepFields::all(vec![(ElementId(1), FileFields::try_from("[{}]".to_owned()).unwrap())]).0.remove(0);
     let bytes = |lab: &mut Lab| lab.0.app().world().resource::<Totals>().bytes;
     lab.add_shape(ADA, 1).unwrap();
     lab.play(BOB, &keep).unwrap();
@@ -294,7 +303,10 @@ fn malformed_routes_are_refused() {
         let route =
             Route { points: vec![Point { x, y: 0 }; count], bends: Bends::Curved, heads: [true; 2], gaps_px: [0; 2] };
         let (id, route) = (ElementId::random(), Some(route.into()));
-        lab.play(ADA, &AddShape { id, continued: false, kind, area: area(0, 0), look: LOOK, text: None, route })
+        lab.play(
+            ADA,
+            &AddShape { id, continued: false, kind, area: area(0, 0), look: LOOK, text: None, route, holds: None },
+        )
     };
     assert_eq!(add(ShapeKind::Arrow, 0, ROUTE_POINTS_MAX), Ok(()));
     assert_eq!(add(ShapeKind::Ellipse, 0, 2), refused("the board can't show this shape"));
@@ -309,5 +321,8 @@ fn stored_shapes_without_routes_can_be_read() {
     let shape = Shape::migrate(0, &wire::encode(&(ADA, index, kind)).unwrap());
     assert_eq!(shape, Some(Shape { author: ADA, index, kind, route: None }));
     let add = AddShape::migrate(0, &wire::encode(&(id, true, kind, area, LOOK, None::<Content>)).unwrap());
-    assert_eq!(add, Some(AddShape { id, continued: true, kind, area, look: LOOK, text: None, route: None }));
+    assert_eq!(
+        add,
+        Some(AddShape { id, continued: true, kind, area, look: LOOK, text: None, route: None, holds: None })
+    );
 }

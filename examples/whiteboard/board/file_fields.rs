@@ -8,13 +8,15 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// The maximum size of an element's [`FileFields`], in bytes.
-pub const FIELDS_BYTES_MAX: usize = 2 * 1024;
+pub const FIELDS_BYTES_MAX: usize = 64 * 1024;
+/// The maximum size of the piece that one command holds.
+const PIECE_BYTES: usize = 2 * 1024;
 /// How much of a command the fields take at most.
 const COMMAND_BYTES: usize = 3 * 1024;
 /// What an element's id and the length of its fields take.
 const ENTRY_BYTES: usize = 12;
 
-/// The fields of an element that only its file needs, as the module `files` writes them.
+/// The fields of an element that only its file needs, as the module `formats` writes them.
 #[derive(Component, Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Portable)]
 #[component(immutable)]
 #[portable(name = "file_fields")]
@@ -48,8 +50,9 @@ impl From<FileFields> for String {
 pub struct KeepFields(Vec<(ElementId, FileFields)>);
 
 impl KeepFields {
-    /// Returns the commands that keep the fields of any number of elements.
-    pub fn all(mut fields: Vec<(ElementId, FileFields)>) -> Vec<Self> {
+    /// Returns the commands that keep the fields of any number of elements, and those that continue long ones.
+    pub fn all(mut fields: Vec<(ElementId, FileFields)>) -> (Vec<Self>, Vec<MoreFields>) {
+        let rest = fields.iter_mut().flat_map(|(id, fields)| MoreFields::split_off(*id, fields)).collect();
         fields.sort_unstable_by_key(|(id, _)| *id);
         let mut commands: Vec<Self> = Vec::new();
         let mut bytes = usize::MAX;
@@ -64,7 +67,7 @@ impl KeepFields {
             }
             bytes += added;
         }
-        commands
+        (commands, rest)
     }
 
     pub fn entries(&self) -> &[(ElementId, FileFields)] {
@@ -80,6 +83,36 @@ impl TryFrom<Vec<(ElementId, FileFields)>> for KeepFields {
     }
 }
 
+/// Continues fields that don't fit into one command.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Portable)]
+pub struct MoreFields {
+    pub id: ElementId,
+    /// The number of bytes before this piece.
+    pub offset: u32,
+    pub more: String,
+}
+
+impl MoreFields {
+    fn split_off(id: ElementId, fields: &mut FileFields) -> Vec<Self> {
+        let (whole, mut rest) = (fields.0.clone(), Vec::new());
+        let mut sent = whole.floor_char_boundary(PIECE_BYTES);
+        if sent < whole.len() {
+            fields.0 = whole[..sent].into();
+        }
+        while sent < whole.len() {
+            let end = whole.floor_char_boundary(sent + PIECE_BYTES);
+            rest.push(Self { id, offset: sent as u32, more: whole[sent..end].to_owned() });
+            sent = end;
+        }
+        rest
+    }
+
+    /// Returns the fields with this piece, unless it belongs elsewhere or makes them too long.
+    pub fn after(&self, kept: &FileFields) -> Option<FileFields> {
+        [kept.as_str(), &self.more].concat().try_into().ok().filter(|_| kept.0.len() == self.offset as usize)
+    }
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
@@ -88,7 +121,10 @@ mod tests {
     #[test]
     fn many_fields_are_split_into_commands() {
         let fields = |id, length| (ElementId(id), FileFields::try_from("x".repeat(length)).unwrap());
-        let commands = KeepFields::all((0..100).rev().map(|id| fields(id, 100)).chain([fields(100, 2_048)]).collect());
+        let all = (0..100).rev().map(|id| fields(id, 100)).chain([fields(100, 9_000)]);
+        let (commands, rest) = KeepFields::all(all.collect());
+        let first = &commands.last().unwrap().0.last().unwrap().1;
+        assert_eq!(rest.iter().try_fold(first.clone(), |kept, more| more.after(&kept)), Some(fields(100, 9_000).1));
         assert_eq!(commands.iter().map(|command| command.0.len()).sum::<usize>(), 101);
         assert!(commands.len() <= 6, "{}", commands.len());
         for command in commands {

@@ -19,6 +19,12 @@ impl KeptTexts {
         self.texts.extend(text.map(|text| (id, (text, proposal))));
     }
 
+    /// Adds the next piece of a long text.
+    pub(super) fn extend(&mut self, id: ElementId, more: &str, proposal: Proposal) {
+        let longer = self.texts.get(&id).and_then(|(text, _)| Content::try_from([text.as_str(), more].concat()).ok());
+        self.keep(id, longer, Some(proposal));
+    }
+
     pub(super) fn settle(&mut self, settled: Proposal, is_accepted: bool) {
         self.texts.retain(|_, (_, proposal)| {
             let is_settled = proposal.take_if(|proposal| *proposal == settled).is_some();

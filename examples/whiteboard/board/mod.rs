@@ -1,10 +1,13 @@
 //! The board's data: strokes, the commands that change them, and the whispers that are never logged. Nothing here
 //! draws, so peers without a window run it too.
 
+mod aim;
+mod append;
 mod area;
 mod changes;
 mod codec;
 mod commands;
+mod connection;
 mod cost;
 mod drafts;
 mod drawn;
@@ -14,6 +17,7 @@ mod element;
 mod file_fields;
 pub mod history;
 mod kept_texts;
+mod look;
 mod pages;
 pub mod path;
 mod permission;
@@ -25,25 +29,31 @@ mod record;
 mod rice;
 mod route;
 mod shape;
+mod shared_elements;
 pub mod simplify;
 mod state;
+mod stored;
 mod stroke;
 mod text;
+mod ties;
 pub mod together;
 mod undo;
 mod upgrade;
 mod whispers;
 
+pub use append::Append;
 pub use area::Area;
 pub use changes::Version;
-pub use commands::{AddShape, AddStroke, Redo, Undo};
+pub use commands::{AddShape, AddStroke, Reapply, Redo, Revert, Undo};
+pub use connection::{Adopt, AdoptedLabel, Connection, Hold, Holds};
 pub use cost::{DASHES_MAX, SKETCH_POINTS_MAX};
 pub use drafts::Drafts;
 pub use drawn::{Appearance, Drawn, Kind};
 pub use editor::Ink;
-pub use edits::{Change, End, LookChange, Place, PlaceEnd, Restack, Revise, Rewrite, StackPosition};
-pub use element::{Binding, ElementId, Layer, Level, LineStyle, Look, Mark, Placement, Style, Ties};
-pub use file_fields::{FIELDS_BYTES_MAX, FileFields, KeepFields};
+pub use edits::{Assign, Change, End, Place, PlaceEnd, Restack, Revise, Rewrite, StackPosition};
+pub use element::{Background, ElementId, Layer, Level, Mark, Placement, Property};
+pub use file_fields::{FIELDS_BYTES_MAX, FileFields, KeepFields, MoreFields};
+pub use look::{Align, FillStyle, Head, LineStyle, Look, LookChange, Style, Typeface};
 pub use permission::may_draw;
 #[cfg(any(test, target_arch = "wasm32"))]
 pub use person::BrowserSecret;
@@ -52,17 +62,18 @@ pub use person::Introduce;
 #[cfg(not(target_arch = "wasm32"))]
 pub use person::recall_my_name;
 pub use person::{BrowserId, Member, MyPerson, Myself, NAME_BYTES_MAX, Person, PersonName, WasAsked, introduce_myself};
-pub use picture::{AddPicture, Picture};
+pub use picture::{AddPicture, Picture, PutPicture};
 pub use pressure::Pressure;
 pub use preview::Preview;
 pub use record::{Rank, Record};
-pub use route::{Bends, GAP_MAX_PX, Route};
+pub use route::{Bends, GAP_MAX_PX, ROUTE_POINTS_MAX, Route};
 pub use shape::{Shape, ShapeKind, shaft};
 pub use state::Board;
 #[cfg(test)]
 pub use stroke::COORDINATE_MAX;
 pub use stroke::{Point, Rgb, STEPS_PER_PX, Stroke, StrokeError, steps};
 pub use text::{Content, LINE_HEIGHT, TEXT_BYTES_MAX, Text};
+pub use ties::{Binding, GROUPS_MAX, Groups, Ties};
 pub use whispers::{Cursor, DRAGGED_PART_MAX, Dragged, LivePiece, LiveStroke, LiveText, PIECE_POINTS_MAX};
 
 use bevy::prelude::*;
@@ -77,6 +88,7 @@ pub struct BoardPlugin;
 impl Plugin for BoardPlugin {
     fn build(&self, app: &mut App) {
         state::follow_entities(app);
+        drafts::follow_proposals(app);
         together::plugin(app);
         app.replicate::<ElementId>()
             .replicate::<Ink>()
@@ -89,6 +101,9 @@ impl Plugin for BoardPlugin {
             .replicate::<Text>()
             .replicate::<Binding>()
             .replicate::<FileFields>()
+            .replicate::<Connection>()
+            .replicate::<connection::Remains>()
+            .replicate::<Background>()
             .replicate::<Mark>()
             .replicate::<history::Chapter>()
             .replicate::<Artist>()
@@ -107,29 +122,23 @@ impl Plugin for BoardPlugin {
             .add_command(commands::edit::<Restack>)
             .add_command(commands::edit::<Rewrite>)
             .add_command(commands::keep_fields)
+            .add_command(commands::edit::<Assign>)
+            .add_command(commands::edit::<Append>)
+            .add_command(commands::put_picture)
+            .add_command(commands::more_fields)
+            .add_command(commands::adopt)
+            .add_command(commands::revert)
+            .add_command(commands::reapply)
             .add_command(commands::undo)
             .add_command(commands::redo)
             .add_command(person::introduce)
             .add_command(history::keep)
             .add_command(upgrade::upgrade)
-            .init_resource::<Drafts>()
             .add_whisper::<Cursor>()
             .add_whisper::<LivePiece>()
             .add_whisper::<Dragged>()
             .add_whisper::<LiveText>()
             .add_whisper::<Person>()
-            .add_systems(Update, person::announce.run_if(resource_exists::<Myself>))
-            .add_observer(drafts::forget_settled)
-            .add_observer(drafts::restore_stroke)
-            .add_observer(drafts::restore_shape)
-            .add_observer(drafts::restore_picture)
-            .add_observer(drafts::restore_fields)
-            .add_observer(drafts::restore_edit::<Revise>)
-            .add_observer(drafts::restore_edit::<Place>)
-            .add_observer(drafts::restore_edit::<PlaceEnd>)
-            .add_observer(drafts::restore_edit::<Restack>)
-            .add_observer(drafts::restore_rewrite)
-            .add_observer(drafts::restore_undo)
-            .add_observer(drafts::restore_redo);
+            .add_systems(Update, person::announce.run_if(resource_exists::<Myself>));
     }
 }

@@ -16,18 +16,24 @@ const SIDE_MAX: u32 = 1 << 17;
 /// Where a picture was put, and by whom.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Portable)]
 #[component(immutable)]
+#[portable(version = 1, migrate = super::stored::picture)]
 pub struct Picture {
     pub author: NodeId,
     /// The log index of the command that added it. Later pictures lie on top.
     pub index: LogIndex,
     pub area: Area,
+    /// What it counts towards [`BOARD_COST_MAX`](super::editor::BOARD_COST_MAX).
+    pub cost: u32,
 }
 
 impl Picture {
     /// The kinds of files that everybody can show.
-    pub const KINDS: [&str; 2] = ["png", "jpg"];
-    /// What a picture counts towards [`BOARD_COST_MAX`](super::editor::BOARD_COST_MAX): a board has space for a hundred.
-    pub const COST: u64 = 2_000_000;
+    pub const KINDS: [&str; 3] = ["png", "jpg", "svg"];
+    /// A board has space for 5,000 pictures, and for a hundred of those that [`AddPicture`] has added by itself.
+    pub const COST: u32 = 40_000;
+    pub const STORED_COST: u32 = 2_000_000;
+    /// The maximum number of different files that a board shows. Copies share their memory.
+    pub const FILES_MAX: usize = 100;
 
     /// Returns whether a picture fits into an area.
     pub fn is_valid_area(area: Area) -> bool {
@@ -35,7 +41,11 @@ impl Picture {
     }
 }
 
-/// Adds a picture.
+/// Adds a picture whose copies hardly count towards the board's limits.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
+pub struct PutPicture(pub AddPicture);
+
+/// A picture to add. As a command of its own, it is only in stored boards.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
 #[portable(name = "picture_add", version = 2, migrate = read_earlier)]
 pub struct AddPicture {

@@ -1,7 +1,8 @@
 //! The board as it will be once this person's drafts are committed.
 
 use super::{
-    AddPicture, AddShape, AddStroke, Board, ElementId, Ink, KeepFields, Picture, Placement, Shape, Style, Text,
+    AddPicture, AddShape, AddStroke, Background, Board, ElementId, Ink, KeepFields, MoreFields, Picture, Placement,
+    Rgb, Shape, Style, Text,
     drawn::Origin,
     element::{Aspect, Elements, Property},
     pages::{Page, PageId, Pages},
@@ -21,8 +22,8 @@ pub struct Preview {
     pub shown: BTreeMap<ElementId, (Record, Instant)>,
     pub can_undo: bool,
     pub can_redo: bool,
-    /// Whether undo would skip this person's latest action.
-    pub undo_skips: bool,
+    /// The colour behind the drawing, if a draft changes it.
+    pub background: Option<Option<Rgb>>,
 }
 
 /// The board with drafts applied on top.
@@ -30,13 +31,23 @@ pub struct Overlay<'a> {
     board: &'a Board,
     changed: BTreeMap<ElementId, (Record, Instant)>,
     pages: BTreeMap<PageId, Page>,
+    background: Option<Background>,
+    /// Shapes, each with the lines that drafts have bound to it.
+    lines: BTreeSet<(ElementId, ElementId)>,
     /// When the present draft started waiting.
     since: Instant,
 }
 
 impl<'a> Overlay<'a> {
     pub fn new(board: &'a Board) -> Self {
-        Self { board, changed: BTreeMap::new(), pages: BTreeMap::new(), since: Instant::now() }
+        Self {
+            board,
+            changed: BTreeMap::new(),
+            pages: BTreeMap::new(),
+            background: None,
+            lines: BTreeSet::new(),
+            since: Instant::now(),
+        }
     }
 
     /// Begins to apply a draft that has been waiting since then.
@@ -55,12 +66,19 @@ impl<'a> Overlay<'a> {
         let shape = Shape { author, index, kind: add.kind, route: add.route.clone() };
         let (placement, style) = (Some(Placement { area: add.area, writer: index }), Some(Style::new(add.look)));
         let text = add.text.clone().map(|content| Text { content: Some(content), writer: index });
-        self.add(&Parts { placement, style, text: text.as_ref(), ..Parts::new(add.id, Origin::Shape(&shape)) })
+        let connection = add.connection(index);
+        self.add(&Parts {
+            placement,
+            style,
+            text: text.as_ref(),
+            connection: connection.as_ref(),
+            ..Parts::new(add.id, Origin::Shape(&shape))
+        })
     }
 
     /// Returns `false` if the element exists already.
     pub fn add_picture(&mut self, add: &AddPicture, author: NodeId, index: LogIndex) -> bool {
-        let picture = Picture { author, index, area: add.area };
+        let picture = Picture { author, index, area: add.area, cost: Picture::COST };
         self.add(&Parts { file: Some(&add.file), ..Parts::new(add.id, Origin::Picture(&picture)) })
     }
 
@@ -72,9 +90,34 @@ impl<'a> Overlay<'a> {
         }
     }
 
+    pub fn more_fields(&mut self, more: &MoreFields) {
+        // The first piece may have been committed.
+        let Some(mut record) = self.record(more.id).cloned() else { return };
+        record.fields = record.fields.as_ref().and_then(|kept| more.after(kept)).or(record.fields);
+        self.changed.insert(more.id, (record, self.since));
+    }
+
+    /// Moves what follows the changed elements.
+    fn aim(&mut self) {
+        let followers =
+            self.changed.iter().flat_map(|(id, (_, since))| self.board.followers(*id).map(|it| (it, *since)));
+        let changed = self.changed.iter().map(|(id, (_, since))| (*id, *since));
+        let aimed = followers.chain(changed).collect::<BTreeMap<_, _>>().into_iter().filter_map(|(id, since)| {
+            let mut record = self
+                .record(id)
+                .filter(|it| it.drawn.is_line() || it.drawn.frame.is_some() || it.drawn.clip.is_some())?
+                .clone();
+            let aimed = record.aimed(|other| self.record(other));
+            (std::mem::replace(&mut record.drawn, aimed) != record.drawn).then_some((id, (record, since)))
+        });
+        let aimed: Vec<_> = aimed.collect();
+        self.changed.extend(aimed);
+    }
+
     fn add(&mut self, parts: &Parts) -> bool {
         let is_new = self.record(parts.id).is_none();
         if let Some(record) = Record::new(parts).filter(|_| is_new) {
+            self.lines.extend(record.drawn.leaders().map(|shape| (shape, parts.id)));
             self.changed.insert(parts.id, (record, self.since));
         }
         is_new
@@ -84,13 +127,13 @@ impl<'a> Overlay<'a> {
         self.changed.get(&id).map(|(record, _)| record).or_else(|| self.board.get(id))
     }
 
-    pub fn finish(self, timeline: &Timeline) -> Preview {
+    pub fn finish(mut self, timeline: &Timeline) -> Preview {
+        self.aim();
         let (can_undo, can_redo) = (timeline.can_undo(&self), timeline.can_redo(&self));
-        let undo_skips = can_undo && timeline.undo_skips(&self);
         let is_on_board = |id: &ElementId| self.board.get(*id).is_some_and(Record::is_shown);
         let hidden = self.changed.keys().copied().filter(is_on_board).collect();
         let shown = self.changed.into_iter().filter(|(_, (record, _))| record.is_shown()).collect();
-        Preview { hidden, shown, can_undo, can_redo, undo_skips }
+        Preview { hidden, shown, can_undo, can_redo, background: self.background.map(|it| it.color) }
     }
 }
 
@@ -110,12 +153,24 @@ impl Pages for Overlay<'_> {
 
 impl Elements for Overlay<'_> {
     fn property(&self, id: ElementId, aspect: Aspect) -> Option<(Property, LogIndex)> {
-        self.record(id)?.property(aspect)
+        match aspect {
+            Aspect::Background => Some(self.background.unwrap_or(self.board.background).property()),
+            _ => self.record(id)?.property(aspect),
+        }
     }
 
     fn set(&mut self, id: ElementId, property: Property, writer: LogIndex) {
+        if let Property::Background(color) = property {
+            return self.background = Some(Background { color, writer });
+        }
         let Some(mut record) = self.record(id).cloned() else { return };
         record.set(property, writer);
+        self.lines.extend(record.drawn.leaders().map(|shape| (shape, id)));
         self.changed.insert(id, (record, self.since));
+    }
+
+    fn lines_near(&self, id: ElementId) -> Vec<ElementId> {
+        let drafts = self.lines.range((id, ElementId(0))..=(id, ElementId(u64::MAX))).map(|(_, line)| *line);
+        self.board.followers(id).chain(drafts).collect()
     }
 }

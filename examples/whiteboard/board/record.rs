@@ -3,10 +3,11 @@
 #[cfg(test)]
 use super::Stroke;
 use super::{
-    Appearance, Area, Binding, Content, Drawn, ElementId, FileFields, Ink, Layer, Level, Look, Mark, Picture,
-    Placement, Shape, Style, Text, Ties,
+    Appearance, Area, Binding, Connection, Content, Drawn, ElementId, FileFields, Groups, Ink, Layer, Level, Look,
+    Mark, Picture, Placement, Route, Shape, Style, Text, Ties,
     drawn::{Kind, Origin},
     element::{Aspect, Property},
+    stored,
 };
 use bevy::ecs::query::ROQueryItem;
 use bevy_quorum::{prelude::Blob, raft::LogIndex};
@@ -17,7 +18,7 @@ pub type Components = (
     (Option<&'static Ink>, Option<&'static Shape>, Option<&'static Picture>),
     &'static Mark,
     (Option<&'static Placement>, Option<&'static Style>, Option<&'static Layer>, Option<&'static Text>),
-    (Option<&'static Binding>, Option<&'static Blob>, Option<&'static FileFields>),
+    (Option<&'static Binding>, Option<&'static Blob>, Option<&'static FileFields>, Option<&'static Connection>),
 );
 
 /// The place of a drawn element in the stack. Of two elements on the same level, the one with the lower id is below.
@@ -30,14 +31,25 @@ pub struct Record {
     mark: Mark,
     /// What the element is tied to.
     pub ties: Ties,
+    pub groups: Groups,
     /// The file of a picture.
     pub file: Option<Blob>,
     /// What only an Excalidraw file needs.
     pub fields: Option<FileFields>,
+    /// What commands have stored about a line. [`Self::drawn`] has its ends where its shapes are.
+    line: Option<Box<StoredLine>>,
     writers: Writers,
     /// The number of the element's last change.
     pub(super) changed: u64,
     pub(super) hash: blake3::Hash,
+}
+
+#[derive(Clone, Debug)]
+struct StoredLine {
+    area: Area,
+    /// The route with which it was added.
+    route: Option<Box<Route>>,
+    connection: Option<Connection>,
 }
 
 /// The last commands to change each property.
@@ -47,7 +59,7 @@ struct Writers {
     styled: [LogIndex; Look::PARTS],
     layered: LogIndex,
     written: LogIndex,
-    tied: [LogIndex; 2],
+    tied: [LogIndex; 3],
 }
 
 /// Borrowed [`Components`].
@@ -63,21 +75,51 @@ pub struct Parts<'a> {
     pub binding: Option<Binding>,
     pub file: Option<&'a Blob>,
     pub fields: Option<&'a FileFields>,
+    pub connection: Option<&'a Connection>,
 }
 
 impl<'a> Parts<'a> {
     pub fn of(components: ROQueryItem<'a, '_, Components>) -> Option<Self> {
-        let (id, originals, mark, (placement, style, layer, text), (binding, file, fields)) = components;
+        let (id, originals, mark, (placement, style, layer, text), (binding, file, fields, connection)) = components;
         let origin = Origin::of(originals)?;
         let (placement, style, layer, binding) = (placement.copied(), style.copied(), layer.copied(), binding.copied());
-        Some(Self { id: *id, origin, mark: *mark, placement, style, layer, text, binding, file, fields })
+        Some(Self { id: *id, origin, mark: *mark, placement, style, layer, text, binding, file, fields, connection })
     }
 
     /// Returns an element as it is added, without the optional parts.
     pub fn new(id: ElementId, origin: Origin<'a>) -> Self {
         let mark = Mark { shown: true, writer: origin.index() };
-        let (placement, style, layer, text, binding, file, fields) = Default::default();
-        Self { id, origin, mark, placement, style, layer, text, binding, file, fields }
+        let (placement, style, layer, text, binding, file, fields, connection) = Default::default();
+        Self { id, origin, mark, placement, style, layer, text, binding, file, fields, connection }
+    }
+
+    /// Hashes what commands have stored. Properties that an element doesn't use add nothing, so a stored board keeps its
+    /// digest.
+    fn hash(&self, drawn: &Drawn) -> blake3::Hash {
+        let mut hasher = blake3::Hasher::new();
+        hasher.update(&self.id.0.to_le_bytes()).update(&self.origin.author().0.to_le_bytes());
+        let (area, whole) = (self.placement.map(|placement| placement.area), self.style.map(|style| style.look));
+        let (look, binding) = (whole.map(stored::Look::from), self.binding.unwrap_or_default());
+        let mut parts = Vec::new();
+        if area.is_some() || look.is_some() {
+            parts.push(format!("{area:?} {look:?} {:?}", drawn.text));
+        }
+        parts.extend(drawn.route.as_ref().map(|route| format!("{route:?}")));
+        parts.extend(Some(binding.ties()).filter(|ties| *ties != Ties::default()).map(|ties| format!("{ties:?}")));
+        let more = (
+            whole.filter(|_| whole != look.map(Look::from)),
+            binding.groups.as_slice().get(1..).filter(|inner| !inner.is_empty()),
+            drawn.frame,
+            drawn.holds,
+        );
+        parts.extend((more != Default::default()).then(|| format!("{more:?}")));
+        // No separators are needed: a stroke's encoding marks its own end.
+        match self.origin {
+            Origin::Ink(ink) => drop(hasher.update(&ink.encoded)),
+            Origin::Shape(shape) => drop(hasher.update(format!("{:?}", shape.kind).as_bytes())),
+            Origin::Picture(_) => {}
+        }
+        hasher.update(parts.concat().as_bytes()).finalize()
     }
 
     fn writers(&self) -> Writers {
@@ -95,31 +137,24 @@ impl<'a> Parts<'a> {
 impl Record {
     /// Returns `None` if the element can't be drawn.
     pub(super) fn new(parts: &Parts) -> Option<Self> {
-        let Parts { id, origin, mark, placement, style, layer, text, binding, file, fields } = parts;
+        let Parts { origin, mark, placement, style, layer, text, binding, file, fields, connection, .. } = parts;
         let (area, look) = (placement.map(|placement| placement.area), style.map(|style| style.look));
         let text = text.and_then(|text| text.content.as_ref());
-        let drawn = Drawn::new(*origin, Appearance { area, look, text }).ok()?;
+        let binding = binding.unwrap_or_default();
+        let drawn = Drawn::new(*origin, Appearance { area, look, text, connection: *connection }).ok()?;
+        let drawn = Drawn { frame: binding.frame, ..drawn };
         let level = layer.map_or(Level::new(origin.index()), |layer| layer.level);
-        let mut hasher = blake3::Hasher::new();
-        hasher.update(&id.0.to_le_bytes()).update(&origin.author().0.to_le_bytes());
-        match origin {
-            // No separators are needed: the encoding marks its own end, and the other parts have fixed lengths.
-            Origin::Ink(ink) => drop(hasher.update(&ink.encoded)),
-            Origin::Shape(shape) => drop(hasher.update(format!("{:?}", shape.kind).as_bytes())),
-            Origin::Picture(_) => {}
-        }
-        if area.is_some() || look.is_some() {
-            hasher.update(format!("{area:?} {look:?} {text:?}").as_bytes());
-        }
-        if let Some(route) = &drawn.route {
-            hasher.update(format!("{route:?}").as_bytes());
-        }
-        let ties = binding.map(|binding| binding.ties).unwrap_or_default();
-        if ties != Ties::default() {
-            hasher.update(format!("{ties:?}").as_bytes());
-        }
-        let (file, fields, writers) = (file.cloned(), fields.cloned(), parts.writers());
-        Some(Self { drawn, level, ties, file, fields, mark: *mark, writers, changed: 0, hash: hasher.finalize() })
+        let line = match origin {
+            Origin::Shape(shape) if shape.kind.is_line() => Some(Box::new(StoredLine {
+                area: drawn.area,
+                route: shape.route.clone(),
+                connection: connection.cloned(),
+            })),
+            _ => None,
+        };
+        let (file, fields, writers, hash) = (file.cloned(), fields.cloned(), parts.writers(), parts.hash(&drawn));
+        let (ties, groups) = (binding.ties(), binding.groups);
+        Some(Self { drawn, level, ties, groups, file, fields, line, mark: *mark, writers, changed: 0, hash })
     }
 
     #[cfg(test)]
@@ -130,7 +165,13 @@ impl Record {
 
     /// Returns whether only the mark differs, if anything.
     pub(super) fn has_same_look(&self, parts: &Parts) -> bool {
+        // Adopting a line doesn't change its writers.
+        let text = parts.text.and_then(|text| text.content.as_ref());
         self.writers == parts.writers()
+            && self
+                .line
+                .as_ref()
+                .is_none_or(|line| line.connection.as_ref() == parts.connection && self.drawn.text.as_ref() == text)
     }
 
     pub fn mark(&self) -> Mark {
@@ -141,14 +182,38 @@ impl Record {
         self.mark = mark;
     }
 
+    /// Returns whether this is a line of a stored board that nobody has [adopted](super::Adopt).
+    pub fn needs_adoption(&self) -> bool {
+        self.is_shown() && self.line.as_ref().is_some_and(|line| line.connection.is_none())
+    }
+
+    /// Returns how the element looks beside the shapes and the frame that `find` returns.
+    pub fn aimed<'a>(&self, find: impl Fn(ElementId) -> Option<&'a Self>) -> Drawn {
+        let mut drawn = self.stored().unwrap_or_else(|| self.drawn.clone());
+        // An end stays at an erased shape, but an erased frame hides nothing.
+        drawn.aim(|id| find(id).map(|other| &other.drawn));
+        drawn.clip.take_if(|_| !drawn.frame.and_then(&find).is_some_and(Self::is_shown));
+        drawn
+    }
+
+    /// Returns a line as commands have stored it, or `None` if that is how it is drawn.
+    fn stored(&self) -> Option<Drawn> {
+        let line = self.line.as_ref()?;
+        let route = line.connection.as_ref().and_then(|it| it.route.as_ref()).or(line.route.as_ref());
+        let is_same = line.area == self.drawn.area && route == self.drawn.route.as_ref();
+        (!is_same).then(|| Drawn { route: route.cloned(), ..self.drawn.clone() }.placed(line.area).ok())?
+    }
+
     /// Returns the element as it would look somewhere else. Returns `None` if it can't be drawn there.
     pub fn placed(&self, area: Area) -> Option<Self> {
-        Some(Self { drawn: self.drawn.placed(area).ok()?, ..self.clone() })
+        let line = self.line.clone().map(|line| Box::new(StoredLine { area, ..*line }));
+        Some(Self { drawn: self.drawn.placed(area).ok()?, line, ..self.clone() })
     }
 
     /// Returns the element with another text, in the area that it needs. Returns `None` if it can't say that.
     pub fn rewritten(&self, text: Option<Content>, area: Area) -> Option<Self> {
-        let drawn = self.drawn.saying(text)?.placed(area).ok()?;
+        let drawn = self.drawn.saying(text)?;
+        let drawn = if drawn.is_line() { drawn } else { drawn.placed(area).ok()? };
         Some(Self { drawn, ..self.clone() })
     }
 
@@ -161,30 +226,45 @@ impl Record {
         self.drawn.kind == Kind::Picture
     }
 
-    /// Returns a property, and the command that last changed it. Lines, strokes and pictures have no [`Aspect::Text`].
+    /// Returns a property, and the command that last changed it. Strokes and pictures have no [`Aspect::Text`].
     pub fn property(&self, aspect: Aspect) -> Option<(Property, LogIndex)> {
-        let Writers { placed, styled, layered, written, tied } = self.writers;
+        let Writers { placed, styled, layered, written, .. } = self.writers;
         Some(match aspect {
             Aspect::Shown => (Property::Shown(self.mark.shown), self.mark.writer),
-            Aspect::Area => (Property::Area(self.drawn.area), placed),
+            Aspect::Area => (Property::Area(self.line.as_ref().map_or(self.drawn.area, |line| line.area)), placed),
             Aspect::Look | Aspect::LookPart(_) => Style { look: self.drawn.look, writers: styled }.property(aspect)?,
             Aspect::Level => (Property::Level(self.level), layered),
-            Aspect::Ties | Aspect::Group | Aspect::Locked => {
-                Binding { ties: self.ties, writers: tied }.property(aspect)
+            Aspect::Ties | Aspect::Group | Aspect::Groups | Aspect::Locked | Aspect::Frame => {
+                self.binding().property(aspect)
+            }
+            Aspect::Hold(_) | Aspect::Route => {
+                self.line.as_ref()?.connection.clone().unwrap_or_default().property(aspect)
             }
             Aspect::Text if self.drawn.can_have_text() => (Property::Text(self.drawn.text.clone()), written),
-            Aspect::Text => return None,
+            Aspect::Text | Aspect::Background => return None,
         })
     }
 
+    fn binding(&self) -> Binding {
+        Binding {
+            groups: self.groups,
+            is_locked: self.ties.is_locked,
+            frame: self.drawn.frame,
+            writers: self.writers.tied,
+        }
+    }
+
     /// Changes a property in a preview. Changes that can't be drawn have no effect, because the room will reject them.
+    /// The caller [aims](Self::aimed) the element afterwards.
     pub fn set(&mut self, property: Property, writer: LogIndex) {
+        let binding = self.binding();
         let Writers { placed, styled, layered, written, tied } = &mut self.writers;
         match property {
             Property::Shown(shown) => self.mark = Mark { shown, writer },
             Property::Area(area) => {
                 if let Ok(drawn) = self.drawn.placed(area) {
                     (self.drawn, *placed) = (drawn, writer);
+                    self.line.iter_mut().for_each(|line| line.area = area);
                 }
             }
             Property::Look(_) | Property::LookPart(_) => {
@@ -194,10 +274,18 @@ impl Record {
                 }
             }
             Property::Level(level) => (self.level, *layered) = (level, writer),
-            Property::Ties(_) | Property::Group(_) | Property::Locked(_) => {
-                let Binding { ties, writers } = Binding { ties: self.ties, writers: *tied }.with(&property, writer);
-                (self.ties, *tied) = (ties, writers);
+            Property::Ties(_) | Property::Group(_) | Property::Groups(_) | Property::Locked(_) | Property::Frame(_) => {
+                let binding = binding.with(&property, writer);
+                (self.ties, self.groups, self.drawn.frame, *tied) =
+                    (binding.ties(), binding.groups, binding.frame, binding.writers);
             }
+            Property::Hold(..) | Property::Route(_) => {
+                let Some(line) = &mut self.line else { return };
+                let connection = line.connection.take().unwrap_or_default().with(&property, writer);
+                self.drawn.holds = connection.holds;
+                line.connection = Some(connection);
+            }
+            Property::Background(_) => {}
             Property::Text(text) => {
                 if let Some(drawn) = self.drawn.saying(text) {
                     (self.drawn, *written) = (drawn, writer);

@@ -1,7 +1,7 @@
-//! The bends and heads of arrows from files.
+//! The bends and heads of lines and arrows, and the corners of polygons.
 //!
-//! Every arrow runs from the first corner of its area to the opposite one. A route never changes, and the bends are
-//! computed from it and from these ends. So commands, whispers and undo move a bent arrow just like a straight one.
+//! Every arrow runs from the first corner of its area to the opposite one. The bends are computed from its route
+//! and from these ends. So commands, whispers and undo move a bent arrow just like a straight one.
 //! Handlers compute its line, too, so only integers are involved.
 
 use super::{
@@ -13,7 +13,7 @@ use bevy::math::{BVec2, I64Vec2, IVec2};
 use serde::{Deserialize, Serialize};
 
 /// The maximum number of points in a route, including its ends.
-pub const ROUTE_POINTS_MAX: usize = 32;
+pub const ROUTE_POINTS_MAX: usize = 256;
 /// The widest gap between an arrow and its shape, in board pixels.
 pub const GAP_MAX_PX: u8 = 32;
 /// The number of pieces between two points of a curve.
@@ -24,12 +24,12 @@ const TOLERANCE: i32 = STEPS_PER_PX as i32;
 /// How an arrow gets from its start to its end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Route {
-    /// The start, the bends and the end, as they were in the file.
+    /// The start, the bends and the end, as they were when somebody last chose them.
     pub points: Vec<Point>,
     pub bends: Bends,
     /// Whether there is a head at the start and at the end.
     pub heads: [bool; 2],
-    /// How far the start and the end are from their shapes.
+    /// How far the start and the end may be from the shapes that [adopt](super::Adopt) them.
     pub gaps_px: [u8; 2],
 }
 
@@ -74,7 +74,8 @@ impl Route {
                 && self.bends == Bends::Elbows
                 && (x - last.x).abs().min((y - last.y).abs()) > TOLERANCE
             {
-                let was_horizontal = (point.y - self.points[index - 1].y).abs() <= TOLERANCE;
+                let before = self.points[index - 1];
+                let was_horizontal = (point.y - before.y).abs() <= TOLERANCE.max((point.x - before.x).abs());
                 points.extend(elbows(last, Point { x, y }, was_horizontal));
             }
             points.push(Point { x, y });
@@ -102,6 +103,21 @@ impl Route {
             }
         }
         line_through(line, look)
+    }
+
+    /// Returns the corners of a polygon with this area.
+    pub fn corners_in(&self, area: Area) -> Vec<Point> {
+        let original = Area::around(&self.points);
+        self.points.iter().map(|point| original.map(*point, area)).collect()
+    }
+
+    /// Returns the line that draws a polygon. The area must be valid.
+    pub fn closed_outline(&self, area: Area, look: &Look) -> Result<Stroke, StrokeError> {
+        let mut points = self.corners_in(area);
+        points.push(points[0]);
+        points.dedup();
+        let is_curved = self.bends == Bends::Curved || points.len() < 2;
+        line_through(if is_curved { curve(&points) } else { bent_line(&points) }, look)
     }
 }
 

@@ -52,17 +52,14 @@ pub enum ShapeKind {
     Text,
     /// A rectangle with a name above it, which moves with everything inside it.
     Frame,
+    /// A closed line through the points of a route, which are stretched to its area.
+    Polygon,
 }
 
 impl ShapeKind {
     /// Returns whether the shape has an inside.
     pub fn is_closed(self) -> bool {
-        matches!(self, Self::Rectangle | Self::Ellipse | Self::Diamond)
-    }
-
-    /// Returns whether the shape can say something. The text of a frame is its name.
-    pub fn can_have_text(self) -> bool {
-        !self.is_line()
+        matches!(self, Self::Rectangle | Self::Ellipse | Self::Diamond | Self::Polygon)
     }
 
     pub fn is_line(self) -> bool {
@@ -75,7 +72,7 @@ impl ShapeKind {
         let to = Point { x: area.x + area.width, y: area.y + area.height };
         let points = match self {
             Self::Rectangle => rectangle(area.upright(), look.has_sharp_corners),
-            Self::Frame => rectangle(area.upright(), true),
+            Self::Frame | Self::Polygon => rectangle(area.upright(), true),
             Self::Ellipse => ellipse(area.upright()),
             Self::Diamond => diamond(area.upright()),
             Self::Line => vec![from, to],

@@ -1,7 +1,7 @@
 //! The board as this app shows it: all elements, and what each person can undo. It follows the room's shared entities.
 
 use super::{
-    Binding, ElementId, FileFields, Layer, Mark, Placement, Style, Text,
+    Background, Binding, Connection, ElementId, FileFields, Layer, Mark, Placement, Rgb, Style, Text,
     changes::{Changes, Version},
     editor::Artist,
     pages::{Page, PageId},
@@ -26,6 +26,11 @@ pub struct Board {
     shown: BTreeSet<Rank>,
     /// The shown pictures, from bottom to top.
     pictures: BTreeSet<Rank>,
+    /// Shapes and frames, each with the lines that are bound to it and the elements that it clips.
+    followers: BTreeSet<(ElementId, ElementId)>,
+    /// The lines that [need adoption](Record::needs_adoption).
+    loose: BTreeSet<ElementId>,
+    pub(super) background: Background,
     kinds: BTreeMap<&'static str, usize>,
     changes: Changes,
     /// The hash of the shown strokes and shapes. An element added on top extends it; any other change clears it.
@@ -88,8 +93,55 @@ impl Board {
         self.pages.get(&id)
     }
 
-    /// Adds an element, or updates it.
+    /// Returns the colour behind the drawing, if somebody has chosen one.
+    pub fn background(&self) -> Option<Rgb> {
+        self.background.color
+    }
+
+    /// Returns the lines that are bound to a shape and the elements that a frame clips, including erased ones.
+    pub fn followers(&self, id: ElementId) -> impl Iterator<Item = ElementId> {
+        self.followers.range((id, ElementId(0))..=(id, ElementId(u64::MAX))).map(|(_, follower)| *follower)
+    }
+
+    /// Returns the lines of a stored board that nobody has bound to their shapes yet.
+    pub fn loose_lines(&self) -> &BTreeSet<ElementId> {
+        &self.loose
+    }
+
+    /// Adds an element, or updates it, and moves what follows it.
     pub fn set(&mut self, parts: &Parts) {
+        self.unlink(parts.id);
+        self.replace(parts);
+        if let Some(record) = self.records.get(&parts.id) {
+            self.followers.extend(record.drawn.leaders().map(|leader| (leader, parts.id)));
+            self.loose.extend(record.needs_adoption().then_some(parts.id));
+            if record.drawn.leaders().next().is_some() {
+                self.aim(parts.id);
+            }
+        }
+        self.aim_followers(parts.id);
+    }
+
+    fn unlink(&mut self, id: ElementId) {
+        for leader in self.records.get(&id).into_iter().flat_map(|record| record.drawn.leaders()) {
+            self.followers.remove(&(leader, id));
+        }
+        self.loose.remove(&id);
+    }
+
+    fn aim_followers(&mut self, id: ElementId) {
+        self.followers(id).collect::<Vec<_>>().into_iter().for_each(|follower| self.aim(follower));
+    }
+
+    fn aim(&mut self, id: ElementId) {
+        let aimed = self.records.get(&id).map(|record| record.aimed(|other| self.records.get(&other)));
+        if let Some((record, aimed)) = self.records.get_mut(&id).zip(aimed).filter(|(it, aimed)| it.drawn != *aimed) {
+            record.drawn = aimed;
+            record.changed = self.changes.record(record.changed, (record.level, id));
+        }
+    }
+
+    fn replace(&mut self, parts: &Parts) {
         let (id, before) = (parts.id, self.records.remove(&parts.id));
         let mut record = match before {
             Some(mut record) if record.has_same_look(parts) => {
@@ -157,9 +209,11 @@ impl Board {
     }
 
     fn delete(&mut self, id: ElementId) {
+        self.unlink(id);
         let Some(record) = self.records.remove(&id) else { return };
         self.unstack(id, &record);
         self.changes.delete(record.changed);
+        self.aim_followers(id);
     }
 
     /// Returns the number of shown elements of each kind.
@@ -177,9 +231,9 @@ fn rebuild(
     mut board: ResMut<Board>,
 ) {
     if !restored.differed.is_empty() {
-        let Board { timelines, .. } = std::mem::take(&mut *board);
+        let Board { timelines, background, .. } = std::mem::take(&mut *board);
         let pages = pages.iter().map(|(id, page)| (*id, page.clone())).collect();
-        *board = Board { timelines, pages, ..Board::default() };
+        *board = Board { timelines, pages, background, ..Board::default() };
         elements.iter().filter_map(Parts::of).for_each(|parts| board.set(&parts));
     }
 }
@@ -202,6 +256,11 @@ pub(super) fn follow_entities(app: &mut App) {
         .add_observer(update::<Text>)
         .add_observer(update::<Binding>)
         .add_observer(update::<FileFields>)
+        .add_observer(update::<Connection>)
+        .add_observer(|set: On<Insert, Background>, backgrounds: Query<&Background>, mut board: ResMut<Board>| {
+            board.background = backgrounds.get(set.entity).copied().unwrap_or_default();
+        })
+        .add_observer(|_: On<Remove, Background>, mut board: ResMut<Board>| board.background = default())
         .add_observer(|removed: On<Remove, ElementId>, elements: Query<&ElementId>, mut board: ResMut<Board>| {
             if let Ok(id) = elements.get(removed.entity) {
                 board.delete(*id);

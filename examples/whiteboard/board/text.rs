@@ -1,12 +1,12 @@
 //! Text on the board.
 
-use bevy::prelude::Component;
+use bevy::prelude::{Component, Vec2};
 use bevy_quorum::{prelude::Portable, raft::LogIndex};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// The maximum length of a text, in bytes.
-pub const TEXT_BYTES_MAX: usize = 2_000;
+pub const TEXT_BYTES_MAX: usize = 16_000;
 /// The distance between two lines, as a share of the font size.
 pub const LINE_HEIGHT: f32 = 1.25;
 /// The approximate number of vertices that a letter takes.
@@ -60,6 +60,18 @@ impl Content {
 
     pub fn as_str(&self) -> &str {
         &self.0
+    }
+
+    /// Returns about the largest size that the unbroken lines have in any font, as a multiple of the font size.
+    pub fn size_at_most(&self) -> Vec2 {
+        let width = |letter| match letter {
+            'm' | 'w' | 'M' | 'W' | '@' | '%' => 1.05,
+            'A'..='Z' | '&' => 0.8,
+            ' '..='~' => 0.66,
+            _ => 1.3,
+        };
+        let widths = || self.0.split('\n').map(|line| line.chars().map(width).sum());
+        Vec2::new(widths().fold(0.0, f32::max), widths().count() as f32 * LINE_HEIGHT)
     }
 
     /// Returns the approximate number of vertices that the text takes.

@@ -5,15 +5,18 @@
 //! restores a value only if that command was the last to change the property. Afterwards, the property counts as changed
 //! by the command before that, so that earlier actions can be undone, too. Redo follows the same rule. Undo skips actions
 //! of which nothing is left to restore. Undo and redo are ordinary commands: they never rewrite the log.
+//!
+//! Neither erases an element that somebody else has changed since, or has bound an arrow to.
 
 use super::{
-    ElementId,
+    ElementId, End, edits,
     element::{Aspect, Elements, Property},
     pages::{PAGE_LENGTH, Page, PageId, Pages},
 };
 use bevy::prelude::Component;
 use bevy_quorum::{prelude::Portable, raft::LogIndex, wire};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// The number of recent actions that a person can undo.
 pub const UNDO_MAX: usize = 200;
@@ -26,6 +29,15 @@ const TEXTS_MAX: usize = 64 * 1024;
 const TOUCHED_MAX: usize = 2 * ACTION_MAX;
 /// The maximum number of entries in all these actions.
 const ENTRIES_MAX: usize = 8_000;
+
+/// How a step is taken back.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Rule {
+    /// Spares the elements that others have worked on.
+    Sparing,
+    /// As the commands in stored boards did it.
+    Stored,
+}
 
 /// What an action changed about an element, and the command that did so.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,8 +59,11 @@ impl Touch {
     /// element can only come back.
     fn reverse(&self, elements: &dyn Elements) -> Option<Self> {
         let (present, writer) = elements.property(self.id, self.before.aspect())?;
-        let applies =
-            if self.before.aspect() == Aspect::Shown { present != self.before } else { elements.is_shown(self.id) };
+        let applies = if self.before.aspect() == Aspect::Shown {
+            present != self.before
+        } else {
+            edits::applies(elements, self.id, &self.before)
+        };
         let can_reverse = writer == self.writer && applies;
         can_reverse.then_some(Self {
             id: self.id,
@@ -56,6 +71,22 @@ impl Touch {
             before_writer: self.writer,
             writer: self.before_writer,
         })
+    }
+
+    /// Returns whether erasing the element would destroy the work of later commands, apart from the action's `own`. The author's
+    /// later actions have been undone by then.
+    fn would_destroy(&self, elements: &dyn Elements, own: &BTreeSet<LogIndex>) -> bool {
+        let is_later = |(_, writer): &(Property, LogIndex)| *writer > self.before_writer && !own.contains(writer);
+        let later = |id, aspect| elements.property(id, aspect).filter(is_later);
+        let is_bound = |line| {
+            let holds = End::BOTH.into_iter().filter_map(|end| later(line, Aspect::Hold(end)));
+            elements.is_shown(line) && { holds }
+                .any(|it| matches!(it.0, Property::Hold(_, Some(hold)) if hold.shape == self.id))
+        };
+        // The whole look names its latest writer, which saves a search for each part.
+        let aspects = Aspect::all().filter(|aspect| !matches!(aspect, Aspect::LookPart(_))).chain([Aspect::Look]);
+        { aspects }.any(|aspect| later(self.id, aspect).is_some())
+            || elements.lines_near(self.id).into_iter().any(is_bound)
     }
 }
 
@@ -240,25 +271,25 @@ impl Timeline {
         unpack(&[&mut self.done, &mut self.undone].map(|actions| std::mem::take(actions).entries).concat(), board)
     }
 
-    /// Undoes the latest action that can be undone. Returns `false` if there is none.
-    pub fn undo(&mut self, board: &mut dyn Pages, writer: LogIndex) -> bool {
+    /// Undoes the latest action that can be undone.
+    pub fn undo(&mut self, board: &mut dyn Pages, writer: LogIndex, rule: Rule) -> Flipped {
         self.last = writer;
-        flip_latest(&mut self.done, &mut self.undone, board, writer)
+        flip_latest(&mut self.done, &mut self.undone, board, writer, rule)
     }
 
-    /// Redoes the latest undone action. Returns `false` if there is none.
-    pub fn redo(&mut self, board: &mut dyn Pages, writer: LogIndex) -> bool {
+    /// Redoes the latest undone action.
+    pub fn redo(&mut self, board: &mut dyn Pages, writer: LogIndex, rule: Rule) -> Flipped {
         self.last = writer;
-        flip_latest(&mut self.undone, &mut self.done, board, writer)
+        flip_latest(&mut self.undone, &mut self.done, board, writer, rule)
     }
 
     pub fn can_undo(&self, board: &dyn Pages) -> bool {
         can_flip(&self.done.entries, board)
     }
 
-    /// Returns whether others have replaced all of the latest action, so that undo goes on to an earlier one.
-    pub fn undo_skips(&self, board: &dyn Pages) -> bool {
-        !can_flip(self.done.last(), board)
+    /// Returns the number of actions that haven't been undone.
+    pub fn count_actions(&self) -> usize {
+        self.done.lengths.len()
     }
 
     pub fn can_redo(&self, board: &dyn Pages) -> bool {
@@ -279,21 +310,49 @@ impl Timeline {
     }
 }
 
+/// What undo or redo has done.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Flipped {
+    pub has_changed: bool,
+    /// Whether an element stayed because somebody else has worked on it.
+    pub has_spared: bool,
+}
+
 /// Takes back the latest action of which something is left to restore. Its reverse can be taken back, too.
-fn flip_latest(from: &mut Actions, to: &mut Actions, board: &mut dyn Pages, writer: LogIndex) -> bool {
+fn flip_latest(from: &mut Actions, to: &mut Actions, board: &mut dyn Pages, writer: LogIndex, rule: Rule) -> Flipped {
+    let mut has_spared = false;
     while let Some(action) = from.pop() {
-        let mut flipped = Vec::new();
-        for touch in unpack(&action, board) {
-            if let Some(reverse) = touch.reverse(board) {
-                board.set(touch.id, touch.before, touch.before_writer);
-                flipped.push(Entry::Touch(reverse));
-            }
+        let (mut touches, mut flipped) = (unpack(&action, board), Vec::new());
+        if rule == Rule::Sparing {
+            has_spared |= spare(&mut touches, board);
+            touches.reverse();
+        }
+        for touch in touches {
+            let Some(reverse) = touch.reverse(board) else { continue };
+            board.set(touch.id, touch.before, touch.before_writer);
+            flipped.push(Entry::Touch(reverse));
         }
         if !flipped.is_empty() {
             to.push(flipped);
             to.fill_pages(board, writer);
-            return true;
+            return Flipped { has_changed: true, has_spared };
         }
     }
-    false
+    Flipped { has_changed: false, has_spared }
+}
+
+/// Drops the changes of elements that have to stay as they are. Returns whether there are any.
+fn spare(touches: &mut Vec<Touch>, board: &dyn Pages) -> bool {
+    let own = touches.iter().map(|touch| touch.writer).collect();
+    let erasing =
+        touches.iter().filter(|touch| touch.before == Property::Shown(false) && touch.reverse(board).is_some());
+    let erasing: Vec<_> = erasing.collect();
+    let mut spared: BTreeSet<_> = erasing.iter().filter(|it| it.would_destroy(board, &own)).map(|it| it.id).collect();
+    // An arrow that stays needs its shapes.
+    let holds = spared.iter().flat_map(|id| End::BOTH.map(|end| board.property(*id, Aspect::Hold(end))));
+    let held = holds.filter_map(|hold| if let Property::Hold(_, hold) = hold?.0 { Some(hold?.shape) } else { None });
+    let held: BTreeSet<_> = held.collect();
+    spared.extend(erasing.iter().map(|touch| touch.id).filter(|id| held.contains(id)));
+    touches.retain(|touch| !spared.contains(&touch.id));
+    !spared.is_empty()
 }

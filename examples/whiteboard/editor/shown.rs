@@ -3,7 +3,7 @@
 use super::SeenBoard;
 use super::{People, Writing};
 use crate::{
-    board::{Area, Board, Content, Drafts, ElementId, Preview, Record, Version},
+    board::{Area, Board, Content, Drafts, ElementId, Preview, Record, Rgb, Version},
     drawing::theme::ERASING_OPACITY,
 };
 use bevy::prelude::*;
@@ -59,6 +59,11 @@ impl Shown {
         let is_visible = |record: &&Record| record.is_shown() && !self.preview.hidden.contains(&id);
         let draft = self.preview.shown.get(&id).map(|(record, _)| record);
         draft.or_else(|| board.get(id).filter(is_visible))
+    }
+
+    /// Returns the colour behind the drawing, if somebody has chosen one.
+    pub fn background(&self, board: &Board) -> Option<Rgb> {
+        self.preview.background.unwrap_or(board.background())
     }
 
     /// Puts all dragged elements back until the next update.
@@ -154,8 +159,16 @@ mod tests {
         let (id, kind, look) = (ElementId(1), ShapeKind::Text, Look::plain([0; 3], 16));
         let area = |width| Area::between(Vec2::ZERO, Vec2::new(width, 25.0)).unwrap();
         let mut rehearsal = Rehearsal::new(|app| _ = app.add_plugins(BoardPlugin));
-        let add =
-            AddShape { id, continued: false, kind, area: area(20.0), look, text: Content::tidied("Hi"), route: None };
+        let add = AddShape {
+            id,
+            continued: false,
+            kind,
+            area: area(20.0),
+            look,
+            text: Content::tidied("Hi"),
+            route: None,
+            holds: None,
+        };
         rehearsal.play(NodeId(1), &add).unwrap();
         let mut app = App::new();
         app.insert_resource(rehearsal.app().world().resource::<Board>().clone())

@@ -1,6 +1,6 @@
 //! Runs a full peer without a window. It sleeps until something arrives.
 
-use crate::{board::Drafts, platform::log};
+use crate::{board::Drafts, editor::Notice, platform::log};
 use bevy::{
     app::{PluginsState, ScheduleRunnerPlugin},
     prelude::*,
@@ -24,16 +24,16 @@ impl Plugin for HeadlessPlugin {
         let alarm = Arc::<Alarm>::default();
         app.add_plugins((log::quiet(), MinimalPlugins.build().disable::<ScheduleRunnerPlugin>()))
             .insert_resource(AppWaker::new(alarm.clone().into()))
-            .add_systems(Update, print_refusal)
+            .init_resource::<Notice>()
+            .add_systems(Last, print_notice)
             .set_runner(move |app| run(app, &alarm));
     }
 }
 
 /// Says on standard error why something can't be drawn. There are no panels that could. A large file can be refused
 /// thousands of times for the same reason.
-fn print_refusal(mut drafts: ResMut<Drafts>, mut last: Local<Option<String>>) {
-    if drafts.refusal.is_some()
-        && let Some(reason) = drafts.refusal.take()
+fn print_notice(mut drafts: ResMut<Drafts>, mut notice: ResMut<Notice>, mut last: Local<Option<String>>) {
+    if let Some(reason) = drafts.bypass_change_detection().refusal.take().or_else(|| Some(notice.text.take()?.0))
         && last.as_ref() != Some(&reason)
     {
         eprintln!("whiteboard: {reason}");

@@ -136,7 +136,10 @@ impl Edit<'_> {
     /// Changes the elements that would be different then. If `continued`, this belongs to the previous action.
     fn revise(&mut self, change: Change, continued: bool) -> Result<(), ProposeError> {
         let is_changed = |record: &Record| match change {
-            Change::Erase => true,
+            Change::Erase | Change::Nest { .. } => true,
+            Change::Groups(groups) => record.groups != groups,
+            Change::Unnest(group) => record.groups.as_slice().contains(&group),
+            Change::Frame(frame) => record.drawn.frame != frame,
             Change::Group(group) => record.ties.group != group,
             Change::Lock(is_locked) => record.ties.is_locked != is_locked,
             Change::Look(_) if record.ties.is_locked => false,

@@ -1,10 +1,11 @@
 //! Keyboard shortcuts, and the commands they share with the panels.
 
+use crate::board::Board;
 use crate::editor::{Command, Modifiers, letter_of};
 use crate::{
     board::{Drafts, steps},
     drawing::theme::Theme,
-    editor::{Alignment, Axis, Direction, Notice, Open, PenTip, Pointer, Selection, Shown, Tool, Toolbox, Typing},
+    editor::{Alignment, Axis, Direction, Notice, Open, PenTip, Pointer, Selection, Tool, Toolbox, Typing},
     formats::Format,
 };
 use bevy::{input::keyboard::KeyboardInput, prelude::*};
@@ -196,7 +197,7 @@ pub fn run_commands(
     mut requests: MessageReader<Command>,
     (mut toolbox, mut theme, mut open): (ResMut<Toolbox>, ResMut<Theme>, ResMut<Open>),
     (mut drafts, mut selection): (ResMut<Drafts>, ResMut<Selection>),
-    (shown, tip, pointer): (Res<Shown>, Res<PenTip>, Res<Pointer>),
+    (board, tip, pointer): (Res<Board>, Res<PenTip>, Res<Pointer>),
     mut notice: ResMut<Notice>,
     rooms: Query<&Room>,
 ) {
@@ -238,13 +239,10 @@ pub fn run_commands(
             }
             // Undo and redo don't work while a stroke is being drawn.
             Command::Undo | Command::Redo if tip.0.is_some() => {}
-            Command::Undo if shown.preview.can_undo => {
-                if shown.preview.undo_skips {
-                    notice.show("Somebody else has changed your last step, so an earlier one was undone");
-                }
-                undo_or_redo(&mut drafts, &rooms, Drafts::undo);
+            Command::Undo | Command::Redo => {
+                let Some(room) = rooms.iter().next() else { continue };
+                undo_or_redo(*command == Command::Undo, &board, room, &mut drafts, &mut notice);
             }
-            Command::Redo if shown.preview.can_redo => undo_or_redo(&mut drafts, &rooms, Drafts::redo),
             // See `edit`, `zoom_to_fit` and `transfer::download`.
             _ => {}
         }
@@ -267,14 +265,23 @@ fn switch(command: Command, mut toolbox: Mut<Toolbox>) -> Option<&'static str> {
     Some(if *setting { on } else { off })
 }
 
-fn undo_or_redo(
-    drafts: &mut Drafts,
-    rooms: &Query<&Room>,
-    step: impl FnOnce(&mut Drafts, &Room) -> Result<(), ProposeError>,
-) {
-    let Some(room) = rooms.iter().next() else { return };
-    if let Err(error) = step(drafts, room) {
-        drafts.refusal = Some(format!("Can't undo or redo: {error}."));
+/// Says so if the step has another effect than this person may expect, because of what others have done.
+fn undo_or_redo(is_undo: bool, board: &Board, room: &Room, drafts: &mut Drafts, notice: &mut Notice) {
+    let me = room.status().node.unwrap_or(NodeId(0));
+    let (flipped, skips) = if is_undo { drafts.try_undo(board, me) } else { (drafts.try_redo(board, me), false) };
+    match (flipped.has_changed && skips, flipped.has_spared) {
+        (true, true) => {
+            notice.show("Somebody else has worked on what you added. It stays, and an earlier step was undone")
+        }
+        (true, false) => notice.show("Somebody else has changed your last step, so an earlier one was undone"),
+        (false, true) => notice.show("What somebody else has worked on stays on the board. Delete it if it should go"),
+        (false, false) => {}
+    }
+    let step = if is_undo { Drafts::undo } else { Drafts::redo };
+    if flipped.has_changed
+        && let Err(error) = step(drafts, room)
+    {
+        notice.show(format!("Can't undo or redo: {error}."));
     }
 }
 
@@ -282,6 +289,7 @@ fn undo_or_redo(
 mod tests {
     use super::*;
     use bevy::input::ButtonState;
+    use bevy::input::keyboard::Key;
 
     fn type_letter(letter: &str, key_code: KeyCode, modifiers: Modifiers) -> Option<Command> {
         let press = KeyboardInput {

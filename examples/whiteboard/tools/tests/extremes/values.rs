@@ -133,11 +133,20 @@ impl Extremes {
             is_sketchy: self.flip(),
             has_sharp_corners: self.flip(),
             text_size: self.short(),
+            fill_style: self.variant(),
+            fill_opacity: self.byte(),
+            text_align: self.maybe(Self::variant),
+            vertical_align: self.variant(),
+            label_color: self.maybe(|any| [any.byte(); 3]),
+            typeface: self.maybe(Self::variant),
+            start_head: self.maybe(Self::variant),
+            end_head: self.maybe(Self::variant),
+            bends: self.maybe(Self::variant),
         }
     }
 
     pub fn route(&mut self) -> Route {
-        let mut points = self.points(&[0, 32, 33]);
+        let mut points = self.points(&[0, 256, 257]);
         if self.rarely() {
             points.push(Point { x: self.integer(), y: self.integer() });
         }
