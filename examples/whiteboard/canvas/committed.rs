@@ -1,7 +1,7 @@
 //! Draws the committed strokes, shapes and texts that are in sight. Each batch of them has a mesh, which is built for the
 //! present zoom, a few in each frame.
 
-use super::paint::paint;
+use super::paint::{Setting, is_translucent, paint};
 use super::{
     Depths,
     batches::{Batch, BatchKey, BatchMesh, Batches, Member, Region},
@@ -10,8 +10,8 @@ use super::{
 };
 use crate::editor::SeenBoard;
 use crate::{
-    board::{Board, ElementId, Rank, Version},
-    drawing::{detail::Detail, hit},
+    board::{Board, Drawn, ElementId, Rank, Rgb, Version},
+    drawing::{bounds, detail::Detail, hit, letters::Font, paper::Paper},
     editor::{Shown, View},
 };
 use bevy::{
@@ -67,6 +67,7 @@ pub struct Committed {
     version: Version,
     /// The number of fonts that have arrived.
     fonts: usize,
+    background: Option<Rgb>,
     hidden: BTreeSet<ElementId>,
     erasing: BTreeSet<ElementId>,
     frame: u64,
@@ -80,13 +81,14 @@ pub fn draw_committed(
     mut commands: Commands,
     (mut committed, mut depths): (ResMut<Committed>, ResMut<Depths>),
     mut meshes: ResMut<Assets<Mesh>>,
-    (board, shown, view, inks): (SeenBoard, Res<Shown>, Res<View>, Res<Inks>),
+    (board, shown, view, inks, paper): (SeenBoard, Res<Shown>, Res<View>, Res<Inks>, Res<Paper>),
     window: Single<&Window, With<PrimaryWindow>>,
     time: Res<Time<Real>>,
     mut redraw: MessageWriter<RequestRedraw>,
 ) {
     committed.frame += 1;
     committed.follow_board(&board, &shown, &mut depths);
+    committed.follow_background(paper.background);
     let sight = Rect::from_corners(view.corner, view.to_board(window.size()));
     let detail = committed.affordable(Detail::of(view.zoom * window.scale_factor()), sight);
     let frame = committed.frame;
@@ -104,7 +106,7 @@ pub fn draw_committed(
         }
         done += 1;
         let Some(batch) = committed.batches.all.get_mut(key) else { continue };
-        let mesh = batch.paint(key.0, &board, &shown, &mut depths, detail);
+        let mesh = batch.paint(key.0, &board, &shown, &mut depths, Setting { detail, background: paper.background });
         let corners = mesh.len();
         let mut entity = batch.mesh.take().and_then(|old| old.entity);
         if mesh.is_empty() {
@@ -156,7 +158,8 @@ impl Committed {
             }
         }
         if std::mem::replace(&mut self.fonts, crate::drawing::fonts::loaded()) != self.fonts {
-            let texts = board.shown().filter(|(_, it)| it.drawn.text.iter().any(|text| !text.as_str().is_ascii()));
+            let may_fetch = |drawn: &Drawn| drawn.text.iter().any(|it| Font::of(&drawn.look).may_fetch(it.as_str()));
+            let texts = board.shown().filter(|(_, record)| may_fetch(&record.drawn));
             changed.extend(texts.map(|(id, record)| (record.level, id)));
         }
         let hidden = self.hidden.symmetric_difference(&shown.hidden);
@@ -178,12 +181,12 @@ impl Committed {
                 Some(record) => {
                     let rank = (record.level, id);
                     depths.of(rank);
-                    let (area, cost) = (record.drawn.bounds(), record.drawn.cost());
+                    let (area, cost) = (bounds(&record.drawn), record.drawn.cost());
                     let member = Member {
                         rank,
                         area,
                         cost,
-                        is_translucent: shown.opacity(id) * record.drawn.look.opacity() < 1.0,
+                        is_translucent: is_translucent(&record.drawn, shown.opacity(id)),
                     };
                     self.batches.put(member, self.frame, is_urgent);
                 }
@@ -195,6 +198,13 @@ impl Committed {
         }
         if depths.len() > 2 * board.len() + 1_000 {
             depths.retain(|rank| is_new(rank.0) || board.get(rank.1).is_some_and(|record| record.level == rank.0));
+        }
+    }
+
+    /// Faint ink is mixed with the background.
+    fn follow_background(&mut self, background: Option<Rgb>) {
+        if std::mem::replace(&mut self.background, background) != background {
+            self.batches.all.values_mut().for_each(|batch| batch.outdate(self.frame, false));
         }
     }
 
@@ -273,14 +283,14 @@ impl Committed {
 }
 
 impl Batch {
-    fn paint(&mut self, region: Region, board: &Board, shown: &Shown, depths: &mut Depths, detail: Detail) -> InkMesh {
+    fn paint(&mut self, region: Region, board: &Board, shown: &Shown, depths: &mut Depths, setting: Setting) -> InkMesh {
         (self.outdated_since, self.area) = (None, None);
         let mut mesh = InkMesh::at(region.origin());
         let mut add = |(level, id): &Rank| {
             let Some(record) = board.get(*id) else { return };
-            let area = record.drawn.bounds();
+            let area = bounds(&record.drawn);
             self.area = Some(self.area.map_or(area, |all| all.union(area)));
-            paint(&mut mesh, &record.drawn, shown.opacity(*id), depths.of((*level, *id)), detail);
+            paint(&mut mesh, &record.drawn, shown.opacity(*id), depths.of((*level, *id)), setting);
         };
         if region.is_translucent() {
             self.elements.keys().for_each(&mut add);

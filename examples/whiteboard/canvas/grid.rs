@@ -7,11 +7,11 @@ use super::{
     ink::{InkMesh, Inks, Shade},
 };
 use crate::{
-    drawing::Triangles,
+    board::Rgb,
+    drawing::{Triangles, paper::Paper},
     editor::{Command, View},
 };
 use bevy::{prelude::*, window::PrimaryWindow};
-use bevy_egui::egui::Color32;
 use std::collections::BTreeMap;
 
 /// The distance between dots at 100% zoom, in board pixels.
@@ -24,9 +24,10 @@ const STEPS: i32 = 8;
 /// The dots' entity.
 #[derive(Component, Default)]
 pub struct Grid {
-    /// The meshes for the steps that have been used with a window of this size.
+    /// The meshes for the steps that have been used with a window of this size, and with this background.
     meshes: BTreeMap<Step, (Mesh2d, Footprint)>,
     size: Vec2,
+    background: Option<Rgb>,
     shown: Option<Step>,
     is_hidden: bool,
 }
@@ -67,7 +68,7 @@ pub fn spawn_grid(mut commands: Commands, inks: Res<Inks>) {
 
 /// Chooses the mesh for the zoom and the window's size.
 pub fn lay_out_grid(
-    view: Res<View>,
+    (view, paper): (Res<View>, Res<Paper>),
     window: Single<&Window, With<PrimaryWindow>>,
     grid: Single<(Entity, &mut Grid)>,
     mut commands: Commands,
@@ -75,15 +76,15 @@ pub fn lay_out_grid(
 ) {
     let (entity, mut grid) = grid.into_inner();
     let (step, size) = ((!grid.is_hidden).then(|| Step::of(view.zoom).0), window.size());
-    if grid.size != size {
+    if (grid.size, grid.background) != (size, paper.background) {
         grid.meshes.clear();
     } else if grid.shown == step {
         return;
     }
-    (grid.shown, grid.size) = (step, size);
+    (grid.shown, grid.size, grid.background) = (step, size, paper.background);
     if let Some(step) = step {
         let mesh = grid.meshes.entry(step).or_insert_with(|| {
-            let mesh = dots(step, size);
+            let mesh = dots(step, size, paper.background);
             let everywhere = Footprint { area: Rect { min: Vec2::MIN, max: Vec2::MAX }, ..mesh.footprint() };
             (Mesh2d(meshes.add(mesh.finish())), everywhere)
         });
@@ -101,8 +102,8 @@ pub fn follow_camera(view: Res<View>, plan: Res<Plan>, mut grid: Single<&mut Tra
     grid.set_if_neq(Transform::from_xyz(first.x, -first.y, 0.0).with_scale(Vec3::new(scale, scale, 1.0)));
 }
 
-fn dots(step: Step, size: Vec2) -> InkMesh {
-    let shade = |opacity| Shade::new(|theme| theme.faint(to_bevy(theme.tokens().grid), opacity), 1.0);
+fn dots(step: Step, size: Vec2, background: Option<Rgb>) -> InkMesh {
+    let shade = |opacity| Shade::new(|theme| Paper { theme, background }.grid(opacity), 1.0);
     let (strong, faint) = (shade(1.0), shade(step.fading()));
     let half = DOT_PX / step.zoom() / 2.0;
     let count = (size / (SPACING_PX * step.zoom())).ceil().as_ivec2() + IVec2::splat(3);
@@ -116,10 +117,6 @@ fn dots(step: Step, size: Vec2) -> InkMesh {
         mesh.add(&dot, if every_second { faint } else { strong }, Depth::GRID);
     }
     mesh
-}
-
-fn to_bevy(color: Color32) -> Color {
-    Color::srgb_u8(color.r(), color.g(), color.b())
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@
 //! first one at a place is drawn: a translucent line that crosses itself has an even tone.
 
 use super::{depth::Depth, footprint::Footprint};
-use crate::drawing::{Triangles, theme::Theme};
+use crate::drawing::{Triangles, letters::Stems, paper::Paper, theme::Theme};
 use bevy::{
     asset::{RenderAssetUsages, uuid_handle},
     mesh::{
@@ -20,7 +20,10 @@ use bevy::{
 const SHADER: Handle<Shader> = uuid_handle!("6a1f3c0e-52d7-4d6b-9d0a-1b7c8e4f2a93");
 /// The colours in the light theme, with the opacity. Both colours are encoded as on screen, for which eight bits suffice.
 const LIGHT: MeshVertexAttribute = MeshVertexAttribute::new("LightColor", 0x71_0001, VertexFormat::Unorm8x4);
+/// The colours in the dark theme, with the [`stem_code`].
 const DARK: MeshVertexAttribute = MeshVertexAttribute::new("DarkColor", 0x71_0002, VertexFormat::Unorm8x4);
+/// The code of a corner that never moves.
+const NO_STEM: u8 = 4;
 
 pub struct InkPlugin;
 
@@ -63,6 +66,9 @@ impl Material2d for Ink {
         let attributes = [Mesh::ATTRIBUTE_POSITION, LIGHT, DARK];
         let attributes = [0, 1, 2].map(|location| attributes[location].at_shader_location(location as u32));
         descriptor.vertex.buffers = vec![layout.0.get_layout(&attributes)?];
+        if descriptor.multisample.count == 1 {
+            descriptor.vertex.shader_defs.push("ALIASED".into());
+        }
         if let Some(depth) = &mut descriptor.depth_stencil {
             depth.depth_write_enabled = Some(true);
             depth.depth_compare = Some(CompareFunction::Greater);
@@ -94,8 +100,8 @@ impl Inks {
 }
 
 /// Shows the colours of the chosen theme.
-pub fn follow_theme(theme: Res<Theme>, inks: Res<Inks>, mut materials: ResMut<Assets<Ink>>) {
-    let darkness = Vec4::splat(if *theme == Theme::Dark { 1.0 } else { 0.0 });
+pub fn follow_theme(paper: Res<Paper>, inks: Res<Inks>, mut materials: ResMut<Assets<Ink>>) {
+    let darkness = Vec4::splat(if paper.ink_theme() == Theme::Dark { 1.0 } else { 0.0 });
     for ink in [&inks.opaque, &inks.translucent] {
         if materials.get(ink).is_some_and(|ink| ink.darkness != darkness)
             && let Some(mut ink) = materials.get_mut(ink)
@@ -115,8 +121,17 @@ pub struct Shade {
 impl Shade {
     pub fn new(color: impl Fn(Theme) -> Color, opacity: f32) -> Self {
         let [light, dark] = [Theme::Light, Theme::Dark].map(|theme| color(theme).to_srgba());
-        Self { light: light.with_alpha(opacity).to_u8_array(), dark: dark.with_alpha(opacity).to_u8_array() }
+        let [red, green, blue] = dark.to_u8_array_no_alpha();
+        Self { light: light.with_alpha(opacity).to_u8_array(), dark: [red, green, blue, NO_STEM] }
     }
+}
+
+/// Returns a function that packs the width of stems and a corner's outward direction into a byte, because the meshes have
+/// one to spare. There are 28 widths, five for each doubling from a quarter of a board pixel, and nine directions.
+fn stem_code(width: f32) -> impl Fn([i8; 2]) -> u8 {
+    let class = ((width / 0.25).log2() * 5.0).clamp(0.0, 27.0) as u8;
+    // In meshes, `y` grows upwards.
+    move |[x, y]| 9 * class + (3 * (1 - y) + 1 + x) as u8
 }
 
 /// Collects the triangles of a mesh.
@@ -143,6 +158,13 @@ impl InkMesh {
         self.light.resize(self.positions.len(), shade.light);
         self.dark.resize(self.positions.len(), shade.dark);
         self.indices.extend(triangles.indices.iter().map(|index| first + index));
+    }
+
+    /// Lets the shader thicken the letters that were added last.
+    pub fn add_stems(&mut self, stems: &Stems) {
+        let code = stem_code(stems.width);
+        let corners = self.dark.iter_mut().rev().zip(stems.outwards.iter().rev());
+        corners.for_each(|(dark, outward)| dark[3] = code(*outward));
     }
 
     pub fn is_empty(&self) -> bool {

@@ -19,8 +19,8 @@ mod uncommitted;
 pub use camera::projection;
 pub use uncommitted::PENDING_GRACE;
 
-use crate::editor::{CanvasSystems, Shown, View, update_shown};
-use crate::{board::Drafts, drawing::theme::Theme};
+use crate::editor::{CanvasSystems, SeenBoard, Shown, View, update_shown};
+use crate::{board::Drafts, drawing::{paper::Paper, theme::Theme}};
 use bevy::{prelude::*, window::RequestRedraw};
 use depth::Depths;
 
@@ -38,6 +38,7 @@ impl Plugin for CanvasPlugin {
             .init_resource::<layers::Layers>()
             .init_resource::<View>()
             .init_resource::<Shown>()
+            .init_resource::<Paper>()
             .init_resource::<Depths>()
             .init_resource::<committed::Committed>()
             .init_resource::<uncommitted::Uncommitted>()
@@ -46,9 +47,10 @@ impl Plugin for CanvasPlugin {
             .add_systems(
                 Update,
                 (
-                    (paint_background, ink::follow_theme),
-                    grid::lay_out_grid,
                     update_shown,
+                    paint_background,
+                    ink::follow_theme,
+                    grid::lay_out_grid,
                     committed::draw_committed,
                     uncommitted::draw_uncommitted,
                     pictures::draw_pictures,
@@ -77,11 +79,13 @@ impl Plugin for CanvasPlugin {
     }
 }
 
-fn paint_background(theme: Res<Theme>, mut background: ResMut<ClearColor>) {
-    let canvas = theme.tokens().canvas;
-    let color = Color::srgb_u8(canvas.r(), canvas.g(), canvas.b());
-    if background.0 != color {
-        background.0 = color;
+fn paint_background(
+    (theme, board, shown): (Res<Theme>, SeenBoard, Res<Shown>),
+    (mut paper, mut clear): (ResMut<Paper>, ResMut<ClearColor>),
+) {
+    paper.set_if_neq(Paper { theme: *theme, background: shown.background(&board) });
+    if clear.0 != paper.color() {
+        clear.0 = paper.color();
     }
 }
 

@@ -5,19 +5,32 @@ use super::{
     ink::{InkMesh, Shade},
 };
 use crate::{
-    board::Drawn,
-    drawing::{Layer, detail::Detail, paint::triangles_within, theme::Theme},
+    board::{Drawn, Rgb},
+    drawing::{
+        detail::Detail,
+        paint::{Painted, fill_opacity, layers},
+        paper::Paper,
+    },
 };
 
+/// Everything besides an element and its place in the stack that its triangles depend on.
+#[derive(Clone, Copy, PartialEq)]
+pub struct Setting {
+    pub detail: Detail,
+    pub background: Option<Rgb>,
+}
+
 /// Adds an element to a mesh.
-pub fn paint(mesh: &mut InkMesh, drawn: &Drawn, opacity: f32, depth: Depth, detail: Detail) {
+pub fn paint(mesh: &mut InkMesh, drawn: &Drawn, opacity: f32, depth: Depth, Setting { detail, background }: Setting) {
     // At the same depth, what is added first covers the rest.
-    for (triangles, layer) in triangles_within(drawn, detail.tolerance()).into_iter().rev() {
-        let color = |theme: Theme| match layer {
-            Layer::Fill(color) => theme.fill(color),
-            Layer::Ink(color) => theme.ink(color),
-            Layer::Faint(color, opacity) => theme.faint(theme.ink(color), opacity),
-        };
-        mesh.add(&triangles, Shade::new(color, opacity * drawn.look.opacity()), depth);
+    for Painted { triangles, layer, stems } in layers(drawn, detail.tolerance()).into_iter().rev() {
+        let color = |theme| Paper { theme, background }.color_of(layer);
+        mesh.add(&triangles, Shade::new(color, opacity * drawn.look.opacity() * layer.opacity()), depth);
+        stems.iter().for_each(|stems| mesh.add_stems(stems));
     }
+}
+
+/// Returns whether some of an element blends with what lies beneath it.
+pub fn is_translucent(drawn: &Drawn, opacity: f32) -> bool {
+    opacity * drawn.look.opacity() * fill_opacity(drawn) < 1.0
 }

@@ -4,6 +4,7 @@ use super::{Depths, depth::Depth, footprint::Footprint, picture_loader::PictureL
 use crate::editor::SeenBoard;
 use crate::{
     board::{Board, Drawn, ElementId, Record},
+    drawing::{bounds, clip},
     editor::{Shown, View},
     formats::visible_part,
 };
@@ -28,8 +29,12 @@ pub struct SpriteOf {
     is_copy: bool,
 }
 
+/// The part of its file that a picture shows, as shares of the width and height. Reading it takes too long for each frame.
+#[derive(Component, Clone, Copy)]
+pub struct Part(Rect);
+
 pub fn draw_pictures(
-    sprites: Query<(Entity, &SpriteOf, &Sprite, &Transform)>,
+    sprites: Query<(Entity, &SpriteOf, &Part, &Sprite, &Transform)>,
     rooms: Query<&Room>,
     (view, window): (Res<View>, Single<&Window, With<PrimaryWindow>>),
     (board, shown, uncommitted): (SeenBoard, Res<Shown>, Res<Uncommitted>),
@@ -41,14 +46,15 @@ pub fn draw_pictures(
     let sight = Rect::from_corners(view.corner, view.to_board(window.size()));
     let downloads = rooms.iter().flat_map(Room::downloads).map(|(blob, _)| blob).collect::<Vec<_>>();
     let mut sprites: BTreeMap<_, _> =
-        sprites.iter().map(|(entity, of, sprite, place)| (*of, (entity, sprite, place))).collect();
+        sprites.iter().map(|(entity, of, part, sprite, place)| (*of, (entity, part, sprite, place))).collect();
     let (mut pixels, mut is_loading) = (0.0, false);
     for (of @ SpriteOf { id, .. }, record) in in_sight(sight, &board, &shown) {
-        let Some((entity, old, old_place)) = sprites.remove(&of) else {
+        let Some((entity, part, old, old_place)) = sprites.remove(&of) else {
             let may_load = !is_loading && pixels < PIXELS_MAX;
             if let Some(file) = record.file.as_ref().filter(|file| may_load && !downloads.contains(&file.id())) {
                 let image = assets.load(PictureLoader::path(file));
-                commands.spawn((of, Sprite::from_image(image), Footprint::NOWHERE));
+                let part = record.fields.as_ref().and_then(visible_part).unwrap_or(Rect::new(0.0, 0.0, 1.0, 1.0));
+                commands.spawn((of, Part(part), Sprite::from_image(image), Footprint::NOWHERE));
                 is_loading = true;
             }
             continue;
@@ -59,8 +65,7 @@ pub fn draw_pictures(
         };
         pixels += image.size_f32().element_product();
         let depth = uncommitted.pictures.get(&id).copied().unwrap_or_else(|| depths.of((record.level, id)));
-        let rect = old.rect.or_else(|| Some(pixels_of(visible_part(record.fields.as_ref()?)?, image)));
-        let (new, place, footprint) = placed(Sprite { rect, ..old.clone() }, &record.drawn, depth);
+        let (new, place, footprint) = placed(old.clone(), &record.drawn, *part, image, depth);
         if (new.custom_size, new.color, new.rect, place) != (old.custom_size, old.color, old.rect, *old_place) {
             commands.entity(entity).insert((new, place, footprint));
         }
@@ -84,19 +89,17 @@ fn in_sight<'a>(sight: Rect, board: &'a Board, shown: &'a Shown) -> Vec<(SpriteO
     sprites.collect()
 }
 
-/// Gives a sprite the place, size and opacity of its element.
-fn placed(sprite: Sprite, Drawn { area, look, .. }: &Drawn, depth: Depth) -> (Sprite, Transform, Footprint) {
+/// Gives a sprite the place, size and opacity of its element, and crops it to its frame.
+fn placed(sprite: Sprite, drawn: &Drawn, Part(part): Part, image: &Image, depth: Depth) -> (Sprite, Transform, Footprint) {
+    let (Drawn { area, look, .. }, visible) = (drawn, clip::visible_area(drawn));
+    let (middle, (from, to)) = (area.turn_point(visible.center()), area.corners());
     // A negative scale mirrors the picture.
-    let side = |length: i32| if length < 0 { -1.0 } else { 1.0 };
-    let place = Transform::from_xyz(area.px().center().x, -area.px().center().y, depth.0)
+    let place = Transform::from_xyz(middle.x, -middle.y, depth.0)
         .with_rotation(Quat::from_rotation_z(-area.angle()))
-        .with_scale(Vec3::new(side(area.width), side(area.height), 1.0));
-    let sprite =
-        Sprite { custom_size: Some(area.px().size()), color: Color::WHITE.with_alpha(look.opacity()), ..sprite };
-    (sprite, place, Footprint { area: area.bounds(), triangles: 2 })
-}
-
-/// Returns a part of an image in pixels. It is given as shares of the image's width and height.
-fn pixels_of(part: Rect, image: &Image) -> Rect {
-    Rect::from_corners(part.min * image.size_f32(), part.max * image.size_f32())
+        .with_scale((to - from).signum().extend(1.0));
+    let pixel = |at: Vec2| (part.min + (at - from) / (to - from) * part.size()) * image.size_f32();
+    let rect = Some(Rect::from_corners(pixel(visible.min), pixel(visible.max)));
+    let color = Color::WHITE.with_alpha(look.opacity());
+    let footprint = Footprint { area: bounds(drawn), triangles: 2 };
+    (Sprite { custom_size: Some(visible.size()), rect, color, ..sprite }, place, footprint)
 }

@@ -1,7 +1,7 @@
 //! Draws what isn't committed yet, each element as its own mesh: the one under this person's pen, those waiting to be
 //! committed, and those that somebody is drawing or dragging.
 
-use super::paint::paint;
+use super::paint::{Setting, is_translucent, paint};
 use super::{
     Depths,
     depth::{Depth, is_new},
@@ -11,8 +11,8 @@ use super::{
 };
 use crate::editor::SeenBoard;
 use crate::{
-    board::{self, Board, ElementId, Record},
-    drawing::{detail::Detail, fonts, theme::PENDING_OPACITY},
+    board::{self, Area, Board, ElementId, Record},
+    drawing::{detail::Detail, fonts, paper::Paper, theme::PENDING_OPACITY},
     editor::{NewShape, PenTip, People, Shown, View, Writing},
 };
 use bevy::{prelude::*, window::PrimaryWindow};
@@ -45,7 +45,7 @@ struct Look {
     drawn: board::Drawn,
     opacity: f32,
     depth: Depth,
-    detail: Detail,
+    setting: Setting,
     /// The number of fonts that have arrived.
     fonts: usize,
 }
@@ -56,13 +56,13 @@ pub fn draw_uncommitted(
     mut meshes: ResMut<Assets<Mesh>>,
     (board, shown, people): (SeenBoard, Res<Shown>, Res<People>),
     (tip, shape, writing): (Res<PenTip>, Res<NewShape>, Res<Writing>),
-    (view, inks, pen_layer): (Res<View>, Res<Inks>, Option<Res<PenLayer>>),
+    (view, inks, paper, pen_layer): (Res<View>, Res<Inks>, Res<Paper>, Option<Res<PenLayer>>),
     rooms: Query<&Room>,
     window: Single<&Window, With<PrimaryWindow>>,
 ) {
     let is_alone = rooms.iter().all(|room| room.status().peers.is_empty());
-    let detail = Detail::of(view.zoom * window.scale_factor());
-    let mut looks = Looks { looks: Vec::new(), detail, fonts: fonts::loaded(), new: 0 };
+    let setting = Setting { detail: Detail::of(view.zoom * window.scale_factor()), background: paper.background };
+    let mut looks = Looks { looks: Vec::new(), setting, fonts: fonts::loaded(), new: 0 };
     uncommitted.pictures = looks.add_shown(&shown, is_alone, &mut depths);
     let tip = if pen_layer.is_some() { &PenTip(None) } else { &*tip };
     looks.add_new(&board, &people, (tip, &shape, &writing));
@@ -84,8 +84,8 @@ pub fn draw_uncommitted(
             }
             drawn => {
                 let mut mesh = look.mesh();
-                paint(&mut mesh, &look.drawn, look.opacity, look.depth, look.detail);
-                let (place, ink) = (mesh.place(look.depth), inks.get(look.opacity * look.drawn.look.opacity() < 1.0));
+                paint(&mut mesh, &look.drawn, look.opacity, look.depth, look.setting);
+                let (place, ink) = (mesh.place(look.depth), inks.get(is_translucent(&look.drawn, look.opacity)));
                 let footprint = mesh.footprint();
                 // Bevy logs an error for each empty mesh.
                 let mesh = if mesh.is_empty() { Mesh2d::default() } else { Mesh2d(meshes.add(mesh.finish())) };
@@ -99,7 +99,7 @@ pub fn draw_uncommitted(
 
 struct Looks {
     looks: Vec<(ElementId, Look)>,
-    detail: Detail,
+    setting: Setting,
     fonts: usize,
     /// The number of elements that aren't in the stack yet.
     new: usize,
@@ -151,7 +151,7 @@ impl Looks {
     }
 
     fn add(&mut self, id: ElementId, drawn: board::Drawn, opacity: f32, depth: Depth) {
-        self.looks.push((id, Look { drawn, opacity, depth, detail: self.detail, fonts: self.fonts }));
+        self.looks.push((id, Look { drawn, opacity, depth, setting: self.setting, fonts: self.fonts }));
     }
 }
 
@@ -164,13 +164,13 @@ impl Look {
     /// Returns whether only the element's place differs, so that its mesh can stay.
     fn is_moved(&self, before: &Self) -> bool {
         let (new, old) = (&self.drawn, &before.drawn);
-        let corner =
-            |drawn: &board::Drawn| drawn.line.grid().first().map(|at| (at.x - drawn.area.x, at.y - drawn.area.y));
-        (self.opacity, self.depth, self.detail) == (before.opacity, before.depth, before.detail)
+        let by = (new.area.x - old.area.x, new.area.y - old.area.y);
+        (self.opacity, self.depth, self.setting) == (before.opacity, before.depth, before.setting)
             && self.fonts == before.fonts
             && (new.area.width, new.area.height, new.area.turn) == (old.area.width, old.area.height, old.area.turn)
             && (new.kind, new.look, &new.text) == (old.kind, old.look, &old.text)
             && new.line.grid().len() == old.line.grid().len()
-            && corner(new) == corner(old)
+            && new.line.grid().iter().zip(old.line.grid()).all(|(new, old)| (new.x - old.x, new.y - old.y) == by)
+            && new.clip == old.clip.map(|clip| Area { x: clip.x + by.0, y: clip.y + by.1, ..clip })
     }
 }

@@ -1,8 +1,8 @@
 //! Fits areas to the texts in them. Handlers can't do that, because they don't measure text.
 
-use super::letters::{Font, PADDING_PX, label_share};
+use super::letters::{Font, PADDING_PX, label_share, share_before};
 use crate::board::{Area, Drawn, Kind, LINE_HEIGHT, Look, STEPS_PER_PX, ShapeKind};
-use bevy::math::Vec2;
+use bevy::math::{Rect, Vec2};
 
 /// The font size of a new frame's name, in board pixels.
 pub const FRAME_TEXT_PX: f32 = 14.0;
@@ -27,6 +27,12 @@ impl<'a> Label<'a> {
         let width = font.label_width(self.text, font_size, self.kind, area.px());
         Vec2::new(width, font.wrapped(self.text, width / font_size).len() as f32 * LINE_HEIGHT * font_size)
     }
+
+    /// Returns the top of the lines, if they are this tall.
+    pub fn top(self, area: Rect, height: f32) -> f32 {
+        let free = area.height() * label_share(self.kind) - 2.0 * PADDING_PX - height;
+        area.center().y - height / 2.0 + free.max(0.0) * (share_before(self.look.vertical_align) - 0.5)
+    }
 }
 
 /// The side at which a shape grows.
@@ -47,11 +53,13 @@ pub fn font_size(drawn: &Drawn) -> Option<f32> {
     }
 }
 
-/// Returns the area of a text that begins where `area` does. Returns `None` if it isn't on the board.
+/// Returns the area of a text that replaces the one in `area`. Its top stays in place, and so does the side that it is
+/// aligned to. Returns `None` if it isn't on the board.
 pub fn around_text(area: Area, text: &str, look: &Look, font_size: f32) -> Option<Area> {
-    let corner = area.px().min;
-    let upright = Area::between(corner, corner + Font::of(look).measure(text) * font_size)?;
-    pinned(area, Area { turn: area.turn, ..upright }, corner)
+    let (size, share) = (Font::of(look).measure(text) * font_size, look.text_align.map_or(0.0, share_before));
+    let anchor = area.px().min + Vec2::X * area.px().width() * share;
+    let corner = anchor - Vec2::X * size.x * share;
+    pinned(area, Area { turn: area.turn, ..Area::between(corner, corner + size)? }, anchor)
 }
 
 /// Returns the area of a shape that is tall enough for the text inside it, as far as the board reaches.

@@ -1,6 +1,6 @@
 //! Hit testing: what the eraser touches, and what lies under the pointer.
 
-use super::paint::layout;
+use super::{bounds, clip, paint::layout, polyline};
 use crate::board::{
     Drawn, ElementId, Kind, Record, Stroke,
     path::{self, Dab},
@@ -20,15 +20,28 @@ pub fn touched<'a>(
     radius: f32,
 ) -> Vec<ElementId> {
     let way = Rect::from_corners(from, to).inflate(radius);
-    let near = elements.into_iter().filter(|(_, record)| can_erase(record) && overlap(record.drawn.bounds(), way));
+    let near = elements.into_iter().filter(|(_, record)| can_erase(record) && overlap(bounds(&record.drawn), way));
     let is_touched = |record: &Record| {
-        let [from, to] = [from, to].map(|at| record.drawn.area.turn_back(at));
+        let Some(way) = visible_way(&record.drawn, from, to, radius) else { return false };
+        let [from, to] = way.map(|at| record.drawn.area.turn_back(at));
         match record.drawn.is_solid() {
             true => overlap(record.drawn.area.px(), Rect::from_corners(from, to).inflate(radius)),
-            false => touches(&record.drawn.line, from, to, radius),
+            false => touches(&record.drawn.line, from, to, radius) || crosses_label(&record.drawn, from, to),
         }
     };
     near.filter(|(_, record)| is_touched(record)).map(|(id, _)| id).collect()
+}
+
+/// Returns the part of a way that passes where an element's frame doesn't hide it.
+fn visible_way(drawn: &Drawn, from: Vec2, to: Vec2, radius: f32) -> Option<[Vec2; 2]> {
+    let Some(frame) = drawn.clip else { return Some([from, to]) };
+    let shares = polyline::shares_inside(frame.turn_back(from), frame.turn_back(to), frame.px().inflate(radius))?;
+    Some(shares.map(|share| from.lerp(to, share)))
+}
+
+/// Returns whether the way between two points crosses the label of an arrow or a line.
+fn crosses_label(drawn: &Drawn, from: Vec2, to: Vec2) -> bool {
+    drawn.is_line() && layout(drawn).is_some_and(|label| polyline::shares_inside(from, to, label.bounds()).is_some())
 }
 
 /// Returns the note or filled shape whose inside is visible at a point, if the eraser may erase it.
@@ -56,7 +69,7 @@ pub fn encloses(outer: Rect, inner: Rect) -> bool {
 pub fn topmost(elements: &[(ElementId, &Record)], at: Vec2, radius: f32) -> Option<ElementId> {
     let is_here = |record: &Record| {
         let drawn = &record.drawn;
-        if !drawn.bounds().inflate(radius).contains(at) {
+        if !bounds(drawn).inflate(radius).contains(at) || clip::hides(drawn, at, radius) {
             return false;
         }
         let at = drawn.area.turn_back(at);
@@ -68,12 +81,13 @@ pub fn topmost(elements: &[(ElementId, &Record)], at: Vec2, radius: f32) -> Opti
     elements.iter().rev().find(|(_, record)| is_here(record)).map(|(id, _)| *id)
 }
 
-/// Returns whether a point lies inside a shape that people can grab there, or on the name of a frame.
+/// Returns whether a point lies inside a shape that people can grab there, on the name of a frame, or on the
+/// label of an arrow.
 fn is_on_inside(drawn: &Drawn, at: Vec2) -> bool {
     if drawn.is_frame() {
         return layout(drawn).is_some_and(|name| name.contains(at));
     }
-    has_solid_inside(drawn) && outline_surrounds(drawn, at)
+    crosses_label(drawn, at, at) || has_solid_inside(drawn) && outline_surrounds(drawn, at)
 }
 
 /// Returns whether an element is a shape with a fill or a text inside it.

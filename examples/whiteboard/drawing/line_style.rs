@@ -1,20 +1,25 @@
-//! Dashed and dotted lines, and lines that look drawn by hand.
+//! The lines of shapes: dashed, dotted or drawn by hand, with heads, and with a gap for a label.
 
 use super::{
-    Triangles, brush,
-    tessellation::{self, TOLERANCE_PX},
+    Triangles,
+    heads::{self, Tip},
+    paint::label_gap,
+    polyline::{self, length, straight_pieces},
+    tessellation,
 };
 use crate::board::{
-    DASHES_MAX, LineStyle, Look, Pressure, SKETCH_POINTS_MAX, ShapeKind, Stroke,
-    path::{self, Curve, Segment},
+    DASHES_MAX, Drawn, Head, LineStyle, Look, SKETCH_POINTS_MAX,
+    path::Segment,
     shaft,
 };
-use bevy::math::Vec2;
+use bevy::math::{Rect, Vec2};
 
 /// The length of a dash in board pixels.
 const DASH_PX: f32 = 8.0;
 /// The space between two dots, without the width of the line.
 const DOT_GAP_PX: f32 = 6.0;
+/// Smaller dots would hardly be visible. These have as much ink as those of a thin line in Excalidraw.
+const DOT_MIN_PX: f32 = 2.25;
 /// How far a hand-drawn line strays, as a share of its length, and at most this many pixels.
 const STRAY: f32 = 0.006;
 const STRAY_MAX_PX: f32 = 1.8;
@@ -30,51 +35,106 @@ pub struct Part {
     pub dashes: Option<(f32, f32)>,
 }
 
-/// Returns the lines that draw the line of a shape.
-pub fn parts(kind: ShapeKind, line: &Stroke, look: &Look) -> Vec<Part> {
-    let points: Vec<_> = line.points().collect();
+impl Part {
+    pub fn solid(points: Vec<(f32, f32)>) -> Self {
+        Self { points, dashes: None }
+    }
+
+    /// Returns how wide the part is in a line of this width.
+    pub fn width(&self, line_width: f32) -> f32 {
+        if matches!(self.dashes, Some((0.0, _))) { line_width.max(DOT_MIN_PX) } else { line_width }
+    }
+}
+
+/// Everything that a shape draws in the colour of its line.
+#[derive(Default)]
+pub struct Outline {
+    pub parts: Vec<Part>,
+    /// The corners of heads that are filled.
+    pub areas: Vec<Vec<(f32, f32)>>,
+}
+
+impl Outline {
+    pub fn of(drawn: &Drawn) -> Self {
+        let Drawn { look, line, .. } = drawn;
+        let (points, gap): (Vec<_>, _) = (line.points().collect(), label_gap(drawn));
+        let heads = if drawn.is_line() { drawn.heads() } else { [Head::None; 2] };
+        let is_one_line = match heads {
+            [Head::None, Head::None] => true,
+            [Head::None | Head::Arrow, Head::None | Head::Arrow] => look.line == LineStyle::Solid && gap.is_none(),
+            _ => false,
+        };
+        if is_one_line {
+            return Self { parts: styled(points, look, gap), areas: Vec::new() };
+        }
+        // Heads aren't dashed, so that one sees where an arrow points.
+        let (shaft, mut outline) = (shaft(line.grid()), Self::default());
+        let first = if heads[0] == Head::Arrow { *shaft.start() } else { 0 };
+        let last = if heads[1] == Head::Arrow { *shaft.end() } else { points.len() - 1 };
+        let arrows = [&points[..=first], &points[last..]].into_iter().filter(|head| head.len() > 1);
+        outline.parts.extend(arrows.map(|head| Part::solid(head.to_vec())));
+        let shaft = outline.add_heads(&points[first..=last], heads, line.width());
+        outline.parts.extend(styled(shaft, look, gap));
+        outline
+    }
+
+    /// Adds the heads that a line doesn't contain, and returns what they leave of it.
+    fn add_heads(&mut self, points: &[(f32, f32)], heads: [Head; 2], width: f32) -> Vec<(f32, f32)> {
+        if heads.iter().all(|head| matches!(head, Head::None | Head::Arrow)) {
+            return points.to_vec();
+        }
+        let mut line = polyline::exact(points);
+        let size = heads::size(width).min(length(&line) / 3.0);
+        for head in heads {
+            let tip = Tip::at_start(&line, size);
+            line = polyline::between(&line, tip.draw(head, self), f32::INFINITY);
+            line.reverse();
+        }
+        polyline::points(&line)
+    }
+
+    /// Tessellates the outline of a shape whose line has this width.
+    pub fn triangles(&self, width: f32, tolerance: f32) -> Triangles {
+        let mut all = Triangles::new();
+        let mut add = |triangles| tessellation::append(&mut all, &triangles, |at| at);
+        self.areas.iter().for_each(|area| add(tessellation::inside(area, tolerance)));
+        for part in &self.parts {
+            let width = part.width(width);
+            match part.dashes {
+                None => add(tessellation::line(&part.points, &[], width, tolerance)),
+                Some((dash, gap)) => {
+                    let dashes = split(&polyline::exact(&part.points), dash, dash + gap);
+                    dashes.iter().for_each(|dash| add(tessellation::tessellate(dash, width, tolerance)));
+                }
+            }
+        }
+        all
+    }
+}
+
+/// Returns the parts that draw a line in a style, outside a gap.
+fn styled(points: Vec<(f32, f32)>, look: &Look, gap: Option<Rect>) -> Vec<Part> {
     let attempts = match (look.is_sketchy, look.line) {
         (false, _) => vec![points],
         (true, LineStyle::Solid) => vec![sketch(&points, 1), sketch(&points, 2)],
         (true, _) => vec![sketch(&points, 1)],
     };
-    if look.line == LineStyle::Solid {
-        return attempts.into_iter().map(|points| Part { points, dashes: None }).collect();
-    }
-    let dashed = |points: &[(f32, f32)]| Part { points: points.to_vec(), dashes: pattern(points, look) };
-    let parts = attempts.iter().flat_map(|points| match kind {
-        ShapeKind::Arrow => {
-            // Its heads aren't dashed, so that one sees where it points.
-            let (shaft, points) = (shaft(line.grid()), line.points().collect::<Vec<_>>());
-            let heads = [&points[..=*shaft.start()], &points[*shaft.end()..]].into_iter().filter(|head| head.len() > 1);
-            let heads = heads.map(|head| Part { points: head.to_vec(), dashes: None });
-            [dashed(&points[shaft])].into_iter().chain(heads).collect()
-        }
-        _ => vec![dashed(points)],
+    let parts = attempts.into_iter().flat_map(|points| {
+        // All pieces have the pattern of the whole line, which limits the number of dashes.
+        let dashes = if look.line == LineStyle::Solid { None } else { pattern(&points, look) };
+        let pieces = match gap {
+            Some(gap) => polyline::outside(&polyline::exact(&points), gap).iter().map(|it| polyline::points(it)).collect(),
+            None => vec![points],
+        };
+        pieces.into_iter().map(move |points| Part { points, dashes })
     });
     parts.collect()
-}
-
-/// Tessellates the line of a shape.
-pub fn line(kind: ShapeKind, line: &Stroke, look: &Look, width: f32, tolerance: f32) -> Triangles {
-    let mut all = Triangles::new();
-    let mut add = |triangles| tessellation::append(&mut all, &triangles, |at| at);
-    for Part { points, dashes } in parts(kind, line, look) {
-        match dashes {
-            None => add(tessellation::line(&points, &[], width, tolerance)),
-            Some((dash, gap)) => {
-                let dashes = split(&exact_pieces(&points), dash, dash + gap);
-                dashes.iter().for_each(|dash| add(tessellation::tessellate(dash, width, tolerance)));
-            }
-        }
-    }
-    all
 }
 
 /// Returns the lengths of a line's dashes and gaps. Closed lines end with a gap, and others with a dash. Returns `None`
 /// if the line is too short for two dashes.
 fn pattern(points: &[(f32, f32)], look: &Look) -> Option<(f32, f32)> {
-    let (length, width) = (length(&exact_pieces(points)), look.width_px());
+    let (length, width) = (length(&polyline::exact(points)), look.width_px());
     if look.line == LineStyle::Dotted {
         let count = (length / (DOT_GAP_PX + width)).round().min(DASHES_MAX as f32 - 1.0);
         return (count >= 1.0).then_some((0.0, length / count));
@@ -87,15 +147,6 @@ fn pattern(points: &[(f32, f32)], look: &Look) -> Option<(f32, f32)> {
     (count >= 1.0).then_some((dash, period - dash))
 }
 
-fn straight_pieces(points: &[(f32, f32)], pieces: impl Fn(Curve) -> u16) -> Vec<Vec2> {
-    let pressures = vec![Pressure::EVEN; points.len()];
-    path::dabs(points, &pressures, 1.0, pieces).iter().map(|dab| dab.center.into()).collect()
-}
-
-fn exact_pieces(points: &[(f32, f32)]) -> Vec<Vec2> {
-    straight_pieces(points, |curve| brush::pieces(curve, TOLERANCE_PX))
-}
-
 /// Splits a line into the paths of its dashes.
 fn split(line: &[Vec2], dash: f32, period: f32) -> Vec<Vec<Segment>> {
     let is_closed = line.first() == line.last();
@@ -103,31 +154,10 @@ fn split(line: &[Vec2], dash: f32, period: f32) -> Vec<Vec<Segment>> {
     (0..count.max(1)).map(|number| number as f32 * period).map(|from| part(line, from, from + dash)).collect()
 }
 
-/// Returns the part of a line between two distances from its beginning.
+/// Returns the path of a line between two distances from its beginning.
 fn part(line: &[Vec2], from: f32, to: f32) -> Vec<Segment> {
-    let (mut path, mut walked) = (Vec::new(), 0.0);
-    for ends in line.windows(2) {
-        let length = ends[0].distance(ends[1]);
-        let at = |distance: f32| {
-            let point = ends[0].lerp(ends[1], ((distance - walked) / length.max(f32::EPSILON)).clamp(0.0, 1.0));
-            (point.x, point.y)
-        };
-        if path.is_empty() && from <= walked + length {
-            path.push(Segment::Start(at(from)));
-        }
-        if !path.is_empty() && to > from {
-            path.push(Segment::Line(at(to.min(walked + length))));
-        }
-        walked += length;
-        if to <= walked {
-            break;
-        }
-    }
-    path
-}
-
-fn length(line: &[Vec2]) -> f32 {
-    line.windows(2).map(|ends| ends[0].distance(ends[1])).sum()
+    let segment = |(index, at): (usize, Vec2)| if index == 0 { Segment::Start(at.into()) } else { Segment::Line(at.into()) };
+    polyline::between(line, from, to).into_iter().enumerate().map(segment).collect()
 }
 
 /// Returns a line that strays from the original. Each `attempt` strays in another way.
@@ -174,7 +204,7 @@ fn noise(at: f32, seed: u32) -> f32 {
 mod tests {
     use super::*;
     use crate::{
-        board::{Area, Drawn},
+        board::{Area, ShapeKind},
         drawing::triangles,
     };
 
@@ -184,7 +214,7 @@ mod tests {
     fn a_dashed_line_ends_with_a_dash_or_meets_itself() {
         let dashes = |points: &[(f32, f32)], line| {
             let (dash, gap) = pattern(points, &Look { line, ..Look::plain([0; 3], 32) }).unwrap();
-            split(&exact_pieces(points), dash, dash + gap)
+            split(&polyline::exact(points), dash, dash + gap)
         };
         let dots = dashes(&STRAIGHT, LineStyle::Dotted);
         assert_eq!((dots.len(), dots[1].as_slice()), (11, [Segment::Start((10.0, 0.0))].as_slice()));
@@ -195,6 +225,18 @@ mod tests {
         let square = [(0.0, 0.0), (50.0, 0.0), (50.0, 50.0), (0.0, 50.0), (0.0, 0.0)];
         let dots = dashes(&square, LineStyle::Dotted);
         assert_ne!(dots[0], dots[dots.len() - 1], "the first and the last dot are different ones");
+    }
+
+    #[test]
+    fn only_the_dots_of_thin_lines_are_enlarged() {
+        let height = |line, width| {
+            let area = Area::between(Vec2::ZERO, Vec2::new(100.0, 0.0)).unwrap();
+            let drawn = Drawn::shape(ShapeKind::Line, area, Look { line, ..Look::plain([0; 3], width) }, None).unwrap();
+            let lowest = triangles(&drawn)[0].0.vertices.iter().map(|[_, y]| *y).fold(0.0, f32::max);
+            (8.0 * lowest).round() / 4.0
+        };
+        assert_eq!([8, 32].map(|width| height(LineStyle::Dotted, width)), [DOT_MIN_PX, 4.0]);
+        assert_eq!(height(LineStyle::Dashed, 8), 1.0);
     }
 
     #[test]

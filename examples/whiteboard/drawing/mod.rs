@@ -1,17 +1,25 @@
 //! Turns elements into triangles and measures them, for the window and for saved pictures alike.
 
 pub mod brush;
+pub mod clip;
 pub mod coarse;
 pub mod detail;
 pub mod fit;
 pub mod fonts;
+mod hatching;
+mod heads;
 pub mod hit;
 pub mod letters;
-pub mod line_style;
+mod line_style;
+pub mod marks;
 pub mod paint;
+pub mod paper;
+mod polyline;
 pub mod tessellation;
+#[cfg(test)]
+mod tests;
 pub mod theme;
 
 pub use fit::{FRAME_TEXT_PX, font_size};
-pub use paint::{Layer, triangles};
+pub use paint::{Layer, bounds, triangles};
 pub use tessellation::Triangles;

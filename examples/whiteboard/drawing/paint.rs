@@ -1,26 +1,50 @@
 //! Turns elements into coloured triangles.
 
 use super::{
-    Triangles,
+    Triangles, clip,
     detail::Detail,
-    letters::{Font, Layout},
-    line_style,
+    fit::Label,
+    hatching::Hatching,
+    letters::{Font, Layout, Stems},
+    line_style::Outline,
     tessellation::{self, TOLERANCE_PX},
 };
-use crate::board::{Drawn, Kind, Rgb, ShapeKind};
-use bevy::math::Vec2;
+use crate::board::{Drawn, FillStyle, Kind, Look, Rgb, ShapeKind};
+use bevy::math::{Rect, Vec2};
 
 /// What some triangles belong to, with their colour in the light theme.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Layer {
-    /// The inside of a shape.
-    Fill(Rgb),
+    /// The inside of a shape, with its opacity.
+    Fill(Rgb, f32),
     /// A line, or letters.
     Ink(Rgb),
-    /// Ink that is spread over a larger area, because it is too fine to be seen. The number is its opacity.
+    /// Ink that is spread over a larger area, because it is too fine to be seen. The number is the share of ink.
     Faint(Rgb, f32),
 }
 
+impl Layer {
+    pub fn color(self) -> Rgb {
+        let (Self::Fill(color, _) | Self::Ink(color) | Self::Faint(color, _)) = self;
+        color
+    }
+
+    /// Returns how opaque the layer is in an opaque element.
+    pub fn opacity(self) -> f32 {
+        if let Self::Fill(_, opacity) = self { opacity } else { 1.0 }
+    }
+}
+
+/// Triangles of one colour.
+pub struct Painted {
+    pub triangles: Triangles,
+    pub layer: Layer,
+    /// Only letters have them.
+    pub stems: Option<Stems>,
+}
+
+/// The space between the label of an arrow and its line, in board pixels.
+const GAP_PX: f32 = 5.0;
 /// How much of a word's height is ink.
 const WORD_OPACITY: f32 = 0.4;
 /// A line could fall between the pixels if it is thinner than this many times the tolerance.
@@ -30,38 +54,72 @@ const HAIRLINE_PX_MAX: f32 = 10.0;
 
 /// Returns an element's triangles, from bottom to top.
 pub fn triangles(drawn: &Drawn) -> Vec<(Triangles, Layer)> {
-    triangles_within(drawn, TOLERANCE_PX)
+    layers(drawn, TOLERANCE_PX).into_iter().map(|painted| (painted.triangles, painted.layer)).collect()
 }
 
 /// Returns triangles that stray from the true outlines by at most `tolerance` board pixels.
-pub fn triangles_within(drawn: &Drawn, tolerance: f32) -> Vec<(Triangles, Layer)> {
-    let Drawn { kind, area, look, line, .. } = drawn;
-    let (mut layers, ink) = (Vec::new(), Layer::Ink(look.color));
-    let points: Vec<_> = line.points().collect();
-    let width = visible_width(line.width(), tolerance);
-    let line_ink = if width > line.width() { Layer::Faint(look.color, (line.width() / width).sqrt()) } else { ink };
-    match kind {
-        Kind::Stroke => {
-            layers.push((tessellation::line(&points, line.pressures(), width, tolerance), line_ink));
+pub fn layers(drawn: &Drawn, tolerance: f32) -> Vec<Painted> {
+    let layers = inside(drawn, tolerance).into_iter().chain(line(drawn, tolerance));
+    let layers = layers.map(|(triangles, layer)| Painted { triangles, layer, stems: None });
+    let mut layers: Vec<_> = layers.chain(text(drawn, tolerance)).collect();
+    for Painted { triangles, stems, .. } in &mut layers {
+        if drawn.area.turn != 0 {
+            triangles.vertices.iter_mut().for_each(|at| *at = drawn.area.turn_point(Vec2::from(*at)).to_array());
+            stems.iter_mut().for_each(|stems| stems.turn(drawn.area.angle()));
         }
-        Kind::Shape(ShapeKind::Text) | Kind::Picture => {}
-        Kind::Shape(shape) => {
-            layers.extend(look.fill.map(|color| (tessellation::inside(&points, tolerance), Layer::Fill(color))));
-            layers.push((line_style::line(*shape, line, look, width, tolerance), line_ink));
+        if let Some(cut) = drawn.clip.and_then(|frame| clip::cut(triangles, frame)) {
+            (*triangles, *stems) = (cut, None);
         }
-    }
-    if let Some(text) = layout(drawn) {
-        layers.push(if text.is_legible(tolerance) {
-            (text.letters(tolerance), ink)
-        } else {
-            (text.bars(), Layer::Faint(look.color, WORD_OPACITY))
-        });
-    }
-    if area.turn != 0 {
-        let vertices = layers.iter_mut().flat_map(|(triangles, _)| &mut triangles.vertices);
-        vertices.for_each(|at| *at = area.turn_point(Vec2::from(*at)).to_array());
     }
     layers
+}
+
+fn inside(drawn: &Drawn, tolerance: f32) -> Option<(Triangles, Layer)> {
+    let color = drawn.look.fill.filter(|_| matches!(drawn.kind, Kind::Shape(_)))?;
+    let triangles = match Hatching::of(drawn, tolerance) {
+        Some(hatching) => hatching.triangles(),
+        None => tessellation::inside(&drawn.line.points().collect::<Vec<_>>(), tolerance),
+    };
+    Some((triangles, Layer::Fill(color, fill_opacity(drawn))))
+}
+
+fn line(drawn: &Drawn, tolerance: f32) -> Option<(Triangles, Layer)> {
+    let (line, color) = (&drawn.line, drawn.look.color);
+    let width = visible_width(line.width(), tolerance);
+    let triangles = match drawn.kind {
+        Kind::Stroke => tessellation::line(&line.points().collect::<Vec<_>>(), line.pressures(), width, tolerance),
+        Kind::Shape(ShapeKind::Text) | Kind::Picture => return None,
+        Kind::Shape(_) => Outline::of(drawn).triangles(width, tolerance),
+    };
+    let is_widened = width > line.width();
+    Some((triangles, if is_widened { Layer::Faint(color, (line.width() / width).sqrt()) } else { Layer::Ink(color) }))
+}
+
+fn text(drawn: &Drawn, tolerance: f32) -> Option<Painted> {
+    let text = layout(drawn)?;
+    if !text.is_legible(tolerance) {
+        return Some(Painted { triangles: text.bars(), layer: Layer::Faint(text_color(drawn), WORD_OPACITY), stems: None });
+    }
+    let (triangles, stems) = text.letters_with_stems(tolerance);
+    Some(Painted { triangles, layer: text_layer(drawn.kind, &drawn.look), stems: Some(stems) })
+}
+
+/// Returns the layer of the letters in an element. A label that has its own colour changes with the fill behind it in the
+/// dark theme, so that white letters stay readable on a fill that has become light.
+pub fn text_layer(kind: Kind, look: &Look) -> Layer {
+    match look.label_color.filter(|_| kind != Kind::Shape(ShapeKind::Text)) {
+        Some(color) if look.fill.is_some() && look.fill_style == FillStyle::Solid => Layer::Fill(color, 1.0),
+        color => Layer::Ink(color.unwrap_or(look.color)),
+    }
+}
+
+pub fn text_color(drawn: &Drawn) -> Rgb {
+    text_layer(drawn.kind, &drawn.look).color()
+}
+
+/// Returns how opaque the fill is in an opaque element, from zero to one.
+pub fn fill_opacity(drawn: &Drawn) -> f32 {
+    drawn.look.fill.map_or(1.0, |_| f32::from(drawn.look.fill_opacity.min(100)) / 100.0)
 }
 
 /// Returns how wide to draw a line, so that it stays visible from afar.
@@ -71,14 +129,35 @@ fn visible_width(width: f32, tolerance: f32) -> f32 {
 }
 
 /// Lays out what an element says, before its area is turned.
-pub fn layout(Drawn { kind, area, look, text, .. }: &Drawn) -> Option<Layout<'_>> {
-    let (text, font, size, area) = (text.as_ref()?.as_str(), Font::of(look), look.text_px(), area.px());
-    Some(match *kind {
-        Kind::Shape(ShapeKind::Text) => font.inside(text, area),
-        Kind::Shape(ShapeKind::Frame) => font.above(text, size, area),
-        Kind::Shape(kind) => font.centered(text, size, area.center(), font.label_width(text, size, kind, area)),
-        Kind::Stroke | Kind::Picture => return None,
+pub fn layout(drawn: &Drawn) -> Option<Layout<'_>> {
+    let (Drawn { look, .. }, Kind::Shape(kind)) = (drawn, drawn.kind) else { return None };
+    let (text, font, size, area) = (drawn.text.as_ref()?.as_str(), Font::of(look), look.text_px(), drawn.area.px());
+    Some(match kind {
+        ShapeKind::Text => font.inside(text, area).aligned(look.text_align, area.min.x, area.max.x),
+        ShapeKind::Frame => font.above(text, size, area),
+        _ if kind.is_line() => {
+            let lines = font.around(text, size, drawn.area.turn_back(drawn.label_center()));
+            let Rect { min, max } = lines.bounds();
+            lines.aligned(look.text_align, min.x, max.x)
+        }
+        _ => {
+            let (width, middle) = (font.label_width(text, size, kind, area), area.center());
+            let lines = font.centered(text, size, middle, width);
+            let top = Label { kind, text, look: *look }.top(area, lines.bounds().height());
+            lines.with_top(top).aligned(look.text_align, middle.x - width / 2.0, middle.x + width / 2.0)
+        }
     })
+}
+
+/// Returns the part of an arrow or a line that its label keeps free, before its area is turned.
+pub(super) fn label_gap(drawn: &Drawn) -> Option<Rect> {
+    let label = drawn.is_line().then(|| layout(drawn))??;
+    Some(label.bounds().inflate(GAP_PX + drawn.line.width() / 2.0))
+}
+
+/// Returns a rectangle around what an element's frame leaves visible of it.
+pub fn bounds(drawn: &Drawn) -> Rect {
+    drawn.clip.map_or(drawn.bounds(), |frame| drawn.bounds().intersect(frame.bounds()))
 }
 
 #[cfg(test)]

@@ -53,10 +53,10 @@ pub fn tessellate(path: &[Segment], width: f32, tolerance: f32) -> Triangles {
     triangles
 }
 
-/// Tessellates the inside of a closed line.
+/// Tessellates the inside of a closed line. Where it surrounds a place twice, there is a hole, as in Excalidraw.
 pub fn inside(points: &[(f32, f32)], tolerance: f32) -> Triangles {
     let path = path::through(points);
-    fill(&lyon_path(&path), affordable(tolerance, &path))
+    fill(&lyon_path(&path), FillRule::EvenOdd, affordable(tolerance, &path))
 }
 
 /// Adds triangles to others, each corner at its place.
@@ -67,10 +67,10 @@ pub fn append(all: &mut Triangles, triangles: &Triangles, place: impl Fn(Vec2) -
 }
 
 /// Tessellates what a path encloses.
-pub fn fill(path: &Path, tolerance: f32) -> Triangles {
+pub fn fill(path: &Path, rule: FillRule, tolerance: f32) -> Triangles {
     let mut triangles = Triangles::new();
     let mut output = BuffersBuilder::new(&mut triangles, |vertex: FillVertex| vertex.position().to_array());
-    let options = FillOptions::tolerance(tolerance).with_fill_rule(FillRule::NonZero);
+    let options = FillOptions::tolerance(tolerance).with_fill_rule(rule);
     if let Err(error) = FillTessellator::new().tessellate_path(path, &options, &mut output) {
         warn!("a shape could not be filled: {error}");
     }

@@ -101,6 +101,14 @@ pub const FILLS: [(Rgb, &str); 11] = [
     ([0xea, 0xdd, 0xd7], "Light brown"),
     ([0xd8, 0xf5, 0xa2], "Light lime"),
 ];
+/// The colours behind a drawing.
+pub const BACKGROUNDS: [(Rgb, &str); 5] = [
+    ([0xf1, 0xf3, 0xf5], "Grey"),
+    ([0xe7, 0xf5, 0xff], "Blue"),
+    ([0xeb, 0xfb, 0xee], "Green"),
+    ([0xff, 0xf9, 0xdb], "Yellow"),
+    ([0xff, 0xf0, 0xf6], "Pink"),
+];
 /// The number of colours that are always visible.
 pub const QUICK_COLORS: usize = 5;
 pub const QUICK_FILLS: usize = 5;
@@ -168,13 +176,6 @@ impl Theme {
         Color::from(dark)
     }
 
-    /// Mixes a colour with that of the canvas. The result looks translucent, but a stroke's overlaps don't show.
-    pub fn faint(self, color: Color, opacity: f32) -> Color {
-        let canvas = self.tokens().canvas;
-        let canvas = Color::srgb_u8(canvas.r(), canvas.g(), canvas.b()).to_srgba();
-        Color::from(canvas.mix(&color.to_srgba(), opacity))
-    }
-
     /// Returns the colour of ink in egui's format.
     pub fn swatch(self, color: Rgb) -> Color32 {
         to_egui(self.ink(color))
@@ -186,7 +187,7 @@ impl Theme {
     }
 }
 
-fn to_egui(color: Color) -> Color32 {
+pub fn to_egui(color: Color) -> Color32 {
     let [r, g, b, _] = color.to_srgba().to_u8_array();
     Color32::from_rgb(r, g, b)
 }

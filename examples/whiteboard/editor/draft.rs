@@ -1,18 +1,17 @@
 //! The text that this person is writing, and the commands that put it on the board.
 
-use super::{
-    Notice, Shown, Toolbox,
-    arrows::{Attached, propose_places},
-};
+use super::{Notice, Shown, Toolbox};
 use crate::{
     board::{
-        Area, Board, Change, Content, Drafts, Drawn, ElementId, Kind, LINE_HEIGHT, Look, LookChange, Revise, Rewrite,
-        Rgb, ShapeKind, steps,
+        Align, Area, Board, Change, Content, Drafts, Drawn, ElementId, Kind, LINE_HEIGHT, Look, LookChange, Revise,
+        Rewrite, Rgb, ShapeKind, steps,
     },
     drawing::{
+        Layer,
         fit::{self, Growth, Label},
         font_size,
-        letters::Font,
+        letters::{Font, share_before},
+        paint::text_layer,
         theme::{FILLS, WIDTHS},
     },
 };
@@ -20,6 +19,8 @@ use bevy::prelude::*;
 use bevy_quorum::prelude::*;
 use web_time::Instant;
 
+/// The space for further letters in a field that grows to both sides, as a multiple of the font size.
+const SPARE_WIDTH: f32 = 2.0;
 /// The size of a new note, in board pixels.
 const NOTE_PX: f32 = 200.0;
 const NOTE_FILL: Rgb = FILLS[3].0;
@@ -35,7 +36,7 @@ pub struct Proposer<'a> {
 #[derive(Clone, Debug)]
 pub struct Draft {
     pub id: ElementId,
-    /// The top left corner of the text, in board pixels.
+    /// The top left corner of the text, in board pixels. A new text is aligned to this point.
     pub corner: Vec2,
     /// In board pixels.
     pub font_size: f32,
@@ -51,8 +52,21 @@ pub struct Draft {
     proposal: Option<Proposal>,
     /// When to propose what has been typed since.
     pub save_at: Option<Instant>,
-    /// The arrows that follow the element as it grows, and its area when they were found.
-    attached: Option<(Attached, Area)>,
+    /// The middle of the text, if it is the label of a line.
+    label_center: Option<Vec2>,
+}
+
+/// Where the text field is on the board.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Field {
+    /// The top left corner, in board pixels.
+    pub corner: Vec2,
+    /// Where lines break. A field without a width is as wide as its text.
+    pub width: Option<f32>,
+    /// Without an alignment, each line begins at the side from which it is read.
+    pub align: Option<Align>,
+    /// Whether the field hides the line behind it.
+    pub is_opaque: bool,
 }
 
 impl Draft {
@@ -69,7 +83,7 @@ impl Draft {
             saved: None,
             proposal: None,
             save_at: None,
-            attached: None,
+            label_center: None,
         }
     }
 
@@ -78,8 +92,7 @@ impl Draft {
         let drawn = &shown.get(board, id)?.drawn;
         let typed = drawn.text.as_ref().map(|text| text.as_str().to_owned()).unwrap_or_default();
         let empty = Self::new(id, Vec2::ZERO, font_size(drawn)?, drawn.look);
-        let attached = Some((Attached::to(&[(id, drawn.area)].into(), board, shown), drawn.area));
-        let mut draft = Self { saved: Content::tidied(&typed), typed, attached, ..empty };
+        let mut draft = Self { saved: Content::tidied(&typed), typed, ..empty };
         draft.follow(drawn);
         Some(draft)
     }
@@ -92,13 +105,15 @@ impl Draft {
         };
         (self.corner, self.look, self.placed) = (drawn.area.px().min, drawn.look, Some(drawn.area));
         self.font_size = font_size(drawn).unwrap_or(self.font_size);
+        self.label_center = drawn.is_line().then(|| drawn.label_center());
     }
 
     /// Starts a note with its centre here. Returns `None` if it wouldn't be on the board.
     pub fn note(middle: Vec2, toolbox: &Toolbox) -> Option<Self> {
         let area = Area::between(middle - NOTE_PX / 2.0, middle + NOTE_PX / 2.0)?;
         let look = Look { fill: Some(NOTE_FILL), ..Look::plain(toolbox.look.color, steps(WIDTHS[0].0)) };
-        let look = Look { text_size: toolbox.look.text_size, is_sketchy: toolbox.look.is_sketchy, ..look };
+        let Look { text_size, is_sketchy, typeface, text_align, vertical_align, .. } = toolbox.look;
+        let look = Look { text_size, is_sketchy, typeface, text_align, vertical_align, ..look };
         let (id, font_size, shape) = (ElementId::random(), toolbox.text_size(), Some((ShapeKind::Rectangle, area)));
         Some(Self { shape, ..Self::new(id, area.px().min, font_size, look) })
     }
@@ -157,7 +172,7 @@ impl Draft {
     }
 
     fn propose(&mut self, drawn: Drawn, proposer: &mut Proposer) -> Result<(), ProposeError> {
-        let (continued, Proposer { board, shown, drafts, room }) = (self.is_continued(proposer), proposer);
+        let (continued, Proposer { drafts, room, .. }) = (self.is_continued(proposer), proposer);
         if self.is_placed() {
             let rewrite = Rewrite::new(self.id, drawn.text.clone(), drawn.area);
             drafts.edit(room, [Rewrite { seen: self.placed, continued, ..rewrite }])?;
@@ -166,12 +181,10 @@ impl Draft {
         }
         let proposal = drafts.latest();
         drafts.texts.keep(self.id, drawn.text.clone(), proposal);
-        if let Some((attached, found)) = self.attached.as_ref().filter(|_| self.placed != Some(drawn.area)) {
-            let [before, after] = [*found, drawn.area].map(|area| [(self.id, area.upright())].into());
-            let present = |id| shown.settled(board, id);
-            propose_places(attached.follow(&before, &after, present), present, true, drafts, room)?;
-        }
+        // A draft doesn't know the bends of its line.
+        let label_center = self.label_center;
         self.follow(&drawn);
+        self.label_center = label_center;
         (self.saved, self.proposal) = (drawn.text, drafts.latest());
         Ok(())
     }
@@ -195,9 +208,8 @@ impl Draft {
     pub fn drawn(&self) -> Option<Drawn> {
         let text = Content::tidied(&self.typed);
         let area = match (self.shape, self.placed) {
-            (None, None) => return drawn(&self.typed, self.corner, self.font_size, self.look),
-            (None, Some(area)) => fit::around_text(area, text.as_ref()?.as_str(), &self.look, self.font_size)?,
-            (Some((kind, area)), _) if kind == ShapeKind::Frame || text.is_none() => area,
+            (None, _) => fit::around_text(self.text_area()?, text.as_ref()?.as_str(), &self.look, self.font_size)?,
+            (Some((kind, area)), _) if !kind.is_closed() || text.is_none() => area,
             (Some((_, area)), _) => fit::around_label(area, self.label(), Growth::Down),
         };
         Drawn::shape(self.kind(), area, self.look, text).ok()
@@ -208,15 +220,38 @@ impl Draft {
         Some(self.drawn()?.area).filter(|area| self.placed != Some(*area))
     }
 
-    /// Returns where the text field is on the board. Inside a shape it has a width, and its text is centred.
-    pub fn field(&self) -> (Vec2, Option<f32>) {
-        let area = match self.shape {
-            None => return (self.corner, None),
-            Some((ShapeKind::Frame, _)) => return (self.corner - Vec2::new(0.0, LINE_HEIGHT * self.font_size), None),
-            Some((_, area)) => area,
-        };
-        let size = self.label().size(area);
-        (fit::around_label(area, self.label(), Growth::Down).px().center() - size / 2.0, Some(size.x))
+    pub fn field(&self) -> Field {
+        let (align, corner) = (self.look.text_align, self.corner);
+        let plain = Field { corner, width: None, align: None, is_opaque: false };
+        let size = || (Font::of(&self.look).measure(&self.typed) + Vec2::X * SPARE_WIDTH) * self.font_size;
+        match (self.shape, self.label_center) {
+            (_, Some(center)) => {
+                let (size, align) = (size(), align.unwrap_or(Align::Middle));
+                let shift = Vec2::X * (0.5 - share_before(align)) * SPARE_WIDTH * self.font_size;
+                Field { corner: center - size / 2.0 + shift, width: Some(size.x), align: Some(align), is_opaque: true }
+            }
+            (Some((ShapeKind::Frame, _)), _) => Field { corner: corner - Vec2::Y * LINE_HEIGHT * self.font_size, ..plain },
+            (Some((_, area)), _) => {
+                let (size, area) = (self.label().size(area), fit::around_label(area, self.label(), Growth::Down).px());
+                let corner = Vec2::new(area.center().x - size.x / 2.0, self.label().top(area, size.y));
+                Field { corner, width: Some(size.x), align: align.or(Some(Align::Middle)), ..plain }
+            }
+            (None, _) => {
+                let Some(share) = align.filter(|align| *align != Align::Start).map(share_before) else { return plain };
+                let (width, before) = (size().x, self.placed.map_or(0.0, |area| area.px().width()));
+                Field { corner: corner + Vec2::X * (before - width) * share, width: Some(width), align, ..plain }
+            }
+        }
+    }
+
+    /// Returns the colour of the letters.
+    pub fn layer(&self) -> Layer {
+        text_layer(Kind::Shape(self.kind()), &self.look)
+    }
+
+    /// Returns the area of a text that isn't a label. That of a new one is a point.
+    fn text_area(&self) -> Option<Area> {
+        self.placed.or_else(|| Area::between(self.corner, self.corner))
     }
 
     fn label(&self) -> Label<'_> {
@@ -244,5 +279,23 @@ mod tests {
         let mut note = Draft::note(Vec2::new(0.0, edge - NOTE_PX / 2.0), &Toolbox::default()).unwrap();
         note.typed = "line\n".repeat(40) + "end";
         assert!(note.drawn().is_some_and(|drawn| drawn.text.is_some()));
+    }
+
+    #[test]
+    fn the_field_is_where_the_text_will_be() {
+        let area = Area::between(Vec2::new(100.0, 100.0), Vec2::new(500.0, 300.0)).unwrap();
+        let kinds = [ShapeKind::Text, ShapeKind::Rectangle, ShapeKind::Ellipse, ShapeKind::Arrow];
+        for (kind, align) in kinds.into_iter().flat_map(|it| [Align::Start, Align::Middle, Align::End].map(|a| (it, a))) {
+            let look = Look { text_align: Some(align), vertical_align: align, ..Look::plain([0; 3], 16) };
+            let mut draft = Draft::new(ElementId(1), Vec2::ZERO, 20.0, look);
+            draft.follow(&Drawn::shape(kind, area, look, Content::tidied("Old")).unwrap());
+            (draft.typed, draft.font_size) = ("A new text\nof two lines".to_owned(), 20.0);
+            let (field, drawn) = (draft.field(), draft.drawn().unwrap());
+            let text = crate::drawing::paint::layout(&drawn).unwrap().bounds();
+            let free = field.width.map_or(0.0, |width| width - text.width());
+            let corner = field.corner + Vec2::X * free * field.align.map_or(0.0, share_before);
+            assert!(corner.distance(text.min) < 0.2, "{kind:?}, {align:?}: {corner} and {text:?}");
+            assert!(kind == ShapeKind::Text || drawn.area == area);
+        }
     }
 }

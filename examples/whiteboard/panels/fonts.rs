@@ -1,7 +1,7 @@
 //! Hands the fonts to egui.
 
 use crate::drawing::{
-    fonts::{self, Face, HANDWRITING},
+    fonts::{self, Face},
     letters::Font,
 };
 use bevy::{prelude::*, window::RequestRedraw};
@@ -21,9 +21,14 @@ pub fn fonts() -> FontDefinitions {
     let families = BTreeMap::from([
         (FontFamily::Proportional, names(Font::Plain)),
         (FontFamily::Monospace, names(Font::Plain)),
-        (FontFamily::Name(HANDWRITING.into()), names(Font::Handwriting)),
+        (family(Font::Handwriting), names(Font::Handwriting)),
+        (family(Font::Mono), names(Font::Mono)),
     ]);
     FontDefinitions { font_data, families }
+}
+
+pub fn family(font: Font) -> FontFamily {
+    if font == Font::Plain { FontFamily::Proportional } else { FontFamily::Name(font.face().name().into()) }
 }
 
 pub fn add_fetched(

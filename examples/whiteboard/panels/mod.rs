@@ -7,7 +7,6 @@ mod boards;
 mod bring_back;
 #[cfg(target_arch = "wasm32")]
 pub mod browser;
-mod choices;
 mod confirm;
 mod continue_board;
 mod cursors;

@@ -4,9 +4,9 @@
 //! and this module draws the letters, the caret and the selection with the board's layout.
 
 use crate::{
-    board::{LINE_HEIGHT, STEPS_PER_PX},
+    board::{Align, LINE_HEIGHT, STEPS_PER_PX},
     drawing::letters::{Font, Layout, is_right_to_left},
-    editor::Draft,
+    editor::{Draft, Field},
 };
 use bevy::math::{FloatOrd, Rect, Vec2};
 use bevy_egui::egui::{
@@ -31,6 +31,7 @@ pub struct ShapedField {
     font_px: f32,
     /// The width of the lines inside a shape.
     width: Option<f32>,
+    align: Option<Align>,
     color: Color32,
 }
 
@@ -38,8 +39,9 @@ impl ShapedField {
     pub fn new(draft: &Draft, font_px: f32, color: Color32) -> Self {
         // Other people can set the font size to zero, and make a shape narrower than its padding.
         let font_size = draft.font_size.max(STEPS_PER_PX.recip());
-        let width = draft.field().1.map(|width| width.max(0.0) / font_size * font_px);
-        Self { font: Font::of(&draft.look), font_px, width, color }
+        let Field { width, align, .. } = draft.field();
+        let width = width.map(|width| width.max(0.0) / font_size * font_px);
+        Self { font: Font::of(&draft.look), font_px, width, align, color }
     }
 
     /// Shows the field that `build` returns.
@@ -86,10 +88,11 @@ impl ShapedField {
 
     fn layout<'a>(&self, text: &'a str, corner: Vec2) -> Layout<'a> {
         let area = Rect::from_corners(corner, corner + self.size(text));
-        match self.width {
+        let lines = match self.width {
             Some(width) => self.font.centered(text, self.font_px, area.center(), width),
             None => self.font.inside(text, area),
-        }
+        };
+        lines.aligned(self.align, area.min.x, area.max.x)
     }
 
     /// Returns the place in the text that the pointer is on.
@@ -126,7 +129,7 @@ mod tests {
 
     #[test]
     fn clicks_and_arrow_keys_follow_a_text_from_right_to_left() {
-        let field = ShapedField { font: Font::Plain, font_px: 20.0, width: None, color: Color32::BLACK };
+        let field = ShapedField { font: Font::Plain, font_px: 20.0, width: None, align: None, color: Color32::BLACK };
         let (context, mut text, modifiers) = (Context::default(), "אבג דה".to_owned(), Modifiers::NONE);
         context.set_fonts(crate::panels::fonts::fonts());
         let pos = pos2(field.size(&text).x - 1.0, 10.0);

@@ -1,19 +1,19 @@
 //! The field in which this person writes a text, exactly where the text will be on the board.
 
-use super::shaped_field::{ShapedField, egui_font_max};
+use super::{fonts::family, shaped_field::{ShapedField, egui_font_max}};
 use crate::{
-    board::TEXT_BYTES_MAX,
+    board::{self, TEXT_BYTES_MAX},
     drawing::{
-        fonts::HANDWRITING,
         letters::{Font, needs_shaping},
-        theme::Theme,
+        paper::Paper,
+        theme::to_egui,
     },
-    editor::{Notice, View, Writer},
+    editor::{Field, Notice, View, Writer},
 };
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
-    egui::{Align, Area, EventFilter, FontFamily, FontId, Frame, Id, Key, Modifiers, Order, TextEdit, pos2},
+    egui::{Align, Area, EventFilter, FontId, Frame, Id, Key, Modifiers, Order, TextEdit, Ui, pos2},
 };
 
 /// The smallest font on the screen, so that people can see what they write when the board is far away.
@@ -21,30 +21,28 @@ const FONT_MIN_PX: f32 = 9.0;
 
 pub fn show(
     mut contexts: EguiContexts,
-    (theme, view): (Res<Theme>, Res<View>),
+    (paper, view): (Res<Paper>, Res<View>),
     mut writer: Writer,
     mut notice: ResMut<Notice>,
 ) -> Result {
     let Some(draft) = writer.draft() else { return Ok(()) };
     let context = contexts.ctx_mut()?;
-    let (corner, width) = draft.field();
+    let Field { corner, width, align, is_opaque } = draft.field();
     let corner = view.to_screen(corner);
-    let family = match Font::of(&draft.look) {
-        Font::Plain => FontFamily::Proportional,
-        Font::Handwriting => FontFamily::Name(HANDWRITING.into()),
-    };
-    let font = FontId::new((draft.font_size * view.zoom).max(FONT_MIN_PX), family);
+    let font = FontId::new((draft.font_size * view.zoom).max(FONT_MIN_PX), family(Font::of(&draft.look)));
     let id = Id::new(("writing", draft.id.0));
     let mut typed = draft.typed.clone();
     let area = Area::new(id).order(Order::Middle).fixed_pos(pos2(corner.x, corner.y)).constrain(false);
-    let (color, width) = (theme.swatch(draft.look.color), width.map(|width| width * view.zoom));
-    let field = area.show(context, |ui| {
+    let (color, width) = (to_egui(paper.color_of(draft.layer())), width.map(|width| width * view.zoom));
+    let sheet = if is_opaque { Frame::NONE.fill(to_egui(paper.color())) } else { Frame::NONE };
+    let show_field = |ui: &mut Ui| {
         if needs_shaping(&typed) || font.size > egui_font_max(ui) {
-            ShapedField::new(draft, font.size, color).show(ui, &mut typed, |typed| text_edit(typed, id, width))
+            ShapedField::new(draft, font.size, color).show(ui, &mut typed, |typed| text_edit(typed, id, width, align))
         } else {
-            ui.add(text_edit(&mut typed, id, width).font(font).text_color(color))
+            ui.add(text_edit(&mut typed, id, width, align).font(font).text_color(color))
         }
-    });
+    };
+    let field = area.show(context, |ui| sheet.show(ui, show_field).inner);
     draft.set_typed(typed, &mut notice);
     field.inner.request_focus();
     // Otherwise, these keys would take the focus away.
@@ -60,11 +58,16 @@ pub fn show(
     Ok(())
 }
 
-fn text_edit(typed: &mut String, id: Id, width: Option<f32>) -> TextEdit<'_> {
+fn text_edit(typed: &mut String, id: Id, width: Option<f32>, align: Option<board::Align>) -> TextEdit<'_> {
+    let align = match align {
+        None | Some(board::Align::Start) => Align::Min,
+        Some(board::Align::Middle) => Align::Center,
+        Some(board::Align::End) => Align::Max,
+    };
     TextEdit::multiline(typed)
         .id(id.with("field"))
         .desired_width(width.unwrap_or(f32::INFINITY))
-        .horizontal_align(if width.is_some() { Align::Center } else { Align::Min })
+        .horizontal_align(align)
         .desired_rows(1)
         // One more than fits, so that the draft notices and says so.
         .char_limit(TEXT_BYTES_MAX + 1)

@@ -16,7 +16,7 @@ use super::{
     footprint::{Damage, Footprint},
     layers::{Cached, Layers, Missed},
 };
-use crate::{drawing::theme::Theme, editor::View};
+use crate::{drawing::paper::Paper, editor::View};
 use bevy::{
     asset::RenderAssetUsages,
     image::ToExtents,
@@ -76,12 +76,12 @@ pub struct Plan {
 /// Decides which parts of the window are drawn, and which come from the cache.
 pub fn plan_frame(
     (view, window): (Res<View>, Single<&Window, With<PrimaryWindow>>),
-    (theme, time): (Res<Theme>, Res<Time<Real>>),
+    (paper, time): (Res<Paper>, Res<Time<Real>>),
     (policy, missed): (Option<Res<Policy>>, Res<Missed>),
     footprints: Query<&Footprint>,
     (mut damage, mut images): (ResMut<Damage>, ResMut<Assets<Image>>),
     (mut plan, mut layers): (ResMut<Plan>, ResMut<Layers>),
-    (mut kept, mut last): (Local<Option<Cache>>, Local<Option<(Sight, Theme)>>),
+    (mut kept, mut last): (Local<Option<Cache>>, Local<Option<(Sight, Paper)>>),
 ) {
     let (sight, damage) = (Sight::of(*view, &window), std::mem::take(&mut damage.0));
     let (area, size) = (sight.area(), Tiles::texture_size(sight.window));
@@ -90,7 +90,7 @@ pub fn plan_frame(
     kept.take_if(|cache| policy.is_none() || cache.tiles.size() != size.as_ivec2());
     // What the last frame showed, if its pixels are of any use.
     let was_missed = missed.0.swap(false, Ordering::Relaxed);
-    let last = last.replace((sight, *theme)).filter(|last| !was_missed && last.1 == *theme).map(|last| last.0);
+    let last = last.replace((sight, *paper)).filter(|last| !was_missed && last.1 == *paper).map(|last| last.0);
 
     let store;
     (*plan, store) = if let Some(policy) = policy {

@@ -5,7 +5,7 @@
 
 use crate::{
     board::Stroke,
-    drawing::{brush, detail::Detail, theme::Theme},
+    drawing::{brush, detail::Detail, paper::Paper, theme::Theme},
     editor::{PenTip, View},
 };
 use bevy::{prelude::*, window::PrimaryWindow};
@@ -28,13 +28,14 @@ pub struct Painted {
 }
 
 pub fn paint_pen(
-    (tip, view, theme): (Res<PenTip>, Res<View>, Res<Theme>),
+    (tip, view, paper): (Res<PenTip>, Res<View>, Res<Paper>),
     window: Single<&Window, With<PrimaryWindow>>,
     mut contexts: EguiContexts,
     mut painted: Local<Option<Painted>>,
 ) -> Result {
+    let theme = paper.ink_theme();
     let stroke = tip.0.as_ref().and_then(|drawing| Some((drawing.to_pointer()?, drawing.look.opacity())));
-    let next = stroke.map(|(stroke, opacity)| Painted { stroke, opacity, view: *view, theme: *theme });
+    let next = stroke.map(|(stroke, opacity)| Painted { stroke, opacity, view: *view, theme });
     if *painted == next {
         return Ok(());
     }

@@ -1,7 +1,9 @@
-"""Cuts the Noto Sans fonts down to `fetched/`, and writes copies without outlines to `metrics/`.
+"""Cuts fonts down to `fetched/`, and writes copies without outlines to `metrics/`.
 
 Usage: python3 cut.py FOLDER, with fontTools installed. The folder holds the `*_400Regular.ttf` files of the npm packages
-@expo-google-fonts/noto-sans-sc, -kr and -arabic 0.4.3, -devanagari and -thai 0.4.2, and -hebrew 0.4.1.
+@expo-google-fonts/noto-sans-sc, -kr and -arabic 0.4.3, -devanagari and -thai 0.4.2, and -hebrew 0.4.1. It also holds
+`JetBrainsMono-Regular.ttf` and `Symbola_hint.ttf` from Debian's fonts-jetbrains-mono 2.242 and fonts-symbola 2.60.
+Fonts whose source isn't in the folder stay as they are.
 """
 
 import shutil
@@ -22,18 +24,37 @@ def standard(encoding, first, last):
     return {ord(text) for text in texts if len(text) == 1} - {0xFFFD}
 
 
-def cut(name, source, letters, is_shaped):
-    font = TTFont(Path(sys.argv[1], f"NotoSans{source}_400Regular.ttf"), recalcTimestamp=False)
+def points(font, letter):
+    """Returns the number of points in a letter's outline."""
+    glyphs = font["glyf"]
+    return len(glyphs[font.getBestCmap().get(letter, ".notdef")].getCoordinates(glyphs)[0])
+
+
+def is_affordable(font, letter):
+    """Returns whether a letter takes no more vertices than `Content::cost` allows."""
+    is_emoji = 0x2600 <= letter <= 0x2BFF or letter >= 0x1F300
+    return points(font, letter) <= (800 if is_emoji else 110)
+
+
+def noto_sans(name, source, letters, is_shaped):
+    cut(f"NotoSans{name}", f"NotoSans{source}_400Regular.ttf", letters, is_shaped)
+
+
+def cut(name, source, letters, is_shaped=False, keeps=lambda font, letter: True):
+    if not Path(sys.argv[1], source).exists():
+        return
+    font = TTFont(Path(sys.argv[1], source), recalcTimestamp=False)
+    letters = {letter for letter in letters if keeps(font, letter)}
     options = Options(hinting=False)
     options.drop_tables += ["STAT", "gasp", "BASE", "vhea", "vmtx"] + ([] if is_shaped else ["GSUB", "GPOS", "GDEF"])
     subsetter = Subsetter(options)
     subsetter.populate(unicodes=letters | unicodes("20,200C-200D" if is_shaped else ""))
     subsetter.subset(font)
-    font.save(Path(__file__).parent / "fetched" / f"NotoSans{name}.ttf")
+    font.save(Path(__file__).parent / "fetched" / f"{name}.ttf")
     del font["glyf"], font["loca"]
     # Only outlines need the side bearings, which don't compress well.
     font["hmtx"].metrics = {glyph: (advance, 0) for glyph, (advance, _) in font["hmtx"].metrics.items()}
-    font.save(Path(__file__).parent / "metrics" / f"NotoSans{name}.ttf")
+    font.save(Path(__file__).parent / "metrics" / f"{name}.ttf")
 
 
 # The first levels of GB 2312 and JIS X 0208, with kana, bopomofo, punctuation and full-width forms.
@@ -42,14 +63,23 @@ common |= unicodes("203B,3000-3029,3030,3041-312F,FF01-FF9F,FFE0-FFE6")
 # Their second levels, and the first level of Big5.
 more = standard("gb2312", 0xD8A1, 0xF7FE) | standard("euc_jp", 0xD0A1, 0xF4FE) | standard("big5", 0xA440, 0xC67E)
 
-cut("Han", "SC", common, is_shaped=False)
-cut("HanExtra", "SC", more - common, is_shaped=False)
-cut("Hangul", "KR", unicodes("20A9,3131-3163,AC00-D7A3"), is_shaped=False)
+noto_sans("Han", "SC", common, is_shaped=False)
+noto_sans("HanExtra", "SC", more - common, is_shaped=False)
+noto_sans("Hangul", "KR", unicodes("20A9,3131-3163,AC00-D7A3"), is_shaped=False)
 # Without the ornaments for the Quran, which take many vertices.
-cut("Arabic", "Arabic", unicodes("609-60D,61B,61F-6D5,6EE-6FF"), is_shaped=True)
-cut("Hebrew", "Hebrew", unicodes("5B0-5F4,20AA"), is_shaped=True)
-cut("Devanagari", "Devanagari", unicodes("900-97F,20B9"), is_shaped=True)
-cut("Thai", "Thai", unicodes("E01-E5B"), is_shaped=True)
+noto_sans("Arabic", "Arabic", unicodes("609-60D,61B,61F-6D5,6EE-6FF"), is_shaped=True)
+noto_sans("Hebrew", "Hebrew", unicodes("5B0-5F4,20AA"), is_shaped=True)
+noto_sans("Devanagari", "Devanagari", unicodes("900-97F,20B9"), is_shaped=True)
+noto_sans("Thai", "Thai", unicodes("E01-E5B"), is_shaped=True)
 
-# Sites publish that folder, so it needs the licence, too.
-shutil.copy(Path(__file__).parent / "OFL.txt", Path(__file__).parent / "fetched")
+# Latin, Greek and Cyrillic, with the arrows and box drawings of diagrams in plain text.
+code = unicodes("20-7E,A0-17F,384-3CE,400-45F,490-491,2010-2027,20AC,2190-2195,2212,2260-2265,2500-25A0")
+cut("JetBrainsMono", "JetBrainsMono-Regular.ttf", code, keeps=is_affordable)
+# Arrows, mathematics, technical signs, shapes, dingbats and emoji.
+symbols = unicodes("2116,2122,2139,2190-22FF,2300-232B,23CE-23FF,2460-2473,2500-27BF,27F5-27FF,2934-2935,2B05-2B55")
+symbols |= unicodes("1F300-1F64F,1F680-1F6FF,1F910-1F9FF")
+cut("Symbola", "Symbola_hint.ttf", symbols, keeps=is_affordable)
+
+# Sites publish that folder, so it needs the licences, too.
+for licence in ["OFL.txt", "Symbola.txt"]:
+    shutil.copy(Path(__file__).parent / licence, Path(__file__).parent / "fetched")

@@ -1,8 +1,9 @@
-//! The fonts: Inter for the panels and texts, Patrick Hand for texts that look written by hand, Noto Emoji, and Noto Sans
-//! for other scripts. `OFL.txt` has their licence.
+//! The fonts: Inter for the panels and texts, Patrick Hand for texts that look written by hand, JetBrains Mono for code,
+//! Noto Emoji, Noto Sans for other scripts, and Symbola for other symbols. `OFL.txt` and `Symbola.txt` have their licences.
 //!
-//! A page contains Noto Sans without its outlines, and fetches those when it has to draw them. So every device can
-//! measure every text at once, with the same result. `cut.py` writes these files. The others were cut with fontTools, too:
+//! A page contains the fonts in `fetched/` without their outlines, and fetches those when it has to draw them. So every
+//! device can measure every text at once, with the same result. `cut.py` writes these files. The others were cut with
+//! fontTools, too:
 //!
 //! ```text
 //! pyftsubset Inter-Regular.ttf --layout-features=kern,mark,mkmk,ccmp,locl --no-hinting --drop-tables+=STAT,gasp \
@@ -15,10 +16,7 @@
 use skrifa::{FontRef, MetadataProvider};
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 
-/// The name of the family for texts that look written by hand.
-pub const HANDWRITING: &str = "Patrick Hand";
-
-macro_rules! noto_sans {
+macro_rules! fetched {
     ($name:literal) => {
         Source::new(
             $name,
@@ -35,22 +33,25 @@ macro_rules! noto_sans {
 static SOURCES: LazyLock<[Source; Face::ALL.len()]> = LazyLock::new(|| {
     let embedded = |name, file: &'static [u8]| Source::new(name, file, File::Here(file));
     [
-        embedded(HANDWRITING, include_bytes!("PatrickHand-Regular.ttf")),
+        fetched!("JetBrainsMono"),
+        embedded("Patrick Hand", include_bytes!("PatrickHand-Regular.ttf")),
         embedded("Inter", include_bytes!("Inter-Regular.ttf")),
         embedded("Noto Emoji", include_bytes!("NotoEmoji-Regular.ttf")),
-        noto_sans!("NotoSansHan"),
-        noto_sans!("NotoSansHanExtra"),
-        noto_sans!("NotoSansHangul"),
-        noto_sans!("NotoSansArabic"),
-        noto_sans!("NotoSansHebrew"),
-        noto_sans!("NotoSansDevanagari"),
-        noto_sans!("NotoSansThai"),
+        fetched!("NotoSansHan"),
+        fetched!("NotoSansHanExtra"),
+        fetched!("NotoSansHangul"),
+        fetched!("NotoSansArabic"),
+        fetched!("NotoSansHebrew"),
+        fetched!("NotoSansDevanagari"),
+        fetched!("NotoSansThai"),
+        fetched!("Symbola"),
     ]
 });
 
 /// One of the fonts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Face {
+    Mono,
     PatrickHand,
     Inter,
     Emoji,
@@ -63,6 +64,7 @@ pub enum Face {
     Hebrew,
     Devanagari,
     Thai,
+    Symbols,
 }
 
 /// The state of the file that has a font's outlines.
@@ -90,8 +92,9 @@ impl Source {
 }
 
 impl Face {
-    /// All fonts, in the order in which they are searched for a letter.
-    pub const ALL: [Self; 10] = [
+    /// All fonts. From Inter on, they are searched for a letter in this order.
+    pub const ALL: [Self; 12] = [
+        Self::Mono,
         Self::PatrickHand,
         Self::Inter,
         Self::Emoji,
@@ -102,6 +105,7 @@ impl Face {
         Self::Hebrew,
         Self::Devanagari,
         Self::Thai,
+        Self::Symbols,
     ];
 
     pub fn name(self) -> &'static str {

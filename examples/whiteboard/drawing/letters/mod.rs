@@ -7,17 +7,19 @@ mod caret;
 mod line;
 mod outlines;
 mod shaping;
+mod stems;
 #[cfg(test)]
 pub mod tests;
 
 #[cfg(not(target_arch = "wasm32"))]
 pub use shaping::{is_right_to_left, needs_shaping};
+pub use stems::Stems;
 
 use super::{
     Triangles,
     fonts::{Face, File},
 };
-use crate::board::{LINE_HEIGHT, Look, ShapeKind};
+use crate::board::{Align, LINE_HEIGHT, Look, ShapeKind, Typeface};
 use bevy::prelude::*;
 use line::{BOX, Glyph, Line};
 use std::{collections::BTreeSet, f32::consts::FRAC_1_SQRT_2, ops::Range, sync::Arc};
@@ -39,22 +41,44 @@ pub enum Font {
     /// The font of the panels.
     Plain,
     Handwriting,
+    /// All letters are equally wide.
+    Mono,
 }
 
 impl Font {
     pub fn of(look: &Look) -> Self {
-        if look.is_sketchy { Self::Handwriting } else { Self::Plain }
+        match look.typeface {
+            Some(Typeface::Mono) => Self::Mono,
+            Some(Typeface::Hand) => Self::Handwriting,
+            None if look.is_sketchy => Self::Handwriting,
+            Some(Typeface::Sans) | None => Self::Plain,
+        }
     }
 
-    /// Returns the fonts that are searched for a letter. Letters that the handwriting lacks are plain.
-    pub fn faces(self) -> &'static [Face] {
-        if self == Self::Handwriting { &Face::ALL } else { &Face::ALL[1..] }
+    /// Returns the font's own file.
+    pub fn face(self) -> Face {
+        match self {
+            Self::Plain => Face::Inter,
+            Self::Handwriting => Face::PatrickHand,
+            Self::Mono => Face::Mono,
+        }
     }
 
-    /// Requests the font files for a text's letters beyond ASCII, and returns their states.
+    /// Returns the fonts that are searched for a letter. Letters that the font lacks are plain.
+    pub fn faces(self) -> Vec<Face> {
+        let own = Some(self.face()).filter(|face| *face != Face::Inter);
+        own.into_iter().chain(Face::ALL.into_iter().filter(|face| *face >= Face::Inter)).collect()
+    }
+
+    /// Requests the font files for a text, and returns their states.
     pub fn request(self, text: &str) -> Vec<File> {
-        let faces = text.chars().filter(|letter| !letter.is_ascii()).map(|letter| self.letter(letter).0.face);
-        faces.collect::<BTreeSet<_>>().into_iter().map(Face::request).collect()
+        let others = text.chars().filter(|letter| !letter.is_ascii()).map(|letter| self.letter(letter).0.face);
+        others.chain([self.face()]).collect::<BTreeSet<_>>().into_iter().map(Face::request).collect()
+    }
+
+    /// Returns whether a page may have to fetch a file before it can draw a text.
+    pub fn may_fetch(self, text: &str) -> bool {
+        self == Self::Mono || !text.is_ascii()
     }
 
     /// Returns the size of a text, as a multiple of the font size.
@@ -75,6 +99,11 @@ impl Font {
         let rows = self.rows(text, Some(width / font_size));
         let top = center.y - size(&rows).y * font_size / 2.0;
         Layout::new(rows, Vec2::splat(font_size), top, |row| center.x - row.line.width * font_size / 2.0)
+    }
+
+    /// Lays out a text around a point, without breaking its lines.
+    pub fn around(self, text: &str, font_size: f32, center: Vec2) -> Layout<'_> {
+        self.centered(text, font_size, center, f32::INFINITY)
     }
 
     /// Returns how wide the lines inside a shape may be, in board pixels. A long word may reach beyond the part that is
@@ -155,6 +184,25 @@ fn size(rows: &[Row]) -> Vec2 {
     Vec2::new(rows.iter().map(|row| row.line.width).fold(0.2, f32::max), rows.len() as f32 * LINE_HEIGHT)
 }
 
+/// Returns the share of the free space that lies before an aligned text.
+pub fn share_before(align: Align) -> f32 {
+    match align {
+        Align::Start => 0.0,
+        Align::Middle => 0.5,
+        Align::End => 1.0,
+    }
+}
+
+/// A line of a [`Layout`], in board pixels.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct TextLine<'a> {
+    pub text: &'a str,
+    pub left: f32,
+    pub baseline: f32,
+    pub width: f32,
+    pub is_right_to_left: bool,
+}
+
 /// A text on the board.
 pub struct Layout<'a> {
     rows: Vec<Row<'a>>,
@@ -170,30 +218,75 @@ impl<'a> Layout<'a> {
         Self { rows, scale }
     }
 
+    /// Aligns the lines between two places on the `x` axis. Without an alignment, they stay where they are.
+    pub fn aligned(mut self, align: Option<Align>, left: f32, right: f32) -> Self {
+        if let Some(share) = align.map(share_before) {
+            for row in &mut self.rows {
+                row.corner.x = left + (right - left - row.line.width * self.scale.x) * share;
+            }
+        }
+        self
+    }
+
+    pub fn with_top(mut self, top: f32) -> Self {
+        let by = top - self.rows[0].corner.y;
+        self.rows.iter_mut().for_each(|row| row.corner.y += by);
+        self
+    }
+
+    pub fn lines(&self) -> impl Iterator<Item = TextLine<'a>> {
+        self.rows.iter().map(|row| TextLine {
+            text: row.text,
+            left: row.corner.x,
+            baseline: row.corner.y + BASELINE * self.scale.y,
+            width: row.line.width * self.scale.x,
+            is_right_to_left: row.is_right_to_left,
+        })
+    }
+
+    /// Returns the font size in both directions. They differ if the text is stretched.
+    pub fn font_size(&self) -> Vec2 {
+        self.scale
+    }
+
+    /// Returns the rectangle around all lines.
+    pub fn bounds(&self) -> Rect {
+        self.rows.iter().fold(Rect::EMPTY, |all, row| all.union(self.area_of(row)))
+    }
+
+    fn area_of(&self, row: &Row) -> Rect {
+        Rect::from_corners(row.corner, row.corner + Vec2::new(row.line.width, LINE_HEIGHT) * self.scale)
+    }
+
     /// Returns the letters' triangles. Requests the fonts that haven't arrived, and draws placeholders for their letters.
     pub fn letters(&self, tolerance: f32) -> Triangles {
+        self.letters_with_stems(tolerance).0
+    }
+
+    /// Also returns how to make them bolder.
+    pub fn letters_with_stems(&self, tolerance: f32) -> (Triangles, Stems) {
         let doublings = outlines::doublings(tolerance / self.scale.y);
-        let mut triangles = Triangles::new();
+        let (mut triangles, mut stems) = (Triangles::new(), Stems::new(self.scale.min_element()));
         for row in &self.rows {
             for run in row.line.glyphs.chunk_by(|a, b| a.letter.face == b.letter.face) {
                 let Some(file) = run[0].letter.face.request().bytes() else {
                     self.add_bar(&mut triangles, row, run, PLACEHOLDER_HEIGHT);
+                    stems.outwards.resize(triangles.vertices.len(), [0; 2]);
                     continue;
                 };
                 for glyph in run {
                     let pen = Vec2::new(glyph.left, BASELINE) + glyph.offset;
                     let place = |at| row.corner + (pen + at) * self.scale;
-                    outlines::append(&mut triangles, file, glyph.letter, doublings, place);
+                    outlines::append((&mut triangles, &mut stems), file, glyph.letter, doublings, place);
                 }
             }
         }
-        triangles
+        (triangles, stems)
     }
 
     /// Returns whether a point lies on one of the lines.
     pub fn contains(&self, at: Vec2) -> bool {
-        let size = |row: &Row| Vec2::new(row.line.width, LINE_HEIGHT) * self.scale;
-        self.rows.iter().any(|row| Rect::from_corners(row.corner, row.corner + size(row)).contains(at))
+        self.rows.iter().any(|row| self.area_of(row).contains(at))
     }
 
     /// Returns whether people can read the text with this tolerance.

@@ -3,10 +3,11 @@
 use super::{
     cache::{Cache, lock},
     line::Letter,
+    stems::{self, Outward, Stems},
 };
 use crate::drawing::{Triangles, tessellation};
 use bevy::prelude::*;
-use lyon_tessellation::{math::point, path::path::Builder};
+use lyon_tessellation::{FillRule, math::point, path::path::Builder};
 use skrifa::{
     FontRef, MetadataProvider,
     instance::{LocationRef, Size},
@@ -16,7 +17,7 @@ use std::sync::Mutex;
 
 /// The triangles of the letters that have been used, for a font size of [`SIZE`], and for each number of times that the
 /// tolerance has been doubled.
-static LETTERS: Mutex<Cache<(Letter, u8), Triangles>> = Mutex::new(Cache::new(VERTICES_MAX));
+static LETTERS: Mutex<Cache<(Letter, u8), Tessellated>> = Mutex::new(Cache::new(VERTICES_MAX));
 /// The limit of that cache. A vertex takes about 20 bytes with its indices.
 const VERTICES_MAX: usize = 1_000_000;
 /// The font size at which letters are tessellated.
@@ -26,21 +27,27 @@ const TOLERANCE: f32 = 0.15;
 /// How often the tolerance can be doubled. Beyond that, letters lose their shape.
 const DOUBLINGS_MAX: f32 = 4.0;
 
+type Tessellated = (Triangles, Vec<Outward>);
+
 /// Returns how often [`TOLERANCE`] can be doubled. `tolerance` is a share of the font size.
 pub fn doublings(tolerance: f32) -> u8 {
     (tolerance * SIZE / TOLERANCE).log2().clamp(0.0, DOUBLINGS_MAX) as u8
 }
 
 /// Adds a letter from a font file. `place` receives points for a font size of one.
-pub fn append(triangles: &mut Triangles, file: &[u8], letter: Letter, doublings: u8, place: impl Fn(Vec2) -> Vec2) {
+pub fn append((triangles, stems): (&mut Triangles, &mut Stems), file: &[u8], letter: Letter, doublings: u8, place: impl Fn(Vec2) -> Vec2) {
     let create = || {
         let mut outline = tessellate(file, letter, TOLERANCE * f32::from(doublings).exp2());
         outline.vertices.shrink_to_fit();
         outline.indices.shrink_to_fit();
         let size = outline.vertices.len();
-        (outline, size)
+        let outwards = stems::outwards(&outline);
+        ((outline, outwards), size)
     };
-    tessellation::append(triangles, lock(&LETTERS).get((letter, doublings), create), |at| place(at / SIZE));
+    let mut letters = lock(&LETTERS);
+    let (outline, outwards) = letters.get((letter, doublings), create);
+    tessellation::append(triangles, outline, |at| place(at / SIZE));
+    stems.outwards.extend(outwards);
 }
 
 fn tessellate(file: &[u8], letter: Letter, tolerance: f32) -> Triangles {
@@ -52,7 +59,7 @@ fn tessellate(file: &[u8], letter: Letter, tolerance: f32) -> Triangles {
         warn!("a letter could not be drawn: {error}");
     }
     outline.close();
-    tessellation::fill(&outline.path.build(), tolerance)
+    tessellation::fill(&outline.path.build(), FillRule::NonZero, tolerance)
 }
 
 /// Builds the path of a letter. In fonts, `y` grows upwards.

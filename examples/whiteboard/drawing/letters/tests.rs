@@ -83,7 +83,7 @@ fn no_letter_is_more_expensive_than_estimated() {
     });
     let mut count = 0;
     for letter in letters.filter_map(|letter| Content::tidied(&letter.to_string())) {
-        for font in [Font::Plain, Font::Handwriting] {
+        for font in [Font::Plain, Font::Handwriting, Font::Mono] {
             let vertices =
                 font.inside(letter.as_str(), Rect::new(0.0, 0.0, 20.0, 20.0)).letters(EXACT).vertices.len() as u64;
             assert!(vertices <= 3 * letter.cost(), "{letter:?} has {vertices} vertices");
@@ -101,6 +101,20 @@ fn emoji_are_drawn_and_missing_letters_are_found() {
         assert_eq!(font.first_missing("In தமிழ்"), Some('த'));
         assert!(!font.inside("த", Rect::new(0.0, 0.0, 20.0, 20.0)).letters(EXACT).indices.is_empty());
     }
+}
+
+#[test]
+fn common_symbols_are_drawn_in_every_font() {
+    for font in [Font::Plain, Font::Handwriting, Font::Mono] {
+        assert_eq!(font.first_missing("✅ ⚙ ✏ 🗑 🚢 ✓ ⇒ ≤ ★ ⌘ ┌─┐"), None);
+    }
+}
+
+#[test]
+fn columns_line_up_in_the_fixed_width_font() {
+    let widths = ["item    kg", "iiii     1", "WWWW    22", "│ größe ─┤"].map(|line| Font::Mono.measure(line).x);
+    assert_eq!(widths, [widths[0]; 4]);
+    assert_ne!(Font::Plain.measure("iiii"), Font::Plain.measure("WWWW"));
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! A browser text field with one or more lines, placed over the canvas. It supports input methods, phone keyboards, and
 //! everything else that people expect. The board doesn't see the keys typed in it.
 
-use crate::{drawing::theme::Tokens, platform::browser::document};
+use crate::{board::Align, drawing::theme::Tokens, editor::Field, platform::browser::document};
 use bevy_egui::egui::{Color32, Pos2, Rect};
 use bevy_quorum::prelude::AppWaker;
 use js_sys::Reflect;
@@ -49,9 +49,15 @@ pub fn place(rect: Rect, visible: Rect, tokens: &Tokens) {
     }
 }
 
-/// Moves the field to where its text will be on the board, and gives it the same look. In a field with a width, the text
-/// is centred and broken into lines. `font` is written as in CSS.
-pub fn place_on_board(corner: Pos2, width: Option<f32>, height_max: f32, font: &str, color: Color32) {
+/// Moves the field to where its text will be on the board, and gives it the same look. `place` is on the screen, and
+/// `font` is written as in CSS.
+pub fn place_on_board(place: Field, height_max: f32, font: &str, [color, paper]: [Color32; 2]) {
+    let Field { corner, width, align, is_opaque } = place;
+    let align = align.map_or("start", |align| match align {
+        Align::Start => "left",
+        Align::Middle => "center",
+        Align::End => "right",
+    });
     let Some((field, canvas)) = field().zip(document::canvas()) else { return };
     let origin = canvas.get_bounding_client_rect();
     let (left, top) = (origin.left() + f64::from(corner.x), origin.top() + f64::from(corner.y));
@@ -60,7 +66,7 @@ pub fn place_on_board(corner: Pos2, width: Option<f32>, height_max: f32, font: &
         ("left", format!("{left}px")),
         ("top", format!("{top}px")),
         ("width", format!("{}px", width.unwrap_or(0.0).max(0.0))),
-        ("text-align", if width.is_some() { "center" } else { "start" }.to_owned()),
+        ("text-align", align.to_owned()),
         ("height", "0".to_owned()),
         // At the window's edge, the text scrolls.
         ("max-width", width.map_or(format!("calc(100vw - {left}px)"), |_| "none".to_owned())),
@@ -69,7 +75,7 @@ pub fn place_on_board(corner: Pos2, width: Option<f32>, height_max: f32, font: &
         ("border-radius", "0".to_owned()),
         ("font", font.to_owned()),
         ("color", css(color)),
-        ("background", "transparent".to_owned()),
+        ("background", if is_opaque { css(paper) } else { "transparent".to_owned() }),
         ("border", "none".to_owned()),
         ("outline", "none".to_owned()),
         ("padding", "0".to_owned()),

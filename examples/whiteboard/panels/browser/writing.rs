@@ -6,12 +6,12 @@ use super::{
 };
 use crate::{
     board::{ElementId, TEXT_BYTES_MAX},
-    drawing::{letters::Font, theme::Theme},
-    editor::{Notice, View, Writer, Writing},
+    drawing::{letters::Font, paper::Paper, theme::to_egui},
+    editor::{Field, Notice, View, Writer, Writing},
     panels::{free_bottom, properties_area},
 };
 use bevy::{prelude::*, window::PrimaryWindow};
-use bevy_egui::{EguiContexts, egui::pos2};
+use bevy_egui::EguiContexts;
 use bevy_quorum::prelude::*;
 
 /// The space that remains above and below a text while a keyboard is on the screen.
@@ -42,7 +42,7 @@ pub fn keep_in_sight(
     *full_height = if writing.0.is_some() { full_height.max(window.height()) } else { window.height() };
     let (Some(draft), Ok(context)) = (&writing.0, contexts.ctx_mut()) else { return };
     let Some(rows) = visible_rows().filter(|rows| rows.end - rows.start < *full_height - MARGIN_PX) else { return };
-    let (top, limit) = (view.to_screen(draft.field().0).y, free_bottom(context).min(rows.end - MARGIN_PX));
+    let (top, limit) = (view.to_screen(draft.field().corner).y, free_bottom(context).min(rows.end - MARGIN_PX));
     // A text that is too tall scrolls in its field.
     let distance = (top + text_field::text_height() - limit).min(top - rows.start - MARGIN_PX);
     if distance >= 1.0 {
@@ -51,7 +51,7 @@ pub fn keep_in_sight(
 }
 
 pub fn show(
-    (theme, view): (Res<Theme>, Res<View>),
+    (paper, view): (Res<Paper>, Res<View>),
     mut writer: Writer,
     mut contexts: EguiContexts,
     waker: Option<Res<AppWaker>>,
@@ -68,15 +68,15 @@ pub fn show(
         return;
     }
     text_field::keep_focus_over(contexts.ctx_mut().ok().and_then(|context| properties_area(context)));
-    let (corner, width) = draft.field();
-    let (corner, width) = (view.to_screen(corner), width.map(|width| width * view.zoom));
-    let (font_px, color) = (draft.font_size * view.zoom, theme.swatch(draft.look.color));
+    let field = draft.field();
+    let field = Field { corner: view.to_screen(field.corner), width: field.width.map(|it| it * view.zoom), ..field };
+    let (font_px, color) = (draft.font_size * view.zoom, to_egui(paper.color_of(draft.layer())));
     let font = Font::of(&draft.look);
     font.request(&draft.typed);
     let families: String = font.faces().iter().map(|face| format!("'{}', ", face.name())).collect();
     let font = format!("{font_px}px/1.25 {families}sans-serif");
-    let height_max = visible_rows().map_or(f32::MAX, |rows| (rows.end - corner.y).max(font_px));
-    text_field::place_on_board(pos2(corner.x, corner.y), width, height_max, &font, color);
+    let height_max = visible_rows().map_or(f32::MAX, |rows| (rows.end - field.corner.y).max(font_px));
+    text_field::place_on_board(field, height_max, &font, [color, to_egui(paper.color())]);
     // Phones scroll to a field when it gets the focus, so it has to be in its place.
     if open.replace(draft.id).is_none() {
         text_field::focus();
