@@ -182,12 +182,8 @@ impl Committed {
                     let rank = (record.level, id);
                     depths.of(rank);
                     let (area, cost) = (bounds(&record.drawn), record.drawn.cost());
-                    let member = Member {
-                        rank,
-                        area,
-                        cost,
-                        is_translucent: is_translucent(&record.drawn, shown.opacity(id)),
-                    };
+                    let member =
+                        Member { rank, area, cost, is_translucent: is_translucent(&record.drawn, shown.opacity(id)) };
                     self.batches.put(member, self.frame, is_urgent);
                 }
                 None => self.batches.remove(id, self.frame, is_urgent),
@@ -283,7 +279,14 @@ impl Committed {
 }
 
 impl Batch {
-    fn paint(&mut self, region: Region, board: &Board, shown: &Shown, depths: &mut Depths, setting: Setting) -> InkMesh {
+    fn paint(
+        &mut self,
+        region: Region,
+        board: &Board,
+        shown: &Shown,
+        depths: &mut Depths,
+        setting: Setting,
+    ) -> InkMesh {
         (self.outdated_since, self.area) = (None, None);
         let mut mesh = InkMesh::at(region.origin());
         let mut add = |(level, id): &Rank| {

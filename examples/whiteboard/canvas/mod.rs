@@ -20,7 +20,10 @@ pub use camera::projection;
 pub use uncommitted::PENDING_GRACE;
 
 use crate::editor::{CanvasSystems, SeenBoard, Shown, View, update_shown};
-use crate::{board::Drafts, drawing::{paper::Paper, theme::Theme}};
+use crate::{
+    board::Drafts,
+    drawing::{paper::Paper, theme::Theme},
+};
 use bevy::{prelude::*, window::RequestRedraw};
 use depth::Depths;
 

@@ -90,7 +90,13 @@ fn in_sight<'a>(sight: Rect, board: &'a Board, shown: &'a Shown) -> Vec<(SpriteO
 }
 
 /// Gives a sprite the place, size and opacity of its element, and crops it to its frame.
-fn placed(sprite: Sprite, drawn: &Drawn, Part(part): Part, image: &Image, depth: Depth) -> (Sprite, Transform, Footprint) {
+fn placed(
+    sprite: Sprite,
+    drawn: &Drawn,
+    Part(part): Part,
+    image: &Image,
+    depth: Depth,
+) -> (Sprite, Transform, Footprint) {
     let (Drawn { area, look, .. }, visible) = (drawn, clip::visible_area(drawn));
     let (middle, (from, to)) = (area.turn_point(visible.center()), area.corners());
     // A negative scale mirrors the picture.

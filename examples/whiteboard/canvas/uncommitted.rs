@@ -65,7 +65,9 @@ pub fn draw_uncommitted(
     let mut looks = Looks { looks: Vec::new(), setting, fonts: fonts::loaded(), new: 0 };
     uncommitted.pictures = looks.add_shown(&shown, is_alone, &mut depths);
     let tip = if pen_layer.is_some() { &PenTip(None) } else { &*tip };
-    looks.add_new(&board, &people, (tip, &shape, &writing));
+    if !board.is_past() {
+        looks.add_new(&board, &people, (tip, &shape, &writing));
+    }
     let kept: BTreeSet<ElementId> = looks.looks.iter().map(|(id, _)| *id).collect();
     uncommitted.meshes.retain(|id, drawn| {
         let keep = kept.contains(id);

@@ -56,7 +56,9 @@ fn lines(outline: &[Vec2], style: FillStyle, spacing: f32) -> Option<Vec<[Vec2; 
     let along = Vec2::from_angle(ANGLE);
     Some(match style {
         FillStyle::Solid | FillStyle::Hachure => rows(outline, along, spacing)?.concat(),
-        FillStyle::CrossHatch => [rows(outline, along, spacing)?.concat(), rows(outline, along.perp(), spacing)?.concat()].concat(),
+        FillStyle::CrossHatch => {
+            [rows(outline, along, spacing)?.concat(), rows(outline, along.perp(), spacing)?.concat()].concat()
+        }
         FillStyle::Zigzag => zigzag(&rows(outline, along, spacing / 2.0)?),
     })
 }

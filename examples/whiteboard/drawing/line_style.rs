@@ -7,11 +7,7 @@ use super::{
     polyline::{self, length, straight_pieces},
     tessellation,
 };
-use crate::board::{
-    DASHES_MAX, Drawn, Head, LineStyle, Look, SKETCH_POINTS_MAX,
-    path::Segment,
-    shaft,
-};
+use crate::board::{DASHES_MAX, Drawn, Head, LineStyle, Look, SKETCH_POINTS_MAX, path::Segment, shaft};
 use bevy::math::{Rect, Vec2};
 
 /// The length of a dash in board pixels.
@@ -123,7 +119,9 @@ fn styled(points: Vec<(f32, f32)>, look: &Look, gap: Option<Rect>) -> Vec<Part> 
         // All pieces have the pattern of the whole line, which limits the number of dashes.
         let dashes = if look.line == LineStyle::Solid { None } else { pattern(&points, look) };
         let pieces = match gap {
-            Some(gap) => polyline::outside(&polyline::exact(&points), gap).iter().map(|it| polyline::points(it)).collect(),
+            Some(gap) => {
+                polyline::outside(&polyline::exact(&points), gap).iter().map(|it| polyline::points(it)).collect()
+            }
             None => vec![points],
         };
         pieces.into_iter().map(move |points| Part { points, dashes })
@@ -156,7 +154,8 @@ fn split(line: &[Vec2], dash: f32, period: f32) -> Vec<Vec<Segment>> {
 
 /// Returns the path of a line between two distances from its beginning.
 fn part(line: &[Vec2], from: f32, to: f32) -> Vec<Segment> {
-    let segment = |(index, at): (usize, Vec2)| if index == 0 { Segment::Start(at.into()) } else { Segment::Line(at.into()) };
+    let segment =
+        |(index, at): (usize, Vec2)| if index == 0 { Segment::Start(at.into()) } else { Segment::Line(at.into()) };
     polyline::between(line, from, to).into_iter().enumerate().map(segment).collect()
 }
 

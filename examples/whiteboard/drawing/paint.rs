@@ -98,7 +98,11 @@ fn line(drawn: &Drawn, tolerance: f32) -> Option<(Triangles, Layer)> {
 fn text(drawn: &Drawn, tolerance: f32) -> Option<Painted> {
     let text = layout(drawn)?;
     if !text.is_legible(tolerance) {
-        return Some(Painted { triangles: text.bars(), layer: Layer::Faint(text_color(drawn), WORD_OPACITY), stems: None });
+        return Some(Painted {
+            triangles: text.bars(),
+            layer: Layer::Faint(text_color(drawn), WORD_OPACITY),
+            stems: None,
+        });
     }
     let (triangles, stems) = text.letters_with_stems(tolerance);
     Some(Painted { triangles, layer: text_layer(drawn.kind, &drawn.look), stems: Some(stems) })

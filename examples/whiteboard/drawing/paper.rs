@@ -79,8 +79,8 @@ mod tests {
         for (background, ink) in [(None, black), (Some([0xff, 0xf9, 0xdb]), black), (Some([0x12; 3]), white)] {
             for theme in [Theme::Light, Theme::Dark] {
                 let paper = Paper { theme, background };
-                let [behind, ink, grid] =
-                    [paper.color(), paper.color_of(Layer::Ink(ink)), paper.grid(1.0)].map(|it| Oklcha::from(it).lightness);
+                let [behind, ink, grid] = [paper.color(), paper.color_of(Layer::Ink(ink)), paper.grid(1.0)]
+                    .map(|it| Oklcha::from(it).lightness);
                 assert!((behind - ink).abs() > 0.5 && (0.05..0.2).contains(&(behind - grid).abs()), "{paper:?}");
                 assert!(theme == Theme::Light || behind < DARK_MAX, "{paper:?}");
             }

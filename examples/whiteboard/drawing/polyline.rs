@@ -44,7 +44,8 @@ pub fn between(line: &[Vec2], from: f32, to: f32) -> Vec<Vec2> {
     let (mut part, mut walked) = (Vec::new(), 0.0);
     for ends in line.windows(2) {
         let length = ends[0].distance(ends[1]);
-        let at = |distance: f32| ends[0].lerp(ends[1], ((distance - walked) / length.max(f32::EPSILON)).clamp(0.0, 1.0));
+        let at =
+            |distance: f32| ends[0].lerp(ends[1], ((distance - walked) / length.max(f32::EPSILON)).clamp(0.0, 1.0));
         if part.is_empty() && from <= walked + length {
             part.push(at(from));
         }

@@ -17,8 +17,16 @@ const HEADS: [Head; 12] = {
     [None, Arrow, Triangle, HollowTriangle, Dot, Circle, Bar, Diamond, HollowDiamond, One, Many, OneOrMany]
 };
 /// The corners of a U.
-const CONCAVE: [(f32, f32); 8] =
-    [(0.0, 0.0), (100.0, 0.0), (100.0, 200.0), (200.0, 200.0), (200.0, 0.0), (300.0, 0.0), (300.0, 300.0), (0.0, 300.0)];
+const CONCAVE: [(f32, f32); 8] = [
+    (0.0, 0.0),
+    (100.0, 0.0),
+    (100.0, 200.0),
+    (200.0, 200.0),
+    (200.0, 0.0),
+    (300.0, 0.0),
+    (300.0, 300.0),
+    (0.0, 300.0),
+];
 
 fn area(left: f32, top: f32, right: f32, bottom: f32) -> Area {
     Area::between(Vec2::new(left, top), Vec2::new(right, bottom)).unwrap()
@@ -104,9 +112,12 @@ fn every_fill_covers_its_share_of_a_concave_polygon_and_nothing_else() {
 
 #[test]
 fn hatching_has_a_limited_number_of_lines() {
-    let comb: Vec<_> = (0..ROUTE_POINTS_MAX).map(|tooth| (tooth as f32 * 900.0, (tooth % 2) as f32 * 900_000.0)).collect();
+    let comb: Vec<_> =
+        (0..ROUTE_POINTS_MAX).map(|tooth| (tooth as f32 * 900.0, (tooth % 2) as f32 * 900_000.0)).collect();
     let look = Look { fill_style: FillStyle::CrossHatch, width: 1, ..BLUE };
-    for drawn in [through(ShapeKind::Polygon, &comb, Bends::Sharp, look), shape(ShapeKind::Ellipse, 900_000.0, look, "")] {
+    for drawn in
+        [through(ShapeKind::Polygon, &comb, Bends::Sharp, look), shape(ShapeKind::Ellipse, 900_000.0, look, "")]
+    {
         let lines = marks(&drawn)[0].path.len() / 2;
         assert!((1..=2 * hatching::LINES_MAX).contains(&lines), "{lines}");
     }
@@ -121,7 +132,8 @@ fn a_translucent_fill_leaves_the_line_opaque() {
 
 #[test]
 fn all_heads_differ_and_look_alike_at_both_ends() {
-    let arrow = |start, end| shape(ShapeKind::Arrow, 0.0, Look { start_head: Some(start), end_head: Some(end), ..LOOK }, "");
+    let arrow =
+        |start, end| shape(ShapeKind::Arrow, 0.0, Look { start_head: Some(start), end_head: Some(end), ..LOOK }, "");
     let mut seen = Vec::new();
     for head in HEADS {
         let picture = samples(&arrow(Head::None, head), Rect::new(265.0, -20.0, 305.0, 20.0));
@@ -132,19 +144,30 @@ fn all_heads_differ_and_look_alike_at_both_ends() {
         assert!((start - end).abs() < 0.02, "{head:?}: {start} and {end}");
         assert!(triangles(&both)[0].0.vertices.iter().all(|at| both.bounds().inflate(0.1).contains(Vec2::from(*at))));
     }
-    assert_eq!(share(&arrow(Head::None, Head::HollowTriangle), INK, [287.0, -1.0, 292.0, 1.0]), 0.0, "the line ends before it");
+    assert_eq!(
+        share(&arrow(Head::None, Head::HollowTriangle), INK, [287.0, -1.0, 292.0, 1.0]),
+        0.0,
+        "the line ends before it"
+    );
 }
 
 #[test]
 fn every_kind_of_line_leaves_a_gap_for_its_label() {
-    for (line, is_sketchy) in [LineStyle::Solid, LineStyle::Dashed, LineStyle::Dotted].into_iter().flat_map(|it| [(it, false), (it, true)]) {
+    for (line, is_sketchy) in
+        [LineStyle::Solid, LineStyle::Dashed, LineStyle::Dotted].into_iter().flat_map(|it| [(it, false), (it, true)])
+    {
         let look = Look { line, is_sketchy, label_color: Some([9; 3]), ..LOOK };
         let bent = through(ShapeKind::Line, &[(0.0, 0.0), (150.0, 90.0), (300.0, 0.0)], Bends::Curved, look);
         for drawn in [shape(ShapeKind::Arrow, 0.0, look, ""), bent] {
             let Vec2 { x, y } = drawn.label_center();
-            let (labelled, behind) = (drawn.saying(Content::tidied("calls")).unwrap(), [x - 20.0, y - 9.0, x + 20.0, y + 9.0]);
+            let (labelled, behind) =
+                (drawn.saying(Content::tidied("calls")).unwrap(), [x - 20.0, y - 9.0, x + 20.0, y + 9.0]);
             assert!(share(&drawn, INK, behind) > 0.0 && share(&labelled, INK, behind) == 0.0, "{look:?}");
-            assert!([x - 70.0, x + 30.0].iter().all(|left| share(&labelled, INK, [*left, y - 25.0, left + 40.0, y + 9.0]) > 0.0));
+            assert!([x - 70.0, x + 30.0].iter().all(|left| share(
+                &labelled,
+                INK,
+                [*left, y - 25.0, left + 40.0, y + 9.0]
+            ) > 0.0));
             assert_eq!([hits(&drawn, x, y + 10.0), hits(&labelled, x, y + 10.0)], [(false, false), (true, true)]);
         }
     }
@@ -152,7 +175,8 @@ fn every_kind_of_line_leaves_a_gap_for_its_label() {
 
 #[test]
 fn a_frame_hides_what_sticks_out_from_eyes_and_tools() {
-    let clipped = Drawn { clip: Some(area(-50.0, -50.0, 100.0, 150.0)), ..shape(ShapeKind::Rectangle, 100.0, BLUE, "Label") };
+    let clipped =
+        Drawn { clip: Some(area(-50.0, -50.0, 100.0, 150.0)), ..shape(ShapeKind::Rectangle, 100.0, BLUE, "Label") };
     assert_eq!(share(&clipped, FILL, [20.0, 20.0, 100.0, 80.0]), 1.0);
     assert!(triangles(&clipped).iter().flat_map(|(triangles, _)| &triangles.vertices).all(|[x, _]| *x < 100.01));
     assert_eq!([hits(&clipped, 80.0, 0.0), hits(&clipped, 120.0, 0.0)], [(true, true), (false, false)]);
@@ -166,7 +190,9 @@ fn no_line_or_polygon_is_much_more_expensive_than_estimated() {
     arbtest::arbtest(|u| {
         let reach = *u.choose(&[1.0_f32, 300.0, 900_000.0])?;
         let corners = (0..*u.choose(&[2, 5, ROUTE_POINTS_MAX])?).map(|_| u.arbitrary::<(u8, u8)>());
-        let corners: Vec<_> = corners.map(|at| at.map(|(x, y)| (f32::from(x) / 255.0 * reach, f32::from(y) / 255.0 * reach))).collect::<Result<_, _>>()?;
+        let corners: Vec<_> = corners
+            .map(|at| at.map(|(x, y)| (f32::from(x) / 255.0 * reach, f32::from(y) / 255.0 * reach)))
+            .collect::<Result<_, _>>()?;
         let look = Look {
             line: *u.choose(&[LineStyle::Solid, LineStyle::Dashed, LineStyle::Dotted])?,
             fill_style: *u.choose(&[FillStyle::Solid, FillStyle::CrossHatch, FillStyle::Zigzag])?,
@@ -176,11 +202,18 @@ fn no_line_or_polygon_is_much_more_expensive_than_estimated() {
             width: *u.choose(&[1, 16, 2048])?,
             ..BLUE
         };
-        let (kind, bends) = (*u.choose(&[ShapeKind::Arrow, ShapeKind::Polygon])?, *u.choose(&[Bends::Sharp, Bends::Curved, Bends::Elbows])?);
+        let (kind, bends) = (
+            *u.choose(&[ShapeKind::Arrow, ShapeKind::Polygon])?,
+            *u.choose(&[Bends::Sharp, Bends::Curved, Bends::Elbows])?,
+        );
         let drawn = through(kind, &corners, bends, look).saying(Content::tidied(u.choose(&["", "Label"])?)).unwrap();
         if drawn.is_affordable() {
             let vertices: usize = triangles(&drawn).iter().map(|(triangles, _)| triangles.vertices.len()).sum();
-            assert!(vertices as u64 <= 3 * drawn.cost() + 1_500, "{vertices} for {} of {kind:?}, {look:?}", drawn.cost());
+            assert!(
+                vertices as u64 <= 3 * drawn.cost() + 1_500,
+                "{vertices} for {} of {kind:?}, {look:?}",
+                drawn.cost()
+            );
         }
         Ok(())
     });

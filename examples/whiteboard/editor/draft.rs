@@ -230,7 +230,9 @@ impl Draft {
                 let shift = Vec2::X * (0.5 - share_before(align)) * SPARE_WIDTH * self.font_size;
                 Field { corner: center - size / 2.0 + shift, width: Some(size.x), align: Some(align), is_opaque: true }
             }
-            (Some((ShapeKind::Frame, _)), _) => Field { corner: corner - Vec2::Y * LINE_HEIGHT * self.font_size, ..plain },
+            (Some((ShapeKind::Frame, _)), _) => {
+                Field { corner: corner - Vec2::Y * LINE_HEIGHT * self.font_size, ..plain }
+            }
             (Some((_, area)), _) => {
                 let (size, area) = (self.label().size(area), fit::around_label(area, self.label(), Growth::Down).px());
                 let corner = Vec2::new(area.center().x - size.x / 2.0, self.label().top(area, size.y));
@@ -285,7 +287,8 @@ mod tests {
     fn the_field_is_where_the_text_will_be() {
         let area = Area::between(Vec2::new(100.0, 100.0), Vec2::new(500.0, 300.0)).unwrap();
         let kinds = [ShapeKind::Text, ShapeKind::Rectangle, ShapeKind::Ellipse, ShapeKind::Arrow];
-        for (kind, align) in kinds.into_iter().flat_map(|it| [Align::Start, Align::Middle, Align::End].map(|a| (it, a))) {
+        for (kind, align) in kinds.into_iter().flat_map(|it| [Align::Start, Align::Middle, Align::End].map(|a| (it, a)))
+        {
             let look = Look { text_align: Some(align), vertical_align: align, ..Look::plain([0; 3], 16) };
             let mut draft = Draft::new(ElementId(1), Vec2::ZERO, 20.0, look);
             draft.follow(&Drawn::shape(kind, area, look, Content::tidied("Old")).unwrap());

@@ -31,7 +31,7 @@ pub use align::{Alignment, Axis};
 pub use arrows::holders;
 pub use command::*;
 pub use contents::{Locked, with_contents};
-pub use draft::Draft;
+pub use draft::{Draft, Field};
 pub use frame::{HANDLES, Handle, SelectionFrame};
 pub use input::*;
 pub use new_shape::*;

@@ -1,6 +1,9 @@
 //! The field in which this person writes a text, exactly where the text will be on the board.
 
-use super::{fonts::family, shaped_field::{ShapedField, egui_font_max}};
+use super::{
+    fonts::family,
+    shaped_field::{ShapedField, egui_font_max},
+};
 use crate::{
     board::{self, TEXT_BYTES_MAX},
     drawing::{

@@ -35,7 +35,13 @@ pub fn doublings(tolerance: f32) -> u8 {
 }
 
 /// Adds a letter from a font file. `place` receives points for a font size of one.
-pub fn append((triangles, stems): (&mut Triangles, &mut Stems), file: &[u8], letter: Letter, doublings: u8, place: impl Fn(Vec2) -> Vec2) {
+pub fn append(
+    (triangles, stems): (&mut Triangles, &mut Stems),
+    file: &[u8],
+    letter: Letter,
+    doublings: u8,
+    place: impl Fn(Vec2) -> Vec2,
+) {
     let create = || {
         let mut outline = tessellate(file, letter, TOLERANCE * f32::from(doublings).exp2());
         outline.vertices.shrink_to_fit();

@@ -3,7 +3,10 @@
 use super::Panel;
 use crate::{
     editor::{Alignment, Command, Direction},
-    panels::{icons::Icon, widgets::{self, ButtonState, Face}},
+    panels::{
+        icons::Icon,
+        widgets::{self, ButtonState, Face},
+    },
 };
 use bevy_egui::egui::Ui;
 
@@ -50,4 +53,3 @@ impl Panel {
         }
     }
 }
-

@@ -61,14 +61,17 @@ impl Choices {
 
     /// Returns the colour of the line, unless the elements differ.
     pub fn color(&self) -> Option<Rgb> {
-        self.parts.iter().find_map(|part| if let Choice::Common(LookChange::Color(it)) = part { Some(*it) } else { None })
+        self.parts
+            .iter()
+            .find_map(|part| if let Choice::Common(LookChange::Color(it)) = part { Some(*it) } else { None })
     }
 
     fn of_element(drawn: &Drawn) -> Self {
         let [start_head, end_head] = drawn.heads().map(Some);
         let text_size = steps(font_size(drawn).unwrap_or_default().round());
         let look = Look { start_head, end_head, bends: Some(drawn.bends()), text_size, ..drawn.look };
-        let choices = Self::of(as_shown(drawn.kind, look), |part| applies(part, drawn.kind, &look, drawn.text.is_some()));
+        let choices =
+            Self::of(as_shown(drawn.kind, look), |part| applies(part, drawn.kind, &look, drawn.text.is_some()));
         Self { has_frame: drawn.is_frame(), ..choices }
     }
 
@@ -87,7 +90,8 @@ impl Choices {
     }
 
     fn without(self, is_absent: impl Fn(LookChange) -> bool) -> Self {
-        let parts = self.parts.map(|it| if matches!(it, Choice::Common(it) if is_absent(it)) { Choice::Absent } else { it });
+        let parts =
+            self.parts.map(|it| if matches!(it, Choice::Common(it) if is_absent(it)) { Choice::Absent } else { it });
         Self { parts, ..self }
     }
 
@@ -117,7 +121,8 @@ fn as_shown(kind: Kind, look: Look) -> Look {
 fn applies(part: LookChange, kind: Kind, look: &Look, has_text: bool) -> bool {
     use LookChange as Part;
     let Kind::Shape(shape) = kind else {
-        return matches!(part, Part::Color(_) | Part::Opacity(_)) || matches!((part, kind), (Part::Width(_), Kind::Stroke));
+        return matches!(part, Part::Color(_) | Part::Opacity(_))
+            || matches!((part, kind), (Part::Width(_), Kind::Stroke));
     };
     match part {
         Part::Color(_) | Part::Opacity(_) => true,
@@ -152,7 +157,11 @@ mod tests {
         let shape = choices(ShapeKind::Diamond, LOOK, "");
         let common = shape.common(choices(ShapeKind::Diamond, Look { width: 32, fill: Some([9; 3]), ..LOOK }, ""));
         assert_eq!(common.color(), Some([1; 3]));
-        assert!([LookChange::Width(16), LookChange::Fill(None)].iter().all(|it| common.offers(*it) && !common.is_chosen(*it)));
+        assert!(
+            [LookChange::Width(16), LookChange::Fill(None)]
+                .iter()
+                .all(|it| common.offers(*it) && !common.is_chosen(*it))
+        );
         let mixed = shape.common(choices(ShapeKind::Text, Look::plain([1; 3], 99), "Hi"));
         assert!(mixed.is_chosen(LookChange::Width(16)), "a text has no width");
         assert!(mixed.is_chosen(LookChange::TextSize(steps(20.0))));

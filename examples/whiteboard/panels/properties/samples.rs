@@ -92,7 +92,9 @@ impl Sample {
             FillStyle::Solid => &[],
             FillStyle::Hachure => &[1.0],
             FillStyle::CrossHatch => &[1.0, -1.0],
-            FillStyle::Zigzag => return self.line(1.0, [(-7.0, -1.0), (1.0, -7.0), (-6.0, 7.0), (7.0, -5.0), (1.0, 7.0), (7.0, 2.0)]),
+            FillStyle::Zigzag => {
+                return self.line(1.0, [(-7.0, -1.0), (1.0, -7.0), (-6.0, 7.0), (7.0, -5.0), (1.0, 7.0), (7.0, 2.0)]);
+            }
         };
         for side in sides {
             for ends in [[(-7.0, 0.0), (0.0, -7.0)], [(-7.0, 7.0), (7.0, -7.0)], [(0.0, 7.0), (7.0, 0.0)]] {
@@ -126,8 +128,12 @@ impl Sample {
             Head::None => {}
             Head::Arrow => self.line(THIN_PX, [(2.0, -4.5), (9.0, 0.0), (2.0, 4.5)]),
             Head::Triangle | Head::HollowTriangle => self.closed(&[(0.0, -4.2), (9.0, 0.0), (0.0, 4.2)], is_filled),
-            Head::Diamond | Head::HollowDiamond => self.closed(&[(0.0, 0.0), (5.0, -3.6), (10.0, 0.0), (5.0, 3.6)], is_filled),
-            Head::Dot | Head::Circle => _ = self.painter.circle(self.at((4.0, 0.0)), 3.6, self.inside(is_filled), (THIN_PX, self.ink)),
+            Head::Diamond | Head::HollowDiamond => {
+                self.closed(&[(0.0, 0.0), (5.0, -3.6), (10.0, 0.0), (5.0, 3.6)], is_filled)
+            }
+            Head::Dot | Head::Circle => {
+                _ = self.painter.circle(self.at((4.0, 0.0)), 3.6, self.inside(is_filled), (THIN_PX, self.ink))
+            }
             Head::Bar => bar(9.0),
             Head::One => bar(2.0),
             Head::Many | Head::OneOrMany => self.line(THIN_PX, [(9.0, -5.0), (2.0, 0.0), (9.0, 5.0)]),

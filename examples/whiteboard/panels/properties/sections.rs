@@ -85,7 +85,8 @@ impl Panel {
             self.fills(ui);
         }
         self.section(ui, "Width", offers(&WIDTHS, |width| LookChange::Width(steps(width))));
-        let switches = [(LookChange::SharpCorners(true), "Sharp corners"), (LookChange::Sketchy(true), "Drawn by hand")];
+        let switches =
+            [(LookChange::SharpCorners(true), "Sharp corners"), (LookChange::Sketchy(true), "Drawn by hand")];
         self.section(ui, "Line", [offers(&LINES, LookChange::Line), switches.into()].concat());
         self.section(ui, "Text", offers(&TEXT_SIZES, |size| LookChange::TextSize(steps(size))));
         if !self.has_line() {
