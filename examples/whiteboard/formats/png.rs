@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     board::{Drawn, FileFields},
-    drawing::{Layer, triangles},
+    drawing::triangles,
 };
 use bevy::math::Vec2;
 use tiny_skia::{
@@ -69,10 +69,9 @@ fn draw(canvas: &mut Pixmap, drawn: &Drawn, transform: Transform) {
             path.line_to(cx, cy);
             path.close();
         }
-        let (Layer::Fill([red, green, blue]) | Layer::Ink([red, green, blue]) | Layer::Faint([red, green, blue], _)) =
-            layer;
+        let [red, green, blue] = layer.color();
         let mut paint = Paint::default();
-        paint.set_color_rgba8(red, green, blue, 255);
+        paint.set_color_rgba8(red, green, blue, (layer.opacity() * 255.0).round() as u8);
         if let Some(path) = path.finish() {
             canvas.fill_path(&path, &paint, FillRule::Winding, transform, None);
         }

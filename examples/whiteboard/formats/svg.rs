@@ -2,12 +2,9 @@
 
 use super::{Item, embedded, excalidraw, frame, oriented, picture_file::media_type, visible_part};
 use crate::{
-    board::{
-        Area, Drawn, Kind, Rgb, ShapeKind,
-        path::{Segment, through},
-    },
+    board::{Area, Drawn, Kind, Rgb, ShapeKind, path::Segment},
     drawing::{
-        line_style::{Part, parts},
+        marks::{Mark, Pen, marks},
         triangles,
     },
 };
@@ -81,35 +78,30 @@ fn image(svg: &mut String, area: Area, file: &[u8], part: Option<Rect>) {
 }
 
 /// Writes a line of constant width, and what is inside it.
-fn outline(svg: &mut String, Drawn { kind, look, line, .. }: &Drawn) {
-    let points: Vec<_> = line.points().collect();
-    if let Some(fill) = look.fill {
-        let _ = writeln!(svg, "<path fill=\"{}\" d=\"{}\"/>", hex(fill), path(&points));
-    }
-    let parts = match kind {
-        Kind::Shape(kind) => parts(*kind, line, look),
-        _ => vec![Part { points, dashes: None }],
-    };
-    for Part { points, dashes } in parts {
+fn outline(svg: &mut String, drawn: &Drawn) {
+    for Mark { path: segments, color, opacity, pen } in marks(drawn) {
+        let (color, path) = (hex(color), path(&segments));
+        let opacity = if opacity < 1.0 { format!(" opacity=\"{opacity}\"") } else { String::new() };
+        let Some(Pen { width, dashes }) = pen else {
+            let _ = writeln!(svg, "<path fill=\"{color}\"{opacity} d=\"{path}\"/>");
+            continue;
+        };
         let dashes = dashes.map(|(dash, gap)| format!(" stroke-dasharray=\"{dash:.3} {gap:.3}\"")).unwrap_or_default();
         let _ = writeln!(
             svg,
-            "<path fill=\"none\" stroke=\"{}\" stroke-width=\"{}\" stroke-linecap=\"round\" \
-             stroke-linejoin=\"round\"{dashes} d=\"{}\"/>",
-            hex(look.color),
-            line.width(),
-            path(&points),
+            "<path fill=\"none\" stroke=\"{color}\" stroke-width=\"{width}\" stroke-linecap=\"round\" \
+             stroke-linejoin=\"round\"{dashes}{opacity} d=\"{path}\"/>",
         );
     }
 }
 
 /// Returns the path through the points of a line.
-fn path(points: &[(f32, f32)]) -> String {
+fn path(segments: &[Segment]) -> String {
     let mut path = String::new();
-    for segment in through(points) {
+    for segment in segments {
         let _ = match segment {
             // A line of no length shows a dot.
-            Segment::Start((x, y)) if points.len() == 1 => write!(path, "M{x:.3} {y:.3}l0 0"),
+            Segment::Start((x, y)) if segments.len() == 1 => write!(path, "M{x:.3} {y:.3}l0 0"),
             Segment::Start((x, y)) => write!(path, "M{x:.3} {y:.3}"),
             Segment::Line((x, y)) => write!(path, "L{x:.3} {y:.3}"),
             Segment::Curve((cx, cy), (x, y)) => write!(path, "Q{cx:.3} {cy:.3} {x:.3} {y:.3}"),

@@ -1,7 +1,7 @@
 //! Which entities a frame draws.
 
 use super::*;
-use crate::canvas::footprint::track_damage;
+use crate::{canvas::footprint::track_damage, drawing::theme::Theme};
 
 /// A crowded board with two neighbours, an entity far from them, and one beyond the window's right edge.
 struct Scene {
@@ -19,7 +19,7 @@ impl Scene {
         app.add_plugins(track_damage)
             .insert_resource(Policy::new(has_graphics_card, 2_048))
             .init_resource::<View>()
-            .init_resource::<Theme>()
+            .init_resource::<Paper>()
             .init_resource::<Time<Real>>()
             .init_resource::<Assets<Image>>()
             .init_resource::<Missed>()
@@ -81,8 +81,9 @@ fn a_pause_in_panning_draws_what_comes_next() {
 
 #[test]
 fn another_theme_or_a_missed_frame_redraws_everything() {
+    let dark = Paper { theme: Theme::Dark, background: None };
     let mut scene = Scene::new(false);
-    assert_eq!(scene.drawn_after(|world| world.insert_resource(Theme::Dark)), [0, 1, 2]);
+    assert_eq!(scene.drawn_after(|world| world.insert_resource(dark)), [0, 1, 2]);
     assert_eq!(scene.drawn_after(|world| world.resource::<Missed>().0.store(true, Ordering::Relaxed)), [0, 1, 2]);
     assert!(scene.layers().draws_panels);
 }
