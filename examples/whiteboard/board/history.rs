@@ -1,7 +1,8 @@
 //! The board's history: all commands since it was created, so that a time-lapse can show how it was drawn.
 
+use super::{Adopt, BoardPlugin, ElementId, Ink, KeepFields, Mark, MoreFields, editor::Totals, person::Introduce};
 use bevy::prelude::*;
-use bevy_quorum::{prelude::*, state::Archived};
+use bevy_quorum::{prelude::*, replay::Rerun, replicate::ArchivedCommand, room::StateError, state::Archived};
 use serde::{Deserialize, Serialize};
 
 /// Once a board's history has this many bytes, it isn't continued. That is more than a full board takes.
@@ -23,4 +24,35 @@ pub(super) fn keep(
     }
     room.spawn((Chapter, archived.commands.clone()));
     Ok(())
+}
+
+/// Strokes that are older than the history, because the first release kept none. Only a [`rerun`] knows this command.
+#[derive(Serialize, Deserialize, Portable)]
+pub struct Prologue(pub Vec<(ElementId, Ink)>);
+
+/// Returns an empty board that carries out the history again. Its world has a [`Board`](super::Board).
+pub fn rerun() -> Result<Rerun, StateError> {
+    Rerun::new(|app| _ = app.add_plugins(BoardPlugin).add_command(add_prologue))
+}
+
+fn add_prologue(
+    prologue: In<Decided<Prologue>>,
+    mut room: RoomCommands,
+    mut totals: ResMut<Totals>,
+) -> Result<(), Reject> {
+    for (id, ink) in &prologue.value.0 {
+        totals.shown += 1;
+        totals.bytes += ink.encoded.len() as u32;
+        totals.cost += u64::from(ink.cost);
+        room.spawn((*id, ink.clone(), Mark { shown: true, writer: ink.index }));
+    }
+    Ok(())
+}
+
+/// Returns `false` for names, the fields of files and the binding of stored lines, which nobody sees happen.
+pub fn is_step(command: &ArchivedCommand) -> bool {
+    command.open::<Introduce>().is_none()
+        && command.open::<KeepFields>().is_none()
+        && command.open::<MoreFields>().is_none()
+        && command.open::<Adopt>().is_none()
 }

@@ -73,7 +73,7 @@ impl Dragged {
 
 /// The text that somebody is writing.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
-#[portable(name = "writing", version = 1)]
+#[portable(name = "writing", version = 2)]
 pub struct LiveText {
     pub id: ElementId,
     /// A text, or the shape around it.

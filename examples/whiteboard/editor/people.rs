@@ -2,7 +2,10 @@
 
 use super::Trail;
 use crate::{
-    board::{Area, Board, BrowserId, Dragged, ElementId, LiveStroke, LiveText, Person, PersonName, Rgb},
+    board::{
+        Area, Board, BrowserId, Dragged, ElementId, LiveStroke, LiveText, Person, PersonName, Rgb,
+        together::{Outlook, Selected},
+    },
     drawing::theme::PEOPLE,
 };
 use bevy::prelude::*;
@@ -37,6 +40,8 @@ pub struct OtherPerson {
     pub live: Option<(LiveStroke, Instant)>,
     pub dragged: Option<LiveDrag>,
     pub writing: Option<(LiveText, Instant)>,
+    pub outlook: Outlook,
+    pub selected: Selected,
 }
 
 impl OtherPerson {
@@ -50,6 +55,17 @@ impl OtherPerson {
 impl People {
     pub fn get(&self, node: NodeId) -> Option<&OtherPerson> {
         self.0.get(&node)
+    }
+
+    /// Returns a person's name, or a placeholder for people who haven't sent theirs.
+    pub fn name(&self, node: NodeId) -> String {
+        let name = self.get(node).and_then(|person| person.name.as_ref());
+        name.map_or_else(|| format!("Guest {}", &node.to_string()[12..]), |name| name.as_str().to_owned())
+    }
+
+    /// Returns the peers that follow this one's view.
+    pub fn followers(&self, leader: NodeId) -> impl Iterator<Item = NodeId> {
+        self.0.iter().filter(move |(_, person)| person.outlook.follows == Some(leader)).map(|(node, _)| *node)
     }
 
     /// Returns the people whose cursors are on the board, with their positions.

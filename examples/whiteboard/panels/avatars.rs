@@ -1,5 +1,5 @@
-//! Top right: the people who are here, the theme, and the button that invites others. The list behind the first avatar
-//! also has those who are away.
+//! Top right: the people who are here, the theme, and the button that invites others. A click on somebody's avatar
+//! follows them. The first avatar opens the list of people, which also has those who are away, and what everybody may do.
 
 use super::{
     icons::Icon,
@@ -9,7 +9,8 @@ use super::{
 };
 use crate::{
     drawing::theme::{Theme, Tokens},
-    editor::{Command, Open},
+    editor::{Command, Notice, Open},
+    presence::Following,
 };
 use bevy::prelude::*;
 use bevy_egui::{
@@ -39,6 +40,7 @@ pub fn show(
     mut contexts: EguiContexts,
     theme: Res<Theme>,
     participants: Participants,
+    (mut following, mut notice): (ResMut<Following>, ResMut<Notice>),
     mut commands: MessageWriter<Command>,
 ) -> Result {
     let tokens = theme.tokens();
@@ -53,8 +55,10 @@ pub fn show(
                 Slots::Beside(slots) => row(ui, tokens, &people, slots),
                 Slots::Overlapping(slots) => stack(ui, tokens, &people, slots),
             };
-            if let Some(panel) = clicked {
-                commands.write(Command::Toggle(panel));
+            match clicked {
+                Some(Click::Open(panel)) => _ = commands.write(Command::Toggle(panel)),
+                Some(Click::Follow(person)) => participants.switch_following(person, &mut following, &mut notice),
+                None => {}
             }
             let switch_theme = match *theme {
                 Theme::Light => Face { icon: Icon::Moon, label: "Dark", keys: "Alt Shift D" },
@@ -83,14 +87,20 @@ fn here(mut people: Vec<Participant>) -> Vec<Participant> {
     people
 }
 
-/// Shows overlapping avatars. They are too small for fingers, so together they are one button. Returns what it opens.
-fn stack(ui: &mut Ui, tokens: &Tokens, people: &[Participant], slots: usize) -> Option<Open> {
+/// What a click on the avatars does.
+enum Click<'a> {
+    Open(Open),
+    Follow(&'a Participant),
+}
+
+/// Shows overlapping avatars. They are too small for fingers, so together they are one button.
+fn stack<'a>(ui: &mut Ui, tokens: &Tokens, people: &'a [Participant], slots: usize) -> Option<Click<'a>> {
     let avatars = ui.horizontal(|ui| {
         ui.spacing_mut().item_spacing.x = -OVERLAP_PX;
         row(ui, tokens, people, slots)
     });
     let button = ui.interact(avatars.response.rect, Id::new("avatar stack"), Sense::click());
-    button.clicked().then_some(Open::People)
+    button.clicked().then_some(Click::Open(Open::People))
 }
 
 /// The number of avatars, counting the one that shows how many people are left out.
@@ -110,17 +120,19 @@ fn slots(width_px: f32, is_phone: bool, people: usize) -> Slots {
     Slots::Overlapping((((free - OVERLAP_PX) / (AVATAR_PX - OVERLAP_PX)) as usize).clamp(2, AVATARS_MAX + 1))
 }
 
-/// Returns what the clicked avatar opens.
-fn row(ui: &mut Ui, tokens: &Tokens, people: &[Participant], slots: usize) -> Option<Open> {
+fn row<'a>(ui: &mut Ui, tokens: &Tokens, people: &'a [Participant], slots: usize) -> Option<Click<'a>> {
     let shown = if people.len() > slots { slots - 1 } else { people.len() };
     let mut clicked = None;
     for person in &people[..shown] {
-        if avatar(ui, tokens, person).clicked() {
-            clicked = Some(person.opens);
+        let avatar = avatar(ui, tokens, person);
+        if avatar.clicked() && person.presence == Presence::Here {
+            clicked = Some(Click::Follow(person));
+        } else if avatar.clicked() || avatar.secondary_clicked() {
+            clicked = Some(Click::Open(person.opens));
         }
     }
     if shown < people.len() && more(ui, tokens, &people[shown..]).clicked() {
-        clicked = Some(Open::People);
+        clicked = Some(Click::Open(Open::People));
     }
     clicked
 }
@@ -136,7 +148,7 @@ fn avatar(ui: &mut Ui, tokens: &Tokens, person: &Participant) -> Response {
     let remark = match person.opens {
         Open::Share => "change your name".to_owned(),
         Open::People => "everybody on this board".to_owned(),
-        _ => person.remark(),
+        _ => format!("{}; click to follow", person.remark()),
     };
     widgets::tooltip(tokens, &response, &person.name, &remark);
     response

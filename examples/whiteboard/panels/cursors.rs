@@ -1,9 +1,9 @@
 //! Other people's cursors, with their names, where they are writing, and everybody's laser pointers.
 
-use super::{icons, participants::display_name};
+use super::{icons, participants::Palette};
 use crate::{
     drawing::theme::Theme,
-    editor::{Laser, People, Trail, View},
+    editor::{Laser, People, SeenBoard, Trail, View},
 };
 use bevy::prelude::*;
 use bevy_egui::{
@@ -15,43 +15,41 @@ use bevy_quorum::prelude::*;
 /// The width of a laser pointer's trail at its tip.
 const TRAIL_PX: f32 = 6.0;
 /// How far above an element the name of its writer begins.
-const ABOVE_PX: f32 = 26.0;
+pub const ABOVE_PX: f32 = 26.0;
 
 pub fn show(
     mut contexts: EguiContexts,
     rooms: Query<&Room>,
     (people, laser): (Res<People>, Res<Laser>),
-    (view, theme): (Res<View>, Res<Theme>),
+    (view, theme, board): (Res<View>, Res<Theme>, SeenBoard),
 ) -> Result {
     let context = contexts.ctx_mut()?;
-    let Some(room) = rooms.iter().next() else { return Ok(()) };
-    let colors = people.colors(room.status());
+    // People point at the present.
+    let Some(room) = rooms.iter().next().filter(|_| !board.is_past()) else { return Ok(()) };
+    let palette = Palette::new(&people, room);
     let painter = context.layer_painter(LayerId::new(Order::Background, Id::new("cursors")));
     trail(&painter, &view, &laser.0, theme.tokens().error);
-    let color_of = |node| {
-        let [r, g, b] = colors.get(&node).copied().unwrap_or([90; 3]);
-        Color32::from_rgb(r, g, b)
-    };
     for (node, corner) in people.writers() {
-        let (corner, text) = (view.to_screen(corner), format!("{} is writing", display_name(&people, node)));
-        label(&painter, pos2(corner.x, corner.y - ABOVE_PX), text, color_of(node), 1.0);
+        let (corner, text) = (view.to_screen(corner), format!("{} is writing", people.name(node)));
+        label(&painter, pos2(corner.x, corner.y - ABOVE_PX), text, palette.of(node), 1.0);
     }
     // A writer's cursor usually rests on the text, and would hide it.
     for (node, person, position) in people.cursors().filter(|(node, ..)| people.writers().all(|it| it.0 != *node)) {
-        let color = color_of(node);
+        let color = palette.of(node);
         trail(&painter, &view, &person.laser, color);
         let position = view.to_screen(position);
         let tip = pos2(position.x, position.y);
         icons::pointer(&painter, tip, color);
         let opacity = person.label_opacity();
         if opacity > 0.0 {
-            label(&painter, tip + vec2(14.0, 18.0), display_name(&people, node), color, opacity);
+            label(&painter, tip + vec2(14.0, 18.0), people.name(node), color, opacity);
         }
     }
     Ok(())
 }
 
-fn label(painter: &Painter, corner: Pos2, text: String, color: Color32, opacity: f32) {
+/// Paints a name on a coloured background.
+pub fn label(painter: &Painter, corner: Pos2, text: String, color: Color32, opacity: f32) {
     let text = painter.layout_no_wrap(text, FontId::proportional(12.0), Color32::WHITE.gamma_multiply(opacity));
     painter.rect_filled(Rect::from_min_size(corner, text.size() + vec2(14.0, 6.0)), 6.0, color.gamma_multiply(opacity));
     painter.galley(corner + vec2(7.0, 3.0), text, Color32::WHITE);

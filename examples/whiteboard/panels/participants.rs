@@ -3,9 +3,11 @@
 
 use crate::{
     board::{Myself, Rgb},
-    editor::{Open, People},
+    editor::{Notice, Open, People, colors},
+    presence::Following,
 };
 use bevy::{ecs::system::SystemParam, prelude::*};
+use bevy_egui::egui::Color32;
 use bevy_quorum::{prelude::*, raft::NodeId};
 use std::collections::BTreeMap;
 
@@ -17,7 +19,7 @@ pub struct Participant {
     pub presence: Presence,
     /// `None` until the person has joined the board.
     pub permission: Option<Permission>,
-    /// What a click on this person opens.
+    /// What a click on this person in the list opens.
     pub opens: Open,
     /// Their peers: one, or one for each tab.
     pub nodes: Vec<NodeId>,
@@ -40,6 +42,10 @@ impl Participant {
             Some(Permission::Owner) => "owns this board",
         };
         if self.presence == Presence::Away { format!("away, {may}") } else { may.to_owned() }
+    }
+
+    pub fn is_followed(&self, following: &Following) -> bool {
+        following.leader().is_some_and(|leader| self.nodes.contains(&leader))
     }
 
     /// Returns whether both may draw, or both may only watch. Somebody with a link for watching could claim to be in the
@@ -78,6 +84,17 @@ impl Participants<'_, '_> {
     pub fn nodes_of(&self, node: NodeId) -> Vec<NodeId> {
         let person = self.list().into_iter().find(|person| person.opens == Open::Person(node));
         person.map_or_else(|| vec![node], |person| person.nodes)
+    }
+
+    /// Follows the tab that a person has used last, or stops following them.
+    pub fn switch_following(&self, person: &Participant, following: &mut Following, notice: &mut Notice) {
+        let Some(status) = self.room().map(Room::status) else { return };
+        let here = person.nodes.iter().filter(|node| status.peers.contains(node));
+        if person.is_followed(following) {
+            following.stop();
+        } else if let Some(tab) = here.max_by_key(|node| self.people.get(**node).and_then(|tab| tab.moved)) {
+            following.follow(*tab, status.node, &self.people, notice);
+        }
     }
 
     pub fn room(&self) -> Option<&Room> {
@@ -123,10 +140,24 @@ fn list(
     list
 }
 
+/// Everybody's colours, for painting.
+pub struct Palette(BTreeMap<NodeId, Rgb>);
+
+impl Palette {
+    pub fn new(people: &People, room: &Room) -> Self {
+        Self(people.colors(room.status()))
+    }
+
+    /// A person who is no longer a member gets the colour that they would have alone.
+    pub fn of(&self, node: NodeId) -> Color32 {
+        let [r, g, b] = self.0.get(&node).copied().or_else(|| colors([node]).remove(&node)).unwrap_or_default();
+        Color32::from_rgb(r, g, b)
+    }
+}
+
 /// Returns a person's name, or a placeholder for people who haven't sent theirs.
 pub fn display_name(people: &People, node: NodeId) -> String {
-    let name = people.get(node).and_then(|person| person.name.as_ref());
-    name.map_or_else(|| format!("Guest {}", &node.to_string()[12..]), |name| name.as_str().to_owned())
+    people.name(node)
 }
 
 #[cfg(test)]

@@ -1,15 +1,16 @@
-//! Top right, below the avatars: everybody on the board, or one person with what they may do and how to change that.
+//! Top right, below the avatars: everybody on the board, or one person, with what they may do and a way to follow them.
 
 use super::{
     avatars::{self, AVATAR_PX},
     member_action::{MemberAction, report},
     notice::capitalised,
-    participants::{Participant, Participants},
+    participants::{Participant, Participants, Presence},
     widgets,
 };
 use crate::{
     drawing::theme::{Theme, Tokens},
     editor::{Command, Notice, Open},
+    presence::Following,
 };
 use bevy::prelude::*;
 use bevy_egui::{
@@ -25,7 +26,7 @@ pub fn show(
     mut contexts: EguiContexts,
     (theme, open): (Res<Theme>, Res<Open>),
     participants: Participants,
-    mut notice: ResMut<Notice>,
+    (mut following, mut notice): (ResMut<Following>, ResMut<Notice>),
     mut commands: MessageWriter<Command>,
 ) -> Result {
     if !matches!(*open, Open::People | Open::Person(_)) {
@@ -49,8 +50,8 @@ pub fn show(
             ui.set_width(width);
             ui.spacing_mut().item_spacing.y = 0.0;
             match *open {
-                Open::Person(node) => card(ui, tokens, &people, node),
-                _ => widgets::scrolling(ui, height, |ui| list(ui, *theme, &people)),
+                Open::Person(node) => card(ui, tokens, &people, node, &following),
+                _ => widgets::scrolling(ui, height, |ui| list(ui, *theme, &people, &following)),
             }
         })
     });
@@ -62,18 +63,25 @@ pub fn show(
                 report(nodes.try_for_each(|node| room.set_permission(node, permission)), room, &mut notice);
             }
         }
+        Some(Choice::Follow(person)) => {
+            participants.switch_following(person, &mut following, &mut notice);
+            commands.write(Command::Toggle(*open));
+        }
+        Some(Choice::Present) => _ = commands.write_batch([Command::Present, Command::Toggle(*open)]),
         None => {}
     }
     Ok(())
 }
 
 /// What the person has clicked on.
-enum Choice {
+enum Choice<'a> {
+    Follow(&'a Participant),
+    Present,
     Run(Command),
     Permit(NodeId, Permission),
 }
 
-fn list(ui: &mut Ui, theme: Theme, people: &[Participant]) -> Option<Choice> {
+fn list(ui: &mut Ui, theme: Theme, people: &[Participant], following: &Following) -> Option<Choice<'static>> {
     let tokens = theme.tokens();
     let mut choice = None;
     for person in people {
@@ -89,10 +97,22 @@ fn list(ui: &mut Ui, theme: Theme, people: &[Participant]) -> Option<Choice> {
     if widgets::is_phone(ui.ctx()) && widgets::menu_item(ui, tokens, "Your boards…").clicked() {
         choice = Some(Choice::Run(Command::Toggle(Open::Boards)));
     }
+    let may_draw = people.first().and_then(|me| me.permission).is_some_and(Permission::may_edit);
+    let has_company = people.iter().any(|person| person.presence == Presence::Here);
+    let present = if following.is_presenting() { "Stop presenting" } else { "Ask everybody to follow you" };
+    if may_draw && has_company && widgets::menu_item(ui, tokens, present).clicked() {
+        choice = Some(Choice::Present);
+    }
     choice
 }
 
-fn card(ui: &mut Ui, tokens: &Tokens, people: &[Participant], node: NodeId) -> Option<Choice> {
+fn card<'a>(
+    ui: &mut Ui,
+    tokens: &Tokens,
+    people: &'a [Participant],
+    node: NodeId,
+    following: &Following,
+) -> Option<Choice<'a>> {
     let Some(person) = people.iter().find(|person| person.opens == Open::Person(node)) else {
         return Some(Choice::Run(Command::Close));
     };
@@ -107,6 +127,10 @@ fn card(ui: &mut Ui, tokens: &Tokens, people: &[Participant], node: NodeId) -> O
                 MemberAction::Remove => Choice::Run(Command::Toggle(Open::Remove(node))),
             });
         }
+    }
+    let follow = if person.is_followed(following) { "Stop following" } else { "Follow" };
+    if person.presence == Presence::Here && widgets::menu_item(ui, tokens, follow).clicked() {
+        choice = Some(Choice::Follow(person));
     }
     choice
 }

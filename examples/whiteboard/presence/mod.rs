@@ -1,7 +1,14 @@
-//! The people on the board: their names, colours, cursors, and the strokes they are drawing. All of this arrives as
-//! whispers. The board also stores the names of people who are away.
+//! The people on the board: their names, colours, cursors, views and selections, and what they are drawing. All of
+//! this arrives as whispers. The board also stores the names of people who are away.
 
 mod drags;
+mod following;
+mod pacer;
+mod selections;
+#[cfg(all(test, feature = "playtest"))]
+mod together_tests;
+
+pub use following::Following;
 
 use crate::editor::{LABEL_FADE, LABEL_TIME, OtherPerson, People};
 use crate::{
@@ -9,10 +16,11 @@ use crate::{
         self, Area, Board, Content, Cursor, ElementId, LivePiece, LiveStroke, LiveText, Look, Member, MyPerson,
         PIECE_POINTS_MAX, Person, Point, Pressure, Stroke, simplify::Press,
     },
-    editor::{CanvasSystems, NewShape, PenTip, Pointer, Shown, Tool, View, Writing},
+    editor::{CanvasSystems, NewShape, PenTip, Pointer, Shown, Tool, ToolSystems, View, Writing},
 };
 use bevy::{prelude::*, window::RequestRedraw};
 use bevy_quorum::prelude::*;
+use pacer::Pacer;
 use std::time::Duration;
 use web_time::Instant;
 
@@ -34,6 +42,9 @@ pub struct PresencePlugin;
 impl Plugin for PresencePlugin {
     fn build(&self, app: &mut App) {
         app.init_resource::<People>()
+            .init_resource::<Following>()
+            .add_observer(following::receive)
+            .add_observer(selections::receive)
             .add_observer(receive_cursor)
             .add_observer(receive_stroke)
             .add_observer(drags::receive)
@@ -44,7 +55,11 @@ impl Plugin for PresencePlugin {
             .add_systems(
                 Update,
                 (
-                    clean_up.before(CanvasSystems::Draw),
+                    (clean_up, following::present, following::follow)
+                        .chain()
+                        .after(ToolSystems::Act)
+                        .before(CanvasSystems::Draw),
+                    (following::send, selections::send).after(CanvasSystems::Draw),
                     (send_cursor, send_stroke, drags::send, send_text).after(CanvasSystems::Draw),
                     stay_awake_while_labels_fade,
                 ),
@@ -54,7 +69,11 @@ impl Plugin for PresencePlugin {
 
 fn receive_cursor(whisper: On<Whispered<Cursor>>, mut people: ResMut<People>) {
     let person = people.entry(whisper.from);
-    person.cursor = whisper.value.px().map(Vec2::from);
+    let cursor = whisper.value.px().map(Vec2::from);
+    // A cursor that rests is repeated.
+    if std::mem::replace(&mut person.cursor, cursor) == cursor {
+        return;
+    }
     person.moved = Some(Instant::now());
     if let Some(at) = person.cursor.filter(|_| whisper.value.is_laser) {
         person.laser.push(at);
@@ -109,29 +128,11 @@ fn include_myself(rooms: Query<&Room>, me: MyPerson, mut people: ResMut<People>)
     }
 }
 
-fn send_cursor(
-    rooms: Query<&Room>,
-    pointer: Res<Pointer>,
-    view: Res<View>,
-    mut sent: Local<Option<(Cursor, Instant)>>,
-    mut redraw: MessageWriter<RequestRedraw>,
-) {
+fn send_cursor(pointer: Res<Pointer>, view: Res<View>, mut pacer: Pacer<Cursor>) {
     let position = pointer.on_board(&view);
     let mut cursor = position.map(|position| Cursor::at(position.x, position.y)).unwrap_or_default();
     cursor.is_laser = pointer.pressed == Some(Tool::Laser);
-    let (last, when) = sent.unzip();
-    if last == Some(cursor) {
-        return;
-    }
-    if when.is_some_and(|when| when.elapsed() < WHISPER_INTERVAL) {
-        redraw.write(RequestRedraw);
-        return;
-    }
-    for room in &rooms {
-        // Fails before the first link is up, when nobody could receive it anyway.
-        let _ = room.whisper(&cursor);
-    }
-    *sent = Some((cursor, Instant::now()));
+    pacer.keep_up(cursor);
 }
 
 fn send_stroke(
@@ -207,7 +208,7 @@ fn live_piece(id: ElementId, look: &Look, presses: &[Press]) -> Option<LivePiece
     Some(LivePiece { id, from: u16::try_from(from).ok()?, stretch, opacity: look.opacity, ended: false })
 }
 
-/// Removes the cursors of people who left, and live strokes and drags that were committed or abandoned.
+/// Removes the cursors, views and selections of people who left, and live strokes and drags that were committed or abandoned.
 fn clean_up(rooms: Query<&Room>, board: Res<Board>, mut people: ResMut<People>) {
     let Ok(room) = rooms.single() else { return };
     let peers = &room.status().peers;
@@ -216,7 +217,7 @@ fn clean_up(rooms: Query<&Room>, board: Res<Board>, mut people: ResMut<People>) 
     };
     for (node, person) in &mut people.bypass_change_detection().0 {
         if !peers.contains(node) {
-            person.cursor = None;
+            (person.cursor, person.outlook, person.selected) = default();
         }
         if person.live.as_ref().is_some_and(is_over) {
             person.live = None;

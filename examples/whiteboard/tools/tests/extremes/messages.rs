@@ -4,9 +4,10 @@
 
 use super::values::Extremes;
 use crate::board::{
-    AddPicture, AddShape, AddStroke, Area, Change, Cursor, DRAGGED_PART_MAX, Dragged, ElementId, End, Introduce,
-    KeepFields, LivePiece, LiveText, Look, Person, Place, PlaceEnd, Redo, Restack, Revise, Rewrite, Route, ShapeKind,
-    StackPosition, Undo,
+    AddPicture, AddShape, AddStroke, Adopt, Append, Area, Assign, Change, Content, Cursor, DRAGGED_PART_MAX, Dragged,
+    ElementId, End, Introduce, KeepFields, LivePiece, LiveText, Look, MoreFields, Person, Place, PlaceEnd, Property,
+    PutPicture, Reapply, Redo, Restack, Revert, Revise, Rewrite, ShapeKind, StackPosition, Undo,
+    together::{Outlook, SELECTED_MAX, Selected},
 };
 use bevy::prelude::*;
 use bevy_quorum::{prelude::*, wire};
@@ -33,11 +34,14 @@ pub fn commands() -> Vec<MessageType> {
     vec![
         command::<AddStroke, 0>(|any| bytes((any.new_id(), any.flip(), any.stroke(), any.byte()))),
         command::<AddShape, 0>(|any| {
-            let (shape, route) = (shape(any), any.route());
-            bytes((&shape, Some(route).filter(|_| any.rarely())))
+            let (shape, route) = (shape(any, Extremes::look), any.route());
+            bytes((shape, Some(route).filter(|_| any.rarely()), any.maybe(Extremes::holds)))
         }),
-        command::<AddShape, 0>(|any| bytes(routed_arrow(any))),
-        command::<AddShape, 1>(|any| bytes(shape(any))),
+        command::<AddShape, 0>(|any| bytes((line(any, Extremes::look), any.maybe(Extremes::route), Some(any.holds())))),
+        command::<AddShape, 0>(short_text),
+        command::<AddShape, 1>(|any| bytes((line(any, stored_look), any.maybe(Extremes::route)))),
+        command::<AddShape, 2>(|any| bytes(shape(any, stored_look))),
+        command::<PutPicture, 0>(|any| bytes((picture(any), any.flip()))),
         command::<AddPicture, 0>(|any| bytes((picture(any), any.flip()))),
         command::<AddPicture, 1>(|any| bytes(picture(any))),
         command::<Revise, 0>(|any| bytes((ids(any), change(any), any.flip()))),
@@ -50,6 +54,21 @@ pub fn commands() -> Vec<MessageType> {
         command::<Rewrite, 0>(|any| bytes((rewrite(any), any.maybe(Extremes::area), any.flip()))),
         command::<Rewrite, 1>(|any| bytes(rewrite(any))),
         command::<KeepFields, 0>(|any| bytes(any.by_id(&[0], Extremes::fields))),
+        command::<MoreFields, 0>(|any| bytes((any.id(), any.pick(&[0, 7, u32::MAX]), any.fields()))),
+        command::<Assign, 0>(|any| {
+            let id = if any.rarely() { ElementId::BOARD } else { any.id() };
+            bytes(Assign { id, properties: any.list(&[0, 32, 33], property), continued: any.flip() })
+        }),
+        command::<Append, 0>(|any| {
+            let after = *blake3::hash(SHORT_TEXT.as_bytes()).as_bytes().first_chunk().unwrap();
+            bytes(Append { id: if any.rarely() { any.id() } else { any.short_text }, after, more: any.text() })
+        }),
+        command::<Adopt, 0>(|any| {
+            let label = any.maybe(|any| (any.id(), any.short(), (any.short() as i16, any.short() as i16)));
+            bytes((any.id(), any.holds(), label))
+        }),
+        command::<Revert, 0>(|_| bytes(Revert)),
+        command::<Reapply, 0>(|_| bytes(Reapply)),
         command::<Undo, 0>(|_| bytes(Undo)),
         command::<Redo, 0>(|_| bytes(Redo)),
         command::<Introduce, 0>(person),
@@ -73,17 +92,59 @@ pub fn whispers() -> Vec<MessageType> {
             bytes((id, any.variant::<ShapeKind>(), any.area(), any.look(), any.maybe(Extremes::text), any.rarely()))
         }),
         whisper::<Person>(person),
+        whisper::<Outlook>(|any| {
+            let sight = any.maybe(|any| ((any.integer(), any.integer()), (any.integer() as u32, any.integer() as u32)));
+            bytes((sight, any.maybe(|any| NodeId(any.long())), any.maybe(|any| any.integer() as u32)))
+        }),
+        whisper::<Selected>(|any| {
+            let ids = any.list(&[0, SELECTED_MAX, SELECTED_MAX + 1], Extremes::id);
+            bytes(if any.flip() { Selected::Elements(ids) } else { Selected::Within(any.area()) })
+        }),
     ]
 }
 
-type Shape = (ElementId, bool, ShapeKind, Area, Look, Option<String>);
+/// What an [`Append`] continues. It has to know the text.
+const SHORT_TEXT: &str = "W";
 
-fn shape(any: &mut Extremes) -> Shape {
-    (any.new_id(), any.flip(), any.variant(), any.area(), any.look(), any.maybe(Extremes::text))
+/// The fields that all versions of [`AddShape`] begin with.
+type Shape<L> = (ElementId, bool, ShapeKind, Area, L, Option<String>);
+
+fn shape<L>(any: &mut Extremes, look: fn(&mut Extremes) -> L) -> Shape<L> {
+    (any.new_id(), any.flip(), any.variant(), any.area(), look(any), any.maybe(Extremes::text))
 }
 
-fn routed_arrow(any: &mut Extremes) -> (Shape, Option<Route>) {
-    ((any.new_id(), any.flip(), ShapeKind::Arrow, any.area(), any.look(), None), Some(any.route()))
+fn line<L>(any: &mut Extremes, look: fn(&mut Extremes) -> L) -> Shape<L> {
+    let kind = any.pick(&[ShapeKind::Arrow, ShapeKind::Arrow, ShapeKind::Line, ShapeKind::Polygon]);
+    (any.new_id(), any.flip(), kind, any.area(), look(any), any.rarely().then(|| any.text()))
+}
+
+fn short_text(any: &mut Extremes) -> Vec<u8> {
+    any.short_text = any.new_id();
+    let (id, area, look, text) = (any.short_text, any.area(), Look::plain([0; 3], 16), Content::tidied(SHORT_TEXT));
+    bytes(AddShape { id, continued: false, kind: ShapeKind::Text, area, look, text, route: None, holds: None })
+}
+
+/// Returns the eight parts that a look has in stored boards.
+fn stored_look(any: &mut Extremes) -> impl Serialize + use<> {
+    let Look { color, width, fill, opacity, line, is_sketchy, has_sharp_corners, text_size, .. } = any.look();
+    (color, width, fill, opacity, line, is_sketchy, has_sharp_corners, text_size)
+}
+
+fn property(any: &mut Extremes) -> Property {
+    let (look, level) = (any.look(), bytes(any.pick(&[i128::MIN, -1, 0, i128::MAX])));
+    match any.below(14) {
+        0 => Property::Shown(any.flip()),
+        1 => Property::Area(any.area()),
+        2 => Property::Look(look.into()),
+        3 => Property::Level(wire::decode(&level, level.len()).unwrap()),
+        4 => Property::Text(Content::tidied(&any.text())),
+        5 => Property::Groups(any.groups()),
+        6 => Property::Frame(any.maybe(Extremes::id)),
+        7 | 8 => Property::Hold(any.variant(), any.maybe(Extremes::hold)),
+        9 => Property::Route(any.maybe(Extremes::route).map(Box::new)),
+        10 => Property::Background(look.fill),
+        _ => Property::LookPart(any.pick(&look.parts())),
+    }
 }
 
 fn picture(any: &mut Extremes) -> (ElementId, Area, Blob) {
@@ -101,10 +162,14 @@ fn areas(any: &mut Extremes) -> Vec<(ElementId, Area)> {
 
 fn change(any: &mut Extremes) -> Change {
     let look = any.look().parts();
-    match any.below(8) {
+    match any.below(12) {
         0 => Change::Erase,
         1 => Change::Group(any.maybe(Extremes::long)),
         2 => Change::Lock(any.rarely()),
+        3 => Change::Groups(any.groups()),
+        4 => Change::Nest { group: any.long(), depth: any.byte() },
+        5 => Change::Unnest(any.long()),
+        6 => Change::Frame(any.maybe(Extremes::id)),
         _ => Change::Look(any.pick(&look)),
     }
 }

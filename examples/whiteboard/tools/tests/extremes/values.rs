@@ -1,8 +1,8 @@
 //! Seeded values at and beyond every limit of the board.
 
 use crate::board::{
-    Area, COORDINATE_MAX, ElementId, FIELDS_BYTES_MAX, GAP_MAX_PX, Look, NAME_BYTES_MAX, Point, Pressure, Route,
-    Stroke, TEXT_BYTES_MAX,
+    Area, COORDINATE_MAX, ElementId, FIELDS_BYTES_MAX, GAP_MAX_PX, GROUPS_MAX, Groups, Hold, Holds, Look,
+    NAME_BYTES_MAX, Point, Pressure, Route, Stroke, TEXT_BYTES_MAX,
 };
 use bevy_quorum::{prelude::Blob, wire};
 use serde::de::DeserializeOwned;
@@ -20,13 +20,15 @@ pub struct Extremes {
     last_id: u64,
     /// The elements on the board.
     pub ids: Vec<ElementId>,
+    /// The latest text that can be continued.
+    pub short_text: ElementId,
     /// A picture that the room has.
     pub picture: Blob,
 }
 
 impl Extremes {
     pub fn new(seed: u64, picture: Blob) -> Self {
-        Self { state: seed, last_id: 0, ids: Vec::new(), picture }
+        Self { state: seed, last_id: 0, ids: Vec::new(), short_text: ElementId(0), picture }
     }
 
     pub fn below(&mut self, sides: usize) -> usize {
@@ -152,6 +154,20 @@ impl Extremes {
         }
         let gaps_px = [self.pick(&[0, GAP_MAX_PX]), if self.rarely() { u8::MAX } else { 0 }];
         Route { points, bends: self.variant(), heads: [self.flip(), self.flip()], gaps_px }
+    }
+
+    pub fn hold(&mut self) -> Hold {
+        let near = self.points(&[1])[0];
+        let at = if self.rarely() { Point { x: self.integer(), y: self.integer() } } else { near };
+        Hold { shape: self.id(), seen: self.area(), at, from: self.point_after(near) }
+    }
+
+    pub fn holds(&mut self) -> Holds {
+        [self.maybe(Self::hold), self.maybe(Self::hold)]
+    }
+
+    pub fn groups(&mut self) -> Groups {
+        self.list(&[0, GROUPS_MAX], Self::long).into_iter().collect()
     }
 
     /// Returns an encoded stroke.

@@ -45,6 +45,7 @@ pub fn window(app: &mut App) {
             LoadingPlugin,
             MajorityPlugin,
             PanelsPlugin,
+            crate::time_lapse::plugin,
         ))
         .add_systems(PostUpdate, show_panels);
 }
