@@ -76,11 +76,14 @@ test("a phone that is held sideways reaches every property, undo and the lasso",
     await tap([88, 346]);
     await swipe([250, 120], [350, 220]);
     await has(1);
-    await tap([704, 250]);
-    // All properties don't fit, so the button that deletes appears only after scrolling.
-    await swipe([800, 200], [800, 180], [800, 100], [800, 10]);
-    await board.picture("a phone that is held sideways");
     await tap([800, 346]);
+    // All properties don't fit, so the board's backgrounds appear only after scrolling.
+    for (let count = 0; count < 3; count++) await swipe([778, 290], [778, 270], [778, 150], [778, 10]);
+    await board.picture("a phone that is held sideways");
+    await tap([756, 298]);
+    await showsPixel(board, "a yellow background", [444, 204], isNear([255, 249, 219]));
+    await tap([800, 346]);
+    await tap([756, 346]);
     await has(0);
     await tap([88, 44]);
     await has(1);
@@ -89,7 +92,7 @@ test("a phone that is held sideways reaches every property, undo and the lasso",
     await tap([308, 346]);
     await tap([100, 262]);
     await swipe([220, 100], [400, 100], [400, 250], [220, 250]);
-    await tap([800, 346]);
+    await tap([756, 346]);
     await has(0);
 });
 
@@ -141,7 +144,7 @@ test("a tap opens the keyboard, the text stays above it, and a double tap opens 
     await board.picture("a keyboard over the page");
     // Other browsers shrink the page, so the panels move up.
     await page.setViewport({ ...PHONE.viewport, height: 440 });
-    await staysAbove(250);
+    await staysAbove(306);
     await board.picture("a keyboard below the page");
 
     await page.evaluate(coverBelow, 780);
@@ -168,7 +171,7 @@ test("a tap opens the keyboard, the text stays above it, and a double tap opens 
     await page.keyboard.press("s");
     await settle(page, 8);
     await board.picture("all properties on a phone");
-    await tap([123, 600]);
+    await tap([129, 375]);
     await page.keyboard.press("s");
     await showsPixel(board, "the note, centred on the square", [90, 150], isNear([255, 236, 153]));
 });
