@@ -259,6 +259,7 @@ impl<'a> Layout<'a> {
     }
 
     /// Returns the letters' triangles. Requests the fonts that haven't arrived, and draws placeholders for their letters.
+    #[cfg(not(target_arch = "wasm32"))]
     pub fn letters(&self, tolerance: f32) -> Triangles {
         self.letters_with_stems(tolerance).0
     }
