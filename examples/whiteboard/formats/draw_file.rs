@@ -1,91 +1,67 @@
 //! Reads the JSON stroke files that `--draw` accepts.
 
+use super::{
+    json::{self, JsonError, Object},
+    open::decode,
+    colors::css_color,
+};
 use crate::board::{Pressure, Stroke, StrokeError};
-use serde::Deserialize;
-use std::io;
-#[cfg(not(target_arch = "wasm32"))]
-use std::{fs, path::Path};
 
-#[cfg(not(target_arch = "wasm32"))]
-pub const FILE_BYTES_MAX: u64 = 256 * 1024 * 1024;
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct FileStroke {
-    color: Rgb,
-    width: f32,
-    points: Vec<(f32, f32)>,
-    /// The pen pressure at each point, from 0 to 1. Optional.
-    #[serde(default)]
-    pressures: Vec<f32>,
-}
-
-impl FileStroke {
-    fn into_stroke(self) -> Result<Stroke, StrokeError> {
-        let (points, pressures) = (self.points.len(), self.pressures.len());
-        if pressures == 0 {
-            return Stroke::new(self.color.0, self.width, self.points);
-        }
-        if points != pressures {
-            return Err(StrokeError::Pressures { points, pressures });
-        }
-        let pressures = self.pressures.into_iter().map(Pressure::of_share);
-        Stroke::pressed(self.color.0, self.width, self.points.into_iter().zip(pressures))
-    }
-}
-
-/// A colour, written `#rrggbb`.
-#[derive(Deserialize)]
-#[serde(try_from = "String")]
-struct Rgb([u8; 3]);
-
-impl TryFrom<String> for Rgb {
-    type Error = String;
-
-    fn try_from(text: String) -> Result<Self, String> {
-        let wrong = || format!("the colour {text:?} isn't written as #rrggbb");
-        let digits = text.strip_prefix('#').filter(|digits| digits.len() == 6).ok_or_else(wrong)?;
-        if !digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
-            return Err(wrong());
-        }
-        let number = u32::from_str_radix(digits, 16).map_err(|_| wrong())?;
-        let [_, red, green, blue] = number.to_be_bytes();
-        Ok(Self([red, green, blue]))
-    }
-}
+/// The maximum number of strokes in a file. A board holds no more.
+const STROKES_MAX: usize = 100_000;
+/// The maximum size of a stroke in the file, in bytes. That is enough for the most points that a stroke can have.
+const STROKE_BYTES_MAX: usize = 1024 * 1024;
+const FIELDS: [&str; 4] = ["color", "width", "points", "pressures"];
 
 #[derive(Debug, thiserror::Error)]
 pub enum DrawFileError {
+    #[error("it isn't a list of strokes")]
+    OtherKind,
     #[error(transparent)]
-    Unreadable(#[from] io::Error),
-    #[cfg(not(target_arch = "wasm32"))]
-    #[error("the file has {bytes} bytes, but the limit is {FILE_BYTES_MAX}")]
-    TooLarge { bytes: u64 },
-    #[error("{0}")]
-    Malformed(#[from] serde_json::Error),
-    #[error("stroke {stroke} can't be drawn: {error}")]
+    Json(JsonError),
+    #[error("stroke {stroke} in line {line} can't be drawn: {reason}")]
     Stroke {
         /// The stroke's position in the list, counting from 1.
         stroke: usize,
-        error: StrokeError,
+        line: usize,
+        reason: String,
     },
 }
 
-#[cfg(not(target_arch = "wasm32"))]
-pub fn read(path: &Path) -> Result<Vec<Stroke>, DrawFileError> {
-    let bytes = fs::metadata(path)?.len();
-    if bytes > FILE_BYTES_MAX {
-        return Err(DrawFileError::TooLarge { bytes });
-    }
-    parse(&fs::read(path)?)
+pub fn parse(file: &[u8]) -> Result<Vec<Stroke>, DrawFileError> {
+    let text = decode(file).ok().filter(|text| text.trim_start().starts_with('[')).ok_or(DrawFileError::OtherKind)?;
+    let read = |(number, json): (usize, &str)| {
+        stroke(json).map_err(|reason| {
+            let before = &text[..json.as_ptr().addr() - text.as_ptr().addr()];
+            DrawFileError::Stroke { stroke: number, line: 1 + before.matches('\n').count(), reason }
+        })
+    };
+    (1..).zip(json::list(&text, STROKES_MAX).map_err(DrawFileError::Json)?).map(read).collect()
 }
 
-pub fn parse(json: &[u8]) -> Result<Vec<Stroke>, DrawFileError> {
-    let strokes: Vec<FileStroke> = serde_json::from_slice(json)?;
-    let convert = |(number, stroke): (usize, FileStroke)| {
-        stroke.into_stroke().map_err(|error| DrawFileError::Stroke { stroke: number, error })
+fn stroke(json: &str) -> Result<Stroke, String> {
+    if json.len() > STROKE_BYTES_MAX {
+        return Err(format!("it has {} bytes, but the limit is {STROKE_BYTES_MAX}", json.len()));
+    }
+    let stroke = Object::parse(json).ok_or("it must be an object with `color`, `width` and `points`")?;
+    if let Some((name, _)) = stroke.fields().find(|(name, _)| !FIELDS.contains(name)) {
+        return Err(format!("it has the field `{name:.40}`, but strokes have only {}", FIELDS.join(", ")));
+    }
+    let color = stroke.text("color").ok_or("it needs a `color`, such as \"#1971c2\"")?;
+    let Some((color, u8::MAX)) = css_color(&color) else {
+        return Err(format!("\"{color:.40}\" isn't an opaque colour; write it as #rrggbb"));
     };
-    (1..).zip(strokes).map(convert).collect()
+    let width = stroke.number("width").ok_or("it needs a number as its `width`")? as f32;
+    let points = stroke.get("points").and_then(|points| serde_json::from_str::<Vec<(f32, f32)>>(points).ok());
+    let points = points.ok_or("it needs `points` as a list of [x, y]")?;
+    let pressures = serde_json::from_str::<Vec<f32>>(stroke.present("pressures").unwrap_or("[]"));
+    let pressures = pressures.map_err(|_| "its `pressures` must be a list of numbers")?;
+    let stroke = match (points.len(), pressures.len()) {
+        (_, 0) => Stroke::new(color, width, points),
+        (points, pressures) if points != pressures => Err(StrokeError::Pressures { points, pressures }),
+        _ => Stroke::pressed(color, width, points.into_iter().zip(pressures.into_iter().map(Pressure::of_share))),
+    };
+    stroke.map_err(|error| error.to_string())
 }
 
 #[cfg(test)]
@@ -118,10 +94,10 @@ mod tests {
 
     #[test]
     fn errors_say_what_is_wrong_and_where() {
-        assert!(error_message("[\n{\"color\":}]").contains("line 2 column 10"));
-        let red = "[\n{\"color\":\"red\",\"width\":2,\"points\":[[0,0]]}]";
+        assert!(error_message("[\n{\"color\":}]").contains("line 2, column 10"));
+        let red = "[\n{\"color\":\"reed\",\"width\":2,\"points\":[[0,0]]}]";
         assert!(
-            error_message(red).contains("\"red\"") && error_message(red).contains("line 2"),
+            error_message(red).contains("\"reed\"") && error_message(red).contains("line 2"),
             "{}",
             error_message(red)
         );

@@ -1,13 +1,18 @@
 //! Scenes inside images, where Excalidraw puts and finds them, too. So people can go on with a drawing of which they only
 //! have a picture.
 
-use super::excalidraw::MEDIA_TYPE;
+use super::{
+    excalidraw::MEDIA_TYPE,
+    json::Object,
+    open::{OpenError, UNPACKED_BYTES_MAX},
+};
 use base64::{Engine, engine::general_purpose::STANDARD};
-use miniz_oxide::{deflate::compress_to_vec_zlib, inflate::decompress_to_vec_zlib_with_limit};
-use serde_json::{Value, json};
+use miniz_oxide::{
+    deflate::compress_to_vec_zlib,
+    inflate::{TINFLStatus, decompress_to_vec_zlib_with_limit},
+};
+use serde_json::json;
 
-/// The maximum size of a decompressed scene, in bytes.
-const SCENE_BYTES_MAX: usize = 64 * 1024 * 1024;
 const COMPRESSION_LEVEL: u8 = 6;
 /// The beginning of every PNG file.
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
@@ -16,14 +21,18 @@ const CHUNK_BYTES: usize = 12;
 const PAYLOAD_START: &str = "<!-- payload-start -->";
 const PAYLOAD_END: &str = "<!-- payload-end -->";
 
-/// Returns the scene in a PNG or SVG file, if there is one.
-pub fn find(file: &[u8]) -> Option<Vec<u8>> {
-    if let Some(chunks) = file.strip_prefix(PNG) {
-        return unpack(text_in_png(chunks)?);
-    }
-    let svg = std::str::from_utf8(file).ok().filter(|text| text.trim_start().starts_with('<'))?;
-    let (_, payload) = svg.split_once(PAYLOAD_START)?;
-    unpack(&STANDARD.decode(payload.split_once(PAYLOAD_END)?.0.trim()).ok()?)
+/// Returns the scene in a PNG file, if there is one.
+pub fn in_png(file: &[u8]) -> Result<Option<String>, OpenError> {
+    file.strip_prefix(PNG).and_then(text_in_png).map(unpack).transpose()
+}
+
+/// Returns the scene in an SVG file, if there is one.
+pub fn in_svg(svg: &str) -> Result<Option<String>, OpenError> {
+    let Some((_, rest)) = svg.split_once(PAYLOAD_START) else { return Ok(None) };
+    let payload = rest.split_once(PAYLOAD_END).ok_or(OpenError::Embedded)?.0;
+    // Formatters break the payload into lines.
+    let payload: String = payload.split_ascii_whitespace().collect();
+    unpack(&STANDARD.decode(payload).map_err(|_| OpenError::Embedded)?).map(Some)
 }
 
 /// Adds a scene to a PNG file.
@@ -66,16 +75,25 @@ fn pack(scene: &str) -> Vec<u8> {
     json.chars().map(|letter| letter as u8).collect()
 }
 
-fn unpack(payload: &[u8]) -> Option<Vec<u8>> {
-    let json: String = payload.iter().copied().map(char::from).collect();
-    let packed: Value = serde_json::from_str(&json).ok()?;
-    let letters = packed["encoded"].as_str()?.chars().map(|letter| u8::try_from(letter).ok());
-    let bytes = letters.collect::<Option<Vec<u8>>>()?;
-    if packed["compressed"] == true {
-        decompress_to_vec_zlib_with_limit(&bytes, SCENE_BYTES_MAX).ok()
-    } else {
-        Some(bytes)
+fn unpack(payload: &[u8]) -> Result<String, OpenError> {
+    if payload.len() > UNPACKED_BYTES_MAX {
+        return Err(OpenError::TooLargeUnpacked);
     }
+    let json: String = payload.iter().copied().map(char::from).collect();
+    let packed = Object::parse(&json).ok_or(OpenError::Embedded)?;
+    // Older images contain the scene itself.
+    let Some(encoded) = packed.text("encoded") else {
+        return Ok(std::str::from_utf8(payload).unwrap_or(&json).to_owned());
+    };
+    let bytes: Result<Vec<u8>, _> = encoded.chars().map(u8::try_from).collect();
+    let mut bytes = bytes.map_err(|_| OpenError::Embedded)?;
+    if packed.is_true("compressed") {
+        bytes = decompress_to_vec_zlib_with_limit(&bytes, UNPACKED_BYTES_MAX).map_err(|error| match error.status {
+            TINFLStatus::HasMoreOutput => OpenError::TooLargeUnpacked,
+            _ => OpenError::Embedded,
+        })?;
+    }
+    String::from_utf8(bytes).map_err(|_| OpenError::Embedded)
 }
 
 #[cfg(test)]
@@ -89,12 +107,12 @@ mod tests {
     fn a_scene_is_found_in_the_image_that_contains_it() {
         let png = tiny_skia::Pixmap::new(3, 3).unwrap().encode_png().unwrap();
         let with_scene = add_to_png(png.clone(), SCENE);
-        assert_eq!(find(&with_scene).unwrap(), SCENE.as_bytes());
+        assert_eq!(in_png(&with_scene).unwrap().unwrap(), SCENE);
         assert!(tiny_skia::Pixmap::decode_png(&with_scene).is_ok());
-        assert_eq!(find(&png), None);
+        assert_eq!(in_png(&png).unwrap(), None);
         let svg = format!("<svg>{}</svg>", svg_metadata(SCENE));
-        assert_eq!(find(svg.as_bytes()).unwrap(), SCENE.as_bytes());
-        assert_eq!(find(b"<svg></svg>"), None);
+        assert_eq!(in_svg(&svg).unwrap().unwrap(), SCENE);
+        assert_eq!(in_svg("<svg></svg>").unwrap(), None);
     }
 
     #[test]
@@ -102,7 +120,7 @@ mod tests {
         let png = tiny_skia::Pixmap::new(3, 3).unwrap().encode_png().unwrap();
         let with_scene = add_to_png(png, SCENE);
         for length in 0..with_scene.len() - CHUNK_BYTES - 4 {
-            assert_eq!(find(&with_scene[..length]), None, "{length} bytes");
+            assert_eq!(in_png(&with_scene[..length]).unwrap(), None, "{length} bytes");
         }
     }
 }

@@ -1,110 +1,32 @@
 //! Boards as files: Excalidraw's format, SVG, and PNG.
 
+mod colors;
 pub mod draw_file;
 pub mod embedded;
 mod excalidraw;
+mod json;
+mod open;
 pub mod picture_file;
 mod png;
+mod scene;
 mod svg;
 
+pub use excalidraw::{Difference, Loss, visible_part, write_clipboard};
+pub use open::{Contents, OpenError, open};
 #[cfg(not(target_arch = "wasm32"))]
-use draw_file::FILE_BYTES_MAX;
-#[cfg(not(target_arch = "wasm32"))]
-pub use excalidraw::SceneError;
-pub use excalidraw::{Difference, is_scene, read, visible_part, write_clipboard};
+pub use open::{FILE_BYTES_MAX, read_file};
+pub use png::shrinkage;
+pub use scene::{Item, Scene, counted, renumber};
 
-use crate::{
-    board::{Drawn, FileFields, Record, Stroke, Ties},
-    drawing::Triangles,
-};
+use crate::{board::Rgb, drawing};
 use bevy::math::Rect;
-use std::collections::BTreeSet;
 
-/// The elements of a file, from bottom to top.
-#[derive(Clone, Debug, Default)]
-pub struct Scene {
-    pub items: Vec<Item>,
-    /// The number of elements that were left out.
-    pub unknown: usize,
-    /// The number of elements with more data than the board can keep for the file.
-    pub shortened: usize,
-    /// What looks different on the board.
-    pub differences: BTreeSet<Difference>,
-}
+/// The empty space around exported elements, in board pixels.
+const MARGIN_PX: f32 = 10.0;
 
-impl Scene {
-    /// Returns the smallest rectangle around everything, or `None` if the board can't show any of it.
-    pub fn bounds(&self) -> Option<Rect> {
-        bounds(&self.items)
-    }
-
-    /// Says what looks different on the board and what is lost. Returns `None` if there is nothing to say.
-    pub fn warning(&self) -> Option<String> {
-        let names: Vec<_> = self.differences.iter().map(|difference| difference.name()).collect();
-        let list = names.split_last().map(|(last, others)| match others {
-            [] => (*last).to_owned(),
-            others => format!("{} or {last}", others.join(", ")),
-        });
-        let sentences = [
-            list.map(|list| format!("The board can't show {list}.")),
-            (self.unknown > 0).then(|| format!("{} had to be left out.", counted(self.unknown))),
-            (self.shortened > 0).then(|| format!("Some data of {} is too large to keep.", counted(self.shortened))),
-        ];
-        sentences.into_iter().flatten().reduce(|text, sentence| format!("{text} {sentence}"))
-    }
-}
-
-/// Returns a number of elements in words.
-pub fn counted(elements: usize) -> String {
-    if elements == 1 { "1 element".to_owned() } else { format!("{elements} elements") }
-}
-
-/// An element in a file, with what it is tied to.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Item {
-    pub drawn: Drawn,
-    pub ties: Ties,
-    /// What only the file needs.
-    pub fields: Option<FileFields>,
-    /// The file of a picture.
-    pub picture: Option<Vec<u8>>,
-}
-
-impl Item {
-    /// Keeps the file of a picture.
-    #[allow(dead_code)]
-    pub fn keep_picture(&mut self, file: &bytes::Bytes) {
-        self.picture = Some(file.to_vec());
-    }
-}
-
-impl From<Drawn> for Item {
-    fn from(drawn: Drawn) -> Self {
-        Self { drawn, ties: Ties::default(), fields: None, picture: None }
-    }
-}
-
-impl From<&Record> for Item {
-    fn from(record: &Record) -> Self {
-        Self { drawn: record.drawn.clone(), ties: record.ties, fields: record.fields.clone(), picture: None }
-    }
-}
-
-impl From<Stroke> for Item {
-    fn from(stroke: Stroke) -> Self {
-        Drawn::stroke(stroke).into()
-    }
-}
-
-/// Reads an Excalidraw file, or an image with a scene inside.
-#[cfg(not(target_arch = "wasm32"))]
-pub fn read_from(path: &std::path::Path) -> Result<Scene, SceneError> {
-    let bytes = std::fs::metadata(path)?.len();
-    if bytes > FILE_BYTES_MAX {
-        return Err(SceneError::TooLarge { bytes });
-    }
-    let file = std::fs::read(path)?;
-    read(embedded::find(&file).as_deref().unwrap_or(&file))
+/// Reads a drawing in Excalidraw's format.
+pub fn read(file: &[u8]) -> Result<Scene, OpenError> {
+    excalidraw::read(&open::decode(file).map_err(|line| OpenError::Encoding { line })?)
 }
 
 /// The formats in which boards can be saved.
@@ -139,37 +61,30 @@ impl Format {
     }
 
     /// Returns a file with these elements, which are ordered from bottom to top.
-    pub async fn write(self, items: &[Item]) -> Result<Vec<u8>, String> {
+    pub async fn write_on(self, items: &[Item], background: Option<Rgb>) -> Result<Vec<u8>, String> {
         match self {
-            Self::Excalidraw => Ok(excalidraw::write(items).into_bytes()),
-            Self::Svg => Ok(svg::write(items).into_bytes()),
+            Self::Excalidraw => Ok(excalidraw::write(items, background).into_bytes()),
+            Self::Svg => Ok(svg::write(items, background).into_bytes()),
             Self::Png => {
-                let image = png::write(items, png::SIDE_MAX_PX).await?;
-                Ok(embedded::add_to_png(image, &excalidraw::write(items)))
+                let image = png::write(items, background, png::SIDE_MAX_PX).await?;
+                Ok(embedded::add_to_png(image, &excalidraw::write(items, background)))
             }
         }
+    }
+
+    #[cfg(test)]
+    pub async fn write(self, items: &[Item]) -> Result<Vec<u8>, String> {
+        self.write_on(items, None).await
     }
 }
 
 /// Returns a small PNG picture of these elements, without the drawing inside.
-pub async fn preview(items: &[Item]) -> Result<Vec<u8>, String> {
-    png::write(items, png::PREVIEW_SIDE_MAX_PX).await
+pub async fn preview(items: &[Item], background: Option<Rgb>) -> Result<Vec<u8>, String> {
+    png::write(items, background, png::PREVIEW_SIDE_MAX_PX).await
 }
-
-/// Returns the corners of all triangles, always in the same direction. So, together they are one area without gaps.
-fn oriented(triangles: &Triangles) -> impl Iterator<Item = [[f32; 2]; 3]> + '_ {
-    triangles.indices.chunks_exact(3).map(|corners| {
-        let [a, b, c] = [corners[0], corners[1], corners[2]].map(|index| triangles.vertices[index as usize]);
-        let area = (b[0] - a[0]) * (c[1] - a[1]) - (c[0] - a[0]) * (b[1] - a[1]);
-        if area < 0.0 { [a, c, b] } else { [a, b, c] }
-    })
-}
-
-/// The empty space around exported elements, in board pixels.
-const MARGIN_PX: f32 = 10.0;
 
 fn bounds(items: &[Item]) -> Option<Rect> {
-    items.iter().map(|item| item.drawn.bounds()).reduce(|all, one| all.union(one))
+    items.iter().map(|item| drawing::bounds(&item.drawn)).reduce(|all, one| all.union(one))
 }
 
 /// Returns the rectangle that an exported image shows, in board pixels.
@@ -201,11 +116,12 @@ mod tests {
     fn saved_boards_show_photos_as_they_lie() {
         let area = Area::between(Vec2::ZERO, Vec2::new(200.0, 100.0)).unwrap().turned_to(FRAC_PI_2);
         let drawn = Drawn::picture(area, Look { opacity: 50, ..Look::PICTURE }).unwrap();
-        let items = [Item { picture: Some(photo()), ..Item::from(drawn) }];
+        let items = [Item { picture: Some(photo().into()), ..Item::from(drawn) }];
 
         let [scene, svg, png] =
             [Format::Excalidraw, Format::Svg, Format::Png].map(|it| block_on(it.write(&items)).unwrap());
-        assert_eq!(read(&scene).unwrap().items, items);
+        let opened = &read(&scene).unwrap().items[0];
+        assert_eq!((&opened.drawn, &opened.picture), (&items[0].drawn, &items[0].picture));
         assert!(String::from_utf8(scene).unwrap().contains("data:image/jpeg;base64,"));
         let svg = String::from_utf8(svg).unwrap();
         assert!(
@@ -230,7 +146,7 @@ mod tests {
         assert_eq!(visible_part(items[0].fields.as_ref().unwrap()), Some(Rect::new(0.5, 0.0, 1.0, 1.0)));
 
         let [svg, png] = [Format::Svg, Format::Png].map(|it| block_on(it.write(&items)).unwrap());
-        assert!(String::from_utf8(svg).unwrap().contains("viewBox=\"0.5 0 0.5 1\""));
+        assert!(String::from_utf8(svg).unwrap().contains("viewBox=\"500 0 500 1000\""));
         let png = image::load_from_memory(&png).unwrap().into_rgb8();
         for x in [30, png.width() - 30] {
             let [red, _, blue] = png.get_pixel(x, png.height() / 2).0;

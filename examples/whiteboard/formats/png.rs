@@ -1,42 +1,64 @@
 //! Draws a board as a PNG picture, without a graphics card.
 
 use super::{
-    Item, frame, oriented,
+    Item, frame,
     picture_file::{self, PictureError},
     visible_part,
 };
 use crate::{
-    board::{Drawn, FileFields},
-    drawing::triangles,
+    board::{Drawn, Rgb},
+    drawing::{self, Triangles, triangles},
 };
-use bevy::math::Vec2;
+use bevy::math::{Rect, Vec2};
+use bytes::Bytes;
 use tiny_skia::{
-    Color, ColorU8, FillRule, FilterQuality, IntRect, IntSize, Paint, PathBuilder, Pixmap, PixmapPaint, Transform,
+    Color, ColorU8, FillRule, FilterQuality, IntSize, Paint, PathBuilder, Pattern, Pixmap, PixmapPaint, SpreadMode,
+    Transform,
 };
 
 /// The number of pixels per board pixel.
 const SCALE: f32 = 2.0;
+/// Below this scale, ordinary texts can't be read.
+const LEGIBLE_SCALE: f32 = 0.4;
 /// The largest width or height of a picture. Larger boards are drawn smaller. Pages have less memory.
 pub const SIDE_MAX_PX: f32 = if cfg!(target_arch = "wasm32") { 4096.0 } else { 8192.0 };
 pub const PREVIEW_SIDE_MAX_PX: f32 = 640.0;
 
+/// Returns a warning without a full stop if a picture of these elements is scaled far down.
+pub fn shrinkage(items: &[Item]) -> Option<String> {
+    let side = frame(items).size().max_element();
+    let percent = 100.0 * SIDE_MAX_PX / side;
+    (percent < 100.0 * LEGIBLE_SCALE).then(|| {
+        format!(
+            "The drawing spans {side:.0} pixels, so the picture is scaled down to {percent:.1} %. \
+             For the details, save a selection, or save as SVG"
+        )
+    })
+}
+
 /// Returns a PNG picture of these elements, which are ordered from bottom to top.
-pub async fn write(items: &[Item], side_max_px: f32) -> Result<Vec<u8>, String> {
+pub async fn write(items: &[Item], background: Option<Rgb>, side_max_px: f32) -> Result<Vec<u8>, String> {
     let frame = frame(items);
     let scale = SCALE.min(side_max_px / frame.size().max_element());
-    let size = (frame.size() * scale).ceil().max(Vec2::ONE);
+    let size = (frame.size() * scale).ceil().clamp(Vec2::ONE, Vec2::splat(side_max_px));
     let mut canvas = Pixmap::new(size.x as u32, size.y as u32).ok_or("the picture is too large")?;
-    canvas.fill(Color::WHITE);
+    let [red, green, blue] = background.unwrap_or([0xff; 3]);
+    canvas.fill(Color::from_rgba8(red, green, blue, 255));
     let transform = Transform::from_translate(-frame.min.x, -frame.min.y).post_scale(scale, scale);
+    // Copies of a picture often follow each other.
+    let mut latest: Option<(&Bytes, Option<Pixmap>)> = None;
     for Item { drawn, picture, fields, .. } in items {
         if let Some(file) = picture {
-            if let Some(picture) = decode(file).await.map_err(|error| error.to_string())? {
-                draw_picture(&mut canvas, drawn, &cropped(picture, fields.as_ref()), transform);
+            if latest.as_ref().is_none_or(|(known, _)| *known != file) {
+                latest = Some((file, decode(file).await.map_err(|error| error.to_string())?));
+            }
+            if let Some((_, Some(picture))) = &latest {
+                draw_picture(&mut canvas, drawn, picture, fields.as_ref().and_then(visible_part), transform);
             }
             continue;
         }
-        let corner = ((drawn.bounds().min - frame.min) * scale).floor() - 1.0;
-        let size = (drawn.bounds().size() * scale).ceil() + 3.0;
+        let bounds = drawing::bounds(drawn);
+        let (corner, size) = (((bounds.min - frame.min) * scale).floor() - 1.0, (bounds.size() * scale).ceil() + 3.0);
         if drawn.look.opacity() == 1.0 {
             draw(&mut canvas, drawn, transform);
         } else if let Some(mut layer) = Pixmap::new(size.x as u32, size.y as u32) {
@@ -49,15 +71,40 @@ pub async fn write(items: &[Item], side_max_px: f32) -> Result<Vec<u8>, String> 
     canvas.encode_png().map_err(|error| error.to_string())
 }
 
-fn draw_picture(canvas: &mut Pixmap, Drawn { area, look, .. }: &Drawn, picture: &Pixmap, transform: Transform) {
+/// Draws the `part` of a picture that isn't cropped, as far as its frame doesn't hide it.
+fn draw_picture(canvas: &mut Pixmap, drawn: &Drawn, picture: &Pixmap, part: Option<Rect>, transform: Transform) {
+    let Drawn { area, look, clip, .. } = drawn;
     let ((from, to), middle) = (area.corners(), area.px().center());
-    let stretch = (to - from) / Vec2::new(picture.width() as f32, picture.height() as f32);
-    let place = Transform::from_scale(stretch.x, stretch.y)
+    let part = part.unwrap_or(Rect::new(0.0, 0.0, 1.0, 1.0));
+    let size = Vec2::new(picture.width() as f32, picture.height() as f32);
+    let (corner, stretch) = (part.min * size, (to - from) / (part.size() * size));
+    let place = Transform::from_translate(-corner.x, -corner.y)
+        .post_scale(stretch.x, stretch.y)
         .post_translate(from.x, from.y)
-        .post_concat(Transform::from_rotate_at(area.angle().to_degrees(), middle.x, middle.y))
-        .post_concat(transform);
-    let paint = PixmapPaint { quality: FilterQuality::Bilinear, opacity: look.opacity(), ..PixmapPaint::default() };
-    canvas.draw_pixmap(0, 0, picture.as_ref(), &paint, place, None);
+        .post_concat(Transform::from_rotate_at(area.angle().to_degrees(), middle.x, middle.y));
+    let mut outline = [from, from.with_x(to.x), to, to.with_x(from.x)].map(|at| area.turn_point(at)).to_vec();
+    if let Some(Rect { min, max }) = clip.map(|frame| frame.px()) {
+        for (edge, inwards) in [(min, Vec2::X), (min, Vec2::Y), (max, Vec2::NEG_X), (max, Vec2::NEG_Y)] {
+            outline = cut(&outline, |at| (at - edge).dot(inwards));
+        }
+    }
+    let mut path = PathBuilder::new();
+    outline.iter().take(1).for_each(|at| path.move_to(at.x, at.y));
+    outline.iter().skip(1).for_each(|at| path.line_to(at.x, at.y));
+    let shader = Pattern::new(picture.as_ref(), SpreadMode::Pad, FilterQuality::Bilinear, look.opacity(), place);
+    if let Some(path) = path.finish() {
+        canvas.fill_path(&path, &Paint { shader, ..Paint::default() }, FillRule::Winding, transform, None);
+    }
+}
+
+/// Returns the part of a convex polygon in which `depth` isn't negative.
+fn cut(corners: &[Vec2], depth: impl Fn(Vec2) -> f32) -> Vec<Vec2> {
+    let sides = corners.iter().zip(corners.iter().cycle().skip(1));
+    let kept = sides.flat_map(|(&from, &to)| {
+        let (before, after) = (depth(from), depth(to));
+        [(before >= 0.0).then_some(from), (before * after < 0.0).then(|| from.lerp(to, before / (before - after)))]
+    });
+    kept.flatten().collect()
 }
 
 fn draw(canvas: &mut Pixmap, drawn: &Drawn, transform: Transform) {
@@ -69,8 +116,7 @@ fn draw(canvas: &mut Pixmap, drawn: &Drawn, transform: Transform) {
             path.line_to(cx, cy);
             path.close();
         }
-        let [red, green, blue] = layer.color();
-        let mut paint = Paint::default();
+        let ([red, green, blue], mut paint) = (layer.color(), Paint::default());
         paint.set_color_rgba8(red, green, blue, (layer.opacity() * 255.0).round() as u8);
         if let Some(path) = path.finish() {
             canvas.fill_path(&path, &paint, FillRule::Winding, transform, None);
@@ -78,20 +124,19 @@ fn draw(canvas: &mut Pixmap, drawn: &Drawn, transform: Transform) {
     }
 }
 
-/// Returns the part of a picture that is visible.
-fn cropped(picture: Pixmap, fields: Option<&FileFields>) -> Pixmap {
-    let part = || {
-        let (part, size) = (fields.and_then(visible_part)?, Vec2::new(picture.width() as f32, picture.height() as f32));
-        let (corner, size) = ((part.min * size).round(), (part.size() * size).round().max(Vec2::ONE));
-        picture.clone_rect(IntRect::from_xywh(corner.x as i32, corner.y as i32, size.x as u32, size.y as u32)?)
-    };
-    part().unwrap_or(picture)
+/// Returns the corners of all triangles, always in the same direction. So, together they are one area without gaps.
+fn oriented(triangles: &Triangles) -> impl Iterator<Item = [[f32; 2]; 3]> + '_ {
+    triangles.indices.chunks_exact(3).map(|corners| {
+        let [a, b, c] = [corners[0], corners[1], corners[2]].map(|index| triangles.vertices[index as usize]);
+        let area = (b[0] - a[0]) * (c[1] - a[1]) - (c[0] - a[0]) * (b[1] - a[1]);
+        if area < 0.0 { [a, c, b] } else { [a, b, c] }
+    })
 }
 
 /// Returns `None` if the picture is damaged. Then the board doesn't show it, either.
 async fn decode(file: &[u8]) -> Result<Option<Pixmap>, PictureError> {
     let mut picture = match picture_file::decode(file).await {
-        Err(PictureError::Damaged(_) | PictureError::UnknownFormat) => return Ok(None),
+        Err(PictureError::Damaged(_) | PictureError::UnknownFormat | PictureError::TooComplex) => return Ok(None),
         decoded => decoded?,
     };
     for image::Rgba([red, green, blue, alpha]) in picture.pixels_mut() {

@@ -70,13 +70,14 @@ pub struct Arguments {
     /// "pressures":[…], a pen pressure from 0 to 1 for each point
     #[arg(long, value_name = "FILE")]
     pub draw: Option<PathBuf>,
-    /// Adds everything from an Excalidraw file to the board
+    /// Adds a drawing to the board: an Excalidraw file or library, an Obsidian note, or a PNG or SVG image with a drawing
+    /// inside
     #[arg(long, value_name = "FILE")]
     pub open: Option<PathBuf>,
     /// Saves the board, then exits. The ending decides on the format: .excalidraw, .png or .svg
     #[arg(long, value_name = "FILE", value_parser = export, conflicts_with = "screenshot")]
     pub export: Option<(PathBuf, Format)>,
-    /// Adds a PNG, JPEG, WebP or GIF picture to the board; can be repeated
+    /// Adds a PNG, JPEG, WebP, GIF or SVG picture to the board; can be repeated
     #[arg(long, value_name = "FILE")]
     pub paste: Vec<PathBuf>,
     /// Saves a picture of the window as PNG, then exits

@@ -1,6 +1,6 @@
 //! The errors that end the whiteboard. Each is one line that says what to do.
 
-use crate::formats::{SceneError, draw_file::DrawFileError};
+use crate::formats::OpenError;
 use bevy_quorum::wire::InvitationError;
 use std::{io, net::SocketAddr, path::PathBuf, process::ExitCode};
 
@@ -11,15 +11,15 @@ pub enum Failure {
     #[error(transparent)]
     Invitation(#[from] InvitationError),
     #[error("can't draw {}: {error}", path.display())]
-    DrawFile { path: PathBuf, error: DrawFileError },
+    DrawFile { path: PathBuf, error: OpenError },
     #[error("can't open {}: {error}", path.display())]
-    Scene { path: PathBuf, error: SceneError },
+    Scene { path: PathBuf, error: OpenError },
     #[error("can't save the board as {}: {reason}", path.display())]
     Export { path: PathBuf, reason: String },
-    #[error("saved the board as {}, but {warning}", path.display())]
+    #[error("saved the board as {}, but the file is incomplete. {warning}", path.display())]
     Incomplete { path: PathBuf, warning: String },
-    #[error("can't add {}: {reason}", path.display())]
-    Picture { path: PathBuf, reason: String },
+    #[error("can't add {}: {error}", path.display())]
+    Picture { path: PathBuf, error: OpenError },
     #[error("can't reach the signaling server {url}: {reason}; check the address, and whether the server is running")]
     Unreachable { url: String, reason: String },
     #[error("{reason}; try again later, or ask the person who runs the server")]

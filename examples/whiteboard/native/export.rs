@@ -2,12 +2,30 @@
 
 use super::errors::Failure;
 use crate::{
-    formats::Format,
-    transfer::{Reason, Save, Saved, draw_queue::DrawQueue, pictures::PictureQueue},
+    board::{Board, Drafts},
+    editor::Shown,
+    formats::{Format, counted},
+    transfer::{
+        Reason, Save, Saved,
+        draw_queue::{DrawQueue, draw_next},
+        pictures::PictureQueue,
+    },
 };
 use bevy::prelude::*;
-use bevy_quorum::prelude::*;
-use std::{collections::BTreeSet, fs, path::PathBuf};
+use bevy_quorum::{prelude::*, raft::Blocked};
+use std::{
+    collections::BTreeSet,
+    fs,
+    path::PathBuf,
+    time::{Duration, Instant},
+};
+
+/// How long the other people have to appear before this device's copy is saved.
+const PATIENCE: Duration = Duration::from_secs(8);
+/// How long a device without a copy waits for anybody who has one.
+const JOIN_PATIENCE: Duration = Duration::from_secs(30);
+const ALONE: &str = "the other people are away, so this saves what this device has; their latest changes may be missing";
+const NOBODY: &str = "this device doesn't have the board, and nobody who has it is there; try again when somebody is";
 
 /// Exports the board once it has arrived, and everything from the command line is on it.
 pub struct ExportPlugin {
@@ -15,46 +33,100 @@ pub struct ExportPlugin {
     pub format: Format,
 }
 
+/// What the board lacks of the files on the command line.
+#[derive(Resource, Default)]
+pub struct Gaps(pub Vec<String>);
+
 #[derive(Resource)]
 struct Target {
     path: PathBuf,
     format: Format,
     is_saving: bool,
+    /// When the room was last able to make progress.
+    last_hope: Instant,
+    /// Why the room refused one of this device's changes.
+    refusal: Option<String>,
 }
 
 impl Plugin for ExportPlugin {
     fn build(&self, app: &mut App) {
-        app.insert_resource(Target { path: self.path.clone(), format: self.format, is_saving: false })
-            .add_systems(Update, (begin, finish).chain());
+        let (path, format) = (self.path.clone(), self.format);
+        app.insert_resource(Target { path, format, is_saving: false, last_hope: Instant::now(), refusal: None })
+            .init_resource::<Gaps>()
+            .add_observer(note_refusal)
+            .add_systems(Update, (begin, finish).chain().after(draw_next));
+    }
+}
+
+fn note_refusal(settled: On<Settled>, mut target: ResMut<Target>) {
+    match &settled.outcome {
+        Outcome::Rejected { reason, .. } => target.refusal = Some(reason.to_string()),
+        Outcome::NotAccepted(reason) => target.refusal = Some(reason.to_string()),
+        _ => {}
     }
 }
 
 fn begin(
     mut target: ResMut<Target>,
-    rooms: Query<(&Room, &RoomState)>,
-    (strokes, pictures): (Res<DrawQueue>, Res<PictureQueue>),
-    mut requests: MessageWriter<Save>,
+    room: Single<(&Room, &RoomState)>,
+    (elements, pictures): (Res<DrawQueue>, Res<PictureQueue>),
+    (board, drafts, mut shown): (Res<Board>, Res<Drafts>, ResMut<Shown>),
+    (mut requests, mut exit): (MessageWriter<Save>, MessageWriter<AppExit>),
 ) {
-    let is_complete = |(room, state): (&Room, &RoomState)| {
-        // The status doesn't count what was proposed in this frame.
-        let is_settled = room.status().pending == 0 && room.pending_commands().is_empty();
-        matches!(state, RoomState::Open) && room.is_caught_up() && is_settled
-    };
-    let has_arrived = rooms.iter().any(is_complete) && strokes.is_empty() && pictures.is_empty();
-    if has_arrived && !target.is_saving {
-        target.is_saving = true;
-        requests.write(Save { format: target.format, reason: Reason::Export, only: BTreeSet::new() });
+    let ((room, state), status) = (*room, room.0.status());
+    let Some(me) = status.node.filter(|_| !target.is_saving) else { return };
+    let is_open = matches!(state, RoomState::Open);
+    let lacks_people = status.leader.is_none() || matches!(status.blocked, Some(Blocked::NoMajority | Blocked::NoAnswer));
+    if !lacks_people || status.applied < status.commit || !pictures.is_empty() {
+        target.last_hope = Instant::now();
     }
+    // The status doesn't count what was proposed in this frame.
+    let is_settled = status.pending == 0 && room.pending_commands().is_empty() && drafts.is_empty();
+    let has_arrived = is_open && room.is_caught_up() && is_settled && elements.is_empty() && pictures.is_empty();
+    let has_copy = is_open || status.applied.0 > 0;
+    if !has_arrived && target.last_hope.elapsed() < if has_copy { PATIENCE } else { JOIN_PATIENCE } {
+        return;
+    }
+    target.is_saving = true;
+    if !has_copy {
+        return exit_with(Some(Failure::Export { path: target.path.clone(), reason: NOBODY.to_owned() }), &mut exit);
+    }
+    if !has_arrived {
+        eprintln!("whiteboard: {ALONE}");
+        // Without a window, nothing else applies the drafts.
+        shown.preview = drafts.preview(&board, me);
+        shown.forget_drags();
+    }
+    requests.write(Save { format: target.format, reason: Reason::Export, only: BTreeSet::new() });
 }
 
-fn finish(mut saved: MessageReader<Saved>, target: Res<Target>, mut exit: MessageWriter<AppExit>) {
+fn finish(
+    mut saved: MessageReader<Saved>,
+    (target, gaps): (Res<Target>, Res<Gaps>),
+    (elements, pictures): (Res<DrawQueue>, Res<PictureQueue>),
+    mut exit: MessageWriter<AppExit>,
+) {
     let Some(saved) = saved.read().find(|saved| saved.request.reason == Reason::Export) else { return };
     let path = target.path.clone();
-    let written = saved.file.clone().and_then(|file| fs::write(&path, file).map_err(|error| error.to_string()));
-    let failure = match written {
-        Ok(()) => saved.warning().map(|warning| Failure::Incomplete { path, warning }),
-        Err(reason) => Some(Failure::Export { path, reason }),
+    let written = saved.file.as_ref().map_err(String::clone);
+    if let Err(reason) = written.and_then(|file| fs::write(&path, file).map_err(|error| error.to_string())) {
+        return exit_with(Some(Failure::Export { path, reason }), &mut exit);
+    }
+    if let Some(remark) = &saved.remark {
+        eprintln!("whiteboard: {}: {remark}.", path.display());
+    }
+    let refused = match (elements.missing() + pictures.refused(), &target.refusal) {
+        (0, None) => None,
+        (0, Some(reason)) => Some(format!("Some data is missing: {reason}.")),
+        (count, None) => Some(format!("It lacks {}.", counted(count))),
+        (count, Some(reason)) => Some(format!("It lacks {}: {reason}.", counted(count))),
     };
+    let gaps = gaps.0.iter().cloned().chain(refused).chain(saved.warning());
+    let warning = gaps.reduce(|all, gap| format!("{all} {gap}"));
+    exit_with(warning.map(|warning| Failure::Incomplete { path, warning }), &mut exit);
+}
+
+fn exit_with(failure: Option<Failure>, exit: &mut MessageWriter<AppExit>) {
     exit.write(failure.map_or(AppExit::Success, |failure| {
         failure.report();
         AppExit::from_code(failure.code())

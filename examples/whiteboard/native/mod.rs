@@ -7,6 +7,7 @@ pub mod errors;
 pub mod export;
 pub mod folder;
 pub mod headless;
+pub mod inputs;
 pub mod measure;
 pub mod name_file;
 pub mod output;
@@ -18,9 +19,8 @@ pub mod signaling;
 use crate::{
     app::{screenshot, window},
     board::{self, BoardPlugin},
-    editor::{Notice, Opened},
-    formats::{self, draw_file},
-    transfer::{SavePlugin, draw_queue, pictures},
+    editor::Notice,
+    transfer::SavePlugin,
 };
 use bevy::prelude::*;
 
@@ -38,25 +38,7 @@ fn run() -> Result<AppExit, errors::Failure> {
     if let Some(link) = &args.check_connection {
         return check_connection::run(link, &args);
     }
-    let strokes = match &args.draw {
-        Some(path) => draw_file::read(path).map_err(|error| errors::Failure::DrawFile { path: path.clone(), error })?,
-        None => Vec::new(),
-    };
-    let mut elements = draw_queue::DrawQueue::of_strokes(strokes);
-    let read = |path: &std::path::PathBuf| {
-        pictures::read(path).map_err(|reason| errors::Failure::Picture { path: path.clone(), reason })
-    };
-    let pictures = args.paste.iter().map(read).collect::<Result<Vec<_>, _>>()?;
-    let (mut opened, mut warning) = (Opened::default(), None);
-    if let Some(path) = &args.open {
-        let scene = formats::read_from(path).map_err(|error| errors::Failure::Scene { path: path.clone(), error })?;
-        warning = scene.warning();
-        if let Some(warning) = &warning {
-            eprintln!("whiteboard: {}: {warning}", path.display());
-        }
-        opened.0 = scene.bounds();
-        elements.add_file(scene.items);
-    }
+    let inputs::Inputs { elements, pictures, opened, warning, gaps } = inputs::Inputs::read(&args)?;
     let setup = setup::Setup::prepare(&args)?;
 
     let mut app = App::new();
@@ -65,20 +47,20 @@ fn run() -> Result<AppExit, errors::Failure> {
     } else {
         app.add_plugins(window(&args));
     }
-    if let Some(warning) = warning {
+    if let Some(warning) = warning.filter(|_| !args.headless) {
         let show = move |mut notice: ResMut<Notice>| notice.show(&warning);
-        app.add_systems(Startup, show.run_if(resource_exists::<Notice>));
+        app.add_systems(Startup, show);
     }
     if args.measure {
         app.add_plugins(measure::MeasurePlugin);
     }
-    app.insert_resource(board::Myself::called(args.name.as_deref())).insert_resource(opened).add_plugins((
+    app.insert_resource(board::Myself::called(args.name.as_deref())).insert_resource(opened).insert_resource(gaps).add_plugins((
         bevy_quorum::prelude::QuorumPlugins,
         BoardPlugin,
         SavePlugin,
         quit::QuitPlugin,
     ));
-    session::add_to(&mut app, args, setup, elements, pictures::PictureQueue::from_iter(pictures));
+    session::add_to(&mut app, args, setup, elements, pictures);
     Ok(app.run())
 }
 

@@ -5,7 +5,7 @@ use crate::editor::draft;
 use crate::{
     board::Drafts,
     editor::{Notice, Selection, Tool, Toolbox, View},
-    formats::{self, Difference, Item, Scene},
+    formats::{self, Difference, Scene},
     transfer::{
         dropped_files::{FileDrag, check_size},
         pictures::SceneQueue,
@@ -46,17 +46,24 @@ impl Clipboard {
     }
 
     /// Returns the elements for a text from elsewhere: those from Excalidraw, or the text itself.
-    fn elements(text: &str, toolbox: &Toolbox, notice: &mut Notice) -> Option<Vec<Item>> {
+    fn elements(text: &str, toolbox: &Toolbox, notice: &mut Notice) -> Option<Scene> {
         check_size(text.len() as u64).inspect_err(|reason| notice.show(reason)).ok()?;
-        let scene = formats::read(text.as_bytes()).ok().or_else(|| {
-            let drawn = draft::drawn(text, Vec2::ZERO, toolbox.text_size(), toolbox.look)?;
-            let differences = Difference::of_text(text, &toolbox.look).collect();
-            Some(Scene { items: vec![drawn.into()], differences, ..default() })
-        })?;
+        let scene = match formats::read(text.as_bytes()) {
+            Ok(scene) => scene,
+            Err(error) if text.starts_with('{') && text.contains("\"excalidraw/clipboard\"") => {
+                notice.show(format!("This drawing can't be pasted: {error}."));
+                return None;
+            }
+            Err(_) => {
+                let drawn = draft::drawn(text, Vec2::ZERO, toolbox.text_size(), toolbox.look)?;
+                let differences = Difference::of_text(text, &toolbox.look).collect();
+                Scene { items: vec![drawn.into()], differences, ..default() }
+            }
+        };
         if let Some(warning) = scene.warning() {
             notice.show(warning);
         }
-        Some(scene.items)
+        Some(scene)
     }
 }
 
@@ -83,8 +90,8 @@ pub fn paste(
     for event in pasted.read() {
         match event {
             FileDrag::Pasted(text) if !clipboard.texts.contains(text) => {
-                if let Some(items) = Clipboard::elements(text, &toolbox, &mut notice) {
-                    clipboard.pasted.push(items);
+                if let Some(scene) = Clipboard::elements(text, &toolbox, &mut notice) {
+                    clipboard.pasted.push(scene);
                 }
             }
             FileDrag::PasteDenied if clipboard.texts.is_empty() => notice.show(DENIED),
@@ -92,8 +99,8 @@ pub fn paste(
             _ => {}
         }
     }
-    while let Some(items) = clipboard.pasted.pop(&mut drafts, waker.as_deref()) {
-        ready.push(items.into_iter().collect());
+    while let Some(scene) = clipboard.pasted.pop(&mut notice, waker.as_deref()) {
+        ready.push(scene.items.into_iter().collect());
     }
     for copies in ready {
         let middle = view.to_board(window.size() / 2.0);

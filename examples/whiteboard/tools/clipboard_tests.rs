@@ -93,14 +93,14 @@ fn ellipse() -> Item {
 
 fn picture() -> Item {
     let file = tiny_skia::Pixmap::new(2, 2).unwrap().encode_png().unwrap();
-    Item { picture: Some(file), ..Drawn::picture(ellipse().drawn.area, Look::PICTURE).unwrap().into() }
+    Item { picture: Some(file.into()), ..Drawn::picture(ellipse().drawn.area, Look::PICTURE).unwrap().into() }
 }
 
 #[test]
 fn an_opened_file_keeps_its_order_and_is_one_undo_step() {
     let mut desk = Desk::new();
     desk.open(vec![ellipse()]);
-    let damaged = Item { picture: Some(Vec::new()), ..picture() };
+    let damaged = Item { picture: Some(default()), ..picture() };
     let stack = desk.open([vec![damaged, ellipse(), picture()], vec![ellipse(); 210]].concat());
     assert_eq!((stack.len(), stack[2]), (213, "picture"));
     assert_eq!(desk.undo(), ["ellipse"]);
@@ -137,7 +137,7 @@ fn undo_stops_a_file_that_is_still_being_added() {
         desk.world().run_system_once(draw_next).unwrap();
     }
     assert_eq!(desk.undo(), ["ellipse"]);
-    assert!(desk.world().resource::<Drafts>().refusal.as_ref().is_some_and(|text| text.contains("rest of the file")));
+    assert!(desk.world().resource::<Notice>().text().is_some_and(|text| text.contains("rest of the file")));
 }
 
 #[test]

@@ -13,6 +13,7 @@ use std::collections::BTreeSet;
 const BOARD_COPIED: &str = "Copied the board as a picture";
 const SELECTION_COPIED: &str = "Copied the selected elements as a picture";
 const PARTLY_COPIED: &str = "Copied, but without the pictures that haven't arrived yet";
+const SMALL_COPY: &str = "Copied, but scaled far down. For the details, copy a smaller selection";
 const TOO_LARGE: &str = "The file is too large to add to a board. To use it there, save the drawing in parts";
 
 /// Turns this person's commands into requests to [`Save`].
@@ -41,11 +42,13 @@ pub fn download(mut saved: MessageReader<Saved>, mut notice: ResMut<Notice>) {
             (Reason::Download, Ok(file)) => {
                 platform::download(format.ending(), format.media_type(), file).map(|place| {
                     let too_large = check_size(file.len() as u64).is_err().then(|| TOO_LARGE.to_owned());
-                    [place].into_iter().chain(saved.warning()).chain(too_large).collect::<Vec<_>>().join(". ")
+                    let remarks = [Some(place), saved.warning(), saved.remark.clone(), too_large];
+                    remarks.into_iter().flatten().collect::<Vec<_>>().join(". ")
                 })
             }
             (Reason::Copy, Ok(file)) => {
                 let message = match (saved.missing, only.is_empty()) {
+                    (0, _) if saved.remark.is_some() => SMALL_COPY,
                     (0, true) => BOARD_COPIED,
                     (0, false) => SELECTION_COPIED,
                     _ => PARTLY_COPIED,

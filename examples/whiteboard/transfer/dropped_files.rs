@@ -1,9 +1,9 @@
-//! Draws strokes from files that people drop on the board or choose, and shows such pictures.
+//! Adds the files that people drop on the board or choose.
 
 use super::{draw_queue::DrawQueue, pictures::PictureQueue};
 use crate::{
     editor::{InputQueue, Notice, Opened, ToolSystems, Toolbox, can_draw},
-    formats::{self, Item, Scene, draw_file, picture_file::is_picture},
+    formats::{self, Contents, Scene},
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::AppWaker;
@@ -17,6 +17,7 @@ use std::{
 pub const DROPPED_BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// The maximum number of files to add at once.
 pub const DROPPED_FILES_MAX: u32 = 16;
+const EMPTY: &str = "This drawing is empty.";
 
 #[derive(Message, Clone, Debug, PartialEq)]
 pub enum FileDrag {
@@ -46,6 +47,14 @@ impl Inbox {
         }
         if let Some(waker) = &self.waker {
             waker.wake();
+        }
+    }
+
+    /// Tells the person if only the first of this many files have been added.
+    pub fn report_surplus(&self, files: usize) {
+        if files > DROPPED_FILES_MAX as usize {
+            let reason = format!("Only the first {DROPPED_FILES_MAX} of {files} files were added. That is the limit at once.");
+            self.push(FileDrag::Dropped(Err(reason)));
         }
     }
 
@@ -105,41 +114,30 @@ fn read_files(
             notice.show("You can't add files while you only watch");
             continue;
         }
-        if let Some(scene) = contents.as_ref().ok().and_then(|contents| formats::embedded::find(contents)) {
-            notice.show(open(&scene, &mut queue, &mut opened));
-            continue;
-        }
-        if let Some(picture) = contents.as_ref().ok().filter(|contents| is_picture(contents)) {
-            pictures.push(picture.clone());
-            continue;
-        }
-        if let Some(scene) = contents.as_ref().ok().filter(|contents| formats::is_scene(contents)) {
-            notice.show(open(scene, &mut queue, &mut opened));
-            continue;
-        }
-        match contents.as_deref().map_err(String::clone).and_then(strokes) {
-            Ok(strokes) => {
-                notice.show(summary(strokes.len()));
-                let scene = Scene { items: strokes.into_iter().map(Item::from).collect(), ..default() };
-                opened.0 = scene.bounds();
-                queue.add_file(scene.items);
+        let contents = match contents {
+            Ok(contents) => contents,
+            Err(reason) => {
+                notice.show(reason);
+                continue;
             }
-            Err(reason) => notice.show(reason),
-        }
-    }
-}
-
-/// Adds the elements of an Excalidraw file. Returns what to tell the person.
-fn open(file: &[u8], queue: &mut DrawQueue, opened: &mut Opened) -> String {
-    match formats::read(file) {
-        Ok(scene) => {
-            opened.0 = scene.bounds();
-            let warning = scene.warning().map(|warning| format!(" {warning}")).unwrap_or_default();
-            let text = format!("Added {} from the file.{warning}", formats::counted(scene.items.len()));
-            queue.add_file(scene.items);
-            text
-        }
-        Err(error) => format!("This file can't be opened: {error}."),
+        };
+        let (added, scene) = match formats::open(contents) {
+            Ok(Contents::Scene(scene)) => (formats::counted(scene.items.len()), scene),
+            Ok(Contents::Strokes(strokes)) if strokes.len() == 1 => ("1 stroke".to_owned(), Scene::from_iter(strokes)),
+            Ok(Contents::Strokes(strokes)) => (format!("{} strokes", strokes.len()), Scene::from_iter(strokes)),
+            Ok(Contents::Picture) => {
+                pictures.push(contents.clone());
+                continue;
+            }
+            Err(error) => {
+                notice.show(format!("This file can't be opened: {error}."));
+                continue;
+            }
+        };
+        let warning = scene.warning().map(|warning| format!(" {warning}")).unwrap_or_default();
+        notice.show(if scene.items.is_empty() { EMPTY.to_owned() } else { format!("Added {added} from the file.{warning}") });
+        opened.0 = scene.bounds();
+        queue.add_scene(scene);
     }
 }
 
@@ -151,20 +149,6 @@ pub fn check_size(bytes: u64) -> Result<(), String> {
     }
     let (size, limit) = (bytes.div_ceil(MEGABYTE), DROPPED_BYTES_MAX / MEGABYTE);
     Err(format!("This file is {size} MB, but the limit is {limit} MB."))
-}
-
-fn strokes(contents: &[u8]) -> Result<Vec<crate::board::Stroke>, String> {
-    let strokes = draw_file::parse(contents)
-        .map_err(|error| format!("This is neither a picture (PNG, JPEG, WebP or GIF) nor a drawing: {error}."))?;
-    if strokes.is_empty() { Err("This file contains no strokes.".to_owned()) } else { Ok(strokes) }
-}
-
-fn summary(strokes: usize) -> String {
-    if strokes == 1 {
-        "Added 1 stroke from the file.".to_owned()
-    } else {
-        format!("Added {strokes} strokes from the file.")
-    }
 }
 
 #[cfg(not(target_arch = "wasm32"))]
@@ -203,8 +187,9 @@ mod native {
         let add = async move {
             match chosen.await {
                 Some(files) => {
-                    let files = files.iter().take(DROPPED_FILES_MAX as usize);
-                    files.for_each(|file| inbox.push(FileDrag::Dropped(contents(file.path()))));
+                    let first = files.iter().take(DROPPED_FILES_MAX as usize);
+                    first.for_each(|file| inbox.push(FileDrag::Dropped(contents(file.path()))));
+                    inbox.report_surplus(files.len());
                 }
                 None if opened.elapsed() < CLOSED_AT_ONCE => inbox.push(FileDrag::Dropped(Err(NO_DIALOG.to_owned()))),
                 None => {}
@@ -264,7 +249,7 @@ mod tests {
     #[test]
     fn a_file_without_strokes_draws_nothing_and_says_why() {
         for (contents, reason) in
-            [("hello", "neither a picture (PNG"), ("[]", "no strokes"), ("{}", "isn't an Excalidraw file")]
+            [("hello", "it is a text file"), ("[]", "is empty"), ("{}", "no drawing inside")]
         {
             let (strokes, text) = dropped(contents.as_bytes());
             assert!(strokes == 0 && text.contains(reason), "{text}");

@@ -2,24 +2,25 @@
 
 use crate::{
     board::{AddPicture, Area, Drafts, Drawn, ElementId, Look},
-    editor::View,
+    editor::{Notice, Selection, Tool, Toolbox, View},
     formats::{
-        Item,
-        picture_file::{PictureError, PictureFile, extension},
+        Item, Scene,
+        picture_file::{PictureError, PictureFile, extension, is_ready},
     },
     platform::job::Job,
 };
 use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_quorum::prelude::*;
-use std::collections::VecDeque;
+use bytes::Bytes;
+use std::collections::{HashMap, VecDeque};
 #[cfg(not(target_arch = "wasm32"))]
 use {
     super::dropped_files::{DROPPED_BYTES_MAX, FileDrag},
     crate::{
-        editor::{Command, Notice},
-        formats::picture_file::is_picture,
+        editor::Command,
+        formats::{self, Contents, OpenError, picture_file::is_picture},
     },
-    std::{fs, io::Cursor, path::Path},
+    std::{io::Cursor, path::Path},
 };
 
 /// How much of the window a new picture takes at most.
@@ -32,6 +33,7 @@ const WINDOW_PX: Vec2 = Vec2::new(1280.0, 800.0);
 pub struct PictureQueue {
     waiting: VecDeque<Vec<u8>>,
     job: Job<Result<PictureFile, PictureError>>,
+    refused: usize,
 }
 
 impl FromIterator<Vec<u8>> for PictureQueue {
@@ -48,70 +50,88 @@ impl PictureQueue {
     pub fn is_empty(&self) -> bool {
         self.waiting.is_empty() && self.job.is_idle()
     }
+
+    /// Returns the number of pictures that couldn't be added.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub fn refused(&self) -> usize {
+        self.refused
+    }
 }
 
 /// Opened or pasted scenes. Each waits for all its pictures, so that it can be added in order and as one undo step.
 #[derive(Debug, Default)]
 pub struct SceneQueue {
-    waiting: VecDeque<Vec<Item>>,
-    job: Job<(Vec<Item>, Option<PictureError>)>,
+    waiting: VecDeque<Scene>,
+    job: Job<(Scene, Option<PictureError>)>,
     /// The number of elements that the job has taken.
     in_job: usize,
+    /// The number of elements whose pictures couldn't be prepared.
+    pub left_out: usize,
 }
 
 impl SceneQueue {
-    pub fn push(&mut self, items: Vec<Item>) {
-        self.waiting.push_back(items);
+    pub fn push(&mut self, scene: Scene) {
+        self.waiting.push_back(scene);
     }
 
     /// Returns the number of elements in all scenes.
     pub fn len(&self) -> usize {
-        self.in_job + self.waiting.iter().map(Vec::len).sum::<usize>()
+        self.in_job + self.waiting.iter().map(|scene| scene.items.len()).sum::<usize>()
+    }
+
+    pub fn has_background(&self) -> bool {
+        self.waiting.iter().any(|scene| scene.background.is_some())
     }
 
     /// Returns the oldest scene once its pictures are prepared. Tells the person if one had to be left out.
-    pub fn pop(&mut self, drafts: &mut ResMut<Drafts>, waker: Option<&AppWaker>) -> Option<Vec<Item>> {
+    pub fn pop(&mut self, notice: &mut ResMut<Notice>, waker: Option<&AppWaker>) -> Option<Scene> {
         if self.job.is_idle() {
-            let items = self.waiting.pop_front()?;
-            if items.iter().all(|item| item.picture.is_none()) {
-                return Some(items);
+            let scene = self.waiting.pop_front()?;
+            if scene.items.iter().all(|item| item.picture.is_none()) {
+                return Some(scene);
             }
-            self.in_job = items.len();
-            self.job.start(waker, prepare_all(items));
+            self.in_job = scene.items.len();
+            self.job.start(waker, prepare_all(scene));
         }
-        let (items, error) = self.job.take()?;
-        self.in_job = 0;
+        let (scene, error) = self.job.take()?;
+        self.left_out += std::mem::take(&mut self.in_job) - scene.items.len();
         if let Some(error) = error {
-            refuse(&error.to_string(), drafts);
+            notice.show(refusal(error));
         }
-        Some(items)
+        Some(scene)
     }
 }
 
 /// Returns the elements that can be added, and why the last of the others can't.
-async fn prepare_all(items: Vec<Item>) -> (Vec<Item>, Option<PictureError>) {
-    let (mut prepared, mut last_error) = (Vec::new(), None);
-    for item in items {
-        match item.picture {
-            Some(file) => match PictureFile::prepare(file).await {
-                Ok(file) => prepared.push(Item { picture: Some(file.bytes), ..item }),
-                Err(error) => last_error = Some(error),
-            },
-            None => prepared.push(item),
+async fn prepare_all(scene: Scene) -> (Scene, Option<PictureError>) {
+    let (mut items, mut last_error, mut prepared) = (Vec::new(), None, HashMap::new());
+    for item in &scene.items {
+        let Some(file) = &item.picture else {
+            items.push(item.clone());
+            continue;
+        };
+        let result = match prepared.remove(&file.as_ptr().addr()) {
+            Some(result) => result,
+            None if is_ready(file) => Ok(file.clone()),
+            None => PictureFile::prepare(file.to_vec()).await.map(|file| Bytes::from(file.bytes)),
+        };
+        match result.clone() {
+            Ok(file) => items.push(Item { picture: Some(file), ..item.clone() }),
+            Err(error) => last_error = Some(error),
         }
+        prepared.insert(file.as_ptr().addr(), result);
     }
-    (prepared, last_error)
+    (Scene { items, ..scene }, last_error)
 }
 
 /// Reads a picture from a file.
 #[cfg(not(target_arch = "wasm32"))]
-pub fn read(path: &Path) -> Result<Vec<u8>, String> {
-    let length = fs::metadata(path).map_err(|error| error.to_string())?.len();
-    if length > DROPPED_BYTES_MAX {
-        return Err(format!("it has {length} bytes, but the limit is {DROPPED_BYTES_MAX}"));
+pub fn read(path: &Path) -> Result<Vec<u8>, OpenError> {
+    let file = formats::read_file(path, DROPPED_BYTES_MAX)?;
+    match is_picture(&file) || matches!(formats::open(&file)?, Contents::Picture) {
+        true => Ok(file),
+        false => Err(OpenError::OtherKind("a drawing, not a picture; add it with --open")),
     }
-    let file = fs::read(path).map_err(|error| error.to_string())?;
-    if is_picture(&file) { Ok(file) } else { Err(PictureError::UnknownFormat.to_string()) }
 }
 
 /// Adds what is in the system's clipboard. For pages, see `page::file_drop`.
@@ -146,13 +166,13 @@ fn pasted() -> Result<Vec<u8>, String> {
     Ok(file.into_inner())
 }
 
-/// Prepares the waiting pictures one after another, and adds them in the middle of the window.
+/// Prepares the waiting pictures one after another, adds them in the middle of the window, and selects them.
 pub fn add_next(
     mut queue: ResMut<PictureQueue>,
     rooms: Query<&Room>,
-    view: Option<Res<View>>,
-    window: Query<&Window, With<PrimaryWindow>>,
-    mut drafts: ResMut<Drafts>,
+    (view, window): (Option<Res<View>>, Query<&Window, With<PrimaryWindow>>),
+    (mut drafts, mut notice): (ResMut<Drafts>, ResMut<Notice>),
+    (selection, toolbox): (Option<ResMut<Selection>>, Option<ResMut<Toolbox>>),
     waker: Option<Res<AppWaker>>,
 ) {
     let Some(room) = rooms.single().ok().filter(|room| !queue.is_empty() && room.status().node.is_some()) else {
@@ -162,8 +182,16 @@ pub fn add_next(
     let window = window.single().map_or(WINDOW_PX, Window::size);
     if let Some(prepared) = queue.job.take() {
         let prepared = prepared.map_err(|error| error.to_string());
-        if let Err(reason) = prepared.and_then(|file| add(&mut drafts, room, file, view, window)) {
-            refuse(&reason, &mut drafts);
+        match (prepared.and_then(|file| add(&mut drafts, room, file, view, window)), selection.zip(toolbox)) {
+            (Ok(id), Some((mut selection, mut toolbox))) => {
+                selection.replace([id]);
+                toolbox.tool = Tool::Select;
+            }
+            (Ok(_), None) => {}
+            (Err(reason), _) => {
+                queue.refused += 1;
+                notice.show(refusal(reason));
+            }
         }
     }
     if queue.job.is_idle()
@@ -173,23 +201,18 @@ pub fn add_next(
     }
 }
 
-fn add(drafts: &mut Drafts, room: &Room, file: PictureFile, view: View, window: Vec2) -> Result<(), String> {
+fn add(drafts: &mut Drafts, room: &Room, file: PictureFile, view: View, window: Vec2) -> Result<ElementId, String> {
     let PictureFile { bytes, size } = file;
-    let Some(file) = share(bytes, room, drafts) else { return Ok(()) };
     let scale = (window * SHARE_MAX / size).min_element().min(1.0);
     let middle = Rect::from_center_size(view.to_board(window / 2.0), size * scale / view.zoom);
     let area = Area::between(middle.min, middle.max).ok_or("there is no space for it here")?;
     let drawn = Drawn::picture(area, Look::PICTURE).map_err(|error| error.to_string())?;
-    let add = AddPicture { id: ElementId::random(), area, file, continued: false };
-    drafts.add_picture(room, add, drawn.look.opacity).map_err(|error| error.to_string())
+    let (id, kind) = (ElementId::random(), extension(&bytes));
+    let file = room.add_blob(bytes, kind).map_err(|error| error.to_string())?;
+    let add = AddPicture { id, area, file, continued: false };
+    drafts.add_picture(room, add, drawn.look.opacity).map(|()| id).map_err(|error| error.to_string())
 }
 
-/// Hands a prepared picture to the room. Returns its blob, or tells the person why that failed.
-pub fn share(file: Vec<u8>, room: &Room, drafts: &mut Drafts) -> Option<Blob> {
-    let kind = extension(&file);
-    room.add_blob(file, kind).inspect_err(|error| refuse(&error.to_string(), drafts)).ok()
-}
-
-fn refuse(reason: &str, drafts: &mut Drafts) {
-    drafts.refusal = Some(format!("This picture can't be added: {reason}."));
+fn refusal(reason: impl std::fmt::Display) -> String {
+    format!("This picture can't be added: {reason}.")
 }

@@ -4,7 +4,7 @@ use crate::{
     board::{Board, ElementId, Kind},
     drawing::{fonts::File, letters::Font},
     editor::{CanvasSystems, Shown},
-    formats::{Format, Item},
+    formats::{self, Format, Item},
     platform::job::Job,
 };
 use bevy::prelude::*;
@@ -59,6 +59,8 @@ pub struct Saved {
     pub file: Result<Vec<u8>, String>,
     /// The number of pictures that had to be left out.
     pub missing: usize,
+    /// What else people should know about the file, without a full stop.
+    pub remark: Option<String>,
 }
 
 impl Saved {
@@ -145,7 +147,7 @@ fn finish(
     let Some(request) = saving.request.clone().filter(|_| saving.waiting.is_empty()) else { return };
     let fonts = request.fonts(&board, &shown);
     if fonts.iter().any(|file| matches!(file, File::Failed)) {
-        saved.write(Saved { file: Err(NO_FONT.to_owned()), request, missing: 0 });
+        saved.write(Saved { file: Err(NO_FONT.to_owned()), request, missing: 0, remark: None });
         *saving = Saving::default();
         return;
     }
@@ -153,19 +155,20 @@ fn finish(
         return;
     }
     let elements = shown.elements(&board).into_iter().filter(|(id, _)| request.includes(*id));
-    let items = elements.map(|(_, record)| {
+    let items = elements.map(|(id, record)| {
         let picture = record.file.as_ref().and_then(|file| saving.files.get(&file.id()));
-        Item { picture: picture.map(|bytes| bytes.to_vec()), ..record.into() }
+        Item { id, picture: picture.cloned(), ..record.into() }
     });
     let (items, missing): (Vec<_>, _) =
         items.partition(|item| item.drawn.kind != Kind::Picture || item.picture.is_some());
-    let missing = missing.len();
+    let (missing, background) = (missing.len(), shown.background(&board));
     writer.0.start(waker.as_deref(), async move {
         let file = match request.reason {
-            Reason::Preview => crate::formats::preview(&items).await,
-            _ => request.format.write(&items).await,
+            Reason::Preview => formats::preview(&items, background).await,
+            _ => request.format.write_on(&items, background).await,
         };
-        Saved { file, request, missing }
+        let remark = (request.format == Format::Png).then(|| formats::shrinkage(&items)).flatten();
+        Saved { file, request, missing, remark }
     });
     *saving = Saving::default();
 }

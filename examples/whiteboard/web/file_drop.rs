@@ -95,11 +95,15 @@ fn paste(inbox: Res<Inbox>, mut commands: MessageReader<Command>) {
 }
 
 fn read(inbox: &Inbox, files: Option<FileList>) {
-    let files = files.iter().flat_map(|list| (0..list.length().min(DROPPED_FILES_MAX)).map(|i| list.get(i)));
-    for file in files.flatten() {
-        let inbox = inbox.clone();
-        spawn_local(async move { inbox.push(FileDrag::Dropped(contents(&file).await)) });
-    }
+    let (Some(list), inbox) = (files, inbox.clone()) else { return };
+    // The browser empties the list once its event is over.
+    let (count, files) = (list.length(), (0..DROPPED_FILES_MAX).map_while(|at| list.get(at)).collect::<Vec<_>>());
+    spawn_local(async move {
+        for file in files {
+            inbox.push(FileDrag::Dropped(contents(&file).await));
+        }
+        inbox.report_surplus(count as usize);
+    });
 }
 
 /// Text and links are left to the browser.

@@ -1,338 +1,304 @@
-//! Reads Excalidraw files.
+//! Reads Excalidraw's drawings, libraries and clipboard.
 
-use super::{Difference, EVEN_WIDENING, KIND, PEN_SIZE, WIDENING, fields, widening, write::elements_of};
-use crate::{
-    board::{
-        Area, Bends, Content, Drawn, GAP_MAX_PX, Kind, LineStyle, Look, Point, Pressure, Rgb, Route, STEPS_PER_PX,
-        ShapeKind, Stroke, Ties, steps,
-    },
-    drawing::{FRAME_TEXT_PX, letters::Font},
-    formats::{Item, Scene, picture_file::is_picture},
+use super::{
+    Difference, KIND, Loss, element,
+    kept::{self, Form},
+    library,
+    names::{Names, Wish},
+    own,
+    write::{background_of, is_setting},
 };
-use base64::{Engine, engine::general_purpose::STANDARD};
-use bevy::math::{Rot2, Vec2};
-use serde_json::Value;
-use std::collections::BTreeMap;
+use crate::{
+    board::{Drawn, ElementId, FIELDS_BYTES_MAX, FileFields, GROUPS_MAX, Hold, Ties},
+    formats::{
+        Item, OpenError, Scene,
+        json::{self, JsonError, Object},
+        picture_file,
+    },
+};
+use base64::{Engine, engine::general_purpose::STANDARD_NO_PAD};
+use bytes::Bytes;
+use std::collections::HashMap;
 
-/// An arrow that ends this close to its shape is attached to it even without a route.
-const SMALL_GAP_PX: u8 = 6;
-/// The numbers of Excalidraw's fonts that look written by hand.
-const HANDWRITING_FONTS: [u64; 3] = [5, 1, 8];
-/// The maximum number of pictures in a file, and their size in bytes. Any number of elements can refer to the same data.
-const PICTURES_MAX: usize = 100;
-const PICTURES_BYTES_MAX: usize = 256 * 1024 * 1024;
-/// The colour of a transparent line around nothing. People can still find it.
-const FAINT: Rgb = [0xe9, 0xec, 0xef];
-
-#[derive(Debug, thiserror::Error)]
-pub enum SceneError {
-    #[error("{0}")]
-    Malformed(#[from] serde_json::Error),
-    #[error(transparent)]
-    Unreadable(#[from] std::io::Error),
-    #[error("the file has {bytes} bytes, which is too many")]
-    #[cfg_attr(target_arch = "wasm32", expect(dead_code, reason = "pages open only dropped files"))]
-    TooLarge { bytes: u64 },
-    #[error("this isn't an Excalidraw file")]
-    OtherKind,
-}
-
-/// Returns whether this can be an Excalidraw file. Files with only strokes are lists.
-pub fn is_scene(file: &[u8]) -> bool {
-    file.trim_ascii_start().starts_with(b"{")
-}
+/// The maximum number of elements in a file. A board holds half as many, but labels count in a file.
+const ELEMENTS_MAX: usize = 200_000;
+/// The maximum size of an element, in bytes. That is a stroke with more than 100,000 points.
+const ELEMENT_BYTES_MAX: usize = 8 * 1024 * 1024;
+/// The maximum number of points on the board that a file's elements have together.
+const POINTS_MAX: usize = 16_000_000;
+/// How much of a board's space the fields of one file should take, and what an element needs without its points.
+const KEPT_BYTES_MAX: usize = 20 * 1024 * 1024;
+const USUAL_BYTES: usize = 250;
+/// The maximum size of the fields of the file itself.
+const SETTINGS_BYTES_MAX: usize = 16 * 1024;
 
 /// Reads a file. The scene says what the board can't show or keep.
-pub fn read(file: &[u8]) -> Result<Scene, SceneError> {
-    let scene: Value = serde_json::from_slice(file)?;
-    let kind = scene["type"].as_str().unwrap_or_default();
-    let elements = scene["elements"].as_array().filter(|_| kind.starts_with(KIND)).ok_or(SceneError::OtherKind)?;
-    let mut reader = Reader {
-        files: &scene["files"],
-        scene: Scene::default(),
-        originals: Vec::new(),
-        shapes: BTreeMap::new(),
-        arrows: BTreeMap::new(),
-        groups: BTreeMap::new(),
-        pictures: 0,
-        pictures_bytes: 0,
-    };
-    for element in elements.iter().filter(|element| element["isDeleted"] != true) {
-        if reader.add(element).is_none() {
-            reader.scene.unknown += 1;
+pub fn read(file: &str) -> Result<Scene, OpenError> {
+    let (top, list) = Object::with_list(file, &["elements", "library", "libraryItems"], ELEMENTS_MAX)?;
+    let is_ours = top.text("type").is_none_or(|kind| kind.starts_with(KIND));
+    let list = list.filter(|_| is_ours).ok_or(JsonError::OtherData)?;
+    let files = top.get("files").and_then(|files| json::entries(files, ELEMENTS_MAX)).unwrap_or_default();
+    let files = files.into_iter().map(|(name, file)| (name.into_owned(), file)).collect();
+    let mut reader = Reader { files, next_id: ElementId::random().0 >> 1, ..Reader::default() };
+    let mut parts = Vec::new();
+    if top.says("type", "excalidrawlib") {
+        let mut left = ELEMENTS_MAX;
+        for item in list {
+            // Version 1 has only the lists.
+            let elements = json::list(item, left).or_else(|error| match error {
+                JsonError::OtherData => Ok(Object::with_list(item, &["elements"], left)?.1.unwrap_or_default()),
+                error => Err(error),
+            });
+            let elements = elements.map_err(|error| match error {
+                JsonError::TooMany { .. } => JsonError::TooMany { limit: ELEMENTS_MAX },
+                error => error,
+            })?;
+            left -= elements.len();
+            parts.push(reader.add_all(&elements)?);
         }
+    } else {
+        reader.add_all(&list)?;
+        reader.scene.background = background_of(&top.object("appState"));
     }
-    let mut of_file = fields::of_file(&scene);
-    for (item, originals) in reader.scene.items.iter_mut().zip(&reader.originals) {
-        let (fields, is_shortened) = fields::beyond(originals, &elements_of(item, 0), of_file.take());
-        item.fields = fields;
-        reader.scene.shortened += usize::from(is_shortened);
+    if reader.scene.items.is_empty() && !reader.scene.losses.is_empty() {
+        return Err(OpenError::NoElements);
     }
-    reader.scene.differences.extend(Difference::of_background(&scene));
-    Ok(reader.scene)
+    let mut scene = reader.finish(&top);
+    library::arrange(&mut scene.items, &parts);
+    Ok(scene)
 }
 
+#[derive(Default)]
 struct Reader<'a> {
-    files: &'a Value,
+    /// The pictures in the file as JSON, and those that have been decoded.
+    files: HashMap<String, &'a str>,
+    pictures: HashMap<String, Picture>,
     scene: Scene,
-    /// What the file says about each item: an element, and perhaps the text inside it.
-    originals: Vec<Vec<&'a Value>>,
-    /// The shapes that can contain a text, by their ids in the file.
-    shapes: BTreeMap<&'a str, usize>,
-    /// The middles of the arrows, by their ids in the file.
-    arrows: BTreeMap<&'a str, Vec2>,
-    /// The groups, by their ids in the file.
-    groups: BTreeMap<&'a str, u64>,
-    pictures: usize,
-    pictures_bytes: usize,
+    /// Where each item comes from.
+    sources: Vec<Source<'a>>,
+    next_id: u64,
+    points: usize,
+}
+
+#[derive(Clone, Default)]
+struct Picture {
+    data: Option<Bytes>,
+    /// The other fields, as JSON.
+    about: String,
+    is_ready: bool,
+}
+
+#[derive(Default)]
+struct Source<'a> {
+    /// The JSON of the element and of its label. The further pieces of a stroke have none.
+    element: Option<&'a str>,
+    label: Option<&'a str>,
+    pieces: usize,
+    wish: Wish,
+}
+
+/// The ids that an element names.
+#[derive(Default)]
+struct Links {
+    container: Option<String>,
+    frame: Option<String>,
+    ends: [Option<String>; 2],
 }
 
 impl<'a> Reader<'a> {
-    /// Adds an element. Returns `None` if the board can't show it.
-    fn add(&mut self, element: &'a Value) -> Option<()> {
-        let kind = element["type"].as_str()?;
-        let around = element["containerId"].as_str().and_then(|id| self.shapes.get(id));
-        if let Some(index) = around.filter(|_| kind == "text") {
-            let item = &mut self.scene.items[*index];
-            item.drawn = with_text(&item.drawn, self.originals[*index][0], element)?;
-            self.scene.differences.extend(Difference::of_label(element, &item.drawn));
-            self.originals[*index].push(element);
-            return Some(());
+    /// Adds elements that can refer to each other. Returns the places of their items.
+    fn add_all(&mut self, elements: &[&'a str]) -> Result<std::ops::Range<usize>, OpenError> {
+        let (start, mut links, mut groups) = (self.sources.len(), Vec::new(), HashMap::new());
+        for json in elements {
+            let element = Some(*json).filter(|json| json.len() <= ELEMENT_BYTES_MAX).and_then(Object::parse);
+            // The oldest files contain the rectangle with which people selected something.
+            if element.as_ref().is_some_and(|it| it.is_true("isDeleted") || it.says("type", "selection")) {
+                continue;
+            }
+            match element.and_then(|element| self.add(json, &element, &mut groups)) {
+                Some(added) => links.push(added),
+                None => self.scene.lose(Loss::Element),
+            }
+            links.resize_with(self.sources.len() - start, Links::default);
+            if self.points > POINTS_MAX {
+                return Err(OpenError::TooManyPoints { limit: POINTS_MAX });
+            }
         }
-        let (mut drawn, ties) = (drawn(kind, element)?, self.ties(element));
-        // Excalidraw draws a label in the middle of its arrow, wherever the file says that it is.
-        if let Some(middle) = element["containerId"].as_str().and_then(|id| self.arrows.get(id)) {
-            drawn = drawn.placed(drawn.area.moved_to(middle - drawn.area.px().half_size())?).ok()?;
-        }
-        if let Some(id) = element["id"].as_str().filter(|_| kind == "arrow" && drawn.kind != Kind::Stroke) {
-            self.arrows.insert(id, drawn.middle_in(drawn.area));
-        }
-        let picture = if kind == "image" { Some(self.picture_file(element)?) } else { None };
-        if let (Some(id), Kind::Shape(kind)) = (element["id"].as_str(), drawn.kind)
-            && kind.is_closed()
-        {
-            self.shapes.insert(id, self.scene.items.len());
-        }
-        self.scene.differences.extend(Difference::of_element(element, &drawn));
-        self.scene.items.push(Item { ties, picture, ..Item::from(drawn) });
-        self.originals.push(vec![element]);
-        Some(())
+        self.connect(start, &links);
+        Ok(start..self.sources.len())
     }
 
-    fn picture_file(&mut self, element: &Value) -> Option<Vec<u8>> {
-        let url = self.files[element["fileId"].as_str()?]["dataURL"].as_str()?;
-        if self.pictures >= PICTURES_MAX || self.pictures_bytes + url.len() > PICTURES_BYTES_MAX {
+    fn add(&mut self, json: &'a str, element: &Object, numbers: &mut HashMap<String, u64>) -> Option<Links> {
+        let picture = element.says("type", "image").then(|| self.picture(element)).flatten();
+        let pieces = match &picture {
+            Some((drawn, _)) => vec![drawn.clone()],
+            None => element::drawn(element).filter(|pieces| pieces.iter().all(Drawn::is_affordable))?,
+        };
+        self.scene.differences.extend(Difference::of_element(element, &pieces[0]));
+        let names = element.get("groupIds").and_then(|groups| json::list(groups, ELEMENTS_MAX).ok()).unwrap_or_default();
+        self.scene.differences.extend((names.len() > GROUPS_MAX).then_some(Difference::DeepGroups));
+        let names = names[names.len().saturating_sub(GROUPS_MAX)..].iter().filter_map(|name| json::text(name));
+        let names: Vec<String> = names.map(Into::into).collect();
+        let number = |name: &String| *numbers.entry(name.clone()).or_insert_with(|| ElementId::random().0);
+        let groups: crate::board::Groups = names.iter().rev().map(number).collect();
+        let ties = Ties { group: groups.outermost(), is_locked: element.is_true("locked") };
+        let text = |object: &Object, name| object.text(name).map(String::from);
+        let wish = Wish { id: text(element, "id"), label: None, groups: names };
+        self.sources.push(Source { element: Some(json), label: None, pieces: pieces.len(), wish });
+        for drawn in pieces {
+            (self.next_id, self.points) = (self.next_id + 1, self.points + drawn.line.grid().len());
+            let (id, picture) = (ElementId(self.next_id), picture.as_ref().map(|(_, data)| data.clone()));
+            self.scene.items.push(Item { id, drawn, ties, groups, fields: None, picture });
+        }
+        self.sources.resize_with(self.scene.items.len(), Source::default);
+        let bound = |end| text(&element.object(end), "elementId").filter(|_| element.says("type", "arrow"));
+        let container = text(element, "containerId").filter(|_| element.says("type", "text"));
+        Some(Links { container, frame: text(element, "frameId"), ends: ["startBinding", "endBinding"].map(bound) })
+    }
+
+    /// Returns `None` if the element has to be a placeholder.
+    fn picture(&mut self, element: &Object) -> Option<(Drawn, Bytes)> {
+        let name = element.text("fileId").unwrap_or_default();
+        let Some(file) = self.files.get(&*name) else {
+            self.scene.differences.insert(Difference::AbsentPicture);
             return None;
+        };
+        let differences = &mut self.scene.differences;
+        let Picture { data, is_ready, .. } = self.pictures.entry(name.into_owned()).or_insert_with(|| {
+            let picture = Picture::read(file);
+            differences.extend(picture.has_foreign_parts().then_some(Difference::PictureInSvg));
+            picture
+        });
+        let picture = element::picture(element).zip(data.clone());
+        match (&picture, is_ready) {
+            (None, _) => self.scene.lose(Loss::Picture),
+            (_, false) => self.scene.lose(Loss::Conversion),
+            _ => {}
         }
-        self.pictures_bytes += url.len();
-        let file = STANDARD.decode(url.strip_prefix("data:image/")?.split_once(";base64,")?.1).ok();
-        file.filter(|file| is_picture(file)).inspect(|_| self.pictures += 1)
+        picture
     }
 
-    /// The board has no groups of groups, so only the outermost one counts.
-    fn ties(&mut self, element: &'a Value) -> Ties {
-        let group = element["groupIds"].as_array().and_then(|groups| groups.last()?.as_str());
-        let group = group.map(|group| *self.groups.entry(group).or_insert_with(|| crate::board::ElementId::random().0));
-        Ties { group, is_locked: element["locked"] == true }
-    }
-}
-
-/// Writes a text inside a shape. Both have one colour, which is the text's if the shape has no visible line.
-fn with_text(shape: &Drawn, container: &Value, text: &Value) -> Option<Drawn> {
-    let original = text["originalText"].as_str().or(text["text"].as_str())?;
-    let text_size = steps(number(text, "fontSize", 20.0).clamp(1.0, 2_000.0));
-    let color = if is_transparent(&container["strokeColor"]) { look(text, 1.0).color } else { shape.look.color };
-    let styled = shape.styled(Look { color, text_size, ..shape.look }).ok()?;
-    styled.saying(Content::tidied(original))
-}
-
-fn drawn(kind: &str, element: &Value) -> Option<Drawn> {
-    let kind = match kind {
-        // Embedded pages look like rectangles here. Saved files still contain the originals.
-        "rectangle" | "embeddable" | "iframe" => ShapeKind::Rectangle,
-        "frame" | "magicframe" => ShapeKind::Frame,
-        "ellipse" => ShapeKind::Ellipse,
-        "diamond" => ShapeKind::Diamond,
-        "text" => ShapeKind::Text,
-        "line" | "draw" => return line(element, [false; 2]),
-        "arrow" => {
-            let has_end = element.get("endArrowhead") != Some(&Value::Null);
-            return line(element, [!element["startArrowhead"].is_null(), has_end]);
+    /// Resolves the ids that the items from `start` on name, and puts labels into their shapes.
+    fn connect(&mut self, start: usize, links: &[Links]) {
+        let (mut items, mut sources) = (self.scene.items.split_off(start), self.sources.split_off(start));
+        let ids = sources.iter().enumerate().rev().filter_map(|(place, source)| Some((source.wish.id.clone()?, place)));
+        let places: HashMap<_, _> = ids.collect();
+        let find = |id: &Option<String>| places.get(id.as_ref()?).copied();
+        let mut is_label = vec![false; items.len()];
+        for (text, shape) in links.iter().enumerate().filter_map(|(text, it)| Some((text, find(&it.container)?))) {
+            let label = sources[text].element.and_then(Object::parse).unwrap_or_default();
+            let is_free = links[shape].container.is_none() && !own::is_polygon(&items[shape].drawn);
+            if let Some(labelled) = element::labelled(&items[shape].drawn, &label).filter(|_| is_free) {
+                (items[shape].drawn, is_label[text]) = (labelled, true);
+                (sources[shape].label, sources[shape].wish.label) = (sources[text].element, sources[text].wish.id.take());
+            }
         }
-        "freedraw" => return stroke(element),
-        "image" => return picture(element),
-        _ => return placeholder(element),
-    };
-    let (area, look) = (area(element)?, look(element, 1.0));
-    if kind == ShapeKind::Frame {
-        let look = Look { text_size: steps(FRAME_TEXT_PX), is_sketchy: false, ..look };
-        return Drawn::shape(kind, area, look, element["name"].as_str().and_then(Content::tidied)).ok();
-    }
-    if kind != ShapeKind::Text {
-        // Every shape has a line, but the thinnest one is hardly visible.
-        let look = if is_transparent(&element["strokeColor"]) { Look { width: 1, ..look } } else { look };
-        return Drawn::shape(kind, area, look, None).ok();
-    }
-    let text = Content::tidied(element["text"].as_str()?)?;
-    // The board's letters are a bit wider or narrower.
-    let size = Font::of(&look).measure(text.as_str()) * number(element, "fontSize", 20.0).clamp(1.0, 2_000.0);
-    let (corner, box_size) = box_of(element);
-    let (center, free) = (corner + box_size / 2.0, (box_size - size) / 2.0);
-    let shift = match element["textAlign"].as_str() {
-        Some("center") => 0.0,
-        Some("right") => free.x,
-        _ => -free.x,
-    };
-    let center = center + Rot2::radians(area.angle()) * Vec2::new(shift, 0.0);
-    let area = Area::between(center - size / 2.0, center + size / 2.0)?.turned_to(area.angle());
-    Drawn::shape(kind, area, look, Some(text)).ok()
-}
-
-/// Returns a dashed box for an unknown kind of element. Saved files still contain the original.
-fn placeholder(element: &Value) -> Option<Drawn> {
-    let area = area(element).filter(|area| area.width != 0 || area.height != 0)?;
-    Drawn::shape(ShapeKind::Rectangle, area, Look { line: LineStyle::Dashed, ..look(element, 1.0) }, None).ok()
-}
-
-/// Arrows and straight lines are shapes. Bent lines, and arrows with too many bends, become strokes. `heads` are those at
-/// the start and the end.
-fn line(element: &Value, heads: [bool; 2]) -> Option<Drawn> {
-    let (look, mut route) = (look(element, 1.0), route(element, heads)?);
-    let is_straight = route.points.len() == 2 && route.bends != Bends::Elbows;
-    if is_straight && heads != [true; 2] && route.gaps_px.iter().all(|gap| *gap <= SMALL_GAP_PX) {
-        if heads[0] {
-            route.points.reverse();
+        for (place, Links { frame, ends, .. }) in links.iter().enumerate() {
+            let other = |id| find(id).filter(|other| !is_label[*other] && *other != place).map(|other| &items[other]);
+            let frame = other(frame).filter(|frame| frame.drawn.is_frame()).map(|frame| frame.id);
+            let line = &items[place].drawn;
+            let holds = [0, 1].map(|end| {
+                let (shape, corners) = (other(&ends[end]).filter(|it| it.drawn.can_hold() && line.is_line())?, line.corners());
+                let (at, from) = if end == 0 { (0, 1) } else { (corners.len() - 1, corners.len() - 2) };
+                Hold::new(shape.id, shape.drawn.area, corners[at], corners[from])
+            });
+            (items[place].drawn.frame, items[place].drawn.holds) = (frame, holds);
         }
-        let kind = if heads.contains(&true) { ShapeKind::Arrow } else { ShapeKind::Line };
-        return Drawn::shape(kind, route.area(), look, None).ok();
+        for ((item, source), _) in items.into_iter().zip(sources).zip(is_label).filter(|(_, is_label)| !is_label) {
+            self.scene.items.push(item);
+            self.sources.push(source);
+        }
     }
-    let stroke = Drawn::stroke(route.outline(route.area(), &look).ok()?).with_opacity(look.opacity);
-    let arrow = Drawn::shape(ShapeKind::Arrow, route.area(), look, None).ok()?.along(Some(route.into())).ok();
-    Some(arrow.filter(|arrow| element["type"] == "arrow" && arrow.is_affordable()).unwrap_or(stroke))
-}
 
-fn route(element: &Value, heads: [bool; 2]) -> Option<Route> {
-    let mut points: Vec<_> =
-        turned_points(element)?.iter().map(|at| Point::nearest(at.x, at.y)).collect::<Option<_>>()?;
-    points.dedup();
-    points.resize(points.len().max(2), points[0]);
-    let bends = match element["elbowed"] == true {
-        true => Bends::Elbows,
-        false if points.len() > 2 && !element["roundness"].is_null() => Bends::Curved,
-        false => Bends::Sharp,
-    };
-    let gaps_px = ["startBinding", "endBinding"].map(|end| GAP_MAX_PX.min(number(&element[end], "gap", 0.0) as u8));
-    Some(Route { points, bends, heads, gaps_px })
-}
+    /// Gives each item the fields that its element needs to be saved as it came.
+    fn finish(mut self, top: &Object) -> Scene {
+        let names = Names::new(&self.scene.items, self.sources.iter_mut().map(|it| std::mem::take(&mut it.wish)));
+        let mut space = KEPT_BYTES_MAX.saturating_sub(self.sources.len() * USUAL_BYTES);
+        let mut settings = settings(top);
+        for place in 0..self.sources.len() {
+            let Some(original) = self.sources[place].element.and_then(Object::parse) else { continue };
+            let settings = settings.take();
+            let keep = |original: &Object, is_exact| self.kept(original, place, &names, settings.as_deref(), is_exact);
+            let has_points = original.get("points").is_some_and(|points| points.len() > USUAL_BYTES);
+            let fits = |kept: &String| kept.len() <= FIELDS_BYTES_MAX && (!has_points || kept.len() <= space);
+            let exact = (!has_points || space > 0).then(|| keep(&original, true)).filter(fits);
+            let (kept, loss) = match exact {
+                Some(kept) => (kept, None),
+                None => match Some(keep(&original, false)).filter(|kept| kept.len() <= FIELDS_BYTES_MAX) {
+                    Some(kept) => (kept, Some(if has_points { Loss::Precision } else { Loss::Data })),
+                    None => (keep(&without_large_fields(original), false), Some(Loss::Data)),
+                },
+            };
+            space = space.saturating_sub(if has_points { kept.len() } else { 0 });
+            loss.into_iter().for_each(|loss| self.scene.lose(loss));
+            self.scene.items[place].fields = FileFields::try_from(kept).ok();
+        }
+        self.scene
+    }
 
-fn stroke(element: &Value) -> Option<Drawn> {
-    let is_even = element["strokeOptions"]["variability"] == "constant";
-    let look = look(element, if is_even { EVEN_WIDENING } else { WIDENING });
-    let points = points(element)?;
-    let pressures = match &element["pressures"] {
-        _ if is_even => Vec::new(),
-        _ if element["simulatePressure"] == true => simulated_pressures(&points, look.width_px() / WIDENING * PEN_SIZE),
-        pressures => pressures.as_array().into_iter().flatten().map(to_f32).collect(),
-    };
-    let pressures = pressures.into_iter().map(|pressure| Pressure::of_widening(widening(pressure)));
-    let pressures = pressures.chain(std::iter::repeat(Pressure::EVEN));
-    let points = points.into_iter().map(|at| (at.x, at.y));
-    let stroke = Stroke::pressed(look.color, look.width_px(), points.zip(pressures)).ok()?;
-    let drawn = Drawn::stroke(stroke).with_opacity(look.opacity);
-    Some(Drawn { area: drawn.area.turned_to(number(element, "angle", 0.0)), ..drawn })
-}
-
-/// Returns the pressures that Excalidraw computes for a mouse: the faster, the lighter.
-fn simulated_pressures(points: &[Vec2], pen_size: f32) -> Vec<f32> {
-    let distances = std::iter::once(0.0).chain(points.windows(2).map(|ends| ends[0].distance(ends[1])));
-    let pressures = distances.scan(0.25, |pressure, distance| {
-        let speed = (distance / pen_size).min(1.0);
-        *pressure = (*pressure + (1.0 - speed - *pressure) * speed * 0.275).min(1.0);
-        Some(*pressure)
-    });
-    pressures.collect()
-}
-
-fn picture(element: &Value) -> Option<Drawn> {
-    let (corner, size) = box_of(element);
-    let is_mirrored = Vec2::new(to_f32(&element["scale"][0]), to_f32(&element["scale"][1])).cmplt(Vec2::ZERO);
-    let from = Vec2::select(is_mirrored, corner + size, corner);
-    let to = Vec2::select(is_mirrored, corner, corner + size);
-    let area = Area::between(from, to)?.turned_to(number(element, "angle", 0.0));
-    Drawn::picture(area, Look { opacity: look(element, 1.0).opacity, ..Look::PICTURE }).ok()
-}
-
-/// Returns an element's points on the board, before it is turned.
-fn points(element: &Value) -> Option<Vec<Vec2>> {
-    let corner = Vec2::new(number(element, "x", 0.0), number(element, "y", 0.0));
-    let points = element["points"].as_array()?.iter().map(|at| corner + Vec2::new(to_f32(&at[0]), to_f32(&at[1])));
-    Some(points.filter(|at| at.is_finite()).collect()).filter(|points: &Vec<_>| !points.is_empty())
-}
-
-fn turned_points(element: &Value) -> Option<Vec<Vec2>> {
-    let points = points(element)?;
-    let (low, high) = points.iter().fold((points[0], points[0]), |(low, high), at| (low.min(*at), high.max(*at)));
-    let (middle, turn) = ((low + high) / 2.0, Rot2::radians(number(element, "angle", 0.0)));
-    Some(points.into_iter().map(|at| middle + turn * (at - middle)).collect())
-}
-
-/// Returns the top left corner and the size.
-fn box_of(element: &Value) -> (Vec2, Vec2) {
-    let [x, y, width, height] = ["x", "y", "width", "height"].map(|name| number(element, name, 0.0));
-    (Vec2::new(x, y), Vec2::new(width, height))
-}
-
-fn area(element: &Value) -> Option<Area> {
-    let (corner, size) = box_of(element);
-    Some(Area::between(corner, corner + size)?.turned_to(number(element, "angle", 0.0)))
-}
-
-fn look(element: &Value, widening: f32) -> Look {
-    let steps = number(element, "strokeWidth", 2.0) * widening * STEPS_PER_PX;
-    let color_of = |name| color(&element[name]);
-    let width = steps.round().clamp(1.0, 2_000.0) as u16;
-    let line = match element["strokeStyle"].as_str() {
-        Some("dashed") => LineStyle::Dashed,
-        Some("dotted") => LineStyle::Dotted,
-        _ => LineStyle::Solid,
-    };
-    let is_sketchy = match element["type"].as_str() {
-        Some("text") => is_handwriting(element),
-        _ => number(element, "roughness", 1.0) > 0.0,
-    };
-    let fill = color_of("backgroundColor");
-    let fallback = if is_transparent(&element["strokeColor"]) { fill.unwrap_or(FAINT) } else { [0x1e; 3] };
-    Look {
-        fill,
-        opacity: number(element, "opacity", 100.0).clamp(0.0, 100.0) as u8,
-        line,
-        is_sketchy,
-        has_sharp_corners: element["type"] == "rectangle" && element["roundness"].is_null(),
-        ..Look::plain(color_of("strokeColor").unwrap_or(fallback), width)
+    fn kept(&self, original: &Object, place: usize, names: &Names, settings: Option<&str>, is_exact: bool) -> String {
+        let (source, item) = (&self.sources[place], &self.scene.items[place]);
+        let form = Form::of(&self.scene.items[place..place + source.pieces]);
+        let mut kept = kept::keep(original, &own::element(item, place, names), form, is_exact);
+        let label = source.label.and_then(Object::parse).zip(own::label(item, place, names));
+        let label = label.map(|(label, own)| kept::keep(&label, &own, form.of_label(&item.drawn), is_exact).to_json());
+        let picture = original.text("fileId").and_then(|name| self.pictures.get(&*name));
+        for (part, value) in [
+            (kept::LABEL, label),
+            (kept::GROUPS, item.groups.outermost().map(|_| names.groups(item))),
+            (kept::PIECES, (source.pieces > 1).then(|| source.pieces.to_string())),
+            (kept::FILE, picture.map(|picture| picture.about.clone())),
+            (kept::SCENE, settings.map(str::to_owned)),
+        ] {
+            value.into_iter().for_each(|value| kept.set_json(part, value));
+        }
+        kept.to_json()
     }
 }
 
-pub fn is_handwriting(text: &Value) -> bool {
-    text["fontFamily"].as_u64().is_none_or(|font| HANDWRITING_FONTS.contains(&font))
+impl Picture {
+    fn read(json: &str) -> Self {
+        let mut file = Object::parse(json).unwrap_or_default();
+        let data = file.text("dataURL").and_then(|url| data_of(&url)).filter(|data| picture_file::is_picture(data));
+        file.retain(|name| name != "dataURL");
+        let is_ready = data.as_deref().is_some_and(picture_file::is_ready);
+        Self { data: data.map(Bytes::from), about: without_large_fields(file).to_json(), is_ready }
+    }
+
+    /// Only browsers draw these parts.
+    fn has_foreign_parts(&self) -> bool {
+        let svg = self.data.as_deref().filter(|data| picture_file::is_svg(data)).map(String::from_utf8_lossy);
+        svg.is_some_and(|svg| svg.contains("<image") || svg.contains("<foreignObject"))
+    }
 }
 
-pub fn is_transparent(color: &Value) -> bool {
-    color == "transparent"
+/// Decodes a `data:` address, in Base64 or with percent signs.
+fn data_of(url: &str) -> Option<Vec<u8>> {
+    let (kind, data) = url.strip_prefix("data:")?.split_once(',')?;
+    if kind.ends_with(";base64") {
+        return STANDARD_NO_PAD.decode(data.trim_end().trim_end_matches('=')).ok();
+    }
+    let mut parts = data.split('%');
+    let mut bytes = parts.next()?.as_bytes().to_vec();
+    for part in parts {
+        let byte = part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok());
+        bytes.push(byte.unwrap_or(b'%'));
+        bytes.extend(&part.as_bytes()[if byte.is_some() { 2 } else { 0 }..]);
+    }
+    Some(bytes)
 }
 
-/// Reads `#rgb` and `#rrggbb`. Other colours, such as `transparent`, are `None`.
-pub fn color(value: &Value) -> Option<Rgb> {
-    let digits = value.as_str()?.strip_prefix('#')?;
-    let digits =
-        if digits.len() == 3 { digits.chars().flat_map(|digit| [digit; 2]).collect() } else { digits.to_owned() };
-    let part = |at: usize| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok();
-    Some([part(0)?, part(2)?, part(4)?])
+/// Returns the fields of the file itself, such as its grid.
+fn settings(top: &Object) -> Option<String> {
+    let mut settings = Object::default();
+    top.fields().filter(|(name, _)| is_setting(name)).for_each(|(name, it)| settings.set_json(name, json::compact(it)));
+    Some(settings.to_json()).filter(|json| (3..=SETTINGS_BYTES_MAX).contains(&json.len()))
 }
 
-fn number(element: &Value, name: &str, default: f32) -> f32 {
-    element[name].as_f64().map_or(default, |number| number as f32)
-}
-
-fn to_f32(value: &Value) -> f32 {
-    value.as_f64().unwrap_or(f64::NAN) as f32
+fn without_large_fields(mut object: Object) -> Object {
+    const FIELD_BYTES_MAX: usize = 1_024;
+    let large = object.fields().filter(|(_, value)| value.len() > FIELD_BYTES_MAX);
+    let large: Vec<_> = large.map(|(name, _)| name.to_owned()).collect();
+    object.retain(|name| !large.iter().any(|large| large == name));
+    object
 }

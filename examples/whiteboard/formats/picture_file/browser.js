@@ -9,6 +9,20 @@ export async function run(bytes, output, sideMax, quality) {
     return picture;
 }
 
+/** Draws an SVG file. Only an image element can, and it runs no scripts and loads nothing from outside. */
+export async function drawSvg(bytes, output, width, height) {
+    const [reader, image] = [new FileReader(), new Image()];
+    // With a blob's address, some pictures would taint the canvas.
+    reader.readAsDataURL(new Blob([bytes], { type: "image/svg+xml" }));
+    await new Promise((resolve) => (reader.onloadend = resolve));
+    image.src = String(reader.result);
+    await image.decode().catch(() => Promise.reject("damaged"));
+    const context = new OffscreenCanvas(width, height).getContext("2d", { willReadFrequently: true });
+    context.drawImage(image, 0, 0, width, height);
+    if (output === "bitmap") return createImageBitmap(context.canvas, { premultiplyAlpha: "none" });
+    return { width, height, bytes: context.getImageData(0, 0, width, height).data.buffer };
+}
+
 /** Fails if the page may not start workers. The script isn't fetched, because the page's server may be gone. */
 async function inWorker(request) {
     const script = `onmessage = async ({ data }) => {

@@ -1,6 +1,6 @@
 //! Lets the browser decode and convert pictures. That keeps the page small, and its only thread free.
 
-use super::{Header, PictureError, QUALITY, SIDE_MAX, check_shared, damaged};
+use super::{Header, PictureError, QUALITY, SIDE_MAX, check_shared, damaged, svg};
 use image::RgbaImage;
 use js_sys::{ArrayBuffer, Uint8Array};
 use wasm_bindgen::prelude::*;
@@ -10,6 +10,8 @@ use web_sys::ImageBitmap;
 extern "C" {
     #[wasm_bindgen(catch)]
     async fn run(file: &[u8], output: &str, side_max: u32, quality: f32) -> Result<JsValue, JsValue>;
+    #[wasm_bindgen(catch, js_name = drawSvg)]
+    async fn draw_svg(file: &[u8], output: &str, width: u32, height: u32) -> Result<JsValue, JsValue>;
 }
 
 #[wasm_bindgen]
@@ -32,20 +34,30 @@ pub(super) async fn convert(file: &[u8], header: &Header, side_max: u32) -> Resu
 
 /// Decodes a picture on the board.
 pub async fn decode(file: &[u8]) -> Result<RgbaImage, PictureError> {
-    check_shared(file)?;
-    let output: Output = ask(file, "pixels", SIDE_MAX).await?;
+    let output: Output = show(file, "pixels", SIDE_MAX).await?;
     let pixels = Uint8Array::new(&output.bytes()).to_vec();
     RgbaImage::from_raw(output.width(), output.height(), pixels).ok_or_else(|| damaged("it is incomplete"))
 }
 
 /// Decodes a picture on the board, scales it down to `side_max`, and leaves its pixels with the browser.
 pub async fn bitmap(file: &[u8], side_max: u32) -> Result<ImageBitmap, PictureError> {
+    show(file, "bitmap", side_max).await
+}
+
+async fn show<T: JsCast>(file: &[u8], output: &str, side_max: u32) -> Result<T, PictureError> {
+    if svg::is_svg(file) {
+        let size = svg::pixels(svg::check(file)?);
+        return result(draw_svg(file, output, size.x, size.y).await);
+    }
     check_shared(file)?;
-    ask(file, "bitmap", side_max).await
+    ask(file, output, side_max).await
 }
 
 async fn ask<T: JsCast>(file: &[u8], output: &str, side_max: u32) -> Result<T, PictureError> {
-    let answer = run(file, output, side_max, f32::from(QUALITY) / 100.0).await;
+    result(run(file, output, side_max, f32::from(QUALITY) / 100.0).await)
+}
+
+fn result<T: JsCast>(answer: Result<JsValue, JsValue>) -> Result<T, PictureError> {
     answer.map(JsCast::unchecked_into).map_err(|error| match error.as_string().as_deref() {
         Some("damaged") => damaged("the browser can't decode it"),
         Some("scrambled") => PictureError::Scrambled,

@@ -1,6 +1,6 @@
 //! Picture files: which ones people can add, and how they are prepared for everybody else.
 //!
-//! Boards contain only PNG and JPEG files. Other formats are converted when they are added, so that a saved board opens
+//! Boards contain only PNG, JPEG and SVG files. Other formats are converted when they are added, so that a saved board opens
 //! everywhere. Photos are scaled down, because a phone's would take a minute on a slow line. They also lose their
 //! metadata, which often says where they were taken.
 
@@ -8,10 +8,14 @@
 #[cfg_attr(not(target_arch = "wasm32"), path = "native.rs")]
 mod codecs;
 mod header;
+mod svg;
+#[cfg(not(target_arch = "wasm32"))]
+mod svg_native;
 
 #[cfg(target_arch = "wasm32")]
 pub use codecs::bitmap;
 pub use codecs::decode;
+pub use svg::is_svg;
 
 use bevy::math::Vec2;
 use header::{Header, stripped_png};
@@ -35,12 +39,14 @@ pub struct PictureFile {
 /// Why a picture can't be added.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PictureError {
-    #[error("it isn't a PNG, JPEG, WebP or GIF picture")]
+    #[error("it isn't a PNG, JPEG, WebP, GIF or SVG picture")]
     UnknownFormat,
     #[error("it has {megapixels} megapixels, but the limit is {}; make it smaller first", PIXELS_MAX / 1_000_000)]
     TooLarge { megapixels: u64 },
     #[error("the file is damaged: {0}")]
     Damaged(String),
+    #[error("this SVG picture is too large or too complex to draw; convert it to PNG first")]
+    TooComplex,
     #[cfg(target_arch = "wasm32")]
     #[error("this browser scrambles pictures to prevent fingerprinting; turn that off, or use another browser")]
     Scrambled,
@@ -59,22 +65,43 @@ fn format(file: &[u8]) -> Option<ImageFormat> {
 
 /// Returns whether people can add this file as a picture.
 pub fn is_picture(file: &[u8]) -> bool {
+    is_raster(file) || is_svg(file)
+}
+
+pub fn is_raster(file: &[u8]) -> bool {
     format(file).is_some()
+}
+
+/// Returns whether a picture in a drawing can go onto the board unchanged. Photos with metadata can't.
+pub fn is_ready(file: &[u8]) -> bool {
+    match is_svg(file) {
+        true => svg::check(file).is_ok(),
+        false => Header::read(file).is_ok_and(|header| !header.has_metadata && fits(&header, SIDE_MAX)),
+    }
 }
 
 /// Returns the media type of a picture on the board.
 pub fn media_type(file: &[u8]) -> &'static str {
-    format(file).unwrap_or(ImageFormat::Png).to_mime_type()
+    if is_svg(file) { "image/svg+xml" } else { format(file).unwrap_or(ImageFormat::Png).to_mime_type() }
 }
 
 /// Returns the file extension of a picture on the board.
 pub fn extension(file: &[u8]) -> &'static str {
-    if format(file) == Some(ImageFormat::Jpeg) { "jpg" } else { "png" }
+    match format(file) {
+        Some(ImageFormat::Jpeg) => "jpg",
+        None if is_svg(file) => "svg",
+        _ => "png",
+    }
 }
 
 impl PictureFile {
     /// Converts a file if necessary. A phone's photo takes too long for a frame.
     pub async fn prepare(mut file: Vec<u8>) -> Result<Self, PictureError> {
+        if is_svg(&file) {
+            // Nobody could see a picture that can't be drawn.
+            decode(&file).await?;
+            return Ok(Self { size: svg::check(&file)?, bytes: file });
+        }
         let header = Header::read(&file)?;
         let pixels = header.size.as_u64vec2().element_product();
         if pixels > PIXELS_MAX {

@@ -30,6 +30,9 @@ pub(super) async fn convert(file: &[u8], header: &Header, side_max: u32) -> Resu
 
 /// Decodes a picture on the board.
 pub async fn decode(file: &[u8]) -> Result<RgbaImage, PictureError> {
+    if super::is_svg(file) {
+        return super::svg_native::draw(file);
+    }
     if check_shared(file)? == ImageFormat::Png {
         return Ok(image::load_from_memory(file).map_err(damaged)?.into_rgba8());
     }

@@ -81,7 +81,7 @@ fn people_learn_that_the_rest_of_a_large_file_waits() {
     let item = Item::from(lab.record(id).drawn);
     lab.cut_off_bob().party.run_for(Duration::from_secs(10));
     lab.world().resource_mut::<DrawQueue>().add_file(vec![item; 3_000]);
-    let warning = lab.wait().wait().world().resource_mut::<Drafts>().refusal.take();
-    assert!(warning.is_some_and(|text| text.contains("The rest of the file waits")));
-    assert!(lab.wait().get::<Drafts>().refusal.is_none(), "once is enough");
+    let warning = lab.wait().wait().world().resource_mut::<Notice>().text.take();
+    assert!(warning.is_some_and(|(text, _)| text.contains("The rest of the file waits")));
+    assert!(lab.wait().get::<Notice>().text().is_none(), "once is enough");
 }
