@@ -1,9 +1,9 @@
 //! Reads the JSON stroke files that `--draw` accepts.
 
 use super::{
+    colors::css_color,
     json::{self, JsonError, Object},
     open::decode,
-    colors::css_color,
 };
 use crate::board::{Pressure, Stroke, StrokeError};
 

@@ -96,7 +96,7 @@ fn frame(items: &[Item]) -> Rect {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::board::{Area, Look};
+    use crate::board::{Area, Drawn, Look};
     use base64::{Engine, engine::general_purpose::STANDARD};
     use bevy::{math::Vec2, tasks::block_on};
     use serde_json::json;

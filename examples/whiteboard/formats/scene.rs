@@ -64,13 +64,6 @@ pub struct Item {
     pub picture: Option<Bytes>,
 }
 
-impl Item {
-    /// Keeps the file of a picture.
-    pub fn keep_picture(&mut self, file: &Bytes) {
-        self.picture = Some(file.clone());
-    }
-}
-
 impl From<Drawn> for Item {
     fn from(drawn: Drawn) -> Self {
         let (ties, groups, fields, picture) = Default::default();

@@ -24,7 +24,8 @@ use std::{
 const PATIENCE: Duration = Duration::from_secs(8);
 /// How long a device without a copy waits for anybody who has one.
 const JOIN_PATIENCE: Duration = Duration::from_secs(30);
-const ALONE: &str = "the other people are away, so this saves what this device has; their latest changes may be missing";
+const ALONE: &str =
+    "the other people are away, so this saves what this device has; their latest changes may be missing";
 const NOBODY: &str = "this device doesn't have the board, and nobody who has it is there; try again when somebody is";
 
 /// Exports the board once it has arrived, and everything from the command line is on it.
@@ -76,7 +77,8 @@ fn begin(
     let ((room, state), status) = (*room, room.0.status());
     let Some(me) = status.node.filter(|_| !target.is_saving) else { return };
     let is_open = matches!(state, RoomState::Open);
-    let lacks_people = status.leader.is_none() || matches!(status.blocked, Some(Blocked::NoMajority | Blocked::NoAnswer));
+    let lacks_people =
+        status.leader.is_none() || matches!(status.blocked, Some(Blocked::NoMajority | Blocked::NoAnswer));
     if !lacks_people || status.applied < status.commit || !pictures.is_empty() {
         target.last_hope = Instant::now();
     }

@@ -26,7 +26,8 @@ pub struct Inputs {
 impl Inputs {
     pub fn read(args: &Arguments) -> Result<Self, Failure> {
         let draw = |path: &PathBuf| strokes(path).map_err(|error| Failure::DrawFile { path: path.clone(), error });
-        let paste = |path: &PathBuf| pictures::read(path).map_err(|error| Failure::Picture { path: path.clone(), error });
+        let paste =
+            |path: &PathBuf| pictures::read(path).map_err(|error| Failure::Picture { path: path.clone(), error });
         let open = |path: &PathBuf| scene(path).map_err(|error| Failure::Scene { path: path.clone(), error });
         let mut elements = DrawQueue::of_strokes(args.draw.as_ref().map(draw).transpose()?.unwrap_or_default());
         let pictures = args.paste.iter().map(paste).collect::<Result<_, _>>()?;

@@ -54,12 +54,10 @@ fn run() -> Result<AppExit, errors::Failure> {
     if args.measure {
         app.add_plugins(measure::MeasurePlugin);
     }
-    app.insert_resource(board::Myself::called(args.name.as_deref())).insert_resource(opened).insert_resource(gaps).add_plugins((
-        bevy_quorum::prelude::QuorumPlugins,
-        BoardPlugin,
-        SavePlugin,
-        quit::QuitPlugin,
-    ));
+    app.insert_resource(board::Myself::called(args.name.as_deref()))
+        .insert_resource(opened)
+        .insert_resource(gaps)
+        .add_plugins((bevy_quorum::prelude::QuorumPlugins, BoardPlugin, SavePlugin, quit::QuitPlugin));
     session::add_to(&mut app, args, setup, elements, pictures);
     Ok(app.run())
 }

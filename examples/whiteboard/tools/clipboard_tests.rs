@@ -5,6 +5,7 @@ use super::*;
 use crate::{
     board::{Area, Board, BoardPlugin, Change, Drawn, ElementId, Look, Place, Revise, ShapeKind},
     editor::Shown,
+    formats::Item,
     transfer::draw_queue::{DrawQueue, draw_next},
 };
 use bevy::ecs::system::RunSystemOnce;

@@ -1,14 +1,14 @@
 //! Copies of elements, for duplicating and pasting.
 
 use crate::{
-    board::{AddPicture, Board, Change, Drafts, ElementId, Kind, Record, Revise},
+    board::{AddPicture, Board, Drafts, ElementId, Kind, Record},
     editor::{Locked, Selection, Shown, with_contents},
-    formats::Item,
-    transfer::pictures,
+    formats::{Item, picture_file::extension, renumber},
 };
 use bevy::prelude::*;
 use bevy_quorum::{blobs::BlobId, prelude::*};
-use std::collections::BTreeMap;
+use bytes::Bytes;
+use std::{collections::HashMap, error::Error};
 
 /// Copied elements, from bottom to top.
 #[derive(Clone, Debug, Default)]
@@ -19,17 +19,6 @@ struct Copied {
     item: Item,
     /// The file of a picture.
     file: Option<Blob>,
-}
-
-impl Copied {
-    /// Returns the blob of a picture, after handing its bytes to the room.
-    fn blob(&self, room: &Room, drafts: &mut Drafts) -> Option<Blob> {
-        match self.item.picture.clone() {
-            // The picture may come from another board.
-            Some(bytes) => pictures::share(bytes, room, drafts),
-            None => self.file.clone(),
-        }
-    }
 }
 
 impl FromIterator<Item> for Copies {
@@ -47,9 +36,9 @@ impl Copies {
 
     /// Copies elements that are ordered from bottom to top.
     pub fn of_elements<'a>(elements: impl IntoIterator<Item = (ElementId, &'a Record)>) -> Self {
-        Self(
-            elements.into_iter().map(|(_, record)| Copied { item: record.into(), file: record.file.clone() }).collect(),
-        )
+        let copy =
+            |(id, record): (_, &Record)| Copied { item: Item { id, ..record.into() }, file: record.file.clone() };
+        Self(elements.into_iter().map(copy).collect())
     }
 
     /// Returns the blobs of the pictures.
@@ -58,9 +47,9 @@ impl Copies {
     }
 
     /// Keeps the bytes of a picture, which other boards and programs need.
-    pub fn keep_picture(&mut self, blob: BlobId, bytes: &[u8]) {
+    pub fn keep_picture(&mut self, blob: BlobId, bytes: &Bytes) {
         for copied in self.0.iter_mut().filter(|copied| copied.file.as_ref().is_some_and(|file| file.id() == blob)) {
-            copied.item.picture = Some(bytes.to_vec());
+            copied.item.picture = Some(bytes.clone());
         }
     }
 
@@ -91,28 +80,33 @@ impl Copies {
         }
     }
 
-    /// Returns the new elements. What would be off the board is left out.
-    fn try_add(&self, by: Vec2, room: &Room, drafts: &mut Drafts) -> Result<Vec<ElementId>, ProposeError> {
-        let (mut added, mut groups) = (Vec::new(), BTreeMap::<u64, Vec<ElementId>>::new());
-        let mut kept = Vec::new();
-        for copied in &self.0 {
-            let Item { drawn, ties, fields, .. } = &copied.item;
-            let area = drawn.area.moved_to(drawn.area.corners().0 + by);
-            let Some(moved) = area.and_then(|area| drawn.placed(area).ok()) else { continue };
-            let (id, continued) = (ElementId::random(), !added.is_empty());
-            if moved.kind == Kind::Picture {
-                let Some(file) = copied.blob(room, drafts) else { continue };
-                drafts.add_picture(room, AddPicture { id, area: moved.area, file, continued }, moved.look.opacity)?;
-            } else {
-                drafts.add(room, id, &moved, continued)?;
+    /// Returns the new elements. What would be off the board is left out. An end whose shape isn't copied becomes loose.
+    fn try_add(&self, by: Vec2, room: &Room, drafts: &mut Drafts) -> Result<Vec<ElementId>, Box<dyn Error>> {
+        let moved = self.0.iter().filter_map(|Copied { item, file }| {
+            let area = item.drawn.area.moved_to(item.drawn.area.corners().0 + by)?;
+            Some((Item { drawn: item.drawn.placed(area).ok()?, ..item.clone() }, file.clone()))
+        });
+        let (items, files): (Vec<_>, Vec<_>) = moved.unzip();
+        let (mut added, mut kept, mut shared) = (Vec::new(), Vec::new(), HashMap::new());
+        for (Item { id, drawn, groups, fields, picture, .. }, mut file) in renumber(items).zip(files) {
+            let continued = !added.is_empty();
+            // The picture may come from another board. Its copies share their bytes, which are hashed only once.
+            if let Some(bytes) = picture {
+                let known = shared.remove(&bytes.as_ptr());
+                let blob = known.map_or_else(|| room.add_blob(bytes.clone(), extension(&bytes)), Ok)?;
+                shared.insert(bytes.as_ptr(), blob.clone());
+                file = Some(blob);
             }
+            if drawn.kind == Kind::Picture {
+                let Some(file) = file else { continue };
+                drafts.add_picture(room, AddPicture { id, area: drawn.area, file, continued }, drawn.look.opacity)?;
+                drafts.put_in_frame(room, id, drawn.frame)?;
+            } else {
+                drafts.add(room, id, &drawn, continued)?;
+            }
+            drafts.tie(room, id, groups, false)?;
             added.push(id);
-            kept.extend(fields.iter().map(|fields| (id, fields.clone())));
-            ties.group.iter().for_each(|group| groups.entry(*group).or_default().push(id));
-        }
-        for ids in groups.into_values() {
-            let group = Change::Group(Some(ElementId::random().0));
-            drafts.edit(room, Revise::also(ids, group))?;
+            kept.extend(fields.map(|fields| (id, fields)));
         }
         drafts.keep_fields(room, kept)?;
         Ok(added)

@@ -19,7 +19,8 @@ const PICTURE_BYTES_PER_ELEMENT: usize = 16 * 1024;
 const PENDING_MAX: usize = 2_000;
 const STALLED: &str = "The rest of the file waits for the other people. Keep the board open until they are back.";
 const UNDONE: &str = "The rest of the file wasn't added. Open it again to get everything.";
-const OTHER_BACKGROUND: &str = "The file has another background colour. The board keeps its own, because it isn't empty.";
+const OTHER_BACKGROUND: &str =
+    "The file has another background colour. The board keeps its own, because it isn't empty.";
 
 /// The elements still to be drawn.
 #[derive(Resource, Debug, Default)]
@@ -143,7 +144,13 @@ impl DrawQueue {
         self.shared.iter().rfind(|(known, _)| known.as_ptr() == file.as_ptr()).map(|(_, blob)| blob.clone())
     }
 
-    fn add(&mut self, item: &Item, background: Option<Rgb>, room: &Room, drafts: &mut Drafts) -> Result<(), Box<dyn std::error::Error>> {
+    fn add(
+        &mut self,
+        item: &Item,
+        background: Option<Rgb>,
+        room: &Room,
+        drafts: &mut Drafts,
+    ) -> Result<(), Box<dyn std::error::Error>> {
         let (Item { id, drawn, .. }, continued) = (item, self.step.is_some());
         if let Some(picture) = &item.picture {
             let known = self.blob(picture);
@@ -183,7 +190,8 @@ pub fn draw_next(
     {
         let is_empty = room.is_caught_up() && board.is_empty() && drafts.is_empty() && queue.waiting.is_empty();
         if scene.background.take_if(|_| !is_empty).is_some_and(|color| Some(color) != board.background()) {
-            notice.show(OTHER_BACKGROUND);
+            // This replaces the notice about the file, so it repeats the warning.
+            notice.show(scene.warning().map_or(OTHER_BACKGROUND.into(), |it| format!("{it} {OTHER_BACKGROUND}")));
         }
         queue.add_prepared(scene);
     }

@@ -53,7 +53,8 @@ impl Inbox {
     /// Tells the person if only the first of this many files have been added.
     pub fn report_surplus(&self, files: usize) {
         if files > DROPPED_FILES_MAX as usize {
-            let reason = format!("Only the first {DROPPED_FILES_MAX} of {files} files were added. That is the limit at once.");
+            let reason =
+                format!("Only the first {DROPPED_FILES_MAX} of {files} files were added. That is the limit at once.");
             self.push(FileDrag::Dropped(Err(reason)));
         }
     }
@@ -135,7 +136,11 @@ fn read_files(
             }
         };
         let warning = scene.warning().map(|warning| format!(" {warning}")).unwrap_or_default();
-        notice.show(if scene.items.is_empty() { EMPTY.to_owned() } else { format!("Added {added} from the file.{warning}") });
+        notice.show(if scene.items.is_empty() {
+            EMPTY.to_owned()
+        } else {
+            format!("Added {added} from the file.{warning}")
+        });
         opened.0 = scene.bounds();
         queue.add_scene(scene);
     }
@@ -248,9 +253,7 @@ mod tests {
 
     #[test]
     fn a_file_without_strokes_draws_nothing_and_says_why() {
-        for (contents, reason) in
-            [("hello", "it is a text file"), ("[]", "is empty"), ("{}", "no drawing inside")]
-        {
+        for (contents, reason) in [("hello", "it is a text file"), ("[]", "is empty"), ("{}", "no drawing inside")] {
             let (strokes, text) = dropped(contents.as_bytes());
             assert!(strokes == 0 && text.contains(reason), "{text}");
         }

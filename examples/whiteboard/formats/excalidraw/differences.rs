@@ -84,7 +84,8 @@ impl Difference {
         let is_page = matches!(&*kind, "embeddable" | "iframe");
         let is_known = is_page || matches!(&*kind, "rectangle" | "text" | "image");
         let is_strange = |end: &&str| element.present(end).is_some() && HEADS.read(element, end).is_none();
-        let is_unreadable = |name: &&str| element.text(name).is_some_and(|it| !it.is_empty() && css_color(&it).is_none());
+        let is_unreadable =
+            |name: &&str| element.text(name).is_some_and(|it| !it.is_empty() && css_color(&it).is_none());
         // The board has no opacity for a line alone.
         let is_pale = drawn.look.fill.is_some() && color(element, "strokeColor").is_some_and(|(_, share)| share < 100);
         let text = element.text("text").or_else(|| element.text("name")).unwrap_or_default();

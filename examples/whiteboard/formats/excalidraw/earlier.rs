@@ -73,6 +73,8 @@ fn alike(one: &Value, other: &Value) -> bool {
         (Value::Array(one), Value::Array(other)) => {
             one.len() == other.len() && one.iter().zip(other).all(|(one, other)| alike(one, other))
         }
-        _ => one == other || one.as_f64().zip(other.as_f64()).is_some_and(|(one, other)| (one - other).abs() < TOLERANCE),
+        _ => {
+            one == other || one.as_f64().zip(other.as_f64()).is_some_and(|(one, other)| (one - other).abs() < TOLERANCE)
+        }
     }
 }

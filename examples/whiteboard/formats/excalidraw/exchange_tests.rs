@@ -3,7 +3,10 @@
 
 use super::{Difference, Loss, read, write};
 use crate::{
-    board::{Align, Area, Bends, Content, Drawn, FillStyle, Head, Kind, LineStyle, Look, Pressure, ShapeKind, Stroke, Typeface},
+    board::{
+        Align, Area, Bends, Content, Drawn, FillStyle, Head, Kind, LineStyle, Look, Pressure, ShapeKind, Stroke,
+        Typeface,
+    },
     drawing::letters::Font,
     formats::{Item, Scene},
 };
@@ -47,7 +50,8 @@ fn drawn_here() -> Vec<Drawn> {
         shape(ShapeKind::Text, area, look, text)
     };
     let styled = Look { line: LineStyle::Dotted, is_sketchy: true, opacity: 50, fill_style: FillStyle::Zigzag, ..look };
-    let labelled = Look { label_color: Some([9; 3]), typeface: Some(Typeface::Mono), vertical_align: Align::End, ..look };
+    let labelled =
+        Look { label_color: Some([9; 3]), typeface: Some(Typeface::Mono), vertical_align: Align::End, ..look };
     let heads = Look { start_head: Some(Head::Many), end_head: Some(Head::None), ..look };
     let pen = (0..20).map(|at| ((f32::from(at) * 5.0, f32::from(at).powi(2)), Pressure(40 + at * 7)));
     vec![
@@ -114,7 +118,8 @@ fn closed_lines_and_filled_strokes_are_polygons_however_many_points_they_have() 
 fn old_files_have_round_corners_and_curves() {
     let bent = with(arrow(), json!({ "points": [[0, 0], [9, 9], [30, 0]] }));
     for (sharpness, is_sharp, bends) in [("round", false, Bends::Curved), ("sharp", true, Bends::Sharp)] {
-        let Scene { items, .. } = open(&[shape(), bent.clone()].map(|it| with(it, json!({ "strokeSharpness": sharpness }))));
+        let Scene { items, .. } =
+            open(&[shape(), bent.clone()].map(|it| with(it, json!({ "strokeSharpness": sharpness }))));
         assert_eq!((items[0].drawn.look.has_sharp_corners, items[1].drawn.bends()), (is_sharp, bends));
     }
 }
@@ -141,7 +146,8 @@ fn differences_are_reported_and_saved_again() {
 #[test]
 fn malformed_and_deleted_elements_are_skipped_and_only_the_former_counted() {
     let deleted = with(shape(), json!({ "isDeleted": true }));
-    let scene = open(&[json!({ "type": "hologram" }), deleted, shape(), with(shape(), json!({ "x": 1e300 })), json!(7)]);
+    let scene =
+        open(&[json!({ "type": "hologram" }), deleted, shape(), with(shape(), json!({ "x": 1e300 })), json!(7)]);
     assert_eq!((scene.items.len(), scene.losses), (1, [(Loss::Element, 3)].into()));
 }
 

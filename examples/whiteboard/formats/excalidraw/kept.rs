@@ -110,7 +110,9 @@ impl Form {
     }
 
     fn has(self, field: &str) -> bool {
-        OF_SHAPE.contains(&field) || self.has_points && OF_LINE.contains(&field) || self.has_pen && field == "strokeWidth"
+        OF_SHAPE.contains(&field)
+            || self.has_points && OF_LINE.contains(&field)
+            || self.has_pen && field == "strokeWidth"
     }
 
     /// Returns how far the element has moved since it was opened, unless its shape has changed.
@@ -126,7 +128,8 @@ pub fn keep(original: &Object, own: &Object, form: Form, is_exact: bool) -> Obje
     let (mut kept, mut values, mut sums) = (Object::default(), Object::default(), Object::default());
     for (name, value) in original.fields().filter(|(name, _)| *name != "id" && (is_exact || !form.has(name))) {
         let list = LISTS.iter().find(|(list, _)| *list == name && !own.get(name).is_some_and(|own| own == value));
-        let value = list.and_then(|(_, width)| points::pack(value, *width)).map_or_else(|| json::compact(value), Into::into);
+        let value =
+            list.and_then(|(_, width)| points::pack(value, *width)).map_or_else(|| json::compact(value), Into::into);
         if own.get(name) != Some(&value) {
             values.set_json(name, value);
             if let Some(own) = own.get(name).filter(|_| is_editable(name, form)) {
@@ -135,7 +138,8 @@ pub fn keep(original: &Object, own: &Object, form: Form, is_exact: bool) -> Obje
         }
     }
     let is_absent = |name: &&str| original.get(name).is_none() && own.get(name).is_some();
-    let absent = OPTIONAL.iter().enumerate().filter(|(_, name)| is_absent(name)).fold(0, |bits, (bit, _)| bits | 1 << bit);
+    let absent =
+        OPTIONAL.iter().enumerate().filter(|(_, name)| is_absent(name)).fold(0, |bits, (bit, _)| bits | 1 << bit);
     kept.set_json(ID, own.get("id").unwrap_or("null").to_owned());
     for (part, fields) in [(VALUES, values), (SUMS, sums)] {
         if fields.fields().next().is_some() {

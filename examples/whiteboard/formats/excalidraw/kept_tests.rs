@@ -18,7 +18,8 @@ fn drawing() -> Vec<Value> {
         "seed": 7, "version": 3, "link": "https://example.org", "customData": { "a": [1, null] }, "roughness": 2,
         "groupIds": ["inner", "all"], "strokeSharpness": "round", "frameId": "frame",
     });
-    let bound = json!({ "x": 0.3, "boundElements": [{ "type": "arrow", "id": "arrow" }, { "type": "text", "id": "label" }] });
+    let bound =
+        json!({ "x": 0.3, "boundElements": [{ "type": "arrow", "id": "arrow" }, { "type": "text", "id": "label" }] });
     let pen = json!({ "type": "freedraw", "id": "pen", "x": 7.7, "y": 1, "angle": 2, "simulatePressure": true });
     vec![
         with(with(shape(), more.clone()), bound),

@@ -175,7 +175,8 @@ fn line(element: &mut Object, drawn: &Drawn, names: &Names) {
     if kind(drawn) == "arrow" {
         element.set("elbowed", is_elbowed);
     }
-    for (end, [head, bound]) in [["startArrowhead", "startBinding"], ["endArrowhead", "endBinding"]].iter().enumerate() {
+    for (end, [head, bound]) in [["startArrowhead", "startBinding"], ["endArrowhead", "endBinding"]].iter().enumerate()
+    {
         element.set(head, HEADS.name(drawn.heads()[end]));
         let binding = drawn.holds[end].and_then(|hold| Some(binding(hold, names.element(hold.shape)?, is_elbowed)));
         element.set_json(*bound, binding.unwrap_or_else(|| "null".to_owned()));

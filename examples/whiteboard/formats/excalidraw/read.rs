@@ -135,7 +135,8 @@ impl<'a> Reader<'a> {
             None => element::drawn(element).filter(|pieces| pieces.iter().all(Drawn::is_affordable))?,
         };
         self.scene.differences.extend(Difference::of_element(element, &pieces[0]));
-        let names = element.get("groupIds").and_then(|groups| json::list(groups, ELEMENTS_MAX).ok()).unwrap_or_default();
+        let names =
+            element.get("groupIds").and_then(|groups| json::list(groups, ELEMENTS_MAX).ok()).unwrap_or_default();
         self.scene.differences.extend((names.len() > GROUPS_MAX).then_some(Difference::DeepGroups));
         let names = names[names.len().saturating_sub(GROUPS_MAX)..].iter().filter_map(|name| json::text(name));
         let names: Vec<String> = names.map(Into::into).collect();
@@ -190,7 +191,8 @@ impl<'a> Reader<'a> {
             let is_free = links[shape].container.is_none() && !own::is_polygon(&items[shape].drawn);
             if let Some(labelled) = element::labelled(&items[shape].drawn, &label).filter(|_| is_free) {
                 (items[shape].drawn, is_label[text]) = (labelled, true);
-                (sources[shape].label, sources[shape].wish.label) = (sources[text].element, sources[text].wish.id.take());
+                (sources[shape].label, sources[shape].wish.label) =
+                    (sources[text].element, sources[text].wish.id.take());
             }
         }
         for (place, Links { frame, ends, .. }) in links.iter().enumerate() {
@@ -198,7 +200,8 @@ impl<'a> Reader<'a> {
             let frame = other(frame).filter(|frame| frame.drawn.is_frame()).map(|frame| frame.id);
             let line = &items[place].drawn;
             let holds = [0, 1].map(|end| {
-                let (shape, corners) = (other(&ends[end]).filter(|it| it.drawn.can_hold() && line.is_line())?, line.corners());
+                let (shape, corners) =
+                    (other(&ends[end]).filter(|it| it.drawn.can_hold() && line.is_line())?, line.corners());
                 let (at, from) = if end == 0 { (0, 1) } else { (corners.len() - 1, corners.len() - 2) };
                 Hold::new(shape.id, shape.drawn.area, corners[at], corners[from])
             });

@@ -63,7 +63,8 @@ pub fn background_of(settings: &Object) -> Option<Rgb> {
 
 fn with_elements(scene: &Object, items: &[Item]) -> String {
     let wish = |item| Some(earlier::parts(item)).filter(|parts| !parts.is_empty()).map(|parts| earlier::wish(&parts));
-    let names = Names::new(items, items.iter().map(|item| wish(item).unwrap_or_else(|| kept::wish(&kept::parts(item)))));
+    let names =
+        Names::new(items, items.iter().map(|item| wish(item).unwrap_or_else(|| kept::wish(&kept::parts(item)))));
     let (mut file, mut pictures) = (String::new(), Pictures::default());
     scene.write(&mut file, Some(""));
     file.truncate(file.len() - "\n}".len());

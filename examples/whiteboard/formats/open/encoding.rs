@@ -9,8 +9,8 @@ pub fn decode(file: &[u8]) -> Result<Cow<'_, str>, usize> {
         [0xff, 0xfe, rest @ ..] => Ok(utf16(rest, u16::from_le_bytes)),
         [0xfe, 0xff, rest @ ..] => Ok(utf16(rest, u16::from_be_bytes)),
         // Every format begins with ASCII.
-        [1.., 0, 1.., 0, ..] => Ok(utf16(file, u16::from_le_bytes)),
-        [0, 1.., 0, 1.., ..] => Ok(utf16(file, u16::from_be_bytes)),
+        [1..=255, 0, 1..=255, 0, ..] => Ok(utf16(file, u16::from_le_bytes)),
+        [0, 1..=255, 0, 1..=255, ..] => Ok(utf16(file, u16::from_be_bytes)),
         _ => match std::str::from_utf8(file) {
             Ok(text) => Ok(text.trim_start_matches('\u{feff}').into()),
             Err(error) => Err(1 + file[..error.valid_up_to()].iter().filter(|byte| **byte == b'\n').count()),

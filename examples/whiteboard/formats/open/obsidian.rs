@@ -92,7 +92,8 @@ mod tests {
         // After the letter "a", each code names the word that is just being made, which is one letter longer.
         let codes = [(0, 2), (97, 8)].into_iter().chain((4..60_000_u32).map(|code| (code, code.ilog2() + 1)));
         let bits: Vec<_> = codes.flat_map(|(code, count)| (0..count).map(move |bit| (code >> bit & 1) as u8)).collect();
-        let letter = |bits: &[u8]| (0..128).find(|it| digit(*it) == Some(bits.iter().fold(0, |all, bit| all * 2 + bit)));
+        let letter =
+            |bits: &[u8]| (0..128).find(|it| digit(*it) == Some(bits.iter().fold(0, |all, bit| all * 2 + bit)));
         let packed: String = bits.chunks_exact(6).map(|bits| char::from(letter(bits).unwrap())).collect();
         assert!(matches!(unpack(&packed), Err(OpenError::TooLargeUnpacked)));
     }

@@ -174,7 +174,8 @@ mod tests {
         ] {
             assert_eq!(picture(&content).err(), Some(PictureError::TooComplex), "{content:.60}");
         }
-        let entities = format!("<!DOCTYPE svg [<!ENTITY a '{}'>]><svg>{}</svg>", "a".repeat(9_999), "&a;".repeat(9_999));
+        let entities =
+            format!("<!DOCTYPE svg [<!ENTITY a '{}'>]><svg>{}</svg>", "a".repeat(9_999), "&a;".repeat(9_999));
         assert_eq!(draw(entities.as_bytes()).err(), Some(PictureError::TooComplex));
         assert!(matches!(picture("<g>"), Err(PictureError::Damaged(_))));
     }

@@ -62,7 +62,8 @@ fn assemble(mut tables: Vec<(&[u8; 4], Vec<u8>)>) -> Vec<u8> {
     tables.sort();
     let (count, steps) = (tables.len() as u16, tables.len().ilog2() as u16);
     let header = [1, 0, count, 16 << steps, steps, 16 * count - (16 << steps)];
-    let (mut directory, mut data): (Vec<_>, Vec<u8>) = (header.into_iter().flat_map(u16::to_be_bytes).collect(), Vec::new());
+    let (mut directory, mut data): (Vec<_>, Vec<u8>) =
+        (header.into_iter().flat_map(u16::to_be_bytes).collect(), Vec::new());
     for (tag, mut table) in tables {
         let (offset, length) = (12 + 16 * u32::from(count) + data.len() as u32, table.len() as u32);
         table.resize(table.len().next_multiple_of(4), 0);

@@ -68,7 +68,8 @@ impl Path {
     fn band(&mut self, dabs: &[Dab]) {
         let last = dabs.len() - 1;
         let side = |index: usize, sign: f32| {
-            let (dab, [before, after]) = (dabs[index], [index.saturating_sub(1), last.min(index + 1)].map(|at| dabs[at]));
+            let (dab, [before, after]) =
+                (dabs[index], [index.saturating_sub(1), last.min(index + 1)].map(|at| dabs[at]));
             let way = step(before, dab).normalize_or_zero() + step(dab, after).normalize_or_zero();
             Vec2::from(dab.center) + way.normalize_or(Vec2::X).perp() * dab.radius * sign
         };

@@ -43,13 +43,13 @@ impl Letters {
         let mut letters_of = BTreeMap::<Face, BTreeSet<char>>::new();
         write!(svg, "<style>text{{white-space:pre}}")?;
         for (font, letters) in &self.0 {
-            let mut used = BTreeSet::new();
+            let (faces, mut used) = (font.faces(), BTreeSet::new());
             for letter in letters {
-                let Some(face) = font.faces().iter().find(|face| face.glyph(*letter).is_some()) else { continue };
+                let Some(face) = faces.iter().find(|face| face.glyph(*letter).is_some()) else { continue };
                 letters_of.entry(*face).or_default().insert(*letter);
                 used.insert(*face);
             }
-            let (faces, generic) = (font.faces().iter().filter(|face| used.contains(face)), generic_family(*font));
+            let (faces, generic) = (faces.iter().filter(|face| used.contains(face)), generic_family(*font));
             let families: String = faces.map(|face| format!("'{}',", face.name())).collect();
             write!(svg, ".{generic}{{font-family:{families}{generic}}}")?;
         }

@@ -156,7 +156,11 @@ impl Trial {
     fn save(&mut self) {
         self.note("Ada saves the board".to_owned());
         let board = self.lab.get::<Board>();
-        let item = |(_, record): (_, &Record)| Item { picture: record.is_picture().then(png), ..record.into() };
+        let item = |(id, record): (_, &Record)| Item {
+            id,
+            picture: record.is_picture().then(|| png().into()),
+            ..record.into()
+        };
         let items: Vec<_> = board.pictures().chain(board.shown()).map(item).collect();
         for format in [Format::Excalidraw, Format::Svg] {
             block_on(format.write(&items)).unwrap();
