@@ -127,7 +127,7 @@ impl Form {
 pub fn keep(original: &Object, own: &Object, form: Form, is_exact: bool) -> Object<'static> {
     let (mut kept, mut values, mut sums) = (Object::default(), Object::default(), Object::default());
     for (name, value) in original.fields().filter(|(name, _)| *name != "id" && (is_exact || !form.has(name))) {
-        let list = LISTS.iter().find(|(list, _)| *list == name && !own.get(name).is_some_and(|own| own == value));
+        let list = LISTS.iter().find(|(list, _)| *list == name && own.get(name) != Some(value));
         let value =
             list.and_then(|(_, width)| points::pack(value, *width)).map_or_else(|| json::compact(value), Into::into);
         if own.get(name) != Some(&value) {

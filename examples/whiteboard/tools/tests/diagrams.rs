@@ -109,7 +109,10 @@ fn copies_are_bound_to_each_other_and_keep_their_nested_groups() {
     let copies: Copies =
         items().into_iter().filter(|item| item.id == id("right") || item.id == id("curve")).map(group).collect();
     let mut selection = Selection::default();
-    lab.propose(|drafts, room| Ok(assert!(copies.add(Vec2::Y * 500.0, room, drafts, &mut selection))));
+    lab.propose(|drafts, room| {
+        assert!(copies.add(Vec2::Y * 500.0, room, drafts, &mut selection));
+        Ok(())
+    });
     let board = lab.get::<Board>();
     let copy = |is_line| board.shown().find(|(id, it)| selection.ids().contains(id) && it.drawn.is_line() == is_line);
     let ((shape_id, shape), (_, arrow)) = (copy(false).unwrap(), copy(true).unwrap());

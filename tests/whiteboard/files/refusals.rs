@@ -1,0 +1,34 @@
+//! Nothing is cut or dropped without a word.
+
+use super::*;
+
+#[test]
+fn other_files_are_refused_by_name() {
+    let zeros = format!(r#"{{"type":"excalidraw","elements":[{}[0]]}}"#, "[0],".repeat(200_000));
+    for (contents, message) in [
+        (fs::read(case("18-no-scene.png")).unwrap(), "a picture without a drawing inside; add it with --paste"),
+        (b"%PDF-1.7".to_vec(), "a PDF document"),
+        (br#"{"type":"excalidraw","elements":[{"#.to_vec(), "the file is incomplete"),
+        (zeros.into_bytes(), "more than 200000 elements"),
+    ] {
+        let Export { code, messages, file } = Export::of_contents(&contents, "png");
+        assert!(code == Some(1) && messages.contains(message) && file.is_empty(), "{message}: {messages}");
+    }
+}
+
+#[test]
+fn an_incomplete_export_fails_and_says_what_is_missing() {
+    let [near, far] = [0.0, 1e12].map(|x| serde_json::json!({ "type": "ellipse", "x": x, "width": 9, "height": 9 }));
+    let drawing = serde_json::json!({ "type": "excalidraw", "elements": [near, far] }).to_string();
+    let Export { code, messages, file } = Export::of_contents(drawing.as_bytes(), "excalidraw");
+    assert!(code == Some(1) && messages.contains("incomplete. 1 element had to be left out"), "{messages}");
+    assert_eq!(elements(&file).len(), 1);
+}
+
+#[test]
+fn a_picture_that_falls_short_gets_a_warning() {
+    for (name, warning) in [("12-symbols", "can't show some letters"), ("19-far-arrow", "scaled down to 0.9 %")] {
+        let Export { code, messages, .. } = Export::of("--open", &case(name), "png");
+        assert!(code == Some(0) && messages.contains(warning), "{name}: {messages}");
+    }
+}
