@@ -3,11 +3,11 @@
 //! A tree of values takes forty times the memory of its file, and would round numbers that have to be saved as they came.
 
 use serde::{
-    Deserialize, Deserializer as _, Serialize,
-    de::{self, DeserializeSeed, MapAccess, SeqAccess, Visitor},
+    Deserialize, Serialize,
+    de::{self, IgnoredAny, Visitor},
 };
-use serde_json::{Deserializer, error::Category, value::RawValue};
-use std::{borrow::Cow, cell::Cell, fmt};
+use serde_json::Deserializer;
+use std::{borrow::Cow, fmt};
 
 /// The maximum number of fields in an object. Excalidraw's elements have about 35.
 const FIELDS_MAX: usize = 256;
@@ -36,11 +36,17 @@ impl<'a> Object<'a> {
 
     /// Parses an object that has a long list under one of `names`. Stops as soon as that list is longer than `limit`.
     pub fn with_list(json: &'a str, names: &[&str], limit: usize) -> Result<(Self, Option<Vec<&'a str>>), JsonError> {
-        let is_full = Cell::new(false);
-        let visitor = Entries { limit: FIELDS_MAX, names, list: List { limit, is_full: &is_full } };
-        let mut parser = Deserializer::from_str(json);
-        let parsed = parser.deserialize_map(visitor).and_then(|parsed| parser.end().map(|()| parsed));
-        let (fields, list) = parsed.map_err(|error| explain(&error, is_full.get().then_some(limit)))?;
+        let (mut fields, mut list) = (Vec::new(), None);
+        Cursor::read(json, |cursor| {
+            cursor.fields(|name, cursor| {
+                match names.contains(&&*name) {
+                    true => list = Some(cursor.list(limit)?),
+                    false if fields.len() < FIELDS_MAX => fields.push((name, cursor.value()?)),
+                    false => return Err(JsonError::OtherData),
+                }
+                Ok(())
+            })
+        })?;
         Ok((fields.into_iter().collect(), list))
     }
 
@@ -142,15 +148,17 @@ pub fn to_json(value: impl Serialize) -> String {
 
 /// Returns the fields of an object, unless it has more than `limit`.
 pub fn entries(json: &str, limit: usize) -> Option<Vec<(Cow<'_, str>, &str)>> {
-    let visitor = Entries { limit, names: &[], list: List { limit, is_full: &Cell::new(false) } };
-    Some(Deserializer::from_str(json).deserialize_map(visitor).ok()?.0)
+    let mut fields = Vec::new();
+    let read = Cursor(json).fields(|name, cursor| {
+        fields.push((name, cursor.value()?));
+        if fields.len() > limit { Err(JsonError::TooMany { limit }) } else { Ok(()) }
+    });
+    read.ok().map(|()| fields)
 }
 
 /// Returns the values in a list. Stops as soon as there are more than `limit`.
 pub fn list(json: &str, limit: usize) -> Result<Vec<&str>, JsonError> {
-    let (is_full, mut parser) = (Cell::new(false), Deserializer::from_str(json));
-    let list = List { limit, is_full: &is_full }.deserialize(&mut parser).and_then(|list| parser.end().map(|()| list));
-    list.map_err(|error| explain(&error, is_full.get().then_some(limit)))
+    Cursor::read(json, |cursor| cursor.list(limit))
 }
 
 /// Reads a string. Half of an emoji, which JavaScript leaves when it cuts a text, is dropped.
@@ -182,15 +190,6 @@ pub fn compact(json: &str) -> Cow<'_, str> {
     json.chars().filter(is_needed).collect()
 }
 
-fn explain(error: &serde_json::Error, exceeded: Option<usize>) -> JsonError {
-    match (exceeded, error.classify()) {
-        (Some(limit), _) => JsonError::TooMany { limit },
-        (_, Category::Eof) => JsonError::Incomplete { line: error.line() },
-        (_, Category::Data) => JsonError::OtherData,
-        _ => JsonError::Damaged { line: error.line(), column: error.column() },
-    }
-}
-
 /// A string that is read as bytes, because `serde_json` refuses half surrogates otherwise.
 struct Text<'a>(Cow<'a, str>);
 
@@ -216,66 +215,74 @@ impl<'a> Visitor<'a> for Text<'a> {
     }
 }
 
-#[derive(Clone, Copy)]
-struct List<'b> {
-    limit: usize,
-    is_full: &'b Cell<bool>,
-}
+/// The rest of a text. It splits one object or list into its values, which `serde_json` checks without keeping them.
+struct Cursor<'a>(&'a str);
 
-impl<'a> DeserializeSeed<'a> for List<'_> {
-    type Value = Vec<&'a str>;
-
-    fn deserialize<D: de::Deserializer<'a>>(self, parser: D) -> Result<Self::Value, D::Error> {
-        parser.deserialize_seq(self)
-    }
-}
-
-impl<'a> Visitor<'a> for List<'_> {
-    type Value = Vec<&'a str>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a list")
+impl<'a> Cursor<'a> {
+    /// Reads a whole text. If that isn't what `read` expects, the error says whether and where it is damaged.
+    fn read<T>(json: &'a str, read: impl FnOnce(&mut Self) -> Result<T, JsonError>) -> Result<T, JsonError> {
+        let mut cursor = Self(json);
+        match read(&mut cursor) {
+            Ok(value) if cursor.0.trim_ascii().is_empty() => Ok(value),
+            Err(error @ JsonError::TooMany { .. }) => Err(error),
+            _ => Err(match serde_json::from_str::<IgnoredAny>(json) {
+                Ok(_) => JsonError::OtherData,
+                Err(error) if error.is_eof() => JsonError::Incomplete { line: error.line() },
+                Err(error) => JsonError::Damaged { line: error.line(), column: error.column() },
+            }),
+        }
     }
 
-    fn visit_seq<A: SeqAccess<'a>>(self, mut values: A) -> Result<Self::Value, A::Error> {
+    fn skip(&mut self, sign: char) -> Result<(), JsonError> {
+        self.0 = self.0.trim_ascii_start().strip_prefix(sign).ok_or(JsonError::OtherData)?;
+        Ok(())
+    }
+
+    fn value(&mut self) -> Result<&'a str, JsonError> {
+        let mut values = Deserializer::from_str(self.0).into_iter::<IgnoredAny>();
+        values.next().and_then(Result::ok).ok_or(JsonError::OtherData)?;
+        let (value, rest) = self.0.split_at(values.byte_offset());
+        self.0 = rest;
+        Ok(value.trim_ascii_start())
+    }
+
+    /// Calls `read` for each of the parts between two brackets.
+    fn parts(
+        &mut self,
+        [open, close]: [char; 2],
+        mut read: impl FnMut(&mut Self) -> Result<(), JsonError>,
+    ) -> Result<(), JsonError> {
+        self.skip(open)?;
+        if self.skip(close).is_ok() {
+            return Ok(());
+        }
+        loop {
+            read(self)?;
+            if self.skip(',').is_err() {
+                return self.skip(close);
+            }
+        }
+    }
+
+    /// Calls `read` with the name of each field, and with the cursor at its value.
+    fn fields(
+        &mut self,
+        mut read: impl FnMut(Cow<'a, str>, &mut Self) -> Result<(), JsonError>,
+    ) -> Result<(), JsonError> {
+        self.parts(['{', '}'], |cursor| {
+            let name = text(cursor.value()?).ok_or(JsonError::OtherData)?;
+            cursor.skip(':')?;
+            read(name, cursor)
+        })
+    }
+
+    fn list(&mut self, limit: usize) -> Result<Vec<&'a str>, JsonError> {
         let mut list = Vec::new();
-        while let Some(value) = values.next_element::<&RawValue>()? {
-            if list.len() == self.limit {
-                self.is_full.set(true);
-                return Err(de::Error::custom("too many values"));
-            }
-            list.push(value.get());
-        }
+        self.parts(['[', ']'], |cursor| {
+            list.push(cursor.value()?);
+            if list.len() > limit { Err(JsonError::TooMany { limit }) } else { Ok(()) }
+        })?;
         Ok(list)
-    }
-}
-
-struct Entries<'b> {
-    limit: usize,
-    /// The names of the field that is read as a list.
-    names: &'b [&'b str],
-    list: List<'b>,
-}
-
-impl<'a> Visitor<'a> for Entries<'_> {
-    type Value = (Vec<(Cow<'a, str>, &'a str)>, Option<Vec<&'a str>>);
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("an object")
-    }
-
-    fn visit_map<A: MapAccess<'a>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-        let (mut fields, mut list) = (Vec::new(), None);
-        while let Some(Text(name)) = map.next_key()? {
-            if self.names.contains(&&*name) {
-                list = Some(map.next_value_seed(self.list)?);
-            } else if fields.len() < self.limit {
-                fields.push((name, map.next_value::<&RawValue>()?.get()));
-            } else {
-                return Err(de::Error::custom("too many fields"));
-            }
-        }
-        Ok((fields, list))
     }
 }
 

@@ -62,10 +62,10 @@ fn move_a_box_of_a_diagram(ada: &Person) {
     let opened = ada.sees(&[("arrow", 4), ("rectangle", 2)]);
     ada.press("v");
     ada.follow("hold 850 350 850 450");
-    ada.sees_ink("the new elbow of an arrow", 648..652, 375);
+    ada.sees_ink("the new elbow of an arrow", 648..652, 350);
     ada.follow("release");
     ada.sees_change(&opened);
-    ada.sees_ink("the label on its arrow", 630..645, 402);
+    ada.sees_ink("the label on its arrow", 630..645, 372);
     ada.press("ctrl+z ctrl+z");
     ada.sees(&[]);
 }

@@ -30,6 +30,8 @@ pub struct Names {
     /// The lines that are bound to each shape.
     lines: HashMap<ElementId, Vec<usize>>,
     frames: Vec<(Rect, usize)>,
+    /// Whether a name was wished for twice.
+    pub has_renamed: bool,
 }
 
 impl Names {
@@ -54,7 +56,7 @@ impl Names {
                 names.frames.push((item.drawn.area.px(), place));
             }
         }
-        names
+        Self { has_renamed: ids.copies + groups.copies > 0, ..names }
     }
 
     pub fn item(&self, place: usize) -> &str {
@@ -80,10 +82,12 @@ impl Names {
         self.lines.get(&shape).into_iter().flatten().map(|place| self.item(*place))
     }
 
-    /// Returns the frame that clips an item or lies around it. Excalidraw moves the item with that frame.
-    pub fn frame(&self, Item { drawn, .. }: &Item) -> Option<&str> {
+    /// Returns the frame that clips an item or lies around it. Excalidraw moves the item with that frame, and saves it
+    /// below that frame, so the next one above has priority.
+    pub fn frame(&self, Item { id, drawn, .. }: &Item) -> Option<&str> {
         let bounds = drawn.area.bounds();
-        let around = || self.frames.iter().rfind(|(frame, _)| !drawn.is_frame() && encloses(*frame, bounds));
+        let all = || self.frames.iter().filter(|(frame, _)| !drawn.is_frame() && encloses(*frame, bounds));
+        let around = || all().find(|(_, place)| Some(place) > self.places.get(id)).or_else(|| all().next_back());
         drawn.frame.and_then(|frame| self.element(frame)).or_else(|| Some(self.item(around()?.1)))
     }
 }

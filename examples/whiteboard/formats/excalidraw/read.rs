@@ -41,7 +41,8 @@ pub fn read(file: &str) -> Result<Scene, OpenError> {
     let files = files.into_iter().map(|(name, file)| (name.into_owned(), file)).collect();
     let mut reader = Reader { files, next_id: ElementId::random().0 >> 1, ..Reader::default() };
     let mut parts = Vec::new();
-    if top.says("type", "excalidrawlib") {
+    reader.is_library = top.says("type", "excalidrawlib");
+    if reader.is_library {
         let mut left = ELEMENTS_MAX;
         for item in list {
             // Version 1 has only the lists.
@@ -78,6 +79,7 @@ struct Reader<'a> {
     sources: Vec<Source<'a>>,
     next_id: u64,
     points: usize,
+    is_library: bool,
 }
 
 #[derive(Clone, Default)]
@@ -242,9 +244,13 @@ impl<'a> Reader<'a> {
     fn kept(&self, original: &Object, place: usize, names: &Names, settings: Option<&str>, is_exact: bool) -> String {
         let (source, item) = (&self.sources[place], &self.scene.items[place]);
         let form = Form::of(&self.scene.items[place..place + source.pieces]);
-        let mut kept = kept::keep(original, &own::element(item, place, names), form, is_exact);
+        let keep = |original: &Object, own: Object, form| match self.is_library && names.has_renamed {
+            true => kept::keep(&with_references_of(original.clone(), &own), &own, form, is_exact),
+            false => kept::keep(original, &own, form, is_exact),
+        };
+        let mut kept = keep(original, own::element(item, place, names), form);
         let label = source.label.and_then(Object::parse).zip(own::label(item, place, names));
-        let label = label.map(|(label, own)| kept::keep(&label, &own, form.of_label(&item.drawn), is_exact).to_json());
+        let label = label.map(|(label, own)| keep(&label, own, form.of_label(&item.drawn)).to_json());
         let picture = original.text("fileId").and_then(|name| self.pictures.get(&*name));
         for (part, value) in [
             (kept::LABEL, label),
@@ -296,6 +302,16 @@ fn settings(top: &Object) -> Option<String> {
     let mut settings = Object::default();
     top.fields().filter(|(name, _)| is_setting(name)).for_each(|(name, it)| settings.set_json(name, json::compact(it)));
     Some(settings.to_json()).filter(|json| (3..=SETTINGS_BYTES_MAX).contains(&json.len()))
+}
+
+/// The items of a library can use the same ids. Once those are made unique, the file's references are wrong.
+fn with_references_of<'a>(mut original: Object<'a>, own: &Object) -> Object<'a> {
+    for name in ["boundElements", "containerId", "frameId", "groupIds", "startBinding", "endBinding"] {
+        if let Some(value) = own.get(name) {
+            original.set_json(name, value.to_owned());
+        }
+    }
+    original
 }
 
 fn without_large_fields(mut object: Object) -> Object {

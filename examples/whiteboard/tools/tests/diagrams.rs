@@ -69,10 +69,12 @@ fn arrows_and_labels_follow_a_drag_live_and_return_with_undo() {
     let mut lab = Lab::with_diagram();
     let before = lab.seen();
     let live = lab.ada().press((850, 350)).move_to((950, 450)).bob().seen();
-    eprintln!("{:?} {:?}", ARROWS.map(|arrow| lab.points(arrow)), lab.label());
-    assert_eq!(lab.points("elbow"), [(505, 350), (700, 350), (700, 450), (895, 450)]);
+    eprintln!("{:?} {:?} {:?}", live[4].drawn.area, live[4].drawn.holds, live[4].drawn.corners());
+    assert_eq!(lab.points("double"), [(505, 390), (895, 490)]);
+    assert_eq!(lab.points("curve"), [(450, 285), (700, 205), (950, 385)]);
+    assert_eq!(lab.points("elbow"), [(505, 320), (700, 320), (700, 420), (895, 420)]);
     assert_eq!(lab.points("detour"), [(450, 405), (450, 565), (950, 565), (950, 505)]);
-    assert_eq!(lab.label(), (700, 400));
+    assert_eq!(lab.label(), (700, 370));
     assert_eq!(lab.ada().release().bob().seen(), live);
     assert_eq!(lab.ada().run(Command::Undo).bob().seen(), before);
     assert_eq!(lab.ada().run(Command::Redo).bob().seen(), live);
@@ -82,8 +84,8 @@ fn arrows_and_labels_follow_a_drag_live_and_return_with_undo() {
 fn arrows_and_labels_follow_two_people_at_once() {
     let mut lab = Lab::with_diagram();
     lab.ada().press((450, 350)).move_to((450, 250)).bob().drag((850, 350), (950, 400));
-    assert_eq!(lab.ada().release().bob().points("elbow"), [(505, 250), (700, 250), (700, 400), (895, 400)]);
-    assert_eq!(lab.label(), (700, 325));
+    assert_eq!(lab.ada().release().bob().points("elbow"), [(505, 220), (700, 220), (700, 370), (895, 370)]);
+    assert_eq!(lab.label(), (700, 295));
 }
 
 #[test]
@@ -113,7 +115,7 @@ fn copies_are_bound_to_each_other_and_keep_their_nested_groups() {
         assert!(copies.add(Vec2::Y * 500.0, room, drafts, &mut selection));
         Ok(())
     });
-    let board = lab.get::<Board>();
+    let board = lab.wait().get::<Board>();
     let copy = |is_line| board.shown().find(|(id, it)| selection.ids().contains(id) && it.drawn.is_line() == is_line);
     let ((shape_id, shape), (_, arrow)) = (copy(false).unwrap(), copy(true).unwrap());
     assert_eq!(arrow.drawn.holds.map(|hold| hold.map(|it| it.shape)), [None, Some(shape_id)]);
