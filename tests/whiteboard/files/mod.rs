@@ -50,8 +50,17 @@ impl Export {
     }
 }
 
+/// Parses a file. As in JavaScript, 1 and 1.0 are the same.
 fn json(file: &[u8]) -> Value {
-    serde_json::from_slice(file).unwrap()
+    fn with_floats(value: Value) -> Value {
+        match value {
+            Value::Number(number) => number.as_f64().into(),
+            Value::Array(values) => values.into_iter().map(with_floats).collect(),
+            Value::Object(fields) => fields.into_iter().map(|(name, value)| (name, with_floats(value))).collect(),
+            other => other,
+        }
+    }
+    with_floats(serde_json::from_slice(file).unwrap())
 }
 
 fn elements(file: &[u8]) -> Vec<Value> {

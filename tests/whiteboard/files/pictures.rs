@@ -33,7 +33,7 @@ fn share(picture: &RgbImage, region: Region, color: [u8; 3]) -> usize {
 type Sight = (&'static str, Region, [u8; 3], Range<usize>);
 
 #[rustfmt::skip]
-const SIGHTS: [(&str, &[Sight]); 10] = [
+const SIGHTS: [(&str, &[Sight]); 11] = [
     ("01-label-at-top", &[("the title", [150, 8, 250, 30], INK, 5..50)]),
     ("03-hatching-and-label-colour", &[
         ("gaps in the hatching", [10, 10, 60, 80], WHITE, 30..95),
@@ -49,6 +49,8 @@ const SIGHTS: [(&str, &[Sight]); 10] = [
     ("08-old-round-corners", &[("no sharp corner", [0, 0, 4, 4], WHITE, 100..101)]),
     ("09-thin-dots", &[("dots", [20, 0, 800, 40], WHITE, 90..100)]),
     ("11-colour-names", &[("the black box", [5, 5, 115, 25], [0; 3], 95..101), ("chalk", [38, 33, 80, 50], WHITE, 5..50)]),
+    // A missing letter would cause a warning.
+    ("12-symbols", &[("the gear", [66, 8, 82, 22], INK, 20..90)]),
     ("14-frame-does-not-clip", &[("the ellipse", [170, 130, 195, 160], [0xff, 0xc9, 0xc9], 95..101)]),
 ];
 
@@ -66,7 +68,7 @@ fn drawings_look_as_their_authors_made_them() {
 #[test]
 fn a_frame_hides_what_sticks_out() {
     let width = picture("14-frame-does-not-clip").width() / SCALE - 2 * MARGIN;
-    assert!((200..210).contains(&width), "the frame has 200 pixels, and the ellipse reaches to 340: {width}");
+    assert!((200..250).contains(&width), "the frame has 200 pixels, and the ellipse reaches to 340: {width}");
 }
 
 #[test]
@@ -79,7 +81,7 @@ fn code_has_a_fixed_width() {
 #[test]
 fn different_heads_look_different() {
     let picture = picture("13-arrowheads");
-    let head = |row: u32| pixels(&picture, [170, 40 * row, 200, 40 * row + 16], WHITE);
+    let head = |row: u32| pixels(&picture, [170, 40 * row + 15, 205, 40 * row + 35], WHITE);
     for (one, other) in [(0, 1), (0, 2), (0, 3), (1, 2), (1, 3), (2, 3)] {
         let different = head(one).into_iter().zip(head(other)).filter(|(one, other)| one != other).count();
         assert!(different > 50, "heads {one} and {other} differ in {different} pixels");

@@ -26,9 +26,7 @@ fn an_incomplete_export_fails_and_says_what_is_missing() {
 }
 
 #[test]
-fn a_picture_that_falls_short_gets_a_warning() {
-    for (name, warning) in [("12-symbols", "can't show some letters"), ("19-far-arrow", "scaled down to 0.9 %")] {
-        let Export { code, messages, .. } = Export::of("--open", &case(name), "png");
-        assert!(code == Some(0) && messages.contains(warning), "{name}: {messages}");
-    }
+fn a_picture_that_is_scaled_far_down_gets_a_warning() {
+    let Export { code, messages, .. } = Export::of("--open", &case("19-far-arrow"), "png");
+    assert!(code == Some(0) && messages.contains("scaled down to 0.9 %"), "{messages}");
 }

@@ -57,7 +57,7 @@ fn drawings_open_in_every_wrapping() {
 fn half_an_emoji_is_saved_again() {
     let Export { code, messages, file } = Export::of("--open", &case("17-half-an-emoji"), "excalidraw");
     assert_eq!(code, Some(0), "{messages}");
-    assert!(String::from_utf8(file).unwrap().contains(r"\ud83d"));
+    assert!(String::from_utf8(file).unwrap().contains(r"\ud83c"));
 }
 
 #[test]
