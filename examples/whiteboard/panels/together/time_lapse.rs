@@ -23,8 +23,6 @@ use bevy_egui::{
 use bevy_quorum::prelude::*;
 
 const WIDTH_MAX_PX: f32 = 560.0;
-/// Narrower windows have the zoom and the status where the panel would be.
-const BESIDE_OTHERS_PX: f32 = 1_200.0;
 const TRACK_PX: f32 = 8.0;
 const KNOB_PX: f32 = 9.0;
 /// The width of the narrowest stripe of colour on the track.
@@ -47,7 +45,8 @@ pub fn show(
         mark(context, *view, area, people.name(author), palette.of(author));
     }
     let window = context.content_rect().width();
-    let row = u8::from(!widgets::is_phone(context) && window < BESIDE_OTHERS_PX);
+    // Except on phones, the bottom row has the zoom and the status, which can be long.
+    let row = u8::from(!widgets::is_phone(context));
     widgets::panel_in_row(context, tokens, "time-lapse", Align2::CENTER_BOTTOM, row, |ui| {
         ui.set_width((window - 2.0 * widgets::MARGIN_PX - widgets::FRAME_WIDTH_PX).clamp(0.0, WIDTH_MAX_PX));
         if let Some(remark) = viewing.remark() {
