@@ -31,6 +31,8 @@ pub struct Board {
     /// The lines that [need adoption](Record::needs_adoption).
     loose: BTreeSet<ElementId>,
     pub(super) background: Background,
+    /// The latest entity of each element.
+    entities: BTreeMap<ElementId, Entity>,
     kinds: BTreeMap<&'static str, usize>,
     changes: Changes,
     /// The hash of the shown strokes and shapes. An element added on top extends it; any other change clears it.
@@ -231,9 +233,9 @@ fn rebuild(
     mut board: ResMut<Board>,
 ) {
     if !restored.differed.is_empty() {
-        let Board { timelines, background, .. } = std::mem::take(&mut *board);
+        let Board { timelines, background, entities, .. } = std::mem::take(&mut *board);
         let pages = pages.iter().map(|(id, page)| (*id, page.clone())).collect();
-        *board = Board { timelines, pages, background, ..Board::default() };
+        *board = Board { timelines, pages, background, entities, ..Board::default() };
         elements.iter().filter_map(Parts::of).for_each(|parts| board.set(&parts));
     }
 }
@@ -249,6 +251,13 @@ fn update<C: Component>(changed: On<Insert, C>, elements: Query<Components>, mut
 pub(super) fn follow_entities(app: &mut App) {
     app.init_resource::<Board>()
         .add_observer(rebuild)
+        .add_observer(|added: On<Insert, ElementId>, elements: Query<&ElementId>, mut board: ResMut<Board>| {
+            if let Ok(id) = elements.get(added.entity)
+                && board.entities.insert(*id, added.entity).is_some_and(|before| before != added.entity)
+            {
+                board.delete(*id);
+            }
+        })
         .add_observer(update::<Mark>)
         .add_observer(update::<Placement>)
         .add_observer(update::<Style>)
@@ -262,7 +271,11 @@ pub(super) fn follow_entities(app: &mut App) {
         })
         .add_observer(|_: On<Remove, Background>, mut board: ResMut<Board>| board.background = default())
         .add_observer(|removed: On<Remove, ElementId>, elements: Query<&ElementId>, mut board: ResMut<Board>| {
-            if let Ok(id) = elements.get(removed.entity) {
+            // A restored element may have arrived in the same snapshot, as another entity with the same id.
+            if let Some(id) =
+                elements.get(removed.entity).ok().filter(|id| board.entities.get(id) == Some(&removed.entity))
+            {
+                board.entities.remove(id);
                 board.delete(*id);
             }
         })

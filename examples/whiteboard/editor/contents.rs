@@ -1,5 +1,5 @@
 //! What lies inside frames, and moves with them. Nothing stores that: the elements in a frame are those that lie entirely
-//! inside it when somebody moves it.
+//! inside it when somebody moves it, and those that it clips.
 
 use super::Shown;
 use crate::{
@@ -56,7 +56,9 @@ pub fn contents(
     let others = shown.elements(board).into_iter().filter(|(id, record)| counts(record) && !selected.contains(id));
     let inside = others.filter_map(|(id, record)| {
         let bounds = record.drawn.area.bounds();
-        let (frame, _) = frames.iter().find(|(_, area)| encloses(*area, bounds))?;
+        let (frame, _) = frames.iter().find(|(frame, area)| {
+            encloses(*area, bounds) || record.drawn.clip.is_some() && record.drawn.frame == Some(*frame)
+        })?;
         Some((id, *frame))
     });
     inside.collect()

@@ -1,6 +1,7 @@
 //! This person's state, which tools, panels and the canvas share: the view, the selection, what is being drawn, and what
 //! the others are doing.
 
+pub mod adoption;
 pub mod align;
 pub mod arrows;
 pub mod command;
@@ -8,6 +9,7 @@ pub mod contents;
 pub mod draft;
 pub mod frame;
 pub mod input;
+pub mod line_handles;
 pub mod loading;
 pub mod majority;
 pub mod new_shape;
@@ -28,7 +30,6 @@ pub mod view;
 pub mod writer;
 
 pub use align::{Alignment, Axis};
-pub use arrows::holders;
 pub use command::*;
 pub use contents::{Locked, with_contents};
 pub use draft::{Draft, Field};

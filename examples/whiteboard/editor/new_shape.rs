@@ -13,4 +13,8 @@ pub struct Sketch {
     pub drawn: Drawn,
     /// Where the pointer was pressed, in board pixels.
     pub from: Vec2,
+    /// The points of a line that is being clicked out. Empty if it is dragged.
+    pub clicked: Vec<Vec2>,
+    /// The line when its ends were last bound, which takes a search of the board.
+    pub connected: Option<Drawn>,
 }

@@ -8,7 +8,7 @@ use crate::{
 use bevy::prelude::*;
 use std::collections::BTreeSet;
 
-/// The elements that this person has selected. Other people don't see them.
+/// The elements that this person has selected.
 #[derive(Resource, Clone, Debug, Default, PartialEq)]
 pub struct Selection {
     ids: BTreeSet<ElementId>,

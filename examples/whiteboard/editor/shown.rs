@@ -3,7 +3,7 @@
 use super::SeenBoard;
 use super::{People, Writing};
 use crate::{
-    board::{Area, Board, Content, Drafts, ElementId, Preview, Record, Rgb, Version},
+    board::{Area, Board, Content, Drafts, Drawn, ElementId, Preview, Record, Rgb, Version},
     drawing::theme::ERASING_OPACITY,
 };
 use bevy::prelude::*;
@@ -18,6 +18,8 @@ pub struct Shown {
     pub erasing: BTreeSet<ElementId>,
     /// Where this person is dragging elements to.
     pub dragging: BTreeMap<ElementId, Area>,
+    /// The line whose end or bend this person is dragging, as it would be then.
+    pub reshaping: Option<(ElementId, Drawn)>,
     /// How far this person's latest drag has moved all its elements, in board pixels.
     pub moved_by: Vec2,
     /// Whether this person is dragging copies, so that the originals stay visible.
@@ -28,6 +30,7 @@ pub struct Shown {
     pub hidden: BTreeSet<ElementId>,
     computed_for: Option<(Version, u64, NodeId)>,
     moved_to: BTreeMap<ElementId, Area>,
+    reshaped: Option<(ElementId, Drawn)>,
     /// What somebody is writing in which element, and the area that it needs. This person's own text is in a text field
     /// instead.
     rewritten: BTreeMap<ElementId, (Option<Content>, Option<Area>)>,
@@ -90,6 +93,37 @@ impl Shown {
         self.with_changes(board.pictures()).filter(|(_, record)| record.is_picture())
     }
 
+    /// Lets lines and clipped elements follow what is being dragged. Copies have no effect on the board yet.
+    fn aim_moving(&mut self, board: &Board, copied: &BTreeSet<ElementId>) {
+        let moving = || self.moving.keys().copied().filter(|id| !copied.contains(id));
+        let drafts =
+            self.preview.shown.iter().filter(|(_, (it, _))| it.drawn.leaders().any(|id| self.moving.contains_key(&id)));
+        let ids: BTreeSet<_> =
+            moving().flat_map(|id| board.followers(id)).chain(drafts.map(|(id, _)| *id)).chain(moving()).collect();
+        let find = |id| {
+            self.moving
+                .get(&id)
+                .filter(|_| !copied.contains(&id))
+                .or_else(|| self.settled(board, id))
+                .or_else(|| board.get(id))
+        };
+        let aimed = ids.difference(copied).filter_map(|id| {
+            let (mut record, settled) = (self.get(board, *id)?.clone(), self.settled(board, *id)?.drawn.area);
+            if let Some((_, line)) = self.reshaping.as_ref().filter(|(reshaped, _)| reshaped == id) {
+                record.drawn = line.clone();
+                record.drawn.aim(|id| find(id).map(|other| &other.drawn));
+                return Some((*id, record));
+            }
+            // A line whose size changes has a dragged end, which may be leaving its shape.
+            let Area { width, height, .. } = record.drawn.area;
+            let is_stretched = record.drawn.is_line() && (width, height) != (settled.width, settled.height);
+            let aimed = (record.drawn.leaders().next().is_some() && !is_stretched).then(|| record.aimed(find))?;
+            (std::mem::replace(&mut record.drawn, aimed) != record.drawn).then_some((*id, record))
+        });
+        let aimed: Vec<_> = aimed.collect();
+        self.moving.extend(aimed);
+    }
+
     fn with_changes<'a>(
         &'a self,
         committed: impl Iterator<Item = (ElementId, &'a Record)>,
@@ -125,7 +159,7 @@ pub fn update_shown(
     let others = people.texts().filter_map(|text| Some((text.id, text.drawn()?)));
     let others = others.map(|(id, drawn)| (id, (drawn.text.clone(), drawn.text.map(|_| drawn.area))));
     let rewritten: BTreeMap<_, _> = others.chain(own).collect();
-    if is_outdated || shown.moved_to != moved_to || shown.rewritten != rewritten {
+    if is_outdated || shown.moved_to != moved_to || shown.rewritten != rewritten || shown.reshaped != shown.reshaping {
         let moving = moved_to.iter().filter_map(|(id, area)| Some((*id, shown.settled(&board, *id)?.placed(*area)?)));
         let mut moving: BTreeMap<_, _> = moving.collect();
         moving.retain(|id, record| shown.dragging.contains_key(id) || record.drawn.is_affordable());
@@ -135,7 +169,10 @@ pub fn update_shown(
                 .extend(record.rewritten(text.clone(), area.unwrap_or(record.drawn.area)).map(|record| (*id, record)));
         }
         shown.moving = moving;
-        let copied: BTreeSet<_> = people.copied().chain(shown.dragging.keys().filter(|_| shown.is_copying)).collect();
+        shown.reshaped = shown.reshaping.clone();
+        let copied: BTreeSet<_> =
+            people.copied().chain(shown.dragging.keys().filter(|_| shown.is_copying)).copied().collect();
+        shown.aim_moving(&board, &copied);
         let moved = shown.moving.keys().filter(|id| !copied.contains(id));
         shown.hidden = shown.preview.hidden.iter().chain(moved).chain(rewritten.keys()).copied().collect();
         shown.rewritten = rewritten;

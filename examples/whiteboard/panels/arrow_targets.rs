@@ -1,9 +1,9 @@
-//! Lights up the shapes to which an arrow will be attached, while this person draws it or drags it.
+//! Lights up the shapes to which an arrow will be bound, while this person draws it or drags its end.
 
 use crate::{
     board::Board,
     drawing::{hit, theme::Theme},
-    editor::{NewShape, Selection, Shown, View, holders},
+    editor::{NewShape, Shown, View},
 };
 use bevy::prelude::*;
 use bevy_egui::{
@@ -18,13 +18,12 @@ pub fn show(
     mut contexts: EguiContexts,
     (theme, view): (Res<Theme>, Res<View>),
     (board, shown): (Res<Board>, Res<Shown>),
-    (shape, selection): (Res<NewShape>, Res<Selection>),
+    shape: Res<NewShape>,
 ) -> Result {
-    let dragged = selection.ids().first().filter(|id| selection.ids().len() == 1 && shown.dragging.contains_key(id));
-    let drawn = shape.0.as_ref().map(|shape| &shape.drawn).or_else(|| Some(&shown.get(&board, *dragged?)?.drawn));
+    let drawn = shape.0.as_ref().map(|shape| &shape.drawn).or(shown.reshaping.as_ref().map(|(_, line)| line));
     let Some(line) = drawn.filter(|drawn| drawn.is_line()) else { return Ok(()) };
     let painter = contexts.ctx_mut()?.layer_painter(LayerId::new(Order::Background, Id::new("arrow targets")));
-    for target in holders(line.area, &board, &shown).into_iter().flatten() {
+    for target in line.holds.iter().flatten().filter_map(|hold| shown.get(&board, hold.shape)) {
         let outline = hit::outline(&target.drawn).into_iter().map(|at| view.to_screen(at).to_array().into());
         let mut outline: Vec<Pos2> = outline.collect();
         // egui draws spikes between points that are too close together.

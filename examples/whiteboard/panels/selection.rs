@@ -3,7 +3,10 @@
 use crate::{
     board::Board,
     drawing::theme::Theme,
-    editor::{Guide, HANDLES, Selection, SelectionFrame, Shown, Tool, Toolbox, View},
+    editor::{
+        Guide, HANDLES, Selection, SelectionFrame, Shown, Tool, Toolbox, View,
+        line_handles::{LineHandle, selected_line},
+    },
     tools::{TURN_HANDLE, TURN_HANDLE_PX},
 };
 use bevy::prelude::*;
@@ -41,7 +44,16 @@ pub fn show(
         let frames = selected().filter_map(|record| SelectionFrame::around([record]));
         frames.for_each(|frame| outline(frame, 0.0, Stroke::new(1.0, tokens.accent)));
     }
-    if let Some(frame) = selection.frame(&board, &shown) {
+    if let Some((_, drawn)) = selected_line(&selection, &board, &shown) {
+        for (handle, at) in LineHandle::all(drawn, view.zoom) {
+            match handle {
+                LineHandle::Middle(_) => {
+                    painter.circle_filled(on_screen(at), HANDLE_PX / 2.0, tokens.accent.gamma_multiply(0.6))
+                }
+                _ => painter.circle(on_screen(at), HANDLE_PX / 2.0 + 1.0, tokens.canvas, line),
+            };
+        }
+    } else if let Some(frame) = selection.frame(&board, &shown) {
         outline(frame, GAP_PX, line);
         for handle in HANDLES {
             painter.circle(on_screen(frame.at(handle, GAP_PX / view.zoom)), HANDLE_PX / 2.0, tokens.canvas, line);

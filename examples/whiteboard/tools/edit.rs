@@ -11,10 +11,8 @@ use crate::{
         font_size, hit,
     },
     editor::{
-        Alignment, Axis, Command, Locked, Notice, Selection, Shown, Toolbox, align,
-        arrows::{Attached, propose_places},
-        contents::contents,
-        with_contents,
+        Alignment, Axis, Command, Locked, Notice, Selection, Shown, Toolbox, align, arrows::propose_places,
+        contents::contents, with_contents,
     },
 };
 use bevy::prelude::*;
@@ -78,10 +76,10 @@ pub fn edit_selection(
             }
             Command::Nudge(by) => edit.nudge(by, None).map(|proposal| *last_nudge = proposal),
             Command::KeepNudging(by) => edit.nudge(by, *last_nudge).map(|proposal| *last_nudge = proposal),
-            Command::Group if edit.selection.ids().len() > 1 => {
-                edit.revise(Change::Group(Some(ElementId::random().0)), false)
-            }
-            Command::Ungroup => edit.revise(Change::Group(None), false),
+            Command::Group => edit.group(),
+            Command::Ungroup => edit.ungroup(),
+            Command::Clip(clips) => edit.clip(clips),
+            Command::Background(color) => edit.drafts.set_background(room, color, false),
             Command::Lock => edit.revise(Change::Lock(edit.unlocked().count() > 0), false),
             Command::Align(alignment) => edit.align(alignment),
             Command::Flip(axis) => edit.flip(axis),
@@ -91,7 +89,7 @@ pub fn edit_selection(
             _ => Ok(()),
         };
         if let Err(error) = result {
-            drafts.refusal = Some(format!("Can't change this: {error}."));
+            notice.show(format!("Can't change this: {error}."));
         }
     }
 }
@@ -125,6 +123,37 @@ impl Edit<'_> {
         self.drafts.edit(self.room, Revise::all(unlocked, Change::Erase))?;
         self.selection.replace(left);
         Ok(())
+    }
+
+    /// Puts a group around the selected elements and their groups, unless they are one group already.
+    fn group(&mut self) -> Result<(), ProposeError> {
+        let parts: BTreeSet<_> = self.records().map(|(id, record)| record.ties.group.ok_or(id)).collect();
+        if parts.len() < 2 {
+            return Ok(());
+        }
+        self.revise(Change::Nest { group: ElementId::random().0, depth: 0 }, false)
+    }
+
+    /// Dissolves the outermost groups. Those inside them stay.
+    fn ungroup(&mut self) -> Result<(), ProposeError> {
+        let groups: BTreeSet<_> = self.records().filter_map(|(_, record)| record.ties.group).collect();
+        groups.into_iter().enumerate().try_for_each(|(index, group)| self.revise(Change::Unnest(group), index > 0))
+    }
+
+    /// Makes the selected frames hide what sticks out of them, or stops that. An element belongs to the frame in which its
+    /// middle lies.
+    fn clip(&mut self, clips: bool) -> Result<(), ProposeError> {
+        let frames = self.unlocked().filter(|(_, record)| record.drawn.is_frame());
+        let (mut changes, elements) = (Vec::new(), self.shown.elements(self.board));
+        for (frame, area) in frames.map(|(id, record)| (id, record.drawn.area.px())) {
+            let changed = elements.iter().filter(|(_, Record { drawn, .. })| match clips {
+                true => drawn.frame != Some(frame) && !drawn.is_frame() && area.contains(drawn.area.px().center()),
+                false => drawn.frame == Some(frame),
+            });
+            changes.extend(Revise::all(changed.map(|(id, _)| *id), Change::Frame(clips.then_some(frame))));
+        }
+        self.drafts
+            .edit(self.room, changes.into_iter().enumerate().map(|(index, it)| Revise { continued: index > 0, ..it }))
     }
 
     fn duplicate_offset(&self) -> Vec2 {
@@ -180,19 +209,11 @@ impl Edit<'_> {
         let Some(frame) = self.selection.bounds(self.board, self.shown) else { return Ok(()) };
         let inside = contents(self.selection.ids(), Locked::Excluded, self.board, self.shown).into_keys();
         let ids = self.unlocked().map(|(id, _)| id).chain(inside);
-        let mut areas: Vec<_> =
-            ids.filter_map(|id| Some((id, align::flipped(&self.record(id)?.drawn, frame, axis)?))).collect();
-        // Arrows from elsewhere stay on their side of a shape. Otherwise, they would cross it.
-        let upright = |id, area: Area| {
-            (id, if self.record(id).is_some_and(|it| it.drawn.is_line()) { area } else { area.upright() })
-        };
-        let before = areas.iter().filter_map(|(id, _)| Some(upright(*id, self.area(id)?))).collect();
-        let after = areas.iter().map(|(id, area)| upright(*id, *area)).collect();
-        areas.extend(Attached::to(&before, self.board, self.shown).follow(&before, &after, |id| self.record(id)));
+        let areas = ids.filter_map(|id| Some((id, align::flipped(&self.record(id)?.drawn, frame, axis)?))).collect();
         self.place(areas, false)
     }
 
-    /// Moves elements by these distances, with what is inside frames, and with the arrows that are attached to them.
+    /// Moves elements by these distances, with what is inside frames.
     fn move_all(&mut self, offsets: &BTreeMap<ElementId, Vec2>, continued: bool) -> Result<(), ProposeError> {
         let moving = offsets.keys().copied().collect();
         let inside = contents(&moving, Locked::Excluded, self.board, self.shown).into_iter();
@@ -200,17 +221,7 @@ impl Edit<'_> {
             inside.map(|(id, frame)| (id, offsets[&frame])).chain(offsets.iter().map(|(id, by)| (*id, *by))).collect();
         let before: BTreeMap<_, _> = all.keys().filter_map(|id| Some((*id, self.area(id)?))).collect();
         let moved = before.iter().filter_map(|(id, area)| Some((*id, area.moved_to(area.corners().0 + all[id])?)));
-        self.place_with_arrows(&before, moved.collect(), continued)
-    }
-
-    fn place_with_arrows(
-        &mut self,
-        before: &BTreeMap<ElementId, Area>,
-        after: BTreeMap<ElementId, Area>,
-        continued: bool,
-    ) -> Result<(), ProposeError> {
-        let arrows = Attached::to(before, self.board, self.shown).follow(before, &after, |id| self.record(id));
-        self.place(arrows.into_iter().chain(after).collect(), continued)
+        self.place(moved.collect(), continued)
     }
 
     fn place(&mut self, areas: Vec<(ElementId, Area)>, continued: bool) -> Result<(), ProposeError> {
@@ -220,7 +231,7 @@ impl Edit<'_> {
     /// Changes how the selected elements look. Texts have another size in another font.
     fn restyle(&mut self, change: LookChange) -> Result<(), ProposeError> {
         let resized = match change {
-            LookChange::Sketchy(_) => self.fit_texts(font_size, change),
+            LookChange::Sketchy(_) | LookChange::Typeface(_) => self.fit_texts(font_size, change),
             _ => BTreeMap::new(),
         };
         self.restyle_and_place(change, resized)
@@ -236,8 +247,7 @@ impl Edit<'_> {
     fn restyle_and_place(&mut self, change: LookChange, areas: BTreeMap<ElementId, Area>) -> Result<(), ProposeError> {
         let is_continued = !areas.is_empty();
         if is_continued {
-            let before = areas.keys().filter_map(|id| Some((*id, self.area(id)?))).collect();
-            self.place_with_arrows(&before, areas, false)?;
+            self.place(areas.into_iter().collect(), false)?;
         }
         self.revise(Change::Look(change), is_continued)
     }
@@ -248,7 +258,7 @@ impl Edit<'_> {
             let look = change.apply(drawn.look);
             let area = match Label::of(drawn) {
                 Some(label) => fit::around_label(drawn.area, Label { look, ..label }, Growth::Down),
-                None if drawn.is_frame() => return None,
+                None if drawn.is_frame() || drawn.is_line() => return None,
                 None => fit::around_text(drawn.area, drawn.text.as_ref()?.as_str(), &look, size(drawn)?)?,
             };
             (area != drawn.area).then_some((id, area))

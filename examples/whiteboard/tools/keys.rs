@@ -75,7 +75,7 @@ pub fn read_keys(
     mut presses: MessageReader<KeyboardInput>,
     keys: Res<ButtonInput<KeyCode>>,
     (typing, open): (Typing, Res<Open>),
-    mut toolbox: ResMut<Toolbox>,
+    (mut toolbox, mut stray, time): (ResMut<Toolbox>, ResMut<super::text::StrayKeys>, Res<Time<Real>>),
     mut commands: MessageWriter<Command>,
 ) {
     let space_held = keys.pressed(KeyCode::Space) && !typing.is_active();
@@ -85,6 +85,7 @@ pub fn read_keys(
     for press in presses.read() {
         if press.state.is_pressed()
             && (!typing.is_active() || press.key_code == KeyCode::Escape)
+            && (Modifiers::of(&keys).control || !stray.swallows(press.key_code == KeyCode::Escape, time.elapsed()))
             && let Some(command) = command_of(press, Modifiers::of(&keys))
             && !((toolbox.only_watches || open.covers_board()) && command.is_for_drawing())
         {

@@ -61,6 +61,7 @@ impl Plugin for ToolsPlugin {
             .init_resource::<Lost>()
             .init_resource::<Laser>()
             .init_resource::<Writing>()
+            .init_resource::<text::StrayKeys>()
             .add_message::<Write>()
             .init_resource::<select::Gesture>()
             .init_resource::<clipboard::Clipboard>()

@@ -1,4 +1,5 @@
-//! Draws a shape between the point where the pointer is pressed and the one where it is released.
+//! Draws a shape between the point where the pointer is pressed and the one where it is released. After a click,
+//! a line goes on from click to click.
 
 use crate::drawing::FRAME_TEXT_PX;
 use crate::editor::{NewShape, Sketch};
@@ -6,12 +7,18 @@ use crate::{
     board::{Area, Board, Content, Drafts, Drawn, ElementId, Kind, Look, Rgb, ShapeKind, steps},
     editor::{Modifiers, Motion, Pointer, Selection, Shown, Tool, Toolbox, View, arrows},
 };
+use crate::{
+    board::{End, ROUTE_POINTS_MAX},
+    editor::{Command, Notice, line_handles::through},
+};
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
 use std::f32::consts::PI;
 
 /// A shape smaller than this on the screen was an accidental click.
 const SIZE_MIN_PX: f32 = 4.0;
+/// A click this close to the first or the last point ends a line. On the screen.
+const CLOSE_PX: f32 = 8.0;
 /// With Shift, lines have angles that are multiples of this.
 const ANGLE_STEP: f32 = PI / 12.0;
 
@@ -26,44 +33,49 @@ pub fn draw(
     mut toolbox: ResMut<Toolbox>,
     mut selection: ResMut<Selection>,
     rooms: Query<&Room>,
+    (mut commands, mut notice): (MessageReader<Command>, ResMut<Notice>),
     (pointer, view, keys): (Res<Pointer>, Res<View>, Res<ButtonInput<KeyCode>>),
     (board, shown): (Res<Board>, Res<Shown>),
 ) {
     let is_regular = Modifiers::of(&keys).shift;
+    let ends =
+        |command: &Command| matches!(command, Command::Close | Command::Write | Command::Take(_) | Command::Undo);
+    let is_over = commands.read().filter(|command| ends(command)).count() > 0 || toolbox.only_watches;
+    let mut finished = shape.0.take_if(|sketch| is_over && !sketch.clicked.is_empty()).and_then(Sketch::clicked_out);
     let mut motions = pointer.motions.iter().peekable();
     while let Some((tool, motion, _)) = motions.next() {
         let Some(kind) = tool.shape() else { continue };
-        match *motion {
-            Motion::Press(at) => shape.0 = Sketch::new(kind, view.to_board(at), &toolbox),
-            Motion::Drag(to) => {
-                if let Some(sketch) = &mut shape.0 {
-                    sketch.stretch(view.to_board(to), is_regular);
-                    // This searches the whole board, and a frame can bring dozens of motions.
-                    if !matches!(motions.peek(), Some((_, Motion::Drag(_), _))) {
-                        sketch.stop_at_shapes(&board, &shown);
-                    }
+        match (*motion, &mut shape.0) {
+            (Motion::Press(at), None) => shape.0 = Sketch::new(kind, view.to_board(at), &toolbox),
+            // Connecting searches the whole board, and a frame can bring dozens of motions.
+            (Motion::Drag(_), _) if matches!(motions.peek(), Some((_, Motion::Drag(_), _))) => {}
+            (Motion::Drag(to), Some(sketch)) => sketch.stretch(view.to_board(to), is_regular),
+            (Motion::Cancel, _) => shape.0 = None,
+            (Motion::Release(at), Some(sketch)) => {
+                let is_click = sketch.drawn.area.px().size().max_element() * view.zoom < SIZE_MIN_PX;
+                if sketch.clicked.is_empty() && !(is_click && kind.is_line()) {
+                    finished = shape.0.take().filter(|_| !is_click);
+                } else if sketch.click(view.to_board(at), view.zoom, is_regular) {
+                    finished = shape.0.take().and_then(Sketch::clicked_out);
                 }
             }
-            Motion::Cancel => shape.0 = None,
-            Motion::Release(_) => {
-                let Some(sketch) = shape.0.take() else { continue };
-                if sketch.drawn.area.px().size().max_element() * view.zoom < SIZE_MIN_PX {
-                    continue;
-                }
-                selection.replace([sketch.id]);
-                if toolbox.tool == *tool && !toolbox.keeps_tool {
-                    toolbox.tool = Tool::Select;
-                }
-                propose(sketch, &mut drafts, &rooms);
-            }
+            _ => {}
         }
     }
-}
-
-fn propose(sketch: Sketch, drafts: &mut Drafts, rooms: &Query<&Room>) {
-    let Some(room) = rooms.iter().next() else { return };
+    if let Some(sketch) = &mut shape.0 {
+        if let Some(at) = pointer.on_board(&view).filter(|_| !sketch.clicked.is_empty()) {
+            sketch.stretch(at, is_regular);
+        }
+        sketch.connect(&board, &shown);
+    }
+    let (Some(mut sketch), Some(room)) = (finished, rooms.iter().next()) else { return };
+    sketch.connect(&board, &shown);
+    if toolbox.tool.shape().is_some() && !toolbox.keeps_tool {
+        toolbox.tool = Tool::Select;
+    }
+    selection.replace([sketch.id]);
     if let Err(error) = drafts.add(room, sketch.id, &sketch.drawn, false) {
-        drafts.refusal = Some(format!("Can't draw this shape: {error}."));
+        notice.show(format!("Can't draw this shape: {error}."));
     }
 }
 
@@ -83,30 +95,65 @@ impl Sketch {
             ShapeKind::Frame => Drawn::shape(kind, area, frame_look(), Content::tidied(FRAME_NAME)),
             _ => Drawn::shape(kind, area, toolbox.look, None),
         };
-        Some(Self { id: ElementId::random(), drawn: drawn.ok()?, from })
+        Some(Self { id: ElementId::random(), drawn: drawn.ok()?, from, clicked: Vec::new(), connected: None })
     }
 
     /// Moves the end of the shape. A regular shape is as wide as it is high; a regular line has a round angle. The shape
     /// stays as it is if it would leave the board.
     fn stretch(&mut self, to: Vec2, is_regular: bool) {
+        if let Some(&last) = self.clicked.last() {
+            let to = if is_regular { last + with_round_angle(to - last) } else { to };
+            let line = through(&self.drawn, &[&self.clicked[..], &[to]].concat());
+            return self.drawn = line.unwrap_or_else(|| self.drawn.clone());
+        }
         let size = to - self.from;
         let size = match is_regular {
             false => size,
             true if self.drawn.is_line() => with_round_angle(size),
             true => Vec2::splat(size.abs().max_element()) * size.signum(),
         };
+        // Aiming may have given it elbows.
+        self.drawn.route = None;
         let area = Area::between(self.from, self.from + size);
         if let Some(drawn) = area.and_then(|area| self.drawn.placed(area).ok()) {
             self.drawn = drawn;
         }
     }
 
-    fn stop_at_shapes(&mut self, board: &Board, shown: &Shown) {
-        if self.drawn.kind == Kind::Shape(ShapeKind::Arrow)
-            && let Some(area) = arrows::shortened(self.drawn.area, board, shown)
-            && let Ok(drawn) = self.drawn.placed(area)
-        {
-            self.drawn = drawn;
+    /// Adds a point to a line that is being clicked out. Returns whether the line is complete.
+    fn click(&mut self, at: Vec2, zoom: f32, is_regular: bool) -> bool {
+        let is_near = |point: Vec2| point.distance(at) * zoom < CLOSE_PX;
+        match self.clicked[..] {
+            [] => self.clicked.push(self.from),
+            [.., last] if is_near(last) => return true,
+            [first, _, _, ..] if is_near(first) => {
+                self.clicked.push(first);
+                return true;
+            }
+            [.., last] => self.clicked.push(if is_regular { last + with_round_angle(at - last) } else { at }),
+        }
+        self.clicked.len() == ROUTE_POINTS_MAX
+    }
+
+    /// Returns the line through the clicked points. One that ends where it began is a polygon, which can be filled.
+    fn clicked_out(self) -> Option<Self> {
+        let [first, .., last] = self.clicked[..] else { return None };
+        let mut drawn = through(&self.drawn, &self.clicked)?;
+        if let (Kind::Shape(ShapeKind::Line), true, Some(route)) = (drawn.kind, first == last, drawn.route.clone()) {
+            drawn = Drawn::shape(ShapeKind::Polygon, Area::around(&route.points), drawn.look, None)
+                .ok()?
+                .along(Some(route))
+                .ok()?;
+        }
+        Some(Self { drawn, ..self })
+    }
+
+    /// Binds the ends of a line to the shapes there.
+    fn connect(&mut self, board: &Board, shown: &Shown) {
+        if self.drawn.is_line() && self.connected.as_ref() != Some(&self.drawn) {
+            self.drawn = arrows::connected(self.drawn.clone(), &End::BOTH, board, shown);
+            self.drawn.aim(|id| shown.get(board, id).map(|record| &record.drawn));
+            self.connected = Some(self.drawn.clone());
         }
     }
 }

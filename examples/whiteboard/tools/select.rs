@@ -2,14 +2,15 @@
 
 use super::{Lost, Write, copies::Copies, new_shape::with_round_angle};
 use crate::{
-    board::{Area, Board, Drafts, ElementId, Kind, Record, ShapeKind},
+    board::{Area, Board, Drafts, Drawn, ElementId, Kind, Record, ShapeKind},
     drawing::{
         fit::{self, Growth, Label},
         hit,
     },
     editor::{
         HANDLES, Handle, Locked, Modifiers, Motion, Pointer, Selection, SelectionFrame, Shown, Tool, Toolbox, View,
-        arrows::{Attached, propose_places},
+        arrows::propose_places,
+        line_handles::{LineHandle, selected_line},
         selection::{enclosed, with_groups},
         snap::Targets,
         with_contents,
@@ -46,6 +47,13 @@ pub enum Gesture {
     #[default]
     Nothing,
     Drag(Drag),
+    /// Drags a handle of a line, which is as it was at the press.
+    Reshape {
+        id: ElementId,
+        line: Box<Drawn>,
+        handle: LineHandle,
+        from: Vec2,
+    },
     Lasso {
         is_rectangle: bool,
         before: BTreeSet<ElementId>,
@@ -58,7 +66,6 @@ pub struct Drag {
     from: Vec2,
     /// The areas when the pointer was pressed.
     areas: BTreeMap<ElementId, Area>,
-    attached: Attached,
     targets: Option<Targets>,
     /// The pointer's latest position and the keys held then, once it has begun to drag.
     latest: Option<(Vec2, Held)>,
@@ -166,6 +173,7 @@ pub fn select(
 pub fn abandon(gesture: &mut Gesture, shown: &mut Shown, selection: &mut Selection) {
     let gesture = std::mem::take(gesture);
     shown.dragging.clear();
+    shown.reshaping = None;
     selection.lasso.clear();
     selection.guides.clear();
     if let Gesture::Lasso { before, .. } = gesture {
@@ -185,20 +193,17 @@ fn handle_at(frame: SelectionFrame, at: Vec2, zoom: f32, is_finger: bool) -> Opt
     (nearest.distance(at) * zoom <= reach).then_some(grip)
 }
 
-/// Returns a line after its end at `handle` has been dragged. Returns `None` if it has no end there.
-fn with_end_moved(line: Area, handle: Vec2, by: Vec2, has_round_angle: bool) -> Option<Area> {
-    let moved = |fixed: Vec2| if has_round_angle { fixed + with_round_angle(handle + by - fixed) } else { handle + by };
-    match line.corners() {
-        _ if line.turn != 0 => None,
-        (start, tip) if tip.distance(handle) < 1.0 => Area::between(start, moved(start)),
-        (start, tip) if start.distance(handle) < 1.0 => Area::between(moved(tip), tip),
-        _ => None,
-    }
-}
-
 impl Hands<'_> {
     fn press(&mut self, at: Vec2, zoom: f32, held: Held, is_finger: bool) -> Gesture {
-        let frame = self.selection.frame(self.board, self.shown);
+        let line = selected_line(self.selection, self.board, self.shown);
+        if let Some((id, line)) = line {
+            let handles = LineHandle::all(line, zoom).into_iter().map(|(handle, place)| (handle, place.distance(at)));
+            let reach = if is_finger { FINGER_REACH_PX } else { REACH_PX };
+            if let Some((handle, _)) = handles.filter(|it| it.1 * zoom <= reach).min_by(|a, b| a.1.total_cmp(&b.1)) {
+                return Gesture::Reshape { id, line: Box::new(line.clone()), handle, from: at };
+            }
+        }
+        let frame = self.selection.frame(self.board, self.shown).filter(|_| line.is_none());
         if let Some(grip) = frame.and_then(|frame| handle_at(frame, at, zoom, is_finger)) {
             return self.begin(grip, at, self.selection.ids());
         }
@@ -239,17 +244,29 @@ impl Hands<'_> {
             Some((*id, record.drawn.area))
         };
         let areas = ids.iter().filter_map(area).collect();
-        let attached = match grip {
-            Grip::Move { copies: true, .. } => Attached::default(),
-            _ => Attached::to(&areas, self.board, self.shown),
-        };
-        Gesture::Drag(Drag { grip, from, areas, attached, targets: None, latest: None, proposal: self.drafts.latest() })
+        Gesture::Drag(Drag { grip, from, areas, targets: None, latest: None, proposal: self.drafts.latest() })
     }
 
     fn drag(&mut self, gesture: &mut Gesture, to: Vec2, zoom: f32, held: Held) {
         self.selection.guides.clear();
         match gesture {
             Gesture::Nothing => {}
+            Gesture::Reshape { from, .. }
+                if self.shown.reshaping.is_none() && from.distance(to) * zoom < DRAG_MIN_PX => {}
+            Gesture::Reshape { id, line, handle, .. } => {
+                let to = match *handle {
+                    LineHandle::End(end) if held.shift => {
+                        let fixed = line.area.ends()[1 - end as usize];
+                        fixed + with_round_angle(to - fixed)
+                    }
+                    _ => to,
+                };
+                if let Some(dragged) = handle.dragged(line, to, zoom, self.board, self.shown) {
+                    self.shown.dragging = [(*id, dragged.area)].into();
+                    (self.shown.moved_by, self.shown.is_copying) = (Vec2::ZERO, false);
+                    self.shown.reshaping = Some((*id, dragged));
+                }
+            }
             Gesture::Drag(drag) => {
                 let may_be_click = matches!(drag.grip, Grip::Move { .. }) && drag.latest.is_none();
                 if !may_be_click || drag.from.distance(to) * zoom >= DRAG_MIN_PX {
@@ -287,8 +304,7 @@ impl Hands<'_> {
                 })
             }
         };
-        let arrows = drag.attached.follow(&drag.areas, &areas, |id| self.present(id));
-        self.shown.dragging = arrows.into_iter().chain(areas.clone()).collect();
+        self.shown.dragging = areas;
     }
 
     fn moved(&mut self, drag: &mut Drag, by: Vec2, zoom: f32, held: Held) -> BTreeMap<ElementId, Area> {
@@ -323,8 +339,7 @@ impl Hands<'_> {
         let by = by + self.snap(corner, handle.0, drag, zoom, held);
         let growth = if handle.0.y < 0.0 { Growth::Up } else { Growth::Down };
         self.changed(drag, |before, now| {
-            let line = with_end_moved(before, grabbed, by, held.shift).filter(|_| is_single && now.drawn.is_line());
-            let area = line.or_else(|| frame.stretch(before, handle, by, keeps_proportions))?;
+            let area = frame.stretch(before, handle, by, keeps_proportions)?;
             let area = Area { turn: now.drawn.area.turn, ..area };
             let label = Label::of(&now.drawn).filter(|_| is_single);
             Some(label.map_or(area, |label| fit::around_label(area, label, growth)))
@@ -363,6 +378,13 @@ impl Hands<'_> {
 
     fn release(&mut self, gesture: Gesture, zoom: f32) {
         self.selection.lasso.clear();
+        if let (Gesture::Reshape { handle, .. }, Some((id, line))) = (&gesture, self.shown.reshaping.take()) {
+            self.shown.dragging.clear();
+            let proposed = self.room.map(|room| handle.propose(id, &line, self.board, self.shown, self.drafts, room));
+            if let Some(Err(error)) = proposed {
+                self.drafts.refusal = Some(format!("Can't change this line: {error}."));
+            }
+        }
         let Gesture::Drag(mut drag) = gesture else { return };
         // Others may have changed something since the pointer last moved.
         self.show(&mut drag, zoom);

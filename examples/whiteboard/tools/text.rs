@@ -14,8 +14,23 @@ use web_time::Instant;
 /// The font sizes, in board pixels.
 pub const TEXT_SIZES: [(f32, &str); 4] = [(16.0, "Small"), (20.0, "Medium"), (28.0, "Large"), (36.0, "Very large")];
 
+/// The pause after which somebody has noticed that they aren't writing.
+const STRAY_PAUSE: Duration = Duration::from_secs(4);
 /// How long typed text waits until it is proposed, so that a crash costs little.
 const SAVE_AFTER: Duration = Duration::from_secs(2);
+
+/// Until when keys count as text although no field is open, because the text couldn't begin or has been taken away. A
+/// click, Escape or a pause ends that.
+#[derive(Resource, Default)]
+pub struct StrayKeys(Option<Duration>);
+
+impl StrayKeys {
+    /// Returns whether a key that is pressed `now` is meant as text. If so, the next one is, too.
+    pub fn swallows(&mut self, is_escape: bool, now: Duration) -> bool {
+        self.0 = self.0.filter(|until| now < *until && !is_escape).map(|_| now + STRAY_PAUSE);
+        self.0.is_some()
+    }
+}
 
 /// A request to write something.
 #[derive(Message, Clone, Copy, Debug)]
@@ -33,9 +48,10 @@ pub fn write(
     mut writer: Writer,
     (view, people, pointer): (Res<View>, Res<People>, Res<Pointer>),
     mut requests: MessageReader<Write>,
-    mut notice: ResMut<Notice>,
+    (mut notice, mut stray, time): (ResMut<Notice>, ResMut<StrayKeys>, Res<Time<Real>>),
 ) {
     let has_pressed = pointer.motions.iter().any(|(_, motion, _)| matches!(motion, Motion::Press(_)));
+    stray.0.take_if(|_| has_pressed);
     let requested = requests.read().last().copied();
     let pressed = pointer.motions.iter().find_map(|(tool, motion, _)| match (tool, motion) {
         (Tool::Text, Motion::Press(at)) => Some(Write::At(view.to_board(*at))),
@@ -58,7 +74,10 @@ pub fn write(
     };
     let old = hit.and_then(|id| Draft::of(id, &board, &shown));
     let draft = match (old, request) {
-        (Some(draft), _) if people.is_writing(draft.id) => return notice.show("Somebody else is writing here"),
+        (Some(draft), _) if people.is_writing(draft.id) => {
+            stray.0 = Some(time.elapsed() + STRAY_PAUSE);
+            return notice.show("Somebody else is writing here");
+        }
         (Some(draft), _) => draft,
         (None, Write::In(_)) => return,
         (None, Write::Note(at)) => match Draft::note(at, &toolbox) {
@@ -81,6 +100,7 @@ fn at_position(elements: &[(ElementId, &Record)], at: Vec2, reach: f32) -> Optio
     let is_middle = |drawn: &Drawn| {
         let area = drawn.area.px();
         drawn.can_have_text()
+            && !drawn.is_line()
             && !drawn.is_frame()
             && Rect::from_center_size(area.center(), area.size() / 2.0).contains(drawn.area.turn_back(at))
     };
@@ -117,12 +137,15 @@ pub fn restyle(mut writer: Writer, mut commands: MessageReader<Command>) {
 
 /// Follows what others do to the element, and proposes the text from time to time. Ends the text if somebody has erased or
 /// rewritten the element.
-pub fn keep_up(mut writer: Writer) {
+pub fn keep_up(mut writer: Writer, mut stray: ResMut<StrayKeys>, time: Res<Time<Real>>) {
     let Some(draft) = &mut writer.writing.bypass_change_detection().0 else { return };
     match writer.shown.settled(&writer.board, draft.id) {
         Some(record) if !draft.is_replaced_by(&record.drawn) => draft.follow(&record.drawn),
         None if !draft.is_placed() => {}
-        _ => return writer.give_up(),
+        _ => {
+            stray.0 = Some(time.elapsed() + STRAY_PAUSE);
+            return writer.give_up();
+        }
     }
     let now = Instant::now();
     if draft.is_unsaved() && *draft.save_at.get_or_insert(now + SAVE_AFTER) <= now {

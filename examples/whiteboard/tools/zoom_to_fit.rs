@@ -16,7 +16,7 @@ const ZOOM_MAX: f32 = 1.0;
 pub fn zoom(
     mut requests: MessageReader<Command>,
     mut view: ResMut<View>,
-    (board, shown, selection): (Res<Board>, Res<Shown>, Res<Selection>),
+    (board, shown, selection): (crate::editor::SeenBoard, Res<Shown>, Res<Selection>),
     window: Single<&Window, With<PrimaryWindow>>,
 ) {
     let middle = window.size() / 2.0;

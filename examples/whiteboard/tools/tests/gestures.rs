@@ -57,20 +57,6 @@ fn a_new_arrow_stops_at_the_edges_of_filled_shapes_and_is_attached_there() {
 }
 
 #[test]
-fn the_search_for_arrows_gives_up_on_a_huge_pile_of_shapes() {
-    let (mut lab, id) = Lab::with_box();
-    let arrow = lab.add(ShapeKind::Arrow, [900, 150, 200, 150]);
-    let (shape, arrow) = (lab.record(id), lab.record(arrow));
-    let mut shown = Shown::default();
-    let pile = (0..1_000).map(|id| (ElementId(id), if id < 500 { shape.clone() } else { arrow.clone() }));
-    shown.moving.extend(pile);
-    let before = (0..500).map(|id| (ElementId(id), area(BOX))).collect();
-    let attached = arrows::Attached::to(&before, &Board::default(), &shown);
-    let followers = attached.follow(&before, &before, |id| shown.moving.get(&id)).len();
-    assert!((1..500).contains(&followers), "{followers}");
-}
-
-#[test]
 fn a_handle_never_distorts_a_text() {
     let (mut lab, shape) = Lab::with_box();
     let text = lab.add(ShapeKind::Text, [400, 100, 500, 200]);
@@ -104,7 +90,8 @@ fn arrows_follow_mirrored_shapes() {
     let (mut lab, left) = Lab::with_box();
     let right = lab.add(ShapeKind::Rectangle, [500, 100, 700, 200]);
     let arrow = lab.add(ShapeKind::Arrow, [400, 400, 200, 200]);
-    assert_eq!(lab.select(&[left, right]).run(Command::Flip(Axis::Across)).area(arrow), area([400, 400, 600, 200]));
+    let [start, tip] = lab.select(&[left, right]).run(Command::Flip(Axis::Across)).area(arrow).ends();
+    assert!(start == point((400, 400)) && (500.0..700.0).contains(&tip.x) && (tip.y - 200.0).abs() < 2.0, "{tip}");
 }
 
 #[test]

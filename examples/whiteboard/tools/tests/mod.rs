@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod alone;
+mod connections;
 mod diagrams;
 mod extremes;
 mod gestures;
@@ -75,7 +76,7 @@ fn whiteboard(app: &mut App) {
         .add_message::<RequestRedraw>()
         .add_message::<FileDrag>()
         .add_systems(First, |mut time: ResMut<Time<Real>>| time.advance_by(FRAME))
-        .add_systems(Update, (update_shown.in_set(CanvasSystems::Draw), draw_next));
+        .add_systems(Update, (update_shown.in_set(CanvasSystems::Draw), draw_next, crate::editor::adoption::adopt));
     app.world_mut().spawn((Window::default(), PrimaryWindow));
     app.world_mut().spawn(PrimaryEguiContext);
 }
@@ -159,7 +160,8 @@ impl Lab {
         let text = Content::tidied("Hi").filter(|_| kind == ShapeKind::Text);
         let (id, drawn) =
             (ElementId::random(), Drawn::shape(kind, area(corners), Toolbox::default().look, text).unwrap());
-        self.propose(|drafts, room| drafts.add(room, id, &drawn, false)).wait();
+        let holds = arrows::holds(&drawn, self.get(), &Shown::default()).map(|hold| hold.filter(|_| kind.is_line()));
+        self.propose(|drafts, room| drafts.add(room, id, &Drawn { holds, ..drawn }, false)).wait();
         id
     }
 

@@ -100,7 +100,7 @@ fn an_arrow_follows_two_shapes_that_two_people_drag() {
     let arrow = lab.add(ShapeKind::Arrow, [300, 150, 500, 150]);
     lab.ada().press(ON_BOX).move_to((150, 120));
     lab.bob().drag((550, 100), (550, 300));
-    assert_eq!(lab.ada().release().area(arrow), area([300, 170, 500, 350]));
+    assert!(lab.ada().release().connects(arrow, [[100, 120, 300, 220], [500, 300, 700, 400]]));
 }
 
 #[test]
@@ -109,8 +109,8 @@ fn an_arrow_follows_two_shapes_whose_moves_cross_on_the_way() {
     lab.add(ShapeKind::Rectangle, [500, 100, 700, 200]);
     let arrow = lab.add(ShapeKind::Arrow, [300, 150, 500, 150]);
     lab.cut_off_bob().drag((550, 100), (550, 300)).ada().drag(ON_BOX, (150, 120));
-    assert_eq!(lab.reconnect_bob().area(arrow), area([300, 170, 500, 350]));
-    assert_eq!(lab.run(Command::Undo).area(arrow), area([300, 170, 500, 150]));
+    assert!(lab.reconnect_bob().connects(arrow, [[100, 120, 300, 220], [500, 300, 700, 400]]));
+    assert!(lab.run(Command::Undo).connects(arrow, [[100, 120, 300, 220], [500, 100, 700, 200]]));
 }
 
 /// #10372.
