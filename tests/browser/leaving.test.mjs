@@ -23,12 +23,12 @@ async function close({ page }) {
     await until("the page to be closed", () => page.isClosed());
 }
 
-test("closing the only copy of a drawing asks for confirmation", async () => {
+test("closing a drawing that the browser has stored asks nothing", async () => {
     const { board } = await alone();
     await board.drawLine(200);
     await board.wait("the stroke", (status) => status.strokes === 1 && status.pending === 0);
     await close(board);
-    assert.deepEqual(board.dialogs, ["beforeunload"]);
+    assert.deepEqual(board.dialogs, []);
 });
 
 test("closing a page while typing asks for confirmation", async () => {

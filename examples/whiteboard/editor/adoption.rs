@@ -1,7 +1,7 @@
 //! Binds the arrows of stored boards to the shapes that they touch, and makes the texts on them their labels.
 
 use super::{
-    Shown,
+    Selection, Shown, Writing,
     arrows::{Budget, holds},
 };
 use crate::board::{Adopt, AdoptedLabel, Board, ElementId, Kind, Record, STEPS_PER_PX, ShapeKind, may_draw, steps};
@@ -39,7 +39,16 @@ fn labels(elements: &[(ElementId, &Record)]) -> BTreeMap<ElementId, ElementId> {
 }
 
 /// Proposes what each loose line is connected to. The first proposal for a line counts, whoever makes it.
-pub fn adopt(rooms: Query<&Room>, board: Res<Board>, mut proposed: Local<BTreeSet<ElementId>>) {
+///
+/// That waits until this person selects or writes something, so a board that is only looked at stays as it was stored.
+pub fn adopt(
+    rooms: Query<&Room>,
+    (board, selection, writing): (Res<Board>, Res<Selection>, Res<Writing>),
+    mut proposed: Local<BTreeSet<ElementId>>,
+) {
+    if selection.is_empty() && writing.0.is_none() && proposed.is_empty() {
+        return;
+    }
     if board.loose_lines().is_empty() {
         return proposed.clear();
     }

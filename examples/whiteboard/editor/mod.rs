@@ -1,6 +1,7 @@
 //! This person's state, which tools, panels and the canvas share: the view, the selection, what is being drawn, and what
 //! the others are doing.
 
+pub mod actions;
 pub mod adoption;
 pub mod align;
 pub mod arrows;

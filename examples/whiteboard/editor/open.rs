@@ -10,6 +10,8 @@ pub enum Open {
     Nothing,
     Share,
     Help,
+    /// Shows what a saved picture will look like, and offers the formats.
+    Export,
     /// The details behind the status line.
     Status,
     Palette,

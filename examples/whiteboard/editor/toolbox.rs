@@ -29,27 +29,6 @@ pub enum Tool {
 }
 
 impl Tool {
-    /// Returns the tool that a letter or digit selects.
-    pub fn of_key(letter: &str) -> Option<Self> {
-        Some(match letter {
-            "v" | "1" => Self::Select,
-            "r" | "2" => Self::Shape(ShapeKind::Rectangle),
-            "d" | "3" => Self::Shape(ShapeKind::Diamond),
-            "o" | "4" => Self::Shape(ShapeKind::Ellipse),
-            "a" | "5" => Self::Shape(ShapeKind::Arrow),
-            "l" | "6" => Self::Shape(ShapeKind::Line),
-            "p" | "7" => Self::Pen,
-            "t" | "8" => Self::Text,
-            "e" | "0" => Self::Eraser,
-            "n" => Self::Note,
-            "f" => Self::Frame,
-            "k" => Self::Laser,
-            "i" => Self::Dropper,
-            "h" => Self::Hand,
-            _ => return None,
-        })
-    }
-
     /// Returns the shape that this tool draws between two corners, if any.
     pub fn shape(self) -> Option<ShapeKind> {
         match self {

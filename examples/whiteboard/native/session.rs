@@ -90,7 +90,6 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
             Update,
             (
                 remember_address,
-                crate::editor::adoption::adopt,
                 print_invitation,
                 (draw_next, pictures::add_next).after(DroppedFilesSystems),
                 exit_if_failed,

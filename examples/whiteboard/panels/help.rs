@@ -3,8 +3,7 @@
 use super::widgets;
 use crate::{
     drawing::theme::{Theme, Tokens},
-    editor::{Command, Open},
-    tools::SHORTCUTS,
+    editor::{Command, Open, actions},
 };
 use bevy::prelude::*;
 use bevy_egui::{
@@ -32,7 +31,8 @@ pub fn show(
         ui.horizontal_top(|ui| {
             ui.spacing_mut().item_spacing.x = GAP_PX;
             let width = (ui.available_width() - BAR_PX + GAP_PX) / columns as f32 - GAP_PX;
-            for shortcuts in SHORTCUTS.chunks(SHORTCUTS.len().div_ceil(columns)) {
+            let all = actions::help();
+            for shortcuts in all.chunks(all.len().div_ceil(columns)) {
                 ui.vertical(|ui| {
                     ui.set_width(width);
                     list(ui, tokens, shortcuts);
@@ -46,7 +46,7 @@ pub fn show(
     Ok(())
 }
 
-fn list(ui: &mut Ui, tokens: &Tokens, shortcuts: &[(&str, &str)]) {
+fn list(ui: &mut Ui, tokens: &Tokens, shortcuts: &[(&str, String)]) {
     for (row, (action, keys)) in shortcuts.iter().enumerate() {
         if row > 0 {
             let rect = ui.available_rect_before_wrap();
@@ -56,7 +56,7 @@ fn list(ui: &mut Ui, tokens: &Tokens, shortcuts: &[(&str, &str)]) {
             ui.set_min_height(26.0);
             ui.label(*action);
             ui.with_layout(Layout::right_to_left(Align::Center), |ui| {
-                ui.label(RichText::new(*keys).color(tokens.weak_text));
+                ui.label(RichText::new(keys).color(tokens.weak_text));
             });
         });
     }

@@ -18,6 +18,7 @@ pub enum Icon {
     Line,
     Text,
     Note,
+    Picture,
     Laser,
     Bin,
     /// Moves elements up or down in the stack, by one or all the way.
@@ -58,6 +59,10 @@ pub fn paint(painter: &Painter, center: Pos2, icon: Icon, color: Color32) {
         Icon::Arrow => pen.lines(&[&[(-7.0, 0.0), (7.0, 0.0)], &[(2.4, -4.6), (7.0, 0.0), (2.4, 4.6)]]),
         Icon::Line => pen.lines(&[&[(-7.0, 0.0), (7.0, 0.0)]]),
         Icon::Text => pen.lines(&[&[(-6.0, -4.4), (-6.0, -6.4), (6.0, -6.4), (6.0, -4.4)], &[(0.0, -6.4), (0.0, 6.6)]]),
+        Icon::Picture => {
+            pen.closed(&[(-7.0, -6.0), (7.0, -6.0), (7.0, 6.0), (-7.0, 6.0)]);
+            pen.lines(&[&[(-7.0, 4.0), (-2.5, -0.5), (1.5, 3.5), (3.5, 1.5), (7.0, 5.0)], &[(2.5, -2.5), (3.5, -2.5)]]);
+        }
         Icon::Note => {
             pen.closed(&[(-6.6, -6.6), (6.6, -6.6), (6.6, 1.6), (1.6, 6.6), (-6.6, 6.6)]);
             pen.line(&[(6.6, 1.6), (1.6, 1.6), (1.6, 6.6)]);

@@ -18,70 +18,44 @@ use bevy_egui::{
 
 const WIDTH_PX: f32 = 200.0;
 /// Each group is separated from the next by a line.
-type Groups = &'static [&'static [(Command, &'static str, &'static str)]];
+type Groups = &'static [&'static [Command]];
 
 /// The entries for selected elements.
 const SELECTED: Groups = &[
+    &[Command::Cut, Command::Copy, Command::Paste, Command::Duplicate],
     &[
-        (Command::Cut, "Cut", "Ctrl X"),
-        (Command::Copy, "Copy", "Ctrl C"),
-        (Command::Paste, "Paste", "Ctrl V"),
-        (Command::Duplicate, "Duplicate", "Ctrl D"),
+        Command::Restack(Direction::Top),
+        Command::Restack(Direction::Up),
+        Command::Restack(Direction::Down),
+        Command::Restack(Direction::Bottom),
     ],
-    &[
-        (Command::Restack(Direction::Top), "Bring to front", "Ctrl Shift ]"),
-        (Command::Restack(Direction::Up), "Bring forward", "Ctrl ]"),
-        (Command::Restack(Direction::Down), "Send backward", "Ctrl ["),
-        (Command::Restack(Direction::Bottom), "Send to back", "Ctrl Shift ["),
-    ],
-    &[
-        (Command::Flip(Axis::Across), "Mirror left to right", "Shift H"),
-        (Command::Flip(Axis::Down), "Mirror top to bottom", "Shift V"),
-        (Command::Group, "Group", "Ctrl G"),
-        (Command::Ungroup, "Ungroup", "Ctrl Shift G"),
-        (Command::Lock, "Lock or unlock", "Ctrl Shift L"),
-    ],
-    &[
-        (Command::CopyPicture, "Copy as a picture", "Alt Shift C"),
-        (Command::SaveSelected(Format::Png), "Save as a picture", ""),
-        (Command::SaveSelected(Format::Svg), "Save as SVG", ""),
-    ],
-    &[(Command::Delete, "Delete", "Delete")],
+    &[Command::Flip(Axis::Across), Command::Flip(Axis::Down), Command::Group, Command::Ungroup, Command::Lock],
+    &[Command::CopyPicture, Command::SaveSelected(Format::Png), Command::SaveSelected(Format::Svg)],
+    &[Command::Delete],
 ];
 /// The entries for the board itself.
 const BOARD: Groups = &[
-    &[
-        (Command::ChooseFile, "Add a picture or file", "Ctrl O"),
-        (Command::Paste, "Paste", "Ctrl V"),
-        (Command::Take(Tool::Frame), "Draw a frame", "F"),
-        (Command::Take(Tool::Laser), "Laser pointer", "K"),
-        (Command::SelectAll, "Select everything", "Ctrl A"),
-    ],
-    &[
-        (Command::Save(Format::Excalidraw), "Save to a file", "Ctrl S"),
-        (Command::Save(Format::Png), "Save as a picture", "Ctrl Shift E"),
-        (Command::Save(Format::Svg), "Save as SVG", ""),
-    ],
-    &[(Command::ZoomToFit, "Show everything", "Shift 1")],
+    &[Command::ChooseFile, Command::Paste, Command::Take(Tool::Frame), Command::Take(Tool::Laser), Command::SelectAll],
+    &[Command::Save(Format::Excalidraw), Command::Save(Format::Png), Command::Save(Format::Svg)],
+    &[Command::ZoomToFit],
 ];
 
 /// The entries of the menu in the corner.
 const MAIN: Groups = &[
-    &[(Command::Toggle(Open::Boards), "Your boards", "")],
+    &[Command::Toggle(Open::Boards)],
+    &[Command::ChooseFile, Command::Save(Format::Excalidraw), Command::Save(Format::Png), Command::Save(Format::Svg)],
     &[
-        (Command::ChooseFile, "Add a picture or file", "Ctrl O"),
-        (Command::Save(Format::Excalidraw), "Save to a file", "Ctrl S"),
-        (Command::Save(Format::Png), "Save as a picture", "Ctrl Shift E"),
-        (Command::Save(Format::Svg), "Save as SVG", ""),
-    ],
-    &[
-        (Command::SwitchLasso, "Select with a lasso", "Alt drag"),
-        (Command::SwitchSnapping, "Snap to elements", "Alt S"),
-        (Command::SwitchReadOnly, "Only look around", "Alt R"),
-        (Command::SwitchTheme, "Light or dark", "Alt Shift D"),
-        (Command::Toggle(Open::Help), "Keyboard shortcuts", "?"),
+        Command::SwitchLasso,
+        Command::SwitchSnapping,
+        Command::SwitchReadOnly,
+        Command::SwitchTheme,
+        Command::Toggle(Open::Help),
     ],
 ];
+
+/// Its entries that people need least. They are farthest from the button.
+const RARE: &[Command] =
+    &[Command::Toggle(Open::Export), Command::TimeLapse, Command::Present, Command::Toggle(Open::Palette)];
 
 /// Shows the button in the corner of a wide window. On phones, it is in the toolbar.
 pub fn show_button(
@@ -101,7 +75,7 @@ pub fn show_button(
 
 pub fn button(ui: &mut Ui, tokens: &Tokens, open: Open, commands: &mut MessageWriter<Command>) {
     let state = if open == Open::MainMenu { ButtonState::Selected } else { ButtonState::Enabled };
-    if widgets::icon_button(ui, tokens, Face { icon: Icon::Menu, label: "Menu", keys: "" }, state) {
+    if widgets::icon_button(ui, tokens, Face::of(Command::Toggle(Open::MainMenu), Icon::Menu), state) {
         commands.write(Command::Toggle(Open::MainMenu));
     }
 }
@@ -112,12 +86,13 @@ pub fn show(
     mut open: ResMut<Open>,
     mut commands: MessageWriter<Command>,
 ) -> Result {
-    let groups = match *open {
+    let mut groups = match *open {
         Open::MainMenu => MAIN,
         Open::Menu if selection.is_empty() => BOARD,
         Open::Menu => SELECTED,
         _ => return Ok(()),
-    };
+    }
+    .to_vec();
     let tokens = theme.tokens();
     let context = contexts.ctx_mut()?;
     let window = context.content_rect();
@@ -128,6 +103,9 @@ pub fn show(
         Screen::Phone => Align2::RIGHT_BOTTOM,
         Screen::Sideways => Align2::LEFT_BOTTOM,
     };
+    if *open == Open::MainMenu {
+        groups.insert(if edge == Align2::RIGHT_BOTTOM { 0 } else { groups.len() }, RARE);
+    }
     let area = match *open {
         Open::MainMenu => area.anchor(edge, -edge.to_sign() * beside_button),
         _ => area.fixed_pos(pos2(position.0.x, position.0.y)),
@@ -136,7 +114,7 @@ pub fn show(
     let chosen = area.constrain(true).show(context, |ui| {
         widgets::frame(tokens).show(ui, |ui| {
             ui.set_width(WIDTH_PX);
-            widgets::scrolling(ui, height, |ui| entries(ui, tokens, groups))
+            widgets::scrolling(ui, height, |ui| entries(ui, tokens, &groups))
         })
     });
     if let Some(command) = chosen.inner.inner {
@@ -146,7 +124,7 @@ pub fn show(
     Ok(())
 }
 
-fn entries(ui: &mut Ui, tokens: &Tokens, groups: Groups) -> Option<Command> {
+fn entries(ui: &mut Ui, tokens: &Tokens, groups: &[&[Command]]) -> Option<Command> {
     let (mut chosen, has_keyboard) = (None, !widgets::is_phone(ui.ctx()));
     if !has_keyboard {
         ui.spacing_mut().item_spacing.y = 0.0;
@@ -157,10 +135,10 @@ fn entries(ui: &mut Ui, tokens: &Tokens, groups: Groups) -> Option<Command> {
             ui.painter().hline(rect.x_range(), rect.top(), (1.0, tokens.border));
             ui.add_space(4.0);
         }
-        for (command, label, keys) in *group {
-            let entry = widgets::menu_item(ui, tokens, label);
+        for command in *group {
+            let entry = widgets::menu_item(ui, tokens, command.label());
             if has_keyboard {
-                let keys = RichText::new(*keys).size(11.5).color(tokens.weak_text);
+                let keys = RichText::new(command.keys()).size(11.5).color(tokens.weak_text);
                 ui.scope_builder(UiBuilder::new().max_rect(entry.rect.shrink(8.0)), |ui| {
                     ui.with_layout(Layout::right_to_left(Align::Center), |ui| ui.label(keys));
                 });

@@ -11,6 +11,7 @@ mod confirm;
 mod continue_board;
 mod cursors;
 mod drop_hint;
+mod export;
 #[cfg(not(target_arch = "wasm32"))]
 mod failure;
 mod fonts;
@@ -97,15 +98,26 @@ impl Plugin for PanelsPlugin {
                 (
                     (apply_theme, close_when_drawing, switch_panels),
                     (arrow_targets::show, selection::show, cursors::show).chain(),
-                    welcome::show.run_if(are_shown),
-                    (menu::show_button, toolbar::show, watching::show, properties::show, zoom_undo::show)
+                    welcome::show.run_if(are_shown).run_if(is_present),
+                    (
+                        menu::show_button,
+                        (toolbar::show, watching::show).run_if(is_present),
+                        properties::show,
+                        zoom_undo::show,
+                    )
                         .run_if(are_shown),
                     (avatars::show, status::show).run_if(are_shown),
-                    (numbers::show, bring_back::show),
-                    (way_back::show, drop_hint::show, join_notice::update, new_links::update, notice::show),
+                    (numbers::show.run_if(is_present), bring_back::show),
+                    (
+                        way_back::show.run_if(is_present),
+                        drop_hint::show,
+                        join_notice::update,
+                        new_links::update,
+                        notice::show,
+                    ),
                     // Closes its text field before another panel opens one.
                     (ask_name::show, writing::show).chain(),
-                    (people::show, boards::show, share::show, help::show, menu::show),
+                    (people::show, boards::show, share::show, help::show, export::show, menu::show),
                     (confirm::show, continue_board::show, not_open_yet::show, failure::show),
                 )
                     .chain()
@@ -121,6 +133,11 @@ fn switch_panels(mut commands: MessageReader<Command>, mut hidden: ResMut<Hidden
             notice.show("Press Alt Z to see the panels again");
         }
     }
+}
+
+/// The time-lapse has a bar of its own.
+fn is_present(board: crate::editor::SeenBoard) -> bool {
+    !board.is_past()
 }
 
 fn are_shown(hidden: Res<Hidden>) -> bool {

@@ -120,7 +120,7 @@ fn panel(
         if status_line(ui, tokens, mood, text, width).clicked() {
             clicked = Some(Open::Status);
         }
-        let help = Face { icon: Icon::Help, label: "Keyboard shortcuts", keys: "?" };
+        let help = Face::of(Command::Toggle(Open::Help), Icon::Help);
         if !is_phone && widgets::icon_button(ui, tokens, help, ButtonState::Enabled) {
             clicked = Some(Open::Help);
         }

@@ -129,6 +129,13 @@ pub struct Face<'a> {
     pub keys: &'a str,
 }
 
+impl Face<'_> {
+    /// Takes the label and the keys from the table of actions.
+    pub fn of(command: crate::editor::Command, icon: Icon) -> Self {
+        Self { icon, label: command.label(), keys: command.keys() }
+    }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum ButtonState {
     Enabled,

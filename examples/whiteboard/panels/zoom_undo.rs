@@ -30,7 +30,7 @@ pub fn show(
             if !is_phone {
                 zoom_buttons(ui, tokens, *view, &mut commands);
             }
-            let fit = Face { icon: Icon::Fit, label: "Show everything", keys: "Shift 1" };
+            let fit = Face::of(Command::ZoomToFit, Icon::Fit);
             if widgets::icon_button(ui, tokens, fit, ButtonState::Enabled) {
                 commands.write(Command::ZoomToFit);
             }
@@ -38,11 +38,11 @@ pub fn show(
                 divider(ui, tokens);
             }
             let enabled_if = |possible| ButtonState::enabled_if(possible && !toolbox.only_watches);
-            let undo = Face { icon: Icon::Undo, label: "Undo", keys: "Ctrl Z" };
+            let undo = Face::of(Command::Undo, Icon::Undo);
             if widgets::icon_button(ui, tokens, undo, enabled_if(shown.preview.can_undo)) {
                 commands.write(Command::Undo);
             }
-            let redo = Face { icon: Icon::Redo, label: "Redo", keys: "Ctrl Shift Z" };
+            let redo = Face::of(Command::Redo, Icon::Redo);
             if widgets::icon_button(ui, tokens, redo, enabled_if(shown.preview.can_redo)) {
                 commands.write(Command::Redo);
             }
@@ -52,7 +52,7 @@ pub fn show(
 }
 
 fn zoom_buttons(ui: &mut Ui, tokens: &Tokens, view: View, commands: &mut MessageWriter<Command>) {
-    let zoom_out = Face { icon: Icon::Minus, label: "Zoom out", keys: "Ctrl −" };
+    let zoom_out = Face::of(Command::ZoomOut, Icon::Minus);
     if widgets::icon_button(ui, tokens, zoom_out, ButtonState::enabled_if(view.zoom > ZOOM_RANGE.0)) {
         commands.write(Command::ZoomOut);
     }
@@ -60,11 +60,11 @@ fn zoom_buttons(ui: &mut Ui, tokens: &Tokens, view: View, commands: &mut Message
     let color = if response.hovered() { tokens.accent } else { tokens.text };
     let percent = format!("{:.0} %", view.zoom * 100.0);
     ui.painter().text(rect.center(), Align2::CENTER_CENTER, percent, FontId::proportional(12.5), color);
-    widgets::tooltip(tokens, &response, "Zoom to 100 %", "Ctrl 0");
+    widgets::tooltip(tokens, &response, Command::ZoomReset.label(), Command::ZoomReset.keys());
     if response.clicked() {
         commands.write(Command::ZoomReset);
     }
-    let zoom_in = Face { icon: Icon::Plus, label: "Zoom in", keys: "Ctrl +" };
+    let zoom_in = Face::of(Command::ZoomIn, Icon::Plus);
     if widgets::icon_button(ui, tokens, zoom_in, ButtonState::enabled_if(view.zoom < ZOOM_RANGE.1)) {
         commands.write(Command::ZoomIn);
     }

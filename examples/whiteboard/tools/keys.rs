@@ -1,74 +1,17 @@
-//! Keyboard shortcuts, and the commands they share with the panels.
+//! Turns keys into commands, and carries out those that change the toolbox or undo something.
 
 use crate::board::Board;
 use crate::editor::{Command, Modifiers, letter_of};
 use crate::{
     board::{Drafts, steps},
     drawing::theme::Theme,
-    editor::{Alignment, Axis, Direction, Notice, Open, PenTip, Pointer, Selection, Tool, Toolbox, Typing},
-    formats::Format,
+    editor::{Notice, Open, PenTip, Pointer, Selection, Tool, Toolbox, Typing},
 };
 use bevy::{input::keyboard::KeyboardInput, prelude::*};
 use bevy_quorum::prelude::*;
 
-/// How far an arrow key moves the selection, without and with Shift, in board pixels.
-const NEAR_PX: f32 = 1.0;
+/// How far an arrow key moves the selection with Shift, in board pixels.
 const FAR_PX: f32 = 5.0;
-
-/// The shortcuts in the help dialog.
-pub const SHORTCUTS: [(&str, &str); 51] = [
-    ("Select", "V or 1"),
-    ("Rectangle, diamond, ellipse", "R, D, O or 2, 3, 4"),
-    ("Arrow, line", "A, L or 5, 6"),
-    ("Pen", "P or 7"),
-    ("Text", "T or 8, double click, or Enter"),
-    ("Finish a text", "Esc or Ctrl Enter"),
-    ("Note", "N"),
-    ("Frame", "F"),
-    ("Eraser", "E or 0"),
-    ("Laser pointer", "K"),
-    ("Hand", "H"),
-    ("Squares, circles, straight lines", "hold Shift"),
-    ("Draw several shapes in a row", "Q"),
-    ("Take a colour from the board", "I"),
-    ("All colours and fills", "S or G"),
-    ("Select freely", "Alt drag"),
-    ("Select everything", "Ctrl A"),
-    ("Add to the selection", "Shift click"),
-    ("Copy, cut, paste", "Ctrl C, X, V"),
-    ("Duplicate", "Ctrl D, or Alt drag"),
-    ("Delete", "Delete or Backspace"),
-    ("Move in a straight line", "Shift drag"),
-    ("Move a little", "arrow keys, with Shift further"),
-    ("Forward, backward", "Ctrl ] and ["),
-    ("To the front, to the back", "Ctrl Shift ] and ["),
-    ("Align", "Ctrl Shift arrow keys"),
-    ("Mirror", "Shift H, Shift V"),
-    ("Turn", "drag the handle above; Shift: 15° steps"),
-    ("Snap to other elements", "Alt S, or hold Ctrl"),
-    ("Group, ungroup", "Ctrl G, Ctrl Shift G"),
-    ("Lock or unlock", "Ctrl Shift L"),
-    ("Undo, redo", "Ctrl Z, Ctrl Shift Z or Ctrl Y"),
-    ("Cancel", "Esc"),
-    ("Move the board", "Space drag, middle drag, wheel"),
-    ("Move it sideways", "Shift wheel"),
-    ("Zoom in or out", "Ctrl wheel, pinch, Ctrl + and −"),
-    ("Zoom to 100 %", "Ctrl 0"),
-    ("Show everything", "Shift 1"),
-    ("Show the selection", "Shift 2"),
-    ("Add a picture or file", "Ctrl O or 9"),
-    ("Save to a file", "Ctrl S"),
-    ("Save as a picture", "Ctrl Shift E"),
-    ("Copy as a picture", "Alt Shift C"),
-    ("Invite other people", "Ctrl I"),
-    ("Light or dark", "Alt Shift D"),
-    ("Dots behind the drawing", "Ctrl '"),
-    ("Hide the panels", "Alt Z"),
-    ("Only look around", "Alt R"),
-    ("Sizes and positions", "Alt /"),
-    ("Menu", "right click, or a long press"),
-    ("This list", "?"),
-];
 
 /// Turns key presses into commands, unless the person is typing text. Behind a dialog, it ignores those for drawing.
 pub fn read_keys(
@@ -96,101 +39,68 @@ pub fn read_keys(
 
 /// Returns whether the board uses a letter or sign together with Ctrl or Alt.
 #[cfg(target_arch = "wasm32")]
-pub fn is_shortcut(letter: &str, Modifiers { control, shift, alt }: Modifiers) -> bool {
+pub fn is_shortcut(letter: &str, modifiers: Modifiers) -> bool {
     let anywhere = KeyCode::Unidentified(bevy::input::keyboard::NativeKeyCode::Unidentified);
-    if alt { with_alt(letter, shift).is_some() } else { control && with_control(letter, anywhere, shift).is_some() }
+    (modifiers.control || modifiers.alt) && look_up(letter, anywhere, modifiers).is_some()
 }
 
 fn command_of(press: &KeyboardInput, modifiers: Modifiers) -> Option<Command> {
-    let letter = letter_of(press);
-    let Modifiers { control, shift, alt } = modifiers;
-    match () {
-        () if press.repeat && alt => None,
-        () if alt => with_alt(&letter, shift),
-        () if control => with_control(&letter, press.key_code, shift),
-        () => match without_control(&letter, press.key_code, shift)? {
-            Command::Nudge(by) if press.repeat => Some(Command::KeepNudging(by)),
-            command => Some(command),
-        },
+    let step = if modifiers.shift { FAR_PX } else { 1.0 };
+    match look_up(&letter_of(press), press.key_code, modifiers)? {
+        _ if press.repeat && modifiers.alt => None,
+        Command::Nudge(by) if press.repeat => Some(Command::KeepNudging(by * step)),
+        Command::Nudge(by) => Some(Command::Nudge(by * step)),
+        command => Some(command),
     }
 }
 
-fn with_alt(letter: &str, shift: bool) -> Option<Command> {
-    Some(match (letter, shift) {
+/// Finds a key in the table of actions: by what it types, and otherwise by its position.
+fn look_up(letter: &str, key: KeyCode, Modifiers { control, shift, alt }: Modifiers) -> Option<Command> {
+    let typed = match letter {
+        "=" => "+".to_owned(),
+        "-" => "−".to_owned(),
         // Macs turn the slash into another sign.
-        ("/" | "÷", _) => Command::SwitchNumbers,
-        ("c", true) => Command::CopyPicture,
-        ("d", true) => Command::SwitchTheme,
-        ("r", false) => Command::SwitchReadOnly,
-        ("s", false) => Command::SwitchSnapping,
-        ("z", false) => Command::SwitchPanels,
-        _ => return None,
-    })
+        "÷" => "/".to_owned(),
+        letter => letter.to_uppercase(),
+    };
+    let first = if alt {
+        "Alt "
+    } else if control {
+        "Ctrl "
+    } else {
+        ""
+    };
+    let find = |name: &str| {
+        let shifted = shift.then(|| Command::of_keys(&format!("{first}Shift {name}"))).flatten();
+        // Many layouts need Shift for signs. With a letter or a digit, it makes another shortcut.
+        let is_plain = !shift || name.len() > 1 || !name.starts_with(|letter: char| letter.is_ascii_alphanumeric());
+        shifted.or_else(|| Command::of_keys(&format!("{first}{name}")).filter(|_| is_plain))
+    };
+    // A browser reports what Ctrl V pastes, without asking for permission.
+    find(&typed)
+        .or_else(|| find(position_name(key, shift)?))
+        .filter(|it| !cfg!(target_arch = "wasm32") || *it != Command::Paste)
 }
 
-fn with_control(letter: &str, key: KeyCode, shift: bool) -> Option<Command> {
+fn position_name(key: KeyCode, shift: bool) -> Option<&'static str> {
     use KeyCode as K;
-    Some(match (letter, key) {
-        // These open a browser's developer tools, and its lists of tabs and bookmarks.
-        ("a" | "c" | "i" | "o", _) if shift => return None,
-        ("z", _) if shift => Command::Redo,
-        ("z", _) => Command::Undo,
-        ("y", _) => Command::Redo,
-        ("a", _) => Command::SelectAll,
-        ("c", _) => Command::Copy,
-        ("x", _) => Command::Cut,
-        // A browser reports what these keys paste, without asking for permission.
-        ("v", _) if cfg!(target_arch = "wasm32") => return None,
-        ("v", _) => Command::Paste,
-        ("d", _) => Command::Duplicate,
-        ("o", _) => Command::ChooseFile,
-        ("s", _) => Command::Save(Format::Excalidraw),
-        ("e", _) if shift => Command::Save(Format::Png),
-        ("g", _) => {
-            if shift {
-                Command::Ungroup
-            } else {
-                Command::Group
-            }
-        }
-        ("l", _) if shift => Command::Lock,
-        ("i", _) => Command::Toggle(Open::Share),
-        (_, K::ArrowLeft) if shift => Command::Align(Alignment::Left),
-        (_, K::ArrowRight) if shift => Command::Align(Alignment::Right),
-        (_, K::ArrowUp) if shift => Command::Align(Alignment::Top),
-        (_, K::ArrowDown) if shift => Command::Align(Alignment::Bottom),
-        // Some layouts have these signs where others have brackets.
-        ("+" | "=", _) | (_, K::NumpadAdd) => Command::ZoomIn,
-        ("-", _) | (_, K::NumpadSubtract) => Command::ZoomOut,
-        ("0", _) => Command::ZoomReset,
-        ("]", _) | (_, K::BracketRight) => Command::Restack(if shift { Direction::Top } else { Direction::Up }),
-        ("[", _) | (_, K::BracketLeft) => Command::Restack(if shift { Direction::Bottom } else { Direction::Down }),
-        (_, K::Quote) => Command::SwitchGrid,
+    Some(match key {
+        K::Escape => "Esc",
+        K::Enter | K::NumpadEnter => "Enter",
+        K::Delete => "Delete",
+        K::Backspace => "Backspace",
+        K::ArrowLeft => "Left",
+        K::ArrowRight => "Right",
+        K::ArrowUp => "Up",
+        K::ArrowDown => "Down",
+        K::NumpadAdd => "+",
+        K::NumpadSubtract => "−",
+        K::BracketLeft => "[",
+        K::BracketRight => "]",
+        K::Quote => "'",
+        K::Digit1 if shift => "1",
+        K::Digit2 if shift => "2",
         _ => return None,
-    })
-}
-
-fn without_control(letter: &str, key: KeyCode, shift: bool) -> Option<Command> {
-    use KeyCode as K;
-    let step = if shift { FAR_PX } else { NEAR_PX };
-    Some(match (letter, key) {
-        (_, K::Escape) => Command::Close,
-        (_, K::Enter | K::NumpadEnter) => Command::Write,
-        (_, K::Delete | K::Backspace) => Command::Delete,
-        (_, K::ArrowLeft) => Command::Nudge(Vec2::new(-step, 0.0)),
-        (_, K::ArrowRight) => Command::Nudge(Vec2::new(step, 0.0)),
-        (_, K::ArrowUp) => Command::Nudge(Vec2::new(0.0, -step)),
-        (_, K::ArrowDown) => Command::Nudge(Vec2::new(0.0, step)),
-        ("?", _) => Command::Toggle(Open::Help),
-        ("h", _) if shift => Command::Flip(Axis::Across),
-        ("v", _) if shift => Command::Flip(Axis::Down),
-        (_, K::Digit1) if shift => Command::ZoomToFit,
-        (_, K::Digit2) if shift => Command::ZoomToSelection,
-        _ if shift => return None,
-        ("q", _) => Command::KeepTool,
-        ("s" | "g", _) => Command::Toggle(Open::Palette),
-        ("9", _) => Command::ChooseFile,
-        _ => Command::Take(Tool::of_key(letter)?),
     })
 }
 

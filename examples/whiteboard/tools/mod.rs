@@ -21,7 +21,6 @@ mod zoom_to_fit;
 
 #[cfg(target_arch = "wasm32")]
 pub use hand::WheelZooms;
-pub use keys::SHORTCUTS;
 #[cfg(target_arch = "wasm32")]
 pub use keys::is_shortcut;
 pub use lost::Lost;
@@ -30,6 +29,7 @@ pub use select::{TURN_HANDLE, TURN_HANDLE_PX};
 pub use text::{TEXT_SIZES, Write};
 pub use zoom_to_fit::everything;
 
+use crate::editor::adoption;
 use crate::editor::{
     Command, InputQueue, Laser, NewShape, Opened, PenPressure, PenTip, Pointer, SeenBoard, Selection, ToolSystems,
     Toolbox, Writing,
@@ -91,7 +91,7 @@ impl Plugin for ToolsPlugin {
                 Update,
                 (
                     pointer::track,
-                    (menu::detect_long_press, selection::drop_erased),
+                    (menu::detect_long_press, selection::drop_erased, adoption::adopt),
                     (zoom_to_fit::zoom, edit::edit_selection, clipboard::paste, hand::pan_and_zoom).chain(),
                     (
                         pen::draw,

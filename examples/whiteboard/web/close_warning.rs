@@ -1,8 +1,8 @@
-//! Makes the browser ask before the page is closed while nobody else has what this person drew.
+//! Makes the browser ask before the page is closed if something would be lost, or wouldn't reach the others.
 
 use crate::{
     board::Board,
-    editor::Writing,
+    editor::{Writing, majority::StoredIn},
     platform::browser::{address::window, events::listen},
 };
 use bevy::prelude::*;
@@ -27,12 +27,18 @@ impl Plugin for CloseWarningPlugin {
     }
 }
 
-/// Asks if there are unsaved changes, or if this is the only copy of the board.
-fn update(rooms: Query<&Room>, board: Res<Board>, writing: Option<Res<Writing>>, should_ask: Res<ShouldAsk>) {
+/// Asks if there are unsaved changes, or if this tab has the only copy of the board.
+fn update(
+    rooms: Query<&Room>,
+    board: Res<Board>,
+    writing: Option<Res<Writing>>,
+    stored: Res<StoredIn>,
+    should_ask: Res<ShouldAsk>,
+) {
     let would_lose = |room: &Room| {
         let status = room.status();
         let is_only_copy = status.voters.len() + status.learners.len() <= 1 && !board.is_empty();
-        status.pending > 0 || is_only_copy
+        status.pending > 0 || is_only_copy && matches!(*stored, StoredIn::Tab)
     };
     let is_typing = writing.is_some_and(|writing| writing.0.as_ref().is_some_and(|draft| draft.is_unsaved()));
     should_ask.0.store(is_typing || rooms.iter().any(would_lose), Ordering::Relaxed);

@@ -20,12 +20,12 @@ impl Lab {
         *self.get::<Selection>().ids().first().unwrap()
     }
 
-    fn shapes_of(&mut self, arrow: ElementId) -> [Option<ElementId>; 2] {
-        self.record(arrow).drawn.holds.map(|hold| Some(hold?.shape))
+    fn tap_at(&mut self, at: (i32, i32)) -> &mut Self {
+        self.press(at).release()
     }
 
-    fn click(&mut self, at: (i32, i32)) -> &mut Self {
-        self.press(at).release()
+    fn shapes_of(&mut self, arrow: ElementId) -> [Option<ElementId>; 2] {
+        self.record(arrow).drawn.holds.map(|hold| Some(hold?.shape))
     }
 
     /// Returns whether an arrow ends at the outlines of these boxes, and crosses neither.
@@ -86,14 +86,14 @@ fn lines_are_clicked_out_and_a_closed_one_is_a_polygon() {
     let line = Command::Take(Tool::Shape(ShapeKind::Line));
     let id = lab
         .run(line)
-        .click((400, 400))
-        .click((500, 300))
-        .click((600, 400))
+        .tap_at((400, 400))
+        .tap_at((500, 300))
+        .tap_at((600, 400))
         .move_to((900, 9))
         .run(Command::Write)
         .selected();
     assert_eq!(lab.record(id).drawn.corners(), [(400, 400), (500, 300), (600, 400)].map(point));
-    let id = lab.run(line).click((400, 600)).click((500, 500)).click((600, 600)).click((402, 601)).selected();
+    let id = lab.run(line).tap_at((400, 600)).tap_at((500, 500)).tap_at((600, 600)).tap_at((402, 601)).selected();
     assert_eq!(
         (lab.record(id).drawn.kind, lab.area(id)),
         (Kind::Shape(ShapeKind::Polygon), area([400, 500, 600, 600]))
@@ -117,7 +117,8 @@ fn arrows_of_stored_boards_are_bound_and_keep_their_labels_in_place() {
     lab.propose(|drafts, room| room.propose(&stored).and_then(|_| drafts.add(room, ElementId(2), &text, false)))
         .wait()
         .wait();
-    let drawn = lab.bob().record(id).drawn;
+    assert!(lab.record(id).needs_adoption());
+    let drawn = lab.select(&[left]).wait().wait().bob().record(id).drawn;
     assert_eq!((drawn.area, drawn.label_center(), drawn.text), (line, text.area.px().center(), text.text));
     assert_eq!((lab.shapes_of(id), lab.count()), ([Some(left), None], 2));
 }

@@ -76,7 +76,7 @@ fn whiteboard(app: &mut App) {
         .add_message::<RequestRedraw>()
         .add_message::<FileDrag>()
         .add_systems(First, |mut time: ResMut<Time<Real>>| time.advance_by(FRAME))
-        .add_systems(Update, (update_shown.in_set(CanvasSystems::Draw), draw_next, crate::editor::adoption::adopt));
+        .add_systems(Update, (update_shown.in_set(CanvasSystems::Draw), draw_next));
     app.world_mut().spawn((Window::default(), PrimaryWindow));
     app.world_mut().spawn(PrimaryEguiContext);
 }
