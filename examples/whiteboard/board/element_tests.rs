@@ -320,7 +320,10 @@ fn stored_shapes_without_routes_can_be_read() {
     let (id, index, kind, area) = (ElementId(1), LogIndex(2), ShapeKind::Arrow, area(0, 0));
     let shape = Shape::migrate(0, &wire::encode(&(ADA, index, kind)).unwrap());
     assert_eq!(shape, Some(Shape { author: ADA, index, kind, route: None }));
-    let add = AddShape::migrate(0, &wire::encode(&(id, true, kind, area, LOOK, None::<Content>)).unwrap());
+    let add = AddShape::migrate(
+        0,
+        &wire::encode(&(id, true, kind, area, crate::board::stored::Look::from(LOOK), None::<Content>)).unwrap(),
+    );
     assert_eq!(
         add,
         Some(AddShape { id, continued: true, kind, area, look: LOOK, text: None, route: None, holds: None })

@@ -18,10 +18,10 @@ use bevy_egui::{
 };
 
 /// The width of the toolbar in a wide window.
-pub const WIDTH_PX: f32 = (TOOLS.len() + 1) as f32 * (widgets::BUTTON_PX + GAP_PX) - GAP_PX + widgets::FRAME_WIDTH_PX;
+pub const WIDTH_PX: f32 = TOOLS.len() as f32 * (widgets::BUTTON_PX + GAP_PX) - GAP_PX + widgets::FRAME_WIDTH_PX;
 const GAP_PX: f32 = 4.0;
-/// The tools are centred, and the button for pictures is beside them.
-const SHIFT_PX: f32 = (widgets::BUTTON_PX + GAP_PX) / 2.0;
+/// Narrower windows offer pictures only in the menu.
+const PICTURES_FROM_PX: f32 = 1000.0;
 
 const TOOLS: [(Tool, Icon); 12] = [
     (Tool::Hand, Icon::Hand),
@@ -59,9 +59,9 @@ fn is_on_phones(tool: Tool, toolbox: &Toolbox) -> bool {
 }
 
 /// Returns how far the toolbar has to move to the left, so that it doesn't cover the people at the right.
-fn space_for_people(context: &Context) -> f32 {
+fn space_for_people(context: &Context, beside: f32) -> f32 {
     let Some(people) = context.memory(|memory| memory.area_rect(Id::new(avatars::PANEL))) else { return 0.0 };
-    (context.content_rect().center().x + SHIFT_PX + WIDTH_PX / 2.0 + widgets::PANEL_GAP_PX - people.left()).max(0.0)
+    (context.content_rect().center().x + beside + WIDTH_PX / 2.0 + widgets::PANEL_GAP_PX - people.left()).max(0.0)
 }
 
 pub fn show(
@@ -72,8 +72,11 @@ pub fn show(
     let tokens = theme.tokens();
     let context = contexts.ctx_mut()?;
     let is_phone = widgets::is_phone(context);
+    let has_pictures = !is_phone && context.content_rect().width() >= PICTURES_FROM_PX;
+    // The tools are centred, and the button for pictures is beside them.
+    let beside = if has_pictures { widgets::BUTTON_PX + GAP_PX } else { 0.0 };
     let (edge, left) = match Screen::of(context) {
-        Screen::Desktop => (Align2::CENTER_TOP, space_for_people(context) - SHIFT_PX),
+        Screen::Desktop => (Align2::CENTER_TOP, space_for_people(context, beside) - beside / 2.0),
         Screen::Phone => (Align2::CENTER_BOTTOM, 0.0),
         Screen::Sideways => (Align2::LEFT_BOTTOM, 0.0),
     };
@@ -91,12 +94,14 @@ pub fn show(
             }
             if is_phone {
                 menu::button(ui, tokens, *open, &mut commands);
-            } else if widgets::icon_button(
-                ui,
-                tokens,
-                Face::of(Command::ChooseFile, Icon::Picture),
-                ButtonState::enabled_if(!toolbox.only_watches),
-            ) {
+            } else if has_pictures
+                && widgets::icon_button(
+                    ui,
+                    tokens,
+                    Face::of(Command::ChooseFile, Icon::Picture),
+                    ButtonState::enabled_if(!toolbox.only_watches),
+                )
+            {
                 commands.write(Command::ChooseFile);
             }
         });
