@@ -66,7 +66,9 @@ pub use picture::{AddPicture, Picture, PutPicture};
 pub use pressure::Pressure;
 pub use preview::Preview;
 pub use record::{Rank, Record};
-pub use route::{Bends, GAP_MAX_PX, ROUTE_POINTS_MAX, Route};
+#[cfg(test)]
+pub use route::GAP_MAX_PX;
+pub use route::{Bends, ROUTE_POINTS_MAX, Route};
 pub use shape::{Shape, ShapeKind, shaft};
 pub use state::Board;
 #[cfg(test)]
