@@ -1,9 +1,9 @@
 //! Saves the board to a file, once its pictures and fonts have arrived.
 
 use crate::{
-    board::{Board, ElementId, Kind},
+    board::{Board, ElementId, Kind, ShapeKind},
     drawing::{fonts::File, letters::Font},
-    editor::{CanvasSystems, Shown},
+    editor::{CanvasSystems, Shown, arrows},
     formats::{self, Format, Item},
     platform::job::Job,
 };
@@ -12,6 +12,8 @@ use bevy_quorum::{blobs::BlobId, prelude::*};
 use bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// The maximum number of times that an unbound arrow is compared with an element, so that saving can't freeze the window.
+const COMPARISONS_MAX: usize = 20_000_000;
 const NO_FONT: &str = "a font didn't load. Check your connection, then try again";
 
 /// A request to save the board, or only these elements if there are any.
@@ -45,7 +47,6 @@ pub enum Reason {
     /// A person wants to paste the picture somewhere else.
     Copy,
     /// A dialog shows what will be saved. The file is a small PNG picture, whatever the format.
-    #[allow(dead_code)]
     Preview,
     /// The command line asks for it.
     #[cfg(not(target_arch = "wasm32"))]
@@ -154,10 +155,17 @@ fn finish(
     if fonts.iter().any(|file| file.bytes().is_none()) {
         return;
     }
-    let elements = shown.elements(&board).into_iter().filter(|(id, _)| request.includes(*id));
+    let elements = shown.elements(&board);
+    let mut searches = 0..COMPARISONS_MAX / elements.len().max(1);
+    let elements = elements.into_iter().filter(|(id, _)| request.includes(*id));
     let items = elements.map(|(id, record)| {
         let picture = record.file.as_ref().and_then(|file| saving.files.get(&file.id()));
-        Item { id, picture: picture.cloned(), ..record.into() }
+        let mut item = Item { id, picture: picture.cloned(), ..record.into() };
+        // The arrows of older boards are bound only once somebody edits the board.
+        if record.needs_adoption() && record.drawn.kind == Kind::Shape(ShapeKind::Arrow) && searches.next().is_some() {
+            item.drawn.holds = arrows::holds(&item.drawn, &board, &shown);
+        }
+        item
     });
     let (items, missing): (Vec<_>, _) =
         items.partition(|item| item.drawn.kind != Kind::Picture || item.picture.is_some());
