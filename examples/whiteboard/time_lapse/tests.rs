@@ -164,6 +164,10 @@ fn an_element_that_the_board_has_forgotten_is_restored() {
     lab.restore(BOB, 1);
     assert_eq!(lab.present(ADA), [(1, area(0))]);
     assert_eq!(lab.open(ADA), [(1, area(0))]);
+    let last = lab.viewing(ADA).steps();
+    for moment in [1, last] {
+        assert_eq!(lab.go_to(ADA, moment), [(1, area(0))], "another entity has the same id");
+    }
     lab.propose(BOB, Drafts::undo);
     assert_eq!(lab.present(ADA), [(2, area(0))]);
 }
