@@ -77,10 +77,10 @@ fn a_damaged_board_is_refused_and_left_unchanged() {
 #[test]
 fn the_error_names_the_faulty_line_of_a_stroke_file() {
     let lab = Lab::new();
-    let file = StrokeFile::write(lab.path("strokes.json"), &[serde_json::json!({ "color": "red" })]);
+    let file = StrokeFile::write(lab.path("strokes.json"), &[serde_json::json!({ "color": "reed" })]);
     let data = lab.path("new");
     let (_, text) = run_and_fail(&["--headless", "--data", data.to_str().unwrap(), "--draw", file.as_ref()]);
-    assert!(text.contains("line 1") && text.contains("red"), "{text}");
+    assert!(text.contains("line 1") && text.contains("reed"), "{text}");
     assert!(!data.exists(), "no board was created");
 }
 

@@ -3,7 +3,7 @@
 //! People's scripts contain these lines. Add to them, but don't change them. `desktop/` tests what the flags for
 //! windows and relays do.
 
-use crate::support::{Lab, Whiteboard, program, run_and_fail};
+use crate::support::{Lab, Whiteboard, eventually, program, run_and_fail};
 use bevy_quorum::wire::Invitation;
 use image::RgbImage;
 use std::{fs, process::Command};
@@ -63,7 +63,11 @@ fn a_script_for_49ecc69_draws_shares_and_continues_a_board() {
     ada.kill();
     let continued = lab.whiteboard("ada", &["--continue-as-new", &newer]);
     continued.wait("a board of its own", |status| status.leads() && status.strokes == 2 && status.voters.len() == 1);
-    assert_ne!(continued.invitation(), link);
+    // The old board can print its link before it is continued.
+    assert!(
+        eventually(|| Some(continued.invitation()).filter(|new| *new != link)).is_some(),
+        "the link is the old one"
+    );
 }
 
 #[test]
