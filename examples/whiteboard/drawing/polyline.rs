@@ -18,7 +18,11 @@ pub fn straight_pieces(points: &[(f32, f32)], pieces: impl Fn(Curve) -> u16) -> 
 
 /// Does the same with so many pieces that nobody sees them.
 pub fn exact(points: &[(f32, f32)]) -> Vec<Vec2> {
-    straight_pieces(points, |curve| brush::pieces(curve, TOLERANCE_PX))
+    straight_pieces(points, |curve @ [from, control, to]| {
+        // A line that is cut several times would otherwise get more pieces each time, even where it is straight.
+        let bulge = path::distance_to_line(control, from, to);
+        brush::pieces(curve, TOLERANCE_PX).min((bulge / TOLERANCE_PX).sqrt().ceil().max(1.0) as u16)
+    })
 }
 
 /// Returns the points of a line again. They lie so close together in its curves that it keeps its shape.
