@@ -61,7 +61,7 @@ impl Outline {
             _ => false,
         };
         if is_one_line {
-            return Self { parts: styled(points, look, gap), areas: Vec::new() };
+            return Self { parts: styled(points, look, gap, PIECES_PER_CURVE), areas: Vec::new() };
         }
         // Heads aren't dashed, so that one sees where an arrow points.
         let (shaft, mut outline) = (shaft(line.grid()), Self::default());
@@ -69,17 +69,21 @@ impl Outline {
         let last = if heads[1] == Head::Arrow { *shaft.end() } else { points.len() - 1 };
         let arrows = [&points[..=first], &points[last..]].into_iter().filter(|head| head.len() > 1);
         outline.parts.extend(arrows.map(|head| Part::solid(head.to_vec())));
-        let shaft = outline.add_heads(&points[first..=last], heads, line.width());
-        outline.parts.extend(styled(shaft, look, gap));
+        let shaft = &points[first..=last];
+        let parts = if heads.iter().all(|head| matches!(head, Head::None | Head::Arrow)) {
+            styled(shaft.to_vec(), look, gap, PIECES_PER_CURVE)
+        } else {
+            // The rest consists of straight pieces already.
+            let line =
+                if look.is_sketchy { straight_pieces(shaft, |_| PIECES_PER_CURVE) } else { polyline::exact(shaft) };
+            styled(outline.add_heads(line, heads, drawn.line.width()), look, gap, 1)
+        };
+        outline.parts.extend(parts);
         outline
     }
 
     /// Adds the heads that a line doesn't contain, and returns what they leave of it.
-    fn add_heads(&mut self, points: &[(f32, f32)], heads: [Head; 2], width: f32) -> Vec<(f32, f32)> {
-        if heads.iter().all(|head| matches!(head, Head::None | Head::Arrow)) {
-            return points.to_vec();
-        }
-        let mut line = polyline::exact(points);
+    fn add_heads(&mut self, mut line: Vec<Vec2>, heads: [Head; 2], width: f32) -> Vec<(f32, f32)> {
         let size = heads::size(width).min(length(&line) / 3.0);
         for head in heads {
             let tip = Tip::at_start(&line, size);
@@ -108,12 +112,12 @@ impl Outline {
     }
 }
 
-/// Returns the parts that draw a line in a style, outside a gap.
-fn styled(points: Vec<(f32, f32)>, look: &Look, gap: Option<Rect>) -> Vec<Part> {
+/// Returns the parts that draw a line in a style, outside a gap. Drawn by hand, each curve has this many pieces.
+fn styled(points: Vec<(f32, f32)>, look: &Look, gap: Option<Rect>, pieces: u16) -> Vec<Part> {
     let attempts = match (look.is_sketchy, look.line) {
         (false, _) => vec![points],
-        (true, LineStyle::Solid) => vec![sketch(&points, 1), sketch(&points, 2)],
-        (true, _) => vec![sketch(&points, 1)],
+        (true, LineStyle::Solid) => vec![sketch(&points, pieces, 1), sketch(&points, pieces, 2)],
+        (true, _) => vec![sketch(&points, pieces, 1)],
     };
     let parts = attempts.into_iter().flat_map(|points| {
         // All pieces have the pattern of the whole line, which limits the number of dashes.
@@ -160,9 +164,9 @@ fn part(line: &[Vec2], from: f32, to: f32) -> Vec<Segment> {
 }
 
 /// Returns a line that strays from the original. Each `attempt` strays in another way.
-fn sketch(points: &[(f32, f32)], attempt: u32) -> Vec<(f32, f32)> {
+fn sketch(points: &[(f32, f32)], pieces: u16, attempt: u32) -> Vec<(f32, f32)> {
     // More points between those of a curve would make it sharper, so it is replaced by straight pieces first.
-    let line = straight_pieces(points, |_| PIECES_PER_CURVE);
+    let line = straight_pieces(points, |_| pieces);
     let length = length(&line).max(1.0);
     let stray = (length * STRAY).min(STRAY_MAX_PX);
     // The same shape strays in the same way everywhere on the board.
@@ -269,7 +273,7 @@ mod tests {
 
     #[test]
     fn a_hand_drawn_line_stays_close_to_the_original() {
-        let [one, other] = [1, 2].map(|attempt| sketch(&STRAIGHT, attempt));
+        let [one, other] = [1, 2].map(|attempt| sketch(&STRAIGHT, PIECES_PER_CURVE, attempt));
         assert!(one != other && one.len() as u64 <= SKETCH_POINTS_MAX);
         assert!(one.iter().chain(&other).all(|(_, y)| y.abs() <= STRAY_MAX_PX));
         assert!(one.iter().any(|(_, y)| y.abs() > 0.1));
