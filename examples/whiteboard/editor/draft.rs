@@ -27,8 +27,6 @@ const NOTE_FILL: Rgb = FILLS[3].0;
 
 /// What a draft needs to propose something.
 pub struct Proposer<'a> {
-    pub board: &'a Board,
-    pub shown: &'a Shown,
     pub drafts: &'a mut Drafts,
     pub room: &'a Room,
 }
@@ -172,7 +170,7 @@ impl Draft {
     }
 
     fn propose(&mut self, drawn: Drawn, proposer: &mut Proposer) -> Result<(), ProposeError> {
-        let (continued, Proposer { drafts, room, .. }) = (self.is_continued(proposer), proposer);
+        let (continued, Proposer { drafts, room }) = (self.is_continued(proposer), proposer);
         if self.is_placed() {
             let rewrite = Rewrite::new(self.id, drawn.text.clone(), drawn.area);
             drafts.edit(room, [Rewrite { seen: self.placed, continued, ..rewrite }])?;

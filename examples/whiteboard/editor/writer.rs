@@ -63,7 +63,7 @@ impl Writer<'_, '_> {
     /// Returns whether the room has taken the proposals.
     pub fn propose(&mut self, propose: impl FnOnce(&mut Draft, &mut Proposer) -> Result<(), ProposeError>) -> bool {
         let (Some(draft), Some(room)) = (&mut self.writing.0, self.rooms.iter().next()) else { return false };
-        let proposer = &mut Proposer { board: &self.board, shown: &self.shown, drafts: &mut self.drafts, room };
+        let proposer = &mut Proposer { drafts: &mut self.drafts, room };
         let result = propose(draft, proposer);
         result.map_err(|error| self.drafts.refusal = Some(format!("Can't write this: {error}."))).is_ok()
     }
