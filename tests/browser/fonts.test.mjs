@@ -28,10 +28,10 @@ async function write(board, tool, at, text) {
 }
 
 /** Waits until a picture has been saved and the page looks like it. */
-async function sees(board, file) {
+async function sees(board, file, most = DIFFERENCES_MAX) {
     const saved = await until(file, () => readFile(file).then((bytes) => bytes.length > 0 && bytes, () => false));
     let count;
-    const isSame = async () => (count = await differences(board.page, saved)) <= DIFFERENCES_MAX;
+    const isSame = async () => (count = await differences(board.page, saved)) <= most;
     await until("the letters", isSame, async () => `${count} pixels differ in ${await board.picture("fonts")}`);
 }
 
@@ -47,7 +47,8 @@ async function reopensPictures(board, downloads) {
     await board.page.goto("about:blank");
     // Smooth edges would make thin lines paler than in the PNG file, which has twice the size.
     await board.page.setContent(`<body style="margin: 100px 300px; shape-rendering: crispEdges">${markup}`);
-    await sees(board, png);
+    // Letters are text there, which a browser always smooths.
+    await sees(board, png, 4 * DIFFERENCES_MAX);
 }
 
 test("fonts are fetched when needed, and what was written or saved without them looks as it does natively", async () => {
