@@ -26,4 +26,9 @@ fn a_guest_follows_the_host_and_sees_her_selection() {
     bob.sees_pixel("the rectangle where Ada sees it", (510, 400), INK);
     bob.follow("middle 800 500 800 550");
     bob.sees_pixel("that he is on his own again", (1, 400), PAPER);
+
+    ada.press("alt+p");
+    bob.sees_pixel("the button that accepts", (680, 131), [84, 80, 201]);
+    bob.follow("click 680 143");
+    bob.sees_pixel("the rectangle where Ada sees it", (510, 400), INK);
 }
