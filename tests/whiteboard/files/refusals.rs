@@ -30,3 +30,14 @@ fn a_picture_that_is_scaled_far_down_gets_a_warning() {
     let Export { code, messages, .. } = Export::of("--open", &case("19-far-arrow"), "png");
     assert!(code == Some(0) && messages.contains("scaled down to 0.9 %"), "{messages}");
 }
+
+#[test]
+fn a_file_that_fills_the_board_fails_and_says_how_much_is_missing() {
+    // Emoji are so expensive to draw that a few hundred texts suffice.
+    let text = serde_json::json!({ "type": "text", "width": 900, "height": 25, "text": "😀".repeat(700) });
+    let file = serde_json::json!({ "type": "excalidraw", "elements": vec![text; 750] });
+    let Export { code, messages, file } = Export::of_contents(file.to_string().as_bytes(), "excalidraw");
+    let missing = 750 - elements(&file).len();
+    assert!(missing > 0 && messages.contains(&format!("lacks {missing} elements: the board is full")), "{messages}");
+    assert_eq!(code, Some(1));
+}
