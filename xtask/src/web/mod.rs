@@ -103,11 +103,11 @@ pub fn run(arguments: &Arguments) -> Result<(), Failure> {
     let sizes = sizes::Table::of(&shell, &built)?;
     print!("{sizes}");
     println!("pages: {}", out.display());
-    if arguments.profile == Profile::Web {
-        sizes.check()?;
+    let checked = if arguments.profile == Profile::Web { sizes.check() } else { Ok(()) };
+    let Some(address) = arguments.serve else { return checked };
+    // A page that is too large still works.
+    if let Err(failure) = checked {
+        eprintln!("xtask: {failure}");
     }
-    match arguments.serve {
-        Some(address) => serve::serve(&out, address),
-        None => Ok(()),
-    }
+    serve::serve(&out, address)
 }
