@@ -15,7 +15,7 @@ use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_quorum::prelude::*;
 use std::collections::BTreeMap;
 
-/// Whom this person follows, or whether they lead. They never do both.
+/// Tracks whether this person follows somebody or presents. They never do both.
 #[derive(Resource, Debug, Default)]
 pub struct Following {
     part: Part,

@@ -134,7 +134,7 @@ pub fn read(path: &Path) -> Result<Vec<u8>, OpenError> {
     }
 }
 
-/// Adds what is in the system's clipboard. For pages, see `page::file_drop`.
+/// Adds what is in the system's clipboard. For pages, see `web::file_drop`.
 #[cfg(not(target_arch = "wasm32"))]
 pub fn paste(
     mut commands: MessageReader<Command>,
