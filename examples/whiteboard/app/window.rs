@@ -75,7 +75,7 @@ impl Plugin for WindowPlugin {
             // Nothing has a parent, so looking for unchanged hierarchies would only take time.
             .insert_resource(StaticTransformOptimizations::Disabled)
             .init_resource::<Theme>()
-            .init_resource::<crate::editor::Notice>()
+            .add_plugins(crate::editor::NoticePlugin)
             .insert_resource(ApplyBudget(APPLY_BUDGET))
             .add_plugins(CanvasPlugin {
                 board_only: self.board_only,

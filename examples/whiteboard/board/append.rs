@@ -25,17 +25,22 @@ impl Append {
     pub fn split_off(id: ElementId, text: &mut Option<Content>, first_bytes: usize) -> Vec<Self> {
         let Some(content) = text.clone().filter(|text| text.as_str().len() > first_bytes) else { return Vec::new() };
         let whole = content.as_str();
-        let mut sent = whole.floor_char_boundary(first_bytes);
-        let Ok(first) = Content::try_from(whole[..sent].to_owned()) else { return Vec::new() };
-        *text = Some(first);
-        let mut rest = Vec::new();
-        while sent < whole.len() {
-            let end = whole.floor_char_boundary(sent + PIECE_BYTES);
-            rest.push(Self { id, after: hash(&whole[..sent]), more: whole[sent..end].to_owned() });
-            sent = end;
-        }
-        rest
+        // A blank piece isn't a text.
+        let first_letter = whole.ceil_char_boundary(whole.len() - whole.trim_start().len() + 1);
+        let sent = whole.floor_char_boundary(first_bytes).max(first_letter);
+        *text = Content::try_from(whole[..sent].to_owned()).ok();
+        let rest = pieces(whole, sent, PIECE_BYTES);
+        rest.map(|(offset, more)| Self { id, after: hash(&whole[..offset]), more: more.to_owned() }).collect()
     }
+}
+
+/// Cuts what follows the first `sent` bytes into pieces of at most `piece_bytes`. Returns each with its offset.
+pub(super) fn pieces(whole: &str, mut sent: usize, piece_bytes: usize) -> impl Iterator<Item = (usize, &str)> {
+    std::iter::from_fn(move || {
+        let offset = sent;
+        sent = whole.floor_char_boundary(offset + piece_bytes);
+        (offset < sent).then(|| (offset, &whole[offset..sent]))
+    })
 }
 
 fn hash(text: &str) -> [u8; 8] {
@@ -52,5 +57,20 @@ impl Edit for Append {
 
     fn is_continued(&self) -> bool {
         true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_text_that_begins_with_blanks_is_split_after_its_first_letter() {
+        let whole = " ".repeat(1_500) + &"é".repeat(2_000);
+        let mut first = Content::tidied(&whole);
+        let rest = Append::split_off(ElementId(1), &mut first, 1_000);
+        let pieces: Vec<_> = first.iter().map(Content::as_str).chain(rest.iter().map(|it| &it.more[..])).collect();
+        assert_eq!(pieces.iter().map(|piece| piece.len()).collect::<Vec<_>>(), [1_502, 3_000, 998]);
+        assert_eq!(pieces.concat(), whole);
     }
 }

@@ -25,8 +25,6 @@ use web_time::Instant;
 #[derive(Resource, Default)]
 pub struct Drafts {
     waiting: BTreeMap<Proposal, Draft>,
-    /// The reason for the most recent failure, for the interface to take and show.
-    pub refusal: Option<String>,
     pub texts: KeptTexts,
     version: u64,
     latest: Option<Proposal>,
@@ -282,14 +280,6 @@ fn forget_settled(settled: On<Settled>, mut drafts: ResMut<Drafts>) {
     }
     if drafts.waiting.remove(&settled.proposal).is_some() {
         drafts.version += 1;
-    }
-    match &settled.outcome {
-        Outcome::Rejected { reason, .. } => drafts.refusal = Some(reason.to_string()),
-        Outcome::Unknown => {
-            drafts.refusal = Some("you were away for a long time, and some of your changes may be lost".into())
-        }
-        Outcome::NotAccepted(reason) => drafts.refusal = Some(reason.to_string()),
-        _ => {}
     }
     drafts.texts.settle(settled.proposal, matches!(settled.outcome, Outcome::Committed(_)));
 }

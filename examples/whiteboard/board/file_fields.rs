@@ -1,7 +1,7 @@
 //! What a file says about its elements beyond what the board shows. The board only keeps it, so that a file that is
 //! opened and saved loses nothing.
 
-use super::ElementId;
+use super::{ElementId, append::pieces};
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
 use serde::{Deserialize, Serialize};
@@ -94,17 +94,11 @@ pub struct MoreFields {
 
 impl MoreFields {
     fn split_off(id: ElementId, fields: &mut FileFields) -> Vec<Self> {
-        let (whole, mut rest) = (fields.0.clone(), Vec::new());
-        let mut sent = whole.floor_char_boundary(PIECE_BYTES);
-        if sent < whole.len() {
-            fields.0 = whole[..sent].into();
-        }
-        while sent < whole.len() {
-            let end = whole.floor_char_boundary(sent + PIECE_BYTES);
-            rest.push(Self { id, offset: sent as u32, more: whole[sent..end].to_owned() });
-            sent = end;
-        }
-        rest
+        let whole = fields.0.clone();
+        let sent = whole.floor_char_boundary(PIECE_BYTES);
+        fields.0 = whole[..sent].into();
+        let rest = pieces(&whole, sent, PIECE_BYTES);
+        rest.map(|(offset, more)| Self { id, offset: offset as u32, more: more.to_owned() }).collect()
     }
 
     /// Returns the fields with this piece, unless it belongs elsewhere or makes them too long.

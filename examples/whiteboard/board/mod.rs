@@ -77,6 +77,8 @@ pub use stroke::{Point, Rgb, STEPS_PER_PX, Stroke, StrokeError, steps};
 pub use text::{Content, LINE_HEIGHT, TEXT_BYTES_MAX, Text};
 pub use ties::{Binding, GROUPS_MAX, Groups, Ties};
 pub use whispers::{Cursor, DRAGGED_PART_MAX, Dragged, LivePiece, LiveStroke, LiveText, PIECE_POINTS_MAX};
+#[cfg(all(test, feature = "playtest"))]
+pub use {connection::Remains, undo::UNDO_MAX};
 
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;

@@ -122,3 +122,15 @@ impl Binding {
         self
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_ninth_group_merges_the_innermost_one_and_no_peer_can_send_nine() {
+        let full: Groups = (1..=8).collect();
+        assert_eq!(full.with(9, 0).as_slice(), [9, 1, 2, 3, 4, 5, 6, 7]);
+        assert!(Groups::try_from(Vec::from_iter(1..=9)).is_err());
+    }
+}

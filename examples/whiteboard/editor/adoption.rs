@@ -2,7 +2,7 @@
 
 use super::{
     Selection, Shown, Writing,
-    arrows::{Budget, holds},
+    arrows::{Budget, Holders},
 };
 use crate::board::{Adopt, AdoptedLabel, Board, ElementId, Kind, Record, STEPS_PER_PX, ShapeKind, may_draw, steps};
 use crate::drawing::font_size;
@@ -38,6 +38,12 @@ fn labels(elements: &[(ElementId, &Record)]) -> BTreeMap<ElementId, ElementId> {
     labels.collect()
 }
 
+/// Returns whether a text looks and behaves the same as this line's label. Otherwise it stays a text.
+fn can_merge(text: &Record, line: &Record) -> bool {
+    let is_upright = text.drawn.area.turn == 0 && line.drawn.area.turn == 0;
+    is_upright && text.drawn.look.opacity == line.drawn.look.opacity && text.groups == line.groups
+}
+
 /// Proposes what each loose line is connected to. The first proposal for a line counts, whoever makes it.
 ///
 /// That waits until this person selects or writes something, so a board that is only looked at stays as it was stored.
@@ -61,10 +67,16 @@ pub fn adopt(
     let shown = Shown::default();
     let texts = labels(&shown.elements(&board));
     let label_of: BTreeMap<_, _> = texts.iter().map(|(text, line)| (*line, *text)).collect();
-    for (id, line) in lines.into_iter().filter_map(|id| Some((id, &board.get(id)?.drawn))) {
-        let holds = holds(line, &board, &shown).map(|hold| hold.filter(|hold| !texts.contains_key(&hold.shape)));
+    let holders = Holders::of(&board, &shown);
+    for (number, (id, record)) in lines.into_iter().filter_map(|id| Some((id, board.get(id)?))).enumerate() {
+        let line = &record.drawn;
+        let holds = holders.holds(line).map(|hold| hold.filter(|hold| !texts.contains_key(&hold.shape)));
+        // This line gets a whole budget in the next frame.
+        if number > 0 && holders.is_exhausted() {
+            break;
+        }
         let label = label_of.get(&id).and_then(|id| {
-            let text = &board.get(*id).filter(|it| it.drawn.area.turn == 0 && line.area.turn == 0)?.drawn;
+            let text = &board.get(*id).filter(|text| can_merge(text, record))?.drawn;
             let offset = ((text.area.px().center() - line.label_center()) * STEPS_PER_PX).round().as_i16vec2().into();
             Some(AdoptedLabel { id: *id, text_size: steps(font_size(text)?), offset })
         });

@@ -22,19 +22,43 @@ const OUTLINE_COMPARISONS: usize = 500;
 
 /// Returns holds for the ends of a line that touch shapes. They leave the ends where they are.
 pub fn holds(line: &Drawn, board: &Board, shown: &Shown) -> Holds {
-    let corners = line.corners();
-    let gaps_px = line.route.as_ref().map_or([0; 2], |route| route.gaps_px);
-    let ends = [[corners[0], corners[1]], [corners[corners.len() - 1], corners[corners.len() - 2]]];
-    [0, 1].map(|end| {
-        let ([at, neighbour], reach) = (ends[end], REACH_PX + f32::from(gaps_px[end]));
+    Holders::of(board, shown).holds(line)
+}
+
+/// The shapes that lines can be bound to. All searches among them share one budget.
+pub struct Holders<'a> {
+    shapes: Vec<(ElementId, &'a Record, Rect)>,
+    budget: Budget,
+}
+
+impl<'a> Holders<'a> {
+    pub fn of(board: &'a Board, shown: &'a Shown) -> Self {
         // An arrow that ends in a frame is bound to what is there, and not to the frame.
-        let is_near =
-            |it: &Drawn| it.can_hold() && !it.is_frame() && it.area.bounds().inflate(2.0 * reach).contains(at);
-        let mut shapes: Vec<_> = shown.unsorted(board).filter(|(_, it)| is_near(&it.drawn)).collect();
-        shapes.sort_by_key(|(id, record)| (record.level, *id));
-        let shape = holder(&shapes, [at, ends[1 - end][0]], reach, &Budget::new(SHAPE_COMPARISONS_MAX))?;
-        Hold::new(shape, shown.get(board, shape)?.drawn.area, at, neighbour)
-    })
+        let shapes = shown.unsorted(board).filter(|(_, it)| it.drawn.can_hold() && !it.drawn.is_frame());
+        let shapes = shapes.map(|(id, record)| (id, record, record.drawn.area.bounds())).collect();
+        Self { shapes, budget: Budget::new(SHAPE_COMPARISONS_MAX) }
+    }
+
+    /// Returns whether the budget is used up. Further searches find nothing.
+    pub fn is_exhausted(&self) -> bool {
+        !self.budget.spend(0)
+    }
+
+    /// Returns holds for the ends of a line that touch shapes.
+    pub fn holds(&self, line: &Drawn) -> Holds {
+        let corners = line.corners();
+        let gaps_px = line.route.as_ref().map_or([0; 2], |route| route.gaps_px);
+        let ends = [[corners[0], corners[1]], [corners[corners.len() - 1], corners[corners.len() - 2]]];
+        [0, 1].map(|end| {
+            let ([at, neighbour], reach) = (ends[end], REACH_PX + f32::from(gaps_px[end]));
+            self.budget.spend(self.shapes.len()).then_some(())?;
+            let near = self.shapes.iter().filter(|(.., bounds)| bounds.inflate(2.0 * reach).contains(at));
+            let mut near: Vec<_> = near.map(|&(id, record, _)| (id, record)).collect();
+            near.sort_by_key(|(id, record)| (record.level, *id));
+            let (shape, record) = holder(&near, [at, ends[1 - end][0]], reach, &self.budget)?;
+            Hold::new(shape, record.drawn.area, at, neighbour)
+        })
+    }
 }
 
 /// Binds these ends of a line to the shapes there. An arrow that leads into a shape with a fill or a text stops outside.
@@ -103,12 +127,12 @@ impl Budget {
 }
 
 /// Returns the topmost shape that the end of an arrow touches, or a smaller one that the arrow leads into.
-fn holder(
-    shapes: &[(ElementId, &Record)],
+fn holder<'a>(
+    shapes: &[(ElementId, &'a Record)],
     [end, other_end]: [Vec2; 2],
     reach: f32,
     budget: &Budget,
-) -> Option<ElementId> {
+) -> Option<(ElementId, &'a Record)> {
     let is_near = |area: Area, point| area.px().inflate(reach).contains(area.turn_back(point));
     let near = || {
         let all = shapes.iter().rev().copied().take_while(|_| budget.spend(1));
@@ -121,5 +145,5 @@ fn holder(
     let is_covered = |record: &Record| touched.is_some_and(|(_, above)| above.level > record.level);
     let entered = near().filter(|(_, it)| !is_covered(it) && !is_near(it.drawn.area, other_end));
     let candidates = touched.into_iter().chain(entered.filter(|(_, it)| hit::is_inside(&it.drawn, end)));
-    candidates.min_by_key(|(_, it)| it.drawn.area.px().size().element_product() as u64).map(|(id, _)| id)
+    candidates.min_by_key(|(_, it)| it.drawn.area.px().size().element_product() as u64)
 }

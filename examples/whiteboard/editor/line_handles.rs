@@ -44,10 +44,11 @@ impl LineHandle {
         let bends = (1..last).filter(|_| !is_elbow).map(|index| (Self::Bend(index), corners[index]));
         let segments = if is_elbow { 1..last - 1 } else { 0..last };
         let is_long = |index: &usize| corners[*index].distance(corners[index + 1]) * zoom >= SEGMENT_MIN_PX;
+        let curve: Vec<_> = if line.bends() == Bends::Curved { line.points().collect() } else { Vec::new() };
         let middles = segments.filter(|_| corners.len() < ROUTE_POINTS_MAX).filter(is_long).map(|index| {
             let middle = corners[index].midpoint(corners[index + 1]);
-            let on_curve = line.points().min_by(|a, b| a.distance(middle).total_cmp(&b.distance(middle)));
-            (Self::Middle(index), on_curve.filter(|_| line.bends() == Bends::Curved).unwrap_or(middle))
+            let on_curve = curve.iter().min_by(|a, b| a.distance(middle).total_cmp(&b.distance(middle)));
+            (Self::Middle(index), *on_curve.unwrap_or(&middle))
         });
         ends.chain(bends).chain(middles).collect()
     }

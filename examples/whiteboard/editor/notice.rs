@@ -2,9 +2,29 @@
 
 use crate::platform::Clip;
 use bevy::prelude::*;
+use bevy_quorum::prelude::{Outcome, Settled};
 use web_time::Instant;
 
 const RESCUED: &str = "Your text couldn't stay on the board. It is in your clipboard";
+
+/// Adds the [`Notice`], and tells this person when the room doesn't take one of their changes.
+pub struct NoticePlugin;
+
+impl Plugin for NoticePlugin {
+    fn build(&self, app: &mut App) {
+        app.init_resource::<Notice>().add_observer(report_refusal);
+    }
+}
+
+fn report_refusal(settled: On<Settled>, mut notice: ResMut<Notice>) {
+    match &settled.outcome {
+        Outcome::Rejected { reason, .. } => notice.show(reason.to_string()),
+        Outcome::NotAccepted(reason) => notice.show(reason.to_string()),
+        Outcome::Unknown => notice.show("you were away for a long time, and some of your changes may be lost"),
+        _ => {}
+    }
+}
+
 /// The message being shown, if any.
 #[derive(Resource, Default)]
 pub struct Notice {

@@ -1,6 +1,6 @@
 //! The text that this person is writing, and how it ends.
 
-use super::{Draft, Selection, Shown, Tool, Toolbox, draft::Proposer};
+use super::{Draft, Notice, Selection, Shown, Tool, Toolbox, draft::Proposer};
 use crate::{
     board::{Board, Content, Drafts, ElementId},
     drawing::letters::Font,
@@ -19,6 +19,7 @@ pub struct Writer<'w, 's> {
     pub toolbox: ResMut<'w, Toolbox>,
     pub selection: ResMut<'w, Selection>,
     pub drafts: ResMut<'w, Drafts>,
+    pub notice: ResMut<'w, Notice>,
     pub board: Res<'w, Board>,
     pub shown: Res<'w, Shown>,
     pub rooms: Query<'w, 's, &'static Room>,
@@ -42,7 +43,7 @@ impl Writer<'_, '_> {
         let draft = self.writing.0.as_ref()?;
         if Font::of(&draft.look).first_missing(&draft.typed).is_some() {
             let warning = "The board shows some of these letters as boxes. Saved drawings keep them.";
-            self.drafts.refusal = Some(warning.to_owned());
+            self.notice.show(warning);
         }
         let id = draft.id;
         if self.propose(Draft::finish) {
@@ -65,6 +66,6 @@ impl Writer<'_, '_> {
         let (Some(draft), Some(room)) = (&mut self.writing.0, self.rooms.iter().next()) else { return false };
         let proposer = &mut Proposer { drafts: &mut self.drafts, room };
         let result = propose(draft, proposer);
-        result.map_err(|error| self.drafts.refusal = Some(format!("Can't write this: {error}."))).is_ok()
+        result.map_err(|error| self.notice.show(format!("Can't write this: {error}."))).is_ok()
     }
 }

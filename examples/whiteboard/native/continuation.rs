@@ -1,9 +1,9 @@
 //! Continues the board as a new one, with its own folder and link.
 
 use super::{errors::Failure, folder::Folder, signaling};
-use crate::{
-    board::Drafts,
-    editor::majority::{ContinueAsNew, MajorityPlugin},
+use crate::editor::{
+    Notice,
+    majority::{ContinueAsNew, MajorityPlugin},
 };
 use bevy::prelude::*;
 use bevy_quorum::{prelude::*, signaling::SignalingServer};
@@ -51,7 +51,7 @@ fn begin(
     mut requests: MessageReader<ContinueAsNew>,
     mut commands: Commands,
     mut continuation: ResMut<Continuation>,
-    mut drafts: ResMut<Drafts>,
+    mut notice: ResMut<Notice>,
     rooms: Query<(Entity, &Room)>,
     successors: Query<&Successor>,
 ) {
@@ -71,7 +71,7 @@ fn begin(
             let room = others.iter().fold(room, Room::also_at);
             commands.spawn((room, Successor { folder, by_command_line }));
         }
-        (Err(error), _) => drafts.refusal = Some(format!("The board can't be continued: {error}")),
+        (Err(error), _) => notice.show(format!("The board can't be continued: {error}")),
         (_, None) => {}
     }
 }
@@ -99,7 +99,7 @@ fn servers(continuation: &Continuation, room: &Room, commands: &mut Commands) ->
 fn finish(
     mut commands: Commands,
     mut continuation: ResMut<Continuation>,
-    mut drafts: ResMut<Drafts>,
+    mut notice: ResMut<Notice>,
     mut exit: MessageWriter<AppExit>,
     successors: Query<(Entity, &Successor, &RoomState)>,
 ) {
@@ -112,7 +112,7 @@ fn finish(
                     failure.report();
                     exit.write(AppExit::from_code(failure.code()));
                 }
-                drafts.refusal = Some(failure.to_string());
+                notice.show(failure.to_string());
                 commands.entity(room).despawn();
             }
             _ => {

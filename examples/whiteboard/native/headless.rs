@@ -1,6 +1,9 @@
 //! Runs a full peer without a window. It sleeps until something arrives.
 
-use crate::{board::Drafts, editor::Notice, platform::log};
+use crate::{
+    editor::{Notice, NoticePlugin},
+    platform::log,
+};
 use bevy::{
     app::{PluginsState, ScheduleRunnerPlugin},
     prelude::*,
@@ -24,7 +27,7 @@ impl Plugin for HeadlessPlugin {
         let alarm = Arc::<Alarm>::default();
         app.add_plugins((log::quiet(), MinimalPlugins.build().disable::<ScheduleRunnerPlugin>()))
             .insert_resource(AppWaker::new(alarm.clone().into()))
-            .init_resource::<Notice>()
+            .add_plugins(NoticePlugin)
             .add_systems(Last, print_notice)
             .set_runner(move |app| run(app, &alarm));
     }
@@ -32,8 +35,8 @@ impl Plugin for HeadlessPlugin {
 
 /// Says on standard error why something can't be drawn. There are no panels that could. A large file can be refused
 /// thousands of times for the same reason.
-fn print_notice(mut drafts: ResMut<Drafts>, mut notice: ResMut<Notice>, mut last: Local<Option<String>>) {
-    if let Some(reason) = drafts.bypass_change_detection().refusal.take().or_else(|| Some(notice.text.take()?.0))
+fn print_notice(mut notice: ResMut<Notice>, mut last: Local<Option<String>>) {
+    if let Some((reason, _)) = notice.text.take()
         && last.as_ref() != Some(&reason)
     {
         eprintln!("whiteboard: {reason}");

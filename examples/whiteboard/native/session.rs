@@ -15,7 +15,7 @@ use crate::recent::BoardFolder;
 use crate::{
     app::status_json::{StatusChange, StatusPlugin, StatusSystems},
     board::{self, Board, Drafts},
-    editor::{People, View, loading::StartOwnBoard, sharing::Sharing},
+    editor::{Notice, People, View, loading::StartOwnBoard, sharing::Sharing},
     recent::OpenBoard,
     transfer::{
         draw_queue::{DrawQueue, draw_next},
@@ -121,6 +121,7 @@ fn switch_boards(
     rooms: Query<Entity, With<Room>>,
     (args, continuation): (Res<CommandLine>, Res<Continuation>),
     (mut drafts, mut elements, mut pictures): (ResMut<Drafts>, ResMut<DrawQueue>, ResMut<PictureQueue>),
+    mut notice: ResMut<Notice>,
 ) {
     let chosen = openings.read().last().map(|opening| Path::new(&opening.0));
     let setup = match chosen {
@@ -139,14 +140,14 @@ fn switch_boards(
             // Strokes drawn while waiting stay with the board that they were drawn on.
             *drafts = Drafts::default();
             if !elements.is_empty() || !pictures.is_empty() {
-                drafts.refusal = Some("The rest of the file wasn't added to the board that you left.".to_owned());
+                notice.show("The rest of the file wasn't added to the board that you left.");
             }
             (*elements, *pictures) = default();
             commands.remove_resource::<OwnServer>();
             commands.remove_resource::<RequiredServer>();
             enter(&mut commands, setup);
         }
-        Err(failure) => drafts.refusal = Some(failure.to_string()),
+        Err(failure) => notice.show(failure.to_string()),
     }
 }
 

@@ -84,7 +84,6 @@ impl Plugin for PanelsPlugin {
             .init_resource::<Open>()
             .init_resource::<Hidden>()
             .init_resource::<crate::editor::sharing::Sharing>()
-            .init_resource::<Notice>()
             .add_observer(new_links::announce_upgrade)
             .add_systems(
                 PreUpdate,

@@ -1,8 +1,11 @@
 //! A short message that disappears after a while, and the clipboard, which reports through it.
 
 use super::widgets;
-use crate::{board::Drafts, drawing::theme::Theme, editor::free_area};
-use crate::{editor::Notice, platform::Clipboard};
+use crate::{
+    drawing::theme::Theme,
+    editor::{Notice, free_area},
+    platform::Clipboard,
+};
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
@@ -19,15 +22,9 @@ pub fn show(
     mut contexts: EguiContexts,
     theme: Res<Theme>,
     mut notice: ResMut<Notice>,
-    mut drafts: ResMut<Drafts>,
     mut clipboard: Local<Clipboard>,
     waker: Option<Res<AppWaker>>,
 ) -> Result {
-    if drafts.refusal.is_some()
-        && let Some(reason) = drafts.refusal.take()
-    {
-        notice.show(capitalised(&reason));
-    }
     let context = contexts.ctx_mut()?;
     if context.input(|input| input.pointer.any_released()) {
         notice.retry_rescue();
@@ -50,7 +47,7 @@ pub fn show(
     area.order(Order::Tooltip).interactable(false).show(context, |ui| {
         widgets::frame(tokens).inner_margin(Margin::symmetric(14, 8)).show(ui, |ui| {
             ui.set_max_width(window.width() - 2.0 * (widgets::MARGIN_PX + 14.0));
-            ui.add(Label::new(text).wrap());
+            ui.add(Label::new(capitalised(text)).wrap());
         });
     });
     context.request_repaint_after(Duration::from_millis(100));

@@ -11,7 +11,7 @@ use crate::{
         paper::Paper,
         theme::to_egui,
     },
-    editor::{Field, Notice, View, Writer},
+    editor::{Field, View, Writer},
 };
 use bevy::prelude::*;
 use bevy_egui::{
@@ -22,13 +22,8 @@ use bevy_egui::{
 /// The smallest font on the screen, so that people can see what they write when the board is far away.
 const FONT_MIN_PX: f32 = 9.0;
 
-pub fn show(
-    mut contexts: EguiContexts,
-    (paper, view): (Res<Paper>, Res<View>),
-    mut writer: Writer,
-    mut notice: ResMut<Notice>,
-) -> Result {
-    let Some(draft) = writer.draft() else { return Ok(()) };
+pub fn show(mut contexts: EguiContexts, (paper, view): (Res<Paper>, Res<View>), mut writer: Writer) -> Result {
+    let Some(draft) = writer.writing.bypass_change_detection().0.as_mut() else { return Ok(()) };
     let context = contexts.ctx_mut()?;
     let Field { corner, width, align, is_opaque } = draft.field();
     let corner = view.to_screen(corner);
@@ -46,7 +41,7 @@ pub fn show(
         }
     };
     let field = area.show(context, |ui| sheet.show(ui, show_field).inner);
-    draft.set_typed(typed, &mut notice);
+    draft.set_typed(typed, &mut writer.notice);
     field.inner.request_focus();
     // Otherwise, these keys would take the focus away.
     let keys = EventFilter { escape: true, horizontal_arrows: true, vertical_arrows: true, tab: false };

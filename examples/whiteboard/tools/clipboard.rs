@@ -105,7 +105,7 @@ pub fn paste(
     for copies in ready {
         let middle = view.to_board(window.size() / 2.0);
         let by = copies.bounds().map_or(Vec2::ZERO, |bounds| middle - bounds.center());
-        if copies.add(by, room, &mut drafts, &mut selection) {
+        if copies.add(by, room, &mut drafts, &mut selection, &mut notice) {
             toolbox.tool = Tool::Select;
         }
     }

@@ -2,7 +2,7 @@
 
 use crate::{
     board::{AddPicture, Board, Drafts, ElementId, Kind, Record},
-    editor::{Locked, Selection, Shown, with_contents},
+    editor::{Locked, Notice, Selection, Shown, with_contents},
     formats::{Item, picture_file::extension, renumber},
 };
 use bevy::prelude::*;
@@ -66,7 +66,14 @@ impl Copies {
 
     /// Adds the elements to the board, moved by a distance in board pixels, and selects them. Returns whether that
     /// worked.
-    pub fn add(&self, by: Vec2, room: &Room, drafts: &mut Drafts, selection: &mut Selection) -> bool {
+    pub fn add(
+        &self,
+        by: Vec2,
+        room: &Room,
+        drafts: &mut Drafts,
+        selection: &mut Selection,
+        notice: &mut Notice,
+    ) -> bool {
         match self.try_add(by, room, drafts) {
             Ok(added) if !added.is_empty() => {
                 selection.replace(added);
@@ -74,7 +81,7 @@ impl Copies {
             }
             Ok(_) => false,
             Err(error) => {
-                drafts.refusal = Some(format!("Can't copy this: {error}."));
+                notice.show(format!("Can't copy this: {error}."));
                 false
             }
         }

@@ -62,7 +62,7 @@ pub fn edit_selection(
             }
             Command::Delete => edit.erase(),
             Command::Duplicate => {
-                copies(edit).add(edit.duplicate_offset(), room, edit.drafts, edit.selection);
+                copies(edit).add(edit.duplicate_offset(), room, edit.drafts, edit.selection, &mut notice);
                 Ok(())
             }
             Command::Copy if !edit.selection.is_empty() => {

@@ -4,7 +4,7 @@
 use crate::{
     board::{Board, Change, Drafts, ElementId, Revise},
     drawing::hit,
-    editor::{Motion, Pointer, Shown, Tool, View},
+    editor::{Motion, Notice, Pointer, Shown, Tool, View},
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
@@ -24,7 +24,7 @@ pub struct Eraser {
 pub fn erase(
     mut eraser: ResMut<Eraser>,
     mut shown: ResMut<Shown>,
-    mut drafts: ResMut<Drafts>,
+    (mut drafts, mut notice): (ResMut<Drafts>, ResMut<Notice>),
     rooms: Query<&Room>,
     (pointer, view, board): (Res<Pointer>, Res<View>, Res<Board>),
 ) {
@@ -39,7 +39,7 @@ pub fn erase(
         }
         eraser.mark(&mut shown, &board, to, RADIUS_PX / view.zoom);
         if matches!(motion, Motion::Release(_)) {
-            erase_marked(&mut shown, &mut drafts, &rooms);
+            erase_marked(&mut shown, &mut drafts, &mut notice, &rooms);
         }
     }
 }
@@ -58,11 +58,11 @@ impl Eraser {
     }
 }
 
-fn erase_marked(shown: &mut Shown, drafts: &mut Drafts, rooms: &Query<&Room>) {
+fn erase_marked(shown: &mut Shown, drafts: &mut Drafts, notice: &mut Notice, rooms: &Query<&Room>) {
     let marked = std::mem::take(&mut shown.erasing);
     if let (false, Some(room)) = (marked.is_empty(), rooms.iter().next())
         && let Err(error) = drafts.edit(room, Revise::all(marked, Change::Erase))
     {
-        drafts.refusal = Some(format!("Can't erase this: {error}."));
+        notice.show(format!("Can't erase this: {error}."));
     }
 }

@@ -3,7 +3,7 @@
 use super::copies::Copies;
 use crate::{
     board::{Board, Drafts, ElementId},
-    editor::{Command, Motion, Pointer, Selection, Shown, Toolbox},
+    editor::{Command, Motion, Notice, Pointer, Selection, Shown, Toolbox},
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
@@ -35,6 +35,7 @@ pub fn bring_back(
     (mut lost, mut drafts, mut selection): (ResMut<Lost>, ResMut<Drafts>, ResMut<Selection>),
     (board, shown, pointer, toolbox): (Res<Board>, Res<Shown>, Res<Pointer>, Res<Toolbox>),
     rooms: Query<&Room>,
+    mut notice: ResMut<Notice>,
 ) {
     let is_erased = |id| board.get(id).is_some_and(|record| !record.is_shown()) && shown.get(&board, id).is_none();
     lost.ids.retain(|id| is_erased(*id) && !toolbox.only_watches);
@@ -43,7 +44,7 @@ pub fn bring_back(
         if let (Command::BringBack, Some(room)) = (command, rooms.iter().next()) {
             let mut elements: Vec<_> = lost.ids.drain(..).filter_map(|id| Some((id, board.get(id)?))).collect();
             elements.sort_by_key(|(id, record)| (record.level, *id));
-            Copies::of_elements(elements).add(lost.moved_by, room, &mut drafts, &mut selection);
+            Copies::of_elements(elements).add(lost.moved_by, room, &mut drafts, &mut selection, &mut notice);
         }
         has_ended |= *command == Command::Close;
     }

@@ -36,6 +36,7 @@ pub fn draw(
     (mut commands, mut notice): (MessageReader<Command>, ResMut<Notice>),
     (pointer, view, keys): (Res<Pointer>, Res<View>, Res<ButtonInput<KeyCode>>),
     (board, shown): (Res<Board>, Res<Shown>),
+    mut last_aim: Local<Option<(Vec2, bool)>>,
 ) {
     let is_regular = Modifiers::of(&keys).shift;
     let ends =
@@ -63,7 +64,9 @@ pub fn draw(
         }
     }
     if let Some(sketch) = &mut shape.0 {
-        if let Some(at) = pointer.on_board(&view).filter(|_| !sketch.clicked.is_empty()) {
+        if let Some(at) = pointer.on_board(&view).filter(|_| !sketch.clicked.is_empty())
+            && last_aim.replace((at, is_regular)) != Some((at, is_regular))
+        {
             sketch.stretch(at, is_regular);
         }
         sketch.connect(&board, &shown);

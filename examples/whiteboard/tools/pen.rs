@@ -1,6 +1,6 @@
 //! The pen trails behind the pointer, which smooths out a trembling hand, and leaves a stroke.
 
-use crate::editor::{Drawing, PenTip};
+use crate::editor::{Drawing, Notice, PenTip};
 use crate::{
     board::{Drafts, Drawn, Pressure},
     editor::{Motion, Pointer, Tool, Toolbox, View},
@@ -16,7 +16,7 @@ const POINTS_MAX: usize = 3000;
 /// Draws while the pen is pressed and proposes the stroke when the pen is lifted.
 pub fn draw(
     mut tip: ResMut<PenTip>,
-    mut drafts: ResMut<Drafts>,
+    (mut drafts, mut notice): (ResMut<Drafts>, ResMut<Notice>),
     rooms: Query<&Room>,
     (pointer, toolbox, view): (Res<Pointer>, Res<Toolbox>, Res<View>),
 ) {
@@ -29,12 +29,12 @@ pub fn draw(
                 if drawing.presses.len() >= POINTS_MAX {
                     let next = Drawing::begin(&toolbox, drawing.tip, Pressure::of_share(drawing.tip_pressure));
                     let full = std::mem::replace(drawing, next);
-                    propose(full, distance_min, &mut drafts, &rooms);
+                    propose(full, distance_min, &mut drafts, &mut notice, &rooms);
                 }
             }
             (Motion::Release(_), Some(_)) => {
                 if let Some(drawing) = tip.0.take() {
-                    propose(drawing, distance_min, &mut drafts, &rooms);
+                    propose(drawing, distance_min, &mut drafts, &mut notice, &rooms);
                 }
             }
             (Motion::Cancel, _) => tip.0 = None,
@@ -43,7 +43,7 @@ pub fn draw(
     }
 }
 
-fn propose(drawing: Drawing, distance_min: f32, drafts: &mut Drafts, rooms: &Query<&Room>) {
+fn propose(drawing: Drawing, distance_min: f32, drafts: &mut Drafts, notice: &mut Notice, rooms: &Query<&Room>) {
     let Some(room) = rooms.iter().next() else { return };
     let opacity = drawing.look.opacity;
     let (id, stroke) = drawing.finish(distance_min);
@@ -51,7 +51,7 @@ fn propose(drawing: Drawing, distance_min: f32, drafts: &mut Drafts, rooms: &Que
         drafts.add(room, id, &Drawn::stroke(stroke).with_opacity(opacity), false).map_err(|error| error.to_string())
     });
     if let Err(error) = proposed {
-        drafts.refusal = Some(format!("Can't draw this stroke: {error}."));
+        notice.show(format!("Can't draw this stroke: {error}."));
     }
 }
 

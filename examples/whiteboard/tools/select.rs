@@ -8,7 +8,8 @@ use crate::{
         hit,
     },
     editor::{
-        HANDLES, Handle, Locked, Modifiers, Motion, Pointer, Selection, SelectionFrame, Shown, Tool, Toolbox, View,
+        HANDLES, Handle, Locked, Modifiers, Motion, Notice, Pointer, Selection, SelectionFrame, Shown, Tool, Toolbox,
+        View,
         arrows::propose_places,
         line_handles::{LineHandle, selected_line},
         selection::{enclosed, with_groups},
@@ -109,12 +110,13 @@ struct Hands<'a> {
     shown: &'a mut Shown,
     selection: &'a mut Selection,
     drafts: &'a mut Drafts,
+    notice: &'a mut Notice,
     lost: &'a mut Lost,
     room: Option<&'a Room>,
 }
 
 pub fn select(
-    (mut gesture, mut lost): (ResMut<Gesture>, ResMut<Lost>),
+    (mut gesture, mut lost, mut notice): (ResMut<Gesture>, ResMut<Lost>, ResMut<Notice>),
     (mut shown, mut selection, mut drafts): (ResMut<Shown>, ResMut<Selection>, ResMut<Drafts>),
     (pointer, view, board, toolbox): (Res<Pointer>, Res<View>, Res<Board>, Res<Toolbox>),
     keys: Res<ButtonInput<KeyCode>>,
@@ -135,6 +137,7 @@ pub fn select(
         shown: &mut shown,
         selection: &mut selection,
         drafts: &mut drafts,
+        notice: &mut notice,
         lost: &mut lost,
         room,
     };
@@ -382,7 +385,7 @@ impl Hands<'_> {
             self.shown.dragging.clear();
             let proposed = self.room.map(|room| handle.propose(id, &line, self.board, self.shown, self.drafts, room));
             if let Some(Err(error)) = proposed {
-                self.drafts.refusal = Some(format!("Can't change this line: {error}."));
+                self.notice.show(format!("Can't change this line: {error}."));
             }
         }
         let Gesture::Drag(mut drag) = gesture else { return };
@@ -415,7 +418,7 @@ impl Hands<'_> {
         let Some(room) = self.room else { return };
         let present = |id| self.shown.settled(self.board, id).filter(|record| !record.ties.is_locked);
         if let Err(error) = propose_places(areas, present, false, self.drafts, room) {
-            self.drafts.refusal = Some(format!("Can't move this: {error}."));
+            self.notice.show(format!("Can't move this: {error}."));
         }
     }
 
@@ -424,6 +427,6 @@ impl Hands<'_> {
         let Some(room) = self.room else { return };
         self.shown.forget_drags();
         let copies = Copies::of(self.selection, self.board, self.shown);
-        copies.add(self.shown.moved_by, room, self.drafts, self.selection);
+        copies.add(self.shown.moved_by, room, self.drafts, self.selection, self.notice);
     }
 }

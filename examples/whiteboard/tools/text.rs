@@ -48,7 +48,7 @@ pub fn write(
     mut writer: Writer,
     (view, people, pointer): (Res<View>, Res<People>, Res<Pointer>),
     mut requests: MessageReader<Write>,
-    (mut notice, mut stray, time): (ResMut<Notice>, ResMut<StrayKeys>, Res<Time<Real>>),
+    (mut stray, time): (ResMut<StrayKeys>, Res<Time<Real>>),
 ) {
     let has_pressed = pointer.motions.iter().any(|(_, motion, _)| matches!(motion, Motion::Press(_)));
     stray.0.take_if(|_| has_pressed);
@@ -59,7 +59,7 @@ pub fn write(
         _ => None,
     });
     let has_closed = (has_pressed || requested.is_some()) && writer.close().is_some();
-    let Writer { mut writing, mut toolbox, mut selection, board, shown, .. } = writer;
+    let Writer { mut writing, mut toolbox, mut selection, mut notice, board, shown, .. } = writer;
     if has_closed && requested.is_none() {
         toolbox.tool = Tool::Select;
         return;

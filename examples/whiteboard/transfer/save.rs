@@ -10,10 +10,9 @@ use crate::{
 use bevy::prelude::*;
 use bevy_quorum::{blobs::BlobId, prelude::*};
 use bytes::Bytes;
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The maximum number of times that an unbound arrow is compared with an element, so that saving can't freeze the window.
-const COMPARISONS_MAX: usize = 20_000_000;
 const NO_FONT: &str = "a font didn't load. Check your connection, then try again";
 
 /// A request to save the board, or only these elements if there are any.
@@ -156,14 +155,14 @@ fn finish(
         return;
     }
     let elements = shown.elements(&board);
-    let mut searches = 0..COMPARISONS_MAX / elements.len().max(1);
+    let holders = LazyCell::new(|| arrows::Holders::of(&board, &shown));
     let elements = elements.into_iter().filter(|(id, _)| request.includes(*id));
     let items = elements.map(|(id, record)| {
         let picture = record.file.as_ref().and_then(|file| saving.files.get(&file.id()));
         let mut item = Item { id, picture: picture.cloned(), ..record.into() };
         // The arrows of older boards are bound only once somebody edits the board.
-        if record.needs_adoption() && record.drawn.kind == Kind::Shape(ShapeKind::Arrow) && searches.next().is_some() {
-            item.drawn.holds = arrows::holds(&item.drawn, &board, &shown);
+        if record.needs_adoption() && record.drawn.kind == Kind::Shape(ShapeKind::Arrow) {
+            item.drawn.holds = holders.holds(&item.drawn);
         }
         item
     });

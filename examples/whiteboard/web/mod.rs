@@ -19,7 +19,7 @@ use crate::{
     },
     board::{self, BoardPlugin, Myself},
     editor::{
-        Open,
+        Notice, Open,
         loading::StartOwnBoard,
         majority::{ContinueAsNew, MajorityPlugin},
         sharing::Sharing,
@@ -166,7 +166,7 @@ fn open_board(mut requests: MessageReader<OpenBoard>) {
 fn continue_as_new(
     mut requests: MessageReader<ContinueAsNew>,
     mut commands: Commands,
-    mut drafts: ResMut<board::Drafts>,
+    mut notice: ResMut<Notice>,
     (settings, join): (Res<Settings>, Res<Join>),
     rooms: Query<(Entity, &Room, &RoomState)>,
 ) {
@@ -174,7 +174,7 @@ fn continue_as_new(
     for (entity, room, state) in &rooms {
         match state {
             RoomState::Failed(error) if rooms.iter().len() > 1 => {
-                drafts.refusal = Some(format!("the board can't be continued: {error}"));
+                notice.show(format!("the board can't be continued: {error}"));
                 commands.entity(entity).despawn();
             }
             _ if is_requested && rooms.iter().len() == 1 && room.can_be_continued() => {

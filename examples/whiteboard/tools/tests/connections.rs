@@ -124,6 +124,40 @@ fn arrows_of_stored_boards_are_bound_and_keep_their_labels_in_place() {
 }
 
 #[test]
+fn a_faint_text_on_a_stored_arrow_stays_a_text() {
+    let (mut lab, left) = Lab::with_box();
+    let (id, kind, look, line) = (ElementId(1), ShapeKind::Arrow, Toolbox::default().look, area([304, 130, 600, 170]));
+    let stored = AddShape { id, continued: false, kind, area: line, look, text: None, route: None, holds: None };
+    let faint = Look { opacity: 30, ..look };
+    let text = Drawn::shape(ShapeKind::Text, area([440, 130, 470, 155]), faint, Content::tidied("Hi")).unwrap();
+    lab.propose(|drafts, room| room.propose(&stored).and_then(|_| drafts.add(room, ElementId(2), &text, false))).wait();
+    lab.select(&[left]).wait().wait();
+    assert_eq!((lab.shapes_of(id), lab.record(id).drawn.text, lab.count()), ([Some(left), None], None, 3));
+}
+
+#[test]
+fn searches_for_many_lines_share_one_budget() {
+    let (mut lab, [left, _, arrow]) = Lab::with_arrow();
+    let (line, shown) = (lab.record(arrow).drawn, Shown::default());
+    let holders = arrows::Holders::of(lab.get(), &shown);
+    let found = (0..40_000).take_while(|_| holders.holds(&line)[0].is_some_and(|hold| hold.shape == left)).count();
+    assert!((1_000..40_000).contains(&found) && holders.is_exhausted(), "{found}");
+}
+
+#[test]
+fn an_arrow_stays_in_place_once_its_erased_shape_can_no_longer_come_back() {
+    let (mut lab, [left, right, arrow]) = Lab::with_arrow();
+    let moved = lab.place(left, area([100, 400, 300, 500])).area(arrow);
+    lab.revise(left, Change::Erase).propose(|drafts, room| {
+        let locks = (0..board::UNDO_MAX + 2).flat_map(|turn| Revise::all([right], Change::Lock(turn % 2 == 0)));
+        drafts.edit(room, locks)
+    });
+    assert_eq!(lab.wait().wait().bob().area(arrow), moved);
+    let world = lab.world();
+    assert_eq!(world.query::<&board::Remains>().iter(world).count(), 1);
+}
+
+#[test]
 fn undo_leaves_a_note_in_which_somebody_else_has_written_and_says_so() {
     let (mut lab, id) = Lab::with_box();
     lab.bob().select(&[id]).run(Command::Write).write("Mine").stop_writing();

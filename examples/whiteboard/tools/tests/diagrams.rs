@@ -111,7 +111,7 @@ fn copies_are_bound_to_each_other_and_keep_their_nested_groups() {
         items().into_iter().filter(|item| item.id == id("right") || item.id == id("curve")).map(group).collect();
     let mut selection = Selection::default();
     lab.propose(|drafts, room| {
-        assert!(copies.add(Vec2::Y * 500.0, room, drafts, &mut selection));
+        assert!(copies.add(Vec2::Y * 500.0, room, drafts, &mut selection, &mut Notice::default()));
         Ok(())
     });
     let board = lab.wait().get::<Board>();

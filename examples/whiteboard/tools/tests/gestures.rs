@@ -182,8 +182,8 @@ fn writers_are_warned_only_about_letters_that_no_font_has() {
     let (mut lab, id) = Lab::with_box();
     for (text, is_missing) in [("東京 서울 عمان חיפה दिल्ली ไทย", false), ("தமிழ்", true)]
     {
-        let warning = &lab.select(&[id]).run(Command::Write).write(text).stop_writing().get::<Drafts>().refusal;
-        assert_eq!(warning.as_ref().is_some_and(|warning| warning.contains("as boxes")), is_missing, "{text}");
+        let warning = lab.select(&[id]).run(Command::Write).write(text).stop_writing().get::<Notice>().text();
+        assert_eq!(warning.is_some_and(|warning| warning.contains("as boxes")), is_missing, "{text}");
         assert_eq!(lab.record(id).drawn.text, Content::tidied(text));
     }
 }

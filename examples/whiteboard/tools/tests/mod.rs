@@ -66,7 +66,7 @@ fn whiteboard(app: &mut App) {
         .init_resource::<Shown>()
         .init_resource::<Theme>()
         .init_resource::<Open>()
-        .init_resource::<Notice>()
+        .add_plugins(crate::editor::NoticePlugin)
         .init_resource::<Loading>()
         .init_resource::<DrawQueue>()
         .init_resource::<EguiWantsInput>()

@@ -15,7 +15,7 @@ fn a_shape_that_is_deleted_while_it_is_pressed_moved_resized_or_turned_stays_del
         lab.ada().select(&[id]).press(from).move_to(to);
         lab.bob().revise(id, Change::Erase);
         assert_eq!(lab.ada().move_to((to.0 + 1, to.1)).release().count(), 0);
-        assert!(lab.get::<Selection>().is_empty() && lab.get::<Drafts>().refusal.is_none());
+        assert!(lab.get::<Selection>().is_empty() && lab.get::<Notice>().text().is_none());
         assert_eq!((lab.bob().run(Command::Undo).count(), lab.area(id)), (1, area(BOX)));
     }
 }
