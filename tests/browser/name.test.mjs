@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { Board, Host, chromium, cleanUp } from "./lab.mjs";
+import { Board, Host, Native, chromium, cleanUp, folder, settle } from "./lab.mjs";
 
 after(cleanUp);
 
@@ -40,4 +40,17 @@ test("a name is entered in a text field of the page, and survives a reload", asy
     await board.wait("the board again", (status) => status.strokes === 1);
     const again = await field(board);
     assert.equal(await again.evaluate((input) => input.value), "Zoë h");
+});
+
+test("a phone asks for the name in a single row", async () => {
+    const viewport = { width: 390, height: 780, hasTouch: true, isMobile: true };
+    const board = await Board.open(await chromium(), (await Host.start()).url, { viewport });
+    Native.start(["--headless", "--data", await folder(), await board.link()]);
+    const name = await board.page.waitForSelector("#text-field");
+    await settle(board.page, 8);
+    await board.picture("the name prompt on a phone");
+    const { x, y, width, height } = await name.boundingBox();
+    assert.ok(y + height < viewport.height / 4, `the field ends at ${y + height}`);
+    await board.page.mouse.click(x + width + 25, y + height / 2);
+    await board.page.waitForSelector("#text-field", { hidden: true });
 });

@@ -161,6 +161,10 @@ const ROWS: &[Row] = &[
     Row(
         "",
         &[
+            Action(C::Align(Alignment::Center), "Center horizontally", &[]),
+            Action(C::Align(Alignment::Middle), "Center vertically", &[]),
+            Action(C::Align(Alignment::SpreadAcross), "Distribute horizontally", &[]),
+            Action(C::Align(Alignment::SpreadDown), "Distribute vertically", &[]),
             Action(C::Save(Format::Svg), "Save as SVG", &[]),
             Action(C::SaveSelected(Format::Png), "Save as a picture", &[]),
             Action(C::SaveSelected(Format::Svg), "Save as SVG", &[]),

@@ -13,11 +13,13 @@ use crate::{
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
-    egui::{Align2, Margin, vec2},
+    egui::{Align2, Margin, Ui, vec2},
 };
 use bevy_quorum::prelude::*;
 
 const WIDTH_PX: f32 = 250.0;
+/// On a phone, the prompt is a single row.
+const SMALL_WIDTH_PX: f32 = 200.0;
 
 #[derive(Default, PartialEq)]
 pub enum Asking {
@@ -48,12 +50,26 @@ pub fn show(
     let rows = if widgets::Screen::of(context) == widgets::Screen::Phone { 2.0 } else { 1.0 };
     let top = MARGIN_PX + rows * widgets::row_px(context);
     let area = widgets::area("ask name", Align2::RIGHT_TOP, vec2(-MARGIN_PX, top));
+    let is_small = widgets::Screen::of(context) != widgets::Screen::Desktop;
     area.show(context, |ui| {
-        widgets::frame(tokens).inner_margin(Margin::same(12)).show(ui, |ui| {
-            ui.set_width(WIDTH_PX);
-            ui.label("What should the others call you?");
-            name.show(ui, tokens, &mut myself, waker.as_deref());
-            if widgets::primary_button(ui, tokens, Icon::Check, "Done").clicked() {
+        widgets::frame(tokens).inner_margin(Margin::same(if is_small { 6 } else { 12 })).show(ui, |ui| {
+            let mut field = |ui: &mut Ui, width_px: f32| {
+                ui.set_width(width_px);
+                name.show(ui, tokens, &mut myself, waker.as_deref());
+            };
+            let done = if is_small {
+                let row = ui.horizontal(|ui| {
+                    ui.vertical(|ui| field(ui, SMALL_WIDTH_PX));
+                    widgets::primary_button(ui, tokens, Icon::Check, "")
+                });
+                row.inner
+            } else {
+                ui.set_width(WIDTH_PX);
+                ui.label("What should the others call you?");
+                field(ui, WIDTH_PX);
+                widgets::primary_button(ui, tokens, Icon::Check, "Done")
+            };
+            if done.clicked() {
                 *asking = Asking::Over;
                 // Stores the name, so that nobody is asked again.
                 myself.set_changed();

@@ -61,15 +61,15 @@ pub fn show(
                 None => {}
             }
             let switch_theme = match *theme {
-                Theme::Light => Face { icon: Icon::Moon, label: "Dark", keys: "Alt Shift D" },
-                Theme::Dark => Face { icon: Icon::Sun, label: "Light", keys: "Alt Shift D" },
+                Theme::Light => Face::of(Command::SwitchTheme, Icon::Moon),
+                Theme::Dark => Face::of(Command::SwitchTheme, Icon::Sun),
             };
             // On a phone, the list of people has this button.
             if !is_phone && widgets::icon_button(ui, tokens, switch_theme, ButtonState::Enabled) {
                 commands.write(Command::SwitchTheme);
             }
             let share = widgets::primary_button(ui, tokens, Icon::Share, if is_phone { "" } else { "Share" });
-            widgets::tooltip(tokens, &share, "Invite other people", "Ctrl I");
+            widgets::tooltip(tokens, &share, "Invite other people", Command::Toggle(Open::Share).keys());
             if share.clicked() {
                 commands.write(Command::Toggle(Open::Share));
             }

@@ -41,7 +41,7 @@ pub fn show(
                 ui.spacing_mut().item_spacing.x = 12.0;
                 ui.label(IS_READ_ONLY);
                 let draw = widgets::secondary_button(ui, theme.tokens(), "Draw again");
-                widgets::tooltip(theme.tokens(), &draw, "Draw again", "Alt R");
+                widgets::tooltip(theme.tokens(), &draw, "Draw again", Command::SwitchReadOnly.keys());
                 if draw.clicked() {
                     commands.write(Command::SwitchReadOnly);
                 }

@@ -271,7 +271,7 @@ pub fn dialog(context: &Context, tokens: &Tokens, title: &str, width: f32, add: 
             let clicked = ui.allocate_ui_with_layout(row, egui::Layout::left_to_right(egui::Align::Center), |ui| {
                 ui.label(RichText::new(title).heading());
                 let right = egui::Layout::right_to_left(egui::Align::Center);
-                let face = Face { icon: Icon::Close, label: "Close", keys: "Esc" };
+                let face = Face::of(crate::editor::Command::Close, Icon::Close);
                 ui.with_layout(right, |ui| icon_button(ui, tokens, face, ButtonState::Enabled)).inner
             });
             ui.add_space(6.0);

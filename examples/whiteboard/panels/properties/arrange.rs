@@ -11,32 +11,32 @@ use crate::{
 use bevy_egui::egui::Ui;
 
 /// The buttons for selected elements.
-pub const ACTIONS: [(Command, Face); 6] = [
-    (Command::Restack(Direction::Bottom), Face { icon: Icon::Bottom, label: "Send to back", keys: "Ctrl Shift [" }),
-    (Command::Restack(Direction::Down), Face { icon: Icon::Down, label: "Send backward", keys: "Ctrl [" }),
-    (Command::Restack(Direction::Up), Face { icon: Icon::Up, label: "Bring forward", keys: "Ctrl ]" }),
-    (Command::Restack(Direction::Top), Face { icon: Icon::Top, label: "Bring to front", keys: "Ctrl Shift ]" }),
-    (Command::Duplicate, Face { icon: Icon::Copy, label: "Duplicate", keys: "Ctrl D" }),
-    (Command::Delete, Face { icon: Icon::Bin, label: "Delete", keys: "Delete" }),
+pub const ACTIONS: [(Command, Icon); 6] = [
+    (Command::Restack(Direction::Bottom), Icon::Bottom),
+    (Command::Restack(Direction::Down), Icon::Down),
+    (Command::Restack(Direction::Up), Icon::Up),
+    (Command::Restack(Direction::Top), Icon::Top),
+    (Command::Duplicate, Icon::Copy),
+    (Command::Delete, Icon::Bin),
 ];
 /// The buttons for several selected elements.
-const ALIGNMENTS: [(Alignment, &str, &str); 8] = [
-    (Alignment::Left, "Align left", "Ctrl Shift ←"),
-    (Alignment::Center, "Center horizontally", ""),
-    (Alignment::Right, "Align right", "Ctrl Shift →"),
-    (Alignment::SpreadAcross, "Distribute horizontally", ""),
-    (Alignment::Top, "Align top", "Ctrl Shift ↑"),
-    (Alignment::Middle, "Center vertically", ""),
-    (Alignment::Bottom, "Align bottom", "Ctrl Shift ↓"),
-    (Alignment::SpreadDown, "Distribute vertically", ""),
+const ALIGNMENTS: [Alignment; 8] = [
+    Alignment::Left,
+    Alignment::Center,
+    Alignment::Right,
+    Alignment::SpreadAcross,
+    Alignment::Top,
+    Alignment::Middle,
+    Alignment::Bottom,
+    Alignment::SpreadDown,
 ];
 
 impl Panel {
     pub(super) fn alignments(&mut self, ui: &mut Ui) {
         for row in ALIGNMENTS.chunks(4) {
             ui.horizontal(|ui| {
-                for &(alignment, label, keys) in row {
-                    let face = Face { icon: Icon::Align(alignment), label, keys };
+                for &alignment in row {
+                    let face = Face::of(Command::Align(alignment), Icon::Align(alignment));
                     if widgets::icon_button(ui, self.theme.tokens(), face, ButtonState::Enabled) {
                         self.command = Some(Command::Align(alignment));
                     }
@@ -45,9 +45,9 @@ impl Panel {
         }
     }
 
-    pub(super) fn actions(&mut self, ui: &mut Ui, actions: &[(Command, Face)]) {
-        for (command, face) in actions {
-            if widgets::icon_button(ui, self.theme.tokens(), *face, ButtonState::Enabled) {
+    pub(super) fn actions(&mut self, ui: &mut Ui, actions: &[(Command, Icon)]) {
+        for (command, icon) in actions {
+            if widgets::icon_button(ui, self.theme.tokens(), Face::of(*command, *icon), ButtonState::Enabled) {
                 self.command = Some(*command);
             }
         }

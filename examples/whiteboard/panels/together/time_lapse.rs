@@ -55,7 +55,8 @@ pub fn show(
             });
         }
         from_the_right(ui, |ui| {
-            let close = Face { icon: Icon::Close, label: "Back to the present", keys: "Esc" };
+            let close =
+                Face { icon: Icon::Close, label: "Back to the present", keys: crate::editor::Command::Close.keys() };
             if widgets::icon_button(ui, tokens, close, ButtonState::Enabled) {
                 commands.write(Command::TimeLapse);
             }
