@@ -37,6 +37,8 @@ pub(super) struct Connection {
     pub(super) timeout: Moment,
     pub(super) hello_due: Moment,
     pub(super) ping_due: Moment,
+    /// When the last ping was sent, unless a payload has followed it.
+    pub(super) idle_since: Option<Moment>,
     pub(super) heard_at: Moment,
     /// When the oldest ping was sent that no pong has followed.
     pub(super) unanswered_since: Option<Moment>,
@@ -72,6 +74,7 @@ impl Connection {
             timeout: now + HANDSHAKE_TIMEOUT,
             hello_due: now,
             ping_due: now,
+            idle_since: None,
             heard_at: now,
             unanswered_since: None,
             is_stalled: false,
@@ -81,6 +84,11 @@ impl Connection {
             foreign_frames: 0,
             unproven_bytes: 0,
         }
+    }
+
+    /// Makes a ping due, even if the connection is idle.
+    pub(super) fn ping_at_once(&mut self) {
+        (self.ping_due, self.idle_since) = (Moment::ZERO, None);
     }
 
     /// Returns the tag for the connection's frames: [`SessionTag::NONE`] before the peer's hello.

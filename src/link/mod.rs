@@ -56,6 +56,10 @@ use crate::raft::NodeId;
 use bytes::Bytes;
 use std::{sync::Arc, task::Waker};
 
+/// With more peers than this, a node is in a crowd: it pings idle connections rarely, and makes bulk connections only
+/// when they are needed.
+pub(crate) const CROWD_PEERS: usize = 8;
+
 /// One of the four channels to a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Lane {

@@ -181,6 +181,16 @@ impl Node {
         }
     }
 
+    /// Returns the linked nodes that this leader can't admit, because the room has [`MEMBERS_MAX`] members.
+    pub(crate) fn left_outside(&self) -> impl Iterator<Item = NodeId> {
+        let is_outside =
+            |it: &&Joiner| self.role.leadership().is_some() && !self.membership().members.contains_key(&it.node);
+        self.invited()
+            .filter(is_outside)
+            .filter(|joiner| !self.has_room_for(joiner.permission))
+            .map(|joiner| joiner.node)
+    }
+
     fn has_room_for(&self, permission: Permission) -> bool {
         self.membership().members.len() < MEMBERS_MAX || self.displaced_by(permission).is_some()
     }

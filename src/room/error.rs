@@ -56,7 +56,8 @@ pub enum RoomError {
     /// The build lacks a feature, or the platform doesn't support it.
     #[error("rooms can't run here: {0}")]
     Unsupported(&'static str),
-    /// The room has its [maximum number of players](crate::replicate::Room::max_players).
+    /// The room has its [maximum number of players](crate::replicate::Room::max_players), or
+    /// [of members](crate::raft::MEMBERS_MAX).
     #[error("the room is full: it is for {players} players; try again when somebody has left")]
     #[non_exhaustive]
     Full {

@@ -77,6 +77,13 @@ pub enum RendezvousState {
     Blocked(String),
 }
 
+impl RendezvousState {
+    /// Returns whether the signaling server has no place left in this room, although it may have in others.
+    pub fn is_room_full(&self) -> bool {
+        matches!(self, Self::Full(reason) if reason.contains("this room is full"))
+    }
+}
+
 impl From<Rendezvous> for RendezvousState {
     fn from(rendezvous: Rendezvous) -> Self {
         match rendezvous {

@@ -5,7 +5,7 @@ use std::time::Duration;
 /// Limits on clients' use of a signaling server.
 ///
 /// A connection uses at most 10 × `signal_bytes` of memory for messages: 2 × for one that is arriving, and 8 × for
-/// those waiting to be read. With the defaults, one address can therefore occupy 40 MiB.
+/// those waiting to be read. With the defaults, one address can therefore occupy 160 MiB.
 ///
 /// ```
 /// use bevy_quorum::signaling::{Limits, Signaling};
@@ -19,9 +19,9 @@ pub struct Limits {
     /// The maximum number of simultaneous connections, each of which takes a file descriptor. The default is 50,000.
     pub connections: usize,
     /// The maximum number of connections from one IPv4 address or one IPv6 /64 network. A peer has two. The default is
-    /// 64.
+    /// 256.
     pub connections_per_address: usize,
-    /// The maximum number of connections in one room. A peer has one in each of two rooms. The default is 64. One
+    /// The maximum number of connections in one room. A peer has one in each of two rooms. The default is 128. One
     /// address can take half of those that others leave free. Players may share a router, so allow at least twice as
     /// many connections as players.
     pub connections_per_room: usize,
@@ -55,8 +55,8 @@ impl Default for Limits {
     fn default() -> Self {
         Self {
             connections: 50_000,
-            connections_per_address: 64,
-            connections_per_room: 64,
+            connections_per_address: 256,
+            connections_per_room: 128,
             rooms: 20_000,
             signal_bytes: 64 * 1024,
             signals_per_second: 50,

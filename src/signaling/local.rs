@@ -5,7 +5,7 @@
 
 use super::{RelayLimits, Signaling, SignalingServer};
 use crate::{
-    link::{LocalServers, LocalServersSink},
+    link::{CROWD_PEERS, LocalServers, LocalServersSink},
     wire::{Secret, is_local_ip, random_bytes},
 };
 use mdns_sd::{IfKind, Receiver, ResolvedService, ServiceDaemon, ServiceEvent, ServiceInfo};
@@ -108,8 +108,11 @@ impl Browser {
         }
         let urls =
             addresses.iter().take(ADDRESSES_MAX).map(|address| format!("ws://{address}:{}", service.port)).collect();
+        let is_crowd = self.found.len() >= CROWD_PEERS;
         match self.found.iter_mut().find(|(name, _)| *name == service.fullname) {
             Some((_, known)) => *known = urls,
+            // Otherwise, a whole crowd would move to the server of each newcomer, and greet each other there.
+            None if is_crowd => self.found.push_back((service.fullname.clone(), urls)),
             None => self.found.push_front((service.fullname.clone(), urls)),
         }
         self.found.truncate(FOUND_MAX);

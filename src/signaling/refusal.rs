@@ -35,6 +35,8 @@ pub enum Refusal {
     RelayQuota,
     /// The client sends [too fast](super::RelayLimits::bytes_per_second) through the relay, and is slowed down.
     RelayRate,
+    /// The client's address has its share of the [room's connections](super::Limits::connections_per_room).
+    RoomFullForAddress,
 }
 
 impl Refusal {
@@ -47,6 +49,9 @@ impl Refusal {
             Self::ServerFull => (close_code::AGAIN, "this server has too many connections"),
             Self::AddressFull => (close_code::AGAIN, "too many connections from your address"),
             Self::RoomFull => (close_code::AGAIN, "this room is full"),
+            Self::RoomFullForAddress => {
+                (close_code::AGAIN, "this room is full: too many connections from your address")
+            }
             Self::TooManyRooms => (close_code::AGAIN, "this server has too many rooms"),
             Self::SignalTooLarge => (close_code::SIZE, "the signal is too large"),
             Self::TooManySignals => (close_code::POLICY, "too many signals"),

@@ -64,7 +64,7 @@ impl Rooms {
         let taken = members.values().filter(|seat| seat.network == network).count();
         match free {
             0 => Err(Refusal::RoomFull),
-            _ if taken >= free => Err(Refusal::AddressFull),
+            _ if taken >= free => Err(Refusal::RoomFullForAddress),
             _ => Ok(()),
         }
     }
@@ -197,7 +197,7 @@ mod tests {
         let join = |network| std::iter::from_fn(|| rooms.join("a", network).ok()).collect::<Vec<_>>();
         let (ada, bob) = (join(ADA), join(BOB));
         assert_eq!((ada.len(), bob.len()), (32, 16));
-        assert_eq!(rooms.join("a", ADA).err(), Some(Refusal::AddressFull));
+        assert_eq!(rooms.join("a", ADA).err(), Some(Refusal::RoomFullForAddress));
     }
 
     #[test]

@@ -77,13 +77,13 @@ pub struct Args {
     /// Concurrent signaling connections [default: 50000]
     #[arg(long, value_name = "COUNT")]
     pub connections: Option<usize>,
-    /// Signaling connections from one IPv4 address or one IPv6 /64 network [default: 64]
+    /// Signaling connections from one IPv4 address or one IPv6 /64 network [default: 256]
     #[arg(long, value_name = "COUNT")]
     pub connections_per_address: Option<usize>,
     /// Other HTTP connections from one address [default: 256]
     #[arg(long, value_name = "COUNT")]
     pub http_connections_per_address: Option<usize>,
-    /// Signaling connections in one room. A peer has one in each of two rooms [default: 64]
+    /// Signaling connections in one room. A peer has one in each of two rooms [default: 128]
     #[arg(long, value_name = "COUNT")]
     pub seats_per_room: Option<usize>,
     /// Concurrent rooms. A game's room counts as two [default: 20000]

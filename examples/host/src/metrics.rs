@@ -7,7 +7,7 @@ use prometheus_client::{
     metrics::{counter::Counter, family::Family, gauge::Gauge},
     registry::Registry,
 };
-use std::{fmt, sync::atomic::Ordering};
+use std::fmt;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct ReasonLabel {
@@ -48,7 +48,7 @@ fn add_signaling(registry: &mut Registry, statistics: &Statistics, relayed_bytes
     registry.register("relayed_bytes", "Bytes passed on by the relay", counter(relayed_bytes));
     let refused = Family::<ReasonLabel, Counter>::default();
     for (refusal, count) in &statistics.refusals {
-        refused.get_or_create(&ReasonLabel { reason: reason(*refusal) }).inner().store(*count, Ordering::Relaxed);
+        refused.get_or_create(&ReasonLabel { reason: reason(*refusal) }).inc_by(*count);
     }
     registry.register("refused", "Signaling connections refused or ended", refused);
     registry.register(
@@ -84,7 +84,7 @@ fn reason(refusal: Refusal) -> &'static str {
         Refusal::Origin => "Origin",
         Refusal::RoomName => "Name",
         Refusal::ServerFull => "Connections",
-        Refusal::AddressFull => "Address",
+        Refusal::AddressFull | Refusal::RoomFullForAddress => "Address",
         Refusal::RoomFull => "Seats",
         Refusal::TooManyRooms => "Rooms",
         Refusal::SignalTooLarge => "Size",

@@ -19,6 +19,9 @@ use std::{
 const UPDATE_INTERVAL_MIN: Duration = Duration::from_millis(5);
 /// The maximum time between two updates.
 const UPDATE_INTERVAL_MAX: Duration = Duration::from_millis(50);
+/// The same once nothing has woken the app for [`IDLE_AFTER`].
+const IDLE_INTERVAL: Duration = Duration::from_millis(500);
+const IDLE_AFTER: Duration = Duration::from_secs(3);
 
 pub struct HeadlessPlugin;
 
@@ -50,6 +53,7 @@ fn run(mut app: App, alarm: &Alarm) -> AppExit {
     }
     app.finish();
     app.cleanup();
+    let mut woken = Instant::now();
     loop {
         let started = Instant::now();
         app.update();
@@ -57,7 +61,10 @@ fn run(mut app: App, alarm: &Alarm) -> AppExit {
             return exit;
         }
         std::thread::sleep(UPDATE_INTERVAL_MIN.saturating_sub(started.elapsed()));
-        alarm.wait(UPDATE_INTERVAL_MAX.saturating_sub(started.elapsed()));
+        let interval = if woken.elapsed() < IDLE_AFTER { UPDATE_INTERVAL_MAX } else { IDLE_INTERVAL };
+        if alarm.wait(interval.saturating_sub(started.elapsed())) {
+            woken = Instant::now();
+        }
     }
 }
 
@@ -70,10 +77,11 @@ struct Alarm {
 
 impl Alarm {
     /// Waits until the alarm is set, or until the timeout. Returns immediately if it has been set since the last wait.
-    fn wait(&self, timeout: Duration) {
+    /// Returns whether it was set.
+    fn wait(&self, timeout: Duration) -> bool {
         let is_set = self.is_set.lock().unwrap_or_else(PoisonError::into_inner);
         let waited = self.changed.wait_timeout_while(is_set, timeout, |is_set| !*is_set);
-        *waited.unwrap_or_else(PoisonError::into_inner).0 = false;
+        std::mem::take(&mut *waited.unwrap_or_else(PoisonError::into_inner).0)
     }
 }
 

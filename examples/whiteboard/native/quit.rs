@@ -17,7 +17,7 @@ use std::{
 };
 
 /// How often a thread checks whether a signal has arrived.
-const CHECK_INTERVAL: Duration = Duration::from_millis(50);
+const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Ends the app on the first signal. A second one ends the process immediately.
 pub struct QuitPlugin;

@@ -65,6 +65,13 @@ const SERVER_FULL: Explanation = Explanation {
     advice: "If it takes too long, ask the person who invited you for another link.",
 };
 
+const BOARD_FULL: Explanation = Explanation {
+    title: "This board is full",
+    reason: "As many people are on this board as its server allows.",
+    outlook: "The board appears here soon after somebody leaves.",
+    advice: "To watch in the meantime, ask somebody on the board for the link for an audience.",
+};
+
 const BROWSER_BLOCKED: Explanation = Explanation {
     title: "This browser can't connect",
     reason: "This browser blocks WebRTC, which connects you to the people on this board.",
@@ -146,6 +153,7 @@ fn explanation(status: &RoomStatus) -> &'static Explanation<'static> {
         _ if !status.peers.is_empty() => &TOO_FEW_HERE,
         RendezvousState::Connecting | RendezvousState::Connected => &NOBODY_HERE,
         RendezvousState::Lost(_) => &SERVER_LOST,
+        full if full.is_room_full() => &BOARD_FULL,
         RendezvousState::Full(_) => &SERVER_FULL,
         RendezvousState::Blocked(_) => &BROWSER_BLOCKED,
     }

@@ -55,6 +55,7 @@ fn joining(status: &RoomStatus, loading: &Loading) -> (Mood, String) {
         _ if status.leader.is_some() => (Mood::Busy, "Loading the board…"),
         _ if status.other_version.is_some() => (Mood::Waiting, version_mismatch(status.other_version)),
         RendezvousState::Blocked(_) => (Mood::Waiting, "This browser can't connect to other people"),
+        full if full.is_room_full() => (Mood::Waiting, "This board is full. Waiting for somebody to leave"),
         RendezvousState::Full(_) => (Mood::Busy, SERVER_FULL),
         RendezvousState::Lost(_) => (Mood::Busy, "Can't reach the signaling server. Trying again…"),
         _ if !status.peers.is_empty() => (Mood::Waiting, "Waiting for more people to open the board"),

@@ -3,7 +3,13 @@
 //! Of two nodes, the one with the greater id dials. It does so through a relay as soon as both are at a server that has
 //! one, and through members while it seeks a node that no relay reaches.
 
-use super::{backoff::backoff, remote::SignalPath, roster::Roster, servers::Servers, shared::Shared};
+use super::{
+    backoff::backoff,
+    remote::{Need, Remote, SignalPath},
+    roster::Roster,
+    servers::Servers,
+    shared::Shared,
+};
 use crate::{
     link::{
         Lane, LinkEvent, LinkId, Plane, Route,
@@ -33,6 +39,8 @@ const FORWARDED_CONSENSUS: Budget = Budget::new(192 * 1024, Duration::from_milli
 const FORWARDED_BULK: Budget = Budget::new(64 * 1024, Duration::from_millis(250));
 /// The size up to which frames are always sent, such as pings and votes.
 const SMALL_FRAME_BYTES: usize = 128;
+/// How much a tunnel carries in larger frames before it is worth a WebRTC connection in a crowd.
+const BUSY_BYTES: usize = 32 * 1024;
 
 /// The tunnels of one plane.
 pub(super) struct Carriers {
@@ -50,6 +58,17 @@ struct Open {
     link: LinkId,
     carrier: SignalPath,
     since: Moment,
+    /// The bytes in frames that aren't small, in both directions.
+    bytes: usize,
+}
+
+impl Open {
+    /// Counts a frame. Returns whether it makes the tunnel busy.
+    fn count(&mut self, frame: &[u8]) -> bool {
+        let counts = self.bytes < BUSY_BYTES && frame.len() > SMALL_FRAME_BYTES;
+        self.bytes += if counts { frame.len() } else { 0 };
+        counts && self.bytes >= BUSY_BYTES
+    }
 }
 
 impl Carriers {
@@ -91,7 +110,16 @@ impl Carriers {
         }
     }
 
-    /// Sends the tunnels' packets and delivers their frames. Returns whether a tunnel has opened or closed.
+    /// Returns whether a node's tunnels are enough for what it exchanges with this one.
+    pub(super) fn need(&self, remote: &Remote) -> Need {
+        match self.open.values().filter(|open| remote.paths.contains(&open.carrier)).map(|open| open.bytes).max() {
+            None => Need::UnlessTunnelOpens,
+            Some(BUSY_BYTES..) => Need::Now,
+            Some(_) => Need::NotYet,
+        }
+    }
+
+    /// Sends the tunnels' packets and delivers their frames. Returns whether a tunnel has opened, closed or become busy.
     pub(super) fn flush(&mut self, now: Moment, servers: &Servers, shared: &Shared) -> bool {
         let mut has_changed = false;
         while let Some(output) = self.tunnels.poll() {
@@ -107,14 +135,15 @@ impl Carriers {
                 Output::Opened(id, carrier, binding) => shared.update(|state| {
                     let route = if carrier.server().is_some() { Route::Relay } else { Route::Forwarded };
                     let link = state.open_tunnel(self.plane, id, binding, route);
-                    self.open.insert(id, Open { link, carrier, since: now });
+                    self.open.insert(id, Open { link, carrier, since: now, bytes: 0 });
                 }),
                 Output::Frame(id, lane, frame) => {
-                    let Some(open) = self.open.get(&id) else { continue };
+                    let Some(open) = self.open.get_mut(&id) else { continue };
+                    has_changed |= open.count(&frame);
                     shared.update(|state| state.receive(open.link, lane, frame.into()));
                 }
                 Output::Closed(id) => {
-                    let Some(Open { link, carrier, since }) = self.open.remove(&id) else { continue };
+                    let Some(Open { link, carrier, since, .. }) = self.open.remove(&id) else { continue };
                     let failures = self.failures.entry(carrier).or_default();
                     *failures = if now >= since + STABLE_AFTER { 0 } else { *failures + 1 };
                     shared.update(|state| state.lose(link));
@@ -124,11 +153,13 @@ impl Carriers {
         has_changed
     }
 
-    /// Sends a frame through a tunnel, unless members would have to forward too much.
-    pub(super) fn send(&mut self, now: Moment, id: TunnelId, lane: Lane, frame: &[u8]) {
+    /// Sends a frame through a tunnel, unless members would have to forward too much. Returns whether the tunnel has
+    /// become busy.
+    pub(super) fn send(&mut self, now: Moment, id: TunnelId, lane: Lane, frame: &[u8]) -> bool {
         let is_forwarded = self.open.get(&id).is_some_and(|open| open.carrier.server().is_none());
         if !is_forwarded || self.forwarded.take(now, frame.len()) || frame.len() <= SMALL_FRAME_BYTES {
             self.tunnels.send(id, lane, frame);
         }
+        self.open.get_mut(&id).is_some_and(|open| open.count(frame))
     }
 }

@@ -6,10 +6,7 @@
 //! connections continue, the link reconnects to the server in the background, and members forward signals for each
 //! other.
 //!
-//! matchbox 0.15 has two limitations. It doesn't apply backpressure: frames queue up without limit, so senders must
-//! wait for answers. And it can't close the connections of a browser, not even unanswered ones. Each takes a few
-//! kilobytes, and browsers limit their number per page (500 in Chromium). Attempts are therefore rare and only go to
-//! peers that have announced themselves or are linked to a neighbour.
+//! matchbox 0.15 doesn't apply backpressure: frames queue up without limit, so senders must wait for answers.
 
 mod backoff;
 mod candidate;
@@ -26,6 +23,8 @@ mod ice_choice;
 mod ice_text;
 mod nostr;
 mod notice;
+#[cfg(target_arch = "wasm32")]
+mod page_connection;
 mod pump;
 mod remote;
 mod roster;
@@ -61,8 +60,7 @@ use std::{any::Any, sync::Arc, task::Waker};
 
 /// A [`Link`] over WebRTC.
 ///
-/// Dropping it closes all connections after a short delay, during which the last frames are sent. In a browser, the
-/// connections stay idle until the page is closed.
+/// Dropping it closes all connections after a short delay, during which the last frames are sent.
 pub struct MatchboxLink {
     shared: Shared,
     /// Dropping these ends each plane's task.

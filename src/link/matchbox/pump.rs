@@ -22,9 +22,9 @@ use std::{collections::BTreeMap, time::Duration};
 
 /// How long connections remain after the link is dropped, so that goodbyes arrive.
 const FAREWELL: Duration = Duration::from_millis(250);
-/// The maximum number of connections and attempts. Each takes a few file descriptors. Browsers have a limit of their
-/// own.
-const CONNECTIONS_MAX: usize = if cfg!(target_arch = "wasm32") { usize::MAX } else { 128 };
+/// The maximum number of connections and attempts. Each takes a few file descriptors, and Chromium allows 500 for both
+/// planes together.
+const CONNECTIONS_MAX: usize = 128;
 
 /// What the task of one plane starts with.
 pub(super) struct Start {
@@ -61,7 +61,7 @@ async fn run(start: Start) {
                 if begins_connection(&event) && connections.len() < CONNECTIONS_MAX {
                     let (inbox, events) = unbounded();
                     inboxes.insert(id, inbox);
-                    let signaller = MatchboxSignaller { requests: requests.clone(), events };
+                    let signaller = MatchboxSignaller { requests: requests.clone(), events, answered: None };
                     let connection = Connection::new(plane, id, exchanges.clone(), shared.clone());
                     connections.push(connection.run(ice.borrow().clone(), signaller));
                 }

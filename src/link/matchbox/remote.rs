@@ -8,8 +8,7 @@ use uuid::Uuid;
 
 /// How long an attempt to connect may take before it is replaced by a new one.
 pub(super) const CALL_TIMEOUT: Duration = Duration::from_secs(15);
-/// The delay before the next attempt after a failure. It doubles with each consecutive failure, because browsers never
-/// forget a failed attempt.
+/// The delay before the next attempt after a failure. It doubles with each consecutive failure.
 pub(super) const CALL_AGAIN_MIN: Duration = Duration::from_secs(1);
 /// The longest delay between two attempts.
 pub(super) const CALL_AGAIN_MAX: Duration = Duration::from_secs(300);
@@ -19,6 +18,18 @@ pub(super) const CALLED_INTERVAL_MIN: Duration = Duration::from_millis(500);
 const GREET_STALLED_AFTER: Duration = Duration::from_millis(3_500);
 /// How long a greeting counts as a sign that a connection is broken, if that stalls only afterwards.
 const GREETING_LIFETIME: Duration = Duration::from_secs(5);
+/// How long a call waits for a tunnel that could make it unnecessary. Nodes of a release without tunnels open none.
+pub(super) const TUNNEL_PATIENCE: Duration = Duration::from_secs(10);
+/// How long an attempt keeps further ones waiting. After that, its node is probably out of reach.
+pub(super) const CALL_TURN: Duration = Duration::from_secs(2);
+
+/// How soon a node needs a WebRTC connection.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Need {
+    Now,
+    UnlessTunnelOpens,
+    NotYet,
+}
 
 /// A path by which signals reach a node. Better paths sort first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -89,6 +100,8 @@ pub(super) struct Remote {
     last_call: u64,
     failures: u32,
     call_at: Option<Moment>,
+    /// No call is made before this.
+    needed_at: Option<Moment>,
 }
 
 impl Remote {
@@ -153,7 +166,21 @@ impl Remote {
             return None;
         }
         let timeout = backoff(CALL_TIMEOUT, self.failures, CALL_AGAIN_MAX);
-        self.call_at.or(self.attempt.map(|attempt| attempt.began_at + timeout))
+        let due = self.call_at.or(self.attempt.map(|attempt| attempt.began_at + timeout))?;
+        Some(due.max(self.needed_at.unwrap_or_default())).filter(|due| *due != Moment::NEVER)
+    }
+
+    pub(super) fn set_need(&mut self, now: Moment, need: Need) {
+        self.needed_at = match need {
+            Need::Now => None,
+            Need::UnlessTunnelOpens => Some(self.needed_at.unwrap_or(Moment::NEVER).min(now + TUNNEL_PATIENCE)),
+            Need::NotYet => Some(Moment::NEVER),
+        };
+    }
+
+    /// Returns until when an unfinished attempt keeps further ones waiting.
+    pub(super) fn turn_ends_at(&self) -> Option<Moment> {
+        self.attempt.filter(|_| !self.settled && !self.is_open).map(|attempt| attempt.began_at + CALL_TURN)
     }
 
     /// Returns the path for the next call: a different one after each failure.

@@ -24,8 +24,8 @@ use futures::{
 };
 use futures_timer::Delay;
 use matchbox_socket::{
-    ChannelConfig, MessageLoopFuture, Packet, PeerEvent, PeerId, PeerRequest, PeerState, RtcIceServerConfig,
-    SignalingError, Signaller, SignallerBuilder, WebRtcSocket, WebRtcSocketBuilder,
+    ChannelConfig, MessageLoopFuture, Packet, PeerEvent, PeerId, PeerRequest, PeerSignal, PeerState,
+    RtcIceServerConfig, SignalingError, Signaller, SignallerBuilder, WebRtcSocket, WebRtcSocketBuilder,
 };
 use std::{
     any::Any,
@@ -38,10 +38,15 @@ use std::{
 
 /// How long an attempt to connect may take. Pages that were asleep answer late.
 const ATTEMPT_TIMEOUT: Duration = CALL_AGAIN_MAX;
+/// How long a native handshake may take once both sides have the other's description. After eight seconds without an
+/// answer, WebRTC gives up, and matchbox panics.
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(7);
 /// How long a closed connection lingers, so that the last frames arrive.
 const LINGER: Duration = Duration::from_secs(2);
 /// The interval at which the socket is asked whether the connection runs through a relay.
 const RELAYED_INTERVAL: Duration = Duration::from_secs(1);
+/// The same once that is known.
+const RELAYED_AGAIN_INTERVAL: Duration = Duration::from_secs(10);
 /// The maximum number of frames received from one lane at a time.
 const BURST_MAX: usize = 256;
 /// The maximum number of frames kept that arrive before the connection is announced.
@@ -66,6 +71,8 @@ pub(super) struct Connection {
 pub(super) struct MatchboxSignaller {
     pub(super) requests: UnboundedSender<PeerRequest>,
     pub(super) events: UnboundedReceiver<PeerEvent>,
+    /// Fires at the first sign that the peer has this node's description.
+    pub(super) answered: Option<oneshot::Sender<()>>,
 }
 
 impl Connection {
@@ -87,32 +94,28 @@ impl Connection {
     }
 
     /// Runs the socket. Returns an error with the reason if the socket or the peer ends the connection.
-    async fn serve(&mut self, ice: IceServer, signaller: MatchboxSignaller) -> Result<(), String> {
-        #[cfg(target_arch = "wasm32")]
-        let requests = signaller.requests.clone();
-        let (mut socket, message_loop) = WebRtcSocketBuilder::new("")
-            .ice_server(RtcIceServerConfig { urls: ice.urls, username: ice.username, credential: ice.credential })
-            .signaling_keep_alive_interval(None)
-            .add_channel(ChannelConfig { ordered: false, max_retransmits: Some(0) })
-            .add_channel(ChannelConfig { ordered: false, max_retransmits: None })
-            .signaller_builder(Arc::new(SignallerOnce(Mutex::new(Some(signaller)))))
-            .build();
-        #[cfg(target_arch = "wasm32")]
-        let message_loop = super::gathering::with_limit(message_loop, self.id, requests);
+    async fn serve(&mut self, ice: IceServer, mut signaller: MatchboxSignaller) -> Result<(), String> {
+        let mut too_slow = Box::pin(signaller.handshake_timeout()).fuse();
+        let (mut socket, message_loop) = self.build(ice, signaller);
         let mut split = |channel| socket.take_channel(channel).expect("both channels were added above").split();
         let ((unreliable, mut unreliable_in), (reliable, mut reliable_in)) = (split(0), split(1));
         let channels = [unreliable, reliable];
         let mut message_loop: Guarded = AssertUnwindSafe(message_loop).catch_unwind();
         let mut relay_check = Delay::new(RELAYED_INTERVAL).fuse();
-        let (mut expired, mut closed) = (expire_after(ATTEMPT_TIMEOUT), Fuse::terminated());
+        let (mut expired, mut closed) = (Delay::new(ATTEMPT_TIMEOUT).fuse(), Fuse::terminated());
         loop {
             select! {
+                () = too_slow => {
+                    // Closing at once could end the peer's handshake before it has given up too.
+                    Delay::new(LINGER).await;
+                    return Err("the handshake took too long".to_owned());
+                }
                 states = run_until_state_changes(&mut message_loop, &mut socket).fuse() => {
                     for state in states? {
                         match state {
                             PeerState::Connected => {
                                 let Some(closing) = self.open(&channels) else { return Ok(()) };
-                                (closed, expired) = (closing.fuse(), Fuse::terminated());
+                                (closed, expired, too_slow) = (closing.fuse(), Fuse::terminated(), Fuse::terminated());
                             }
                             PeerState::Disconnected => return Err("the peer disconnected".to_owned()),
                         }
@@ -126,12 +129,27 @@ impl Connection {
                 }
                 _ = relay_check => {
                     self.check_relay(&socket);
-                    relay_check = Delay::new(RELAYED_INTERVAL).fuse();
+                    relay_check = Delay::new(self.relayed.map_or(RELAYED_INTERVAL, |_| RELAYED_AGAIN_INTERVAL)).fuse();
                 }
-                _ = closed => expired = expire_after(LINGER),
+                _ = closed => expired = Delay::new(LINGER).fuse(),
                 _ = expired => return Ok(()),
             }
         }
+    }
+
+    fn build(&self, ice: IceServer, signaller: MatchboxSignaller) -> (WebRtcSocket, MessageLoopFuture) {
+        #[cfg(target_arch = "wasm32")]
+        let requests = signaller.requests.clone();
+        let (socket, message_loop) = WebRtcSocketBuilder::new("")
+            .ice_server(RtcIceServerConfig { urls: ice.urls, username: ice.username, credential: ice.credential })
+            .signaling_keep_alive_interval(None)
+            .add_channel(ChannelConfig { ordered: false, max_retransmits: Some(0) })
+            .add_channel(ChannelConfig { ordered: false, max_retransmits: None })
+            .signaller_builder(Arc::new(SignallerOnce(Mutex::new(Some(signaller)))))
+            .build();
+        #[cfg(target_arch = "wasm32")]
+        let message_loop = super::page_connection::manage(message_loop, self.id, requests);
+        (socket, message_loop)
     }
 
     /// Announces the connection. Returns a future that resolves when the link closes it, or `None` if the certificates
@@ -171,10 +189,18 @@ impl Connection {
     }
 }
 
-/// Resolves after this time. In a browser, it never does: matchbox can't close a browser's connections, and the browser
-/// would still call handlers that no longer exist.
-fn expire_after(time: Duration) -> Fuse<Delay> {
-    if cfg!(target_arch = "wasm32") { Fuse::terminated() } else { Delay::new(time).fuse() }
+impl MatchboxSignaller {
+    /// Resolves when a native handshake has to be given up. A browser's fails without a panic.
+    fn handshake_timeout(&mut self) -> impl Future<Output = ()> + use<> {
+        let (sender, answered) = oneshot::channel();
+        self.answered = cfg!(not(target_arch = "wasm32")).then_some(sender);
+        async {
+            match answered.await {
+                Ok(()) => Delay::new(HANDSHAKE_TIMEOUT).await,
+                Err(oneshot::Canceled) => pending().await,
+            }
+        }
+    }
 }
 
 type Guarded = CatchUnwind<AssertUnwindSafe<MessageLoopFuture>>;
@@ -235,9 +261,11 @@ impl Signaller for MatchboxSignaller {
     }
 
     async fn next_message(&mut self) -> Result<PeerEvent, SignalingError> {
-        match self.events.next().await {
-            Some(event) => Ok(event),
-            None => pending().await,
+        let Some(event) = self.events.next().await else { return pending().await };
+        // A caller sends its candidates once it has the answer.
+        if let PeerEvent::Signal { data: PeerSignal::Answer(_) | PeerSignal::IceCandidate(_), .. } = event {
+            self.answered.take().into_iter().for_each(|answered| _ = answered.send(()));
         }
+        Ok(event)
     }
 }

@@ -7,6 +7,7 @@
 //!
 //! A silent peer is unlinked, but its connection stays open: a frozen page may wake up and continue.
 
+mod crowd;
 mod membership;
 mod receive;
 mod routes;
@@ -38,7 +39,7 @@ use std::{
 /// The maximum number of simultaneous connections across both planes.
 pub const LINKS_MAX: usize = 1_024;
 /// The maximum number of connections with an unfinished handshake. The oldest is closed to make room.
-pub const UNPROVEN_LINKS_MAX: usize = 64;
+pub const UNPROVEN_LINKS_MAX: usize = 256;
 /// The maximum number of frames processed in one call of [`PeerSessions::poll`].
 pub const FRAMES_PER_POLL: usize = 256;
 /// The interval between pings to a peer, which measure its round trip and show that it is alive.
@@ -127,6 +128,7 @@ impl PeerSessions {
         let is_unreliable = is_repeated && bytes.len() <= DATAGRAM_BYTES_MAX;
         let lane = if is_unreliable { Lane::unreliable(plane) } else { Lane::reliable(plane) };
         self.transmit(link, lane, bytes);
+        self.connections.entry(link).and_modify(|connection| connection.idle_since = None);
         Ok(())
     }
 
@@ -238,7 +240,9 @@ impl PeerSessions {
     fn has_bulk(&self, now: Moment, node: NodeId) -> bool {
         let link = self.peers.get(&node).and_then(|peer| peer.preferred(Plane::Bulk));
         let connection = link.and_then(|link| self.connections.get(&link));
-        connection.is_some_and(|connection| now < connection.heard_at + SILENCE_MAX && !connection.route.is_tunnel())
+        connection.is_some_and(|connection| {
+            (now < connection.heard_at + SILENCE_MAX || self.may_be_quiet(connection)) && !connection.route.is_tunnel()
+        })
     }
 
     fn tick_connection(&mut self, now: Moment, link: LinkId) {
@@ -331,7 +335,7 @@ impl PeerSessions {
         if let Some(connection) = self.connections.get_mut(&link)
             && connection.outstanding.record_sent(bytes.len())
         {
-            connection.ping_due = Moment::ZERO;
+            connection.ping_at_once();
         }
         self.link.send(link, lane, bytes);
     }

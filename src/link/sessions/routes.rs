@@ -4,7 +4,7 @@
 //! that nothing is lost while both sides switch over. Among the others, the best route wins unless it has stalled.
 //! Worse routes stand by without any traffic. A stalled one is pinged until it answers or is abandoned.
 
-use super::{ABANDONED_AFTER, PING_INTERVAL, PeerSessions, SILENCE_MAX, SLOW_PING_INTERVAL};
+use super::{ABANDONED_AFTER, PING_INTERVAL, PeerSessions, SILENCE_MAX, SLOW_PING_INTERVAL, crowd};
 use crate::{
     link::{Lane, LinkId, Plane, Route, UnlinkReason, mesh_repair::Tunnelled},
     raft::{Moment, NodeId},
@@ -31,7 +31,9 @@ impl PeerSessions {
         let mut tunnelled = Tunnelled::default();
         for node in self.linked() {
             let Some(route) = self.route(node).filter(|route| route.is_tunnel()) else { continue };
-            if now < self.peers[&node].stats.heard_at + STALLED_AFTER {
+            let is_quiet =
+                self.link_to(node, Plane::Consensus).is_some_and(|it| self.may_be_quiet(&self.connections[&it]));
+            if now < self.peers[&node].stats.heard_at + STALLED_AFTER || is_quiet {
                 tunnelled.awake.insert(node);
             }
             if route == Route::Forwarded {
@@ -48,10 +50,11 @@ impl PeerSessions {
         };
         let (plane, silence) = (connection.plane, now - connection.heard_at);
         let is_preferred = self.peer_of(link).is_some_and(|peer| peer.preferred(plane) == Some(link));
-        let is_superseded = self.is_superseded(link);
+        let (is_superseded, is_crowd) = (self.is_superseded(link), self.is_crowd());
         let Some(connection) = self.connections.get_mut(&link) else { return };
         let is_slow = silence >= SILENCE_MAX || plane == Plane::Bulk || !is_preferred;
-        connection.ping_due = now + if is_slow { SLOW_PING_INTERVAL } else { PING_INTERVAL };
+        let due = now + if is_slow { SLOW_PING_INTERVAL } else { PING_INTERVAL };
+        connection.ping_due = if is_crowd { crowd::aligned(due) } else { due };
         // A tunnel is cheap to replace, and its other end may have forgotten it.
         let patience = if connection.route.is_tunnel() { SILENCE_MAX } else { ABANDONED_AFTER };
         let unanswered = connection.unanswered_since.map_or(Duration::ZERO, |since| now - since);
@@ -62,7 +65,7 @@ impl PeerSessions {
         } else if connection.is_stalled && silence >= patience && unanswered >= SILENCE_MAX {
             self.link.redial(link);
             self.remove(link, UnlinkReason::Silent);
-        } else if is_preferred || connection.is_stalled {
+        } else if (is_preferred && !(is_crowd && crowd::can_skip_ping(connection, now))) || connection.is_stalled {
             self.ping(now, link);
         } else {
             connection.unanswered_since = None;
@@ -89,7 +92,7 @@ impl PeerSessions {
             return;
         };
         if before.is_some() {
-            connection.ping_due = Moment::ZERO;
+            connection.ping_at_once();
         }
         if may_be_lost && is_linked && !connection.is_stalled {
             self.announce(link);
@@ -100,6 +103,7 @@ impl PeerSessions {
         let Some(connection) = self.connections.get_mut(&link) else { return };
         let (plane, tag) = (connection.plane, connection.tag());
         connection.outstanding.record_ping(now);
+        connection.idle_since = Some(now);
         let unanswered = now - *connection.unanswered_since.get_or_insert(now);
         self.send_frame(link, Lane::unreliable(plane), tag, FrameBody::Ping(now.0));
         if unanswered >= if plane == Plane::Bulk { SILENCE_MAX } else { STALLED_AFTER } {

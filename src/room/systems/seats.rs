@@ -5,7 +5,7 @@
 
 use super::{components::*, rules::RoomRules};
 use crate::{
-    raft::{Input, Joiner, Moment, Node, NodeId, Role},
+    raft::{Input, Joiner, MEMBERS_MAX, Moment, Node, NodeId, Role},
     room::RoomError,
     wire::Notice,
 };
@@ -124,12 +124,14 @@ pub fn review(
         if node.config().witness && (rules.current.players_max.is_some() || node.leader().is_none()) {
             editors.keys().for_each(|editor| _ = sessions.send(*editor, Notice::Witness.payload()));
         }
+        let full = |players: u16| Notice::Full { players, branch: node.term().branch() }.payload();
+        node.left_outside().for_each(|other| _ = sessions.send(other, full(MEMBERS_MAX as u16)));
         let is_heard = |player: &NodeId| sessions.stats(*player).is_some_and(|it| now < it.heard_at + SILENCE_DOUBTED);
         if let Some(players) = rules.current.players_max
             && seated.iter().all(|player| *player == node.id() || is_heard(player))
         {
             for other in waiting.iter().filter(|other| now >= editors[*other].1 + SEAT_PATIENCE) {
-                let _ = sessions.send(*other, Notice::Full { players, branch: node.term().branch() }.payload());
+                let _ = sessions.send(*other, full(players));
             }
         }
     }

@@ -10,18 +10,23 @@ mod tests;
 
 use super::{
     backoff::backoff,
-    remote::{AttemptIds, Remote, SignalPath},
+    remote::{AttemptIds, Need, Remote, SignalPath},
     signal::{Signal, SignalBody, Step},
 };
-use crate::raft::{Moment, NodeId};
+use crate::{
+    link::CROWD_PEERS,
+    raft::{Moment, NodeId},
+};
 use matchbox_socket::PeerId;
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     time::Duration,
 };
 
 /// The maximum number of known nodes, and of strangers.
 pub const REMOTES_MAX: usize = 512;
+/// The maximum number of this node's calls in progress. Forty handshakes at once would all be too slow to finish.
+const CALLS_AT_ONCE_MAX: usize = 4;
 
 /// The delay before an unanswered greeting is repeated. It doubles each time.
 const GREET_AGAIN_MIN: Duration = Duration::from_secs(2);
@@ -133,10 +138,24 @@ impl Roster {
         self.remove_paths(|path| path == SignalPath::Members(node));
     }
 
+    /// In a crowd, postpones each call until `need` asks for it.
+    pub(super) fn postpone_calls(&mut self, now: Moment, need: impl Fn(&Remote) -> Need) {
+        let is_crowd =
+            self.remotes.values().filter(|it| !it.paths.is_empty() || it.is_connected()).count() > CROWD_PEERS;
+        for remote in self.remotes.values_mut() {
+            remote.set_need(now, if is_crowd { need(remote) } else { Need::Now });
+        }
+    }
+
     /// Makes the calls and repeats the greetings that are due.
     pub(super) fn tick(&mut self, now: Moment) {
-        let due: Vec<NodeId> = self.remotes.keys().copied().filter(|node| self.is_due(now, *node)).collect();
-        due.into_iter().for_each(|node| self.call(now, node));
+        let due = self.remotes.range(..self.own).filter_map(|(node, remote)| Some((remote.deadline()?, *node)));
+        for (_, node) in due.filter(|(due, _)| *due <= now).collect::<BTreeSet<_>>() {
+            if self.next_turn() > now {
+                break;
+            }
+            self.call(now, node);
+        }
         let mut greeted = Vec::new();
         for remote in self.remotes.values_mut() {
             if remote.greet_at.take_if(|due| *due <= now).is_some() {
@@ -154,6 +173,7 @@ impl Roster {
     /// Returns when [`tick`](Self::tick) is next due.
     pub(super) fn deadline(&self) -> Option<Moment> {
         let calls = self.remotes.range(..self.own).filter_map(|(_, remote)| remote.deadline());
+        let calls = calls.min().map(|due| due.max(self.next_turn())).into_iter();
         let greetings = self.strangers.values().map(|greeting| greeting.again_at);
         calls.chain(greetings).chain(self.remotes.values().filter_map(|remote| remote.greet_at)).min()
     }
@@ -248,8 +268,11 @@ impl Roster {
         }
     }
 
-    fn is_due(&self, now: Moment, node: NodeId) -> bool {
-        node < self.own && self.remotes[&node].deadline().is_some_and(|due| due <= now)
+    /// Returns when another call may begin, unless one of those in progress ends sooner.
+    fn next_turn(&self) -> Moment {
+        let mut ends: Vec<Moment> = self.remotes.range(..self.own).filter_map(|(_, it)| it.turn_ends_at()).collect();
+        ends.sort_unstable();
+        ends.into_iter().nth_back(CALLS_AT_ONCE_MAX - 1).unwrap_or(Moment::ZERO)
     }
 
     fn call(&mut self, now: Moment, node: NodeId) {

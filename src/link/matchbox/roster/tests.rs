@@ -4,7 +4,7 @@
 
 use super::*;
 use crate::link::matchbox::{
-    remote::{CALL_AGAIN_MIN, CALL_TIMEOUT, CALLED_INTERVAL_MIN},
+    remote::{CALL_AGAIN_MIN, CALL_TIMEOUT, CALL_TURN, CALLED_INTERVAL_MIN, TUNNEL_PATIENCE},
     samples,
 };
 
@@ -217,4 +217,34 @@ fn the_number_of_nodes_is_limited_and_idle_ones_make_room() {
     roster.stop_seeking(NodeId(101));
     roster.receive(Moment::ZERO, at(0), here(LESSER));
     assert!(roster.remotes.contains_key(&LESSER) && !roster.remotes.contains_key(&NodeId(101)));
+}
+
+fn roster_that_seeks(nodes: u64) -> Roster {
+    let mut roster = Roster::new(NodeId(1_000), 70);
+    (0..nodes).for_each(|node| roster.seek(Moment::ZERO, NodeId(node)));
+    roster
+}
+
+#[test]
+fn a_newcomer_calls_a_crowd_a_few_at_a_time() {
+    let (mut roster, now) = (roster_that_seeks(40), Moment::ZERO);
+    let first = calls(&mut roster, now);
+    assert_eq!((first.len(), roster.deadline()), (4, Some(now + CALL_TURN)));
+    roster.connected(first[0]);
+    assert_eq!(calls(&mut roster, now).len(), 1);
+    assert_eq!(calls(&mut roster, now + CALL_TURN).len(), 4, "nodes that don't answer lose their turn");
+}
+
+#[test]
+fn only_a_crowd_postpones_calls() {
+    let due = |nodes, needs: &[Need]| {
+        let mut roster = roster_that_seeks(nodes);
+        (0..).zip(needs).for_each(|(second, need)| roster.postpone_calls(seconds(second), |_| *need));
+        roster.deadline()
+    };
+    assert_eq!(due(8, &[Need::NotYet]), Some(Moment::ZERO));
+    assert_eq!(due(9, &[Need::NotYet]), None);
+    assert_eq!(due(9, &[Need::NotYet, Need::Now]), Some(Moment::ZERO));
+    let tunnel_lost = [Need::NotYet, Need::UnlessTunnelOpens, Need::UnlessTunnelOpens];
+    assert_eq!(due(9, &tunnel_lost), Some(seconds(1) + TUNNEL_PATIENCE));
 }

@@ -18,8 +18,7 @@ pub(super) fn webrtc_failure(routing: Routing) -> Option<LinkError> {
     (routing.has_webrtc && !platform_allows_connection()).then_some(LinkError::WebRtcBlocked)
 }
 
-/// Returns whether matchbox may create another connection. If the browser refused it, matchbox would panic, which would
-/// crash the page.
+/// Returns whether matchbox may create another connection.
 fn platform_allows_connection() -> bool {
     #[cfg(target_arch = "wasm32")]
     return crate::link::matchbox::webrtc_probe::allows_connections();

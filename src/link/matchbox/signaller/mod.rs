@@ -167,6 +167,9 @@ impl SignalingClient {
         }
         if self.routing.has_services {
             self.carriers.review(now, &self.roster, &self.servers);
+            if self.plane == Plane::Bulk {
+                self.roster.postpone_calls(now, |remote| self.carriers.need(remote));
+            }
         }
         self.report();
     }
@@ -212,8 +215,7 @@ impl SignalingClient {
         let now = self.now();
         match notice {
             Notice::Frame(id, lane, frame) => {
-                self.carriers.send(now, id, lane, &frame);
-                return Effect::Data;
+                return if self.carriers.send(now, id, lane, &frame) { Effect::Change } else { Effect::Data };
             }
             Notice::Signal { from, sealed } => return self.receive_forwarded(from, &sealed),
             Notice::CloseTunnel(id) => _ = self.carriers.tunnels.close(id),
