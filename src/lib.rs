@@ -230,6 +230,8 @@
 
 pub mod blobs;
 mod compat;
+#[cfg(feature = "webrtc")]
+pub mod feed;
 pub mod inspect;
 mod lifecycle;
 pub mod link;

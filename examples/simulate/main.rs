@@ -16,6 +16,8 @@ use std::{panic::set_hook, process::ExitCode};
 
 /// The command that repeats a failed seed.
 const REPLAY: &str = "cargo run --release --example simulate --features playtest --";
+/// The command that shows its last steps.
+const SCOPE: &str = "cargo run --release --example scope --features playtest --";
 
 /// Simulates rooms with faults and checks their guarantees.
 #[derive(Parser)]
@@ -50,6 +52,7 @@ fn main() -> ExitCode {
     let mutant = options.mutant.map_or_else(String::new, |mutant| format!(" --mutant {}", mutant.name()));
     for (seed, failure) in &total.failures {
         println!("seed {seed} failed: {failure}\n  {REPLAY} --first {seed} --seeds 1{mutant}");
+        println!("  {SCOPE} --seed {seed}{mutant}");
     }
     print!("{}", total.coverage);
     let tame = total.tame();

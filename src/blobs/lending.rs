@@ -36,6 +36,14 @@ impl Loan {
 }
 
 impl Transfers {
+    /// Returns the complete blobs that the room refers to.
+    #[cfg(feature = "webrtc")]
+    pub(crate) fn kept(&self) -> impl Iterator<Item = BlobKey> {
+        let wanted =
+            self.blobs.iter().filter(|(_, blob)| blob.turn.is_some_and(|(it, _)| it != super::Priority::Snapshot));
+        wanted.filter(|(_, blob)| blob.is_complete()).map(|(key, _)| *key)
+    }
+
     /// Returns whether a connected peer is looking for a blob.
     pub(crate) fn is_sought(&self, key: BlobKey) -> bool {
         self.peers.values().any(|peer| peer.seeks(key))

@@ -1,6 +1,9 @@
 //! A field for pasting a link. A page in a frame needs it, because it doesn't learn the address of the page around it.
 
-use crate::wire::{INVITATION_CHARS_MAX, Invitation};
+use crate::{
+    feed::WatchLink,
+    wire::{INVITATION_CHARS_MAX, Invitation, InvitationError},
+};
 use js_sys::{Function, Reflect};
 use wasm_bindgen::{JsCast, prelude::Closure};
 use web_sys::{Event, HtmlElement, HtmlInputElement, KeyboardEvent, Node};
@@ -50,8 +53,8 @@ fn add_dialog() -> Option<()> {
     field.set_spellcheck(false);
     let problem = add(&dialog, "p", "min-height:1.4em;margin:8px 0;color:#e03131", "")?;
     problem.set_attribute("role", "alert").ok()?;
-    let join = move || match field.value().parse::<Invitation>() {
-        Ok(invitation) => open(&invitation),
+    let join = move || match fragment_of(&field.value()) {
+        Ok(fragment) => open(&fragment),
         Err(error) => problem.set_text_content(Some(&format!("This link can't be opened: {error}."))),
     };
     let (by_key, closed, cancelled) = (join.clone(), dialog.clone(), dialog.clone());
@@ -68,8 +71,16 @@ fn add_dialog() -> Option<()> {
     Reflect::get(&dialog, &"showModal".into()).ok()?.dyn_into::<Function>().ok()?.call0(&dialog).ok().map(drop)
 }
 
-fn open(invitation: &Invitation) {
-    super::show_link(invitation);
+fn fragment_of(link: &str) -> Result<String, InvitationError> {
+    Ok(if WatchLink::is_in(link) {
+        link.parse::<WatchLink>()?.link_at("")
+    } else {
+        link.parse::<Invitation>()?.link_at("")
+    })
+}
+
+fn open(fragment: &str) {
+    super::show_fragment(fragment);
     if web_sys::window().is_none_or(|window| window.location().reload().is_err()) {
         tracing::warn!("the page can't be loaded again");
     }

@@ -44,9 +44,12 @@ pub fn link() -> Option<String> {
 
 /// Shows an invitation in the address bar, for people who reload the page or copy its address.
 pub fn show_link(invitation: &Invitation) {
+    show_fragment(&invitation.link_at(""));
+}
+
+fn show_fragment(fragment: &str) {
     let history = web_sys::window().and_then(|window| window.history().ok());
-    let shown =
-        history.map(|history| history.replace_state_with_url(&JsValue::NULL, "", Some(&invitation.link_at(""))));
+    let shown = history.map(|history| history.replace_state_with_url(&JsValue::NULL, "", Some(fragment)));
     if !matches!(shown, Some(Ok(()))) {
         tracing::warn!("the link can't be shown in the address bar");
     }

@@ -177,6 +177,7 @@ impl Cluster {
         self.trace.decisions(now, at, node);
         machine.plan_wake(now);
         self.fetch_snapshot(at);
+        self.tell_observer(at);
         self.referee.inspect(now, &self.machines[&at], &self.machines);
     }
 

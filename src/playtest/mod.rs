@@ -35,6 +35,7 @@ mod rehearsal;
 mod seat;
 mod sim;
 mod state;
+mod stepping;
 mod trace;
 
 pub use cluster::Cluster;
@@ -44,3 +45,4 @@ pub use party::{FRAME, Guest, Party};
 pub use referee::Check;
 pub use rehearsal::Rehearsal;
 pub use sim::{Action, Coverage, History, Operation, Outcome, Reply, Simulation};
+pub use stepping::{InFlight, Observation};

@@ -1,6 +1,9 @@
 //! The last events of a run, printed when a test fails.
 
-use super::machine::{Machine, end};
+use super::{
+    machine::{Machine, end},
+    stepping::Observer,
+};
 use crate::raft::{Input, LogIndex, Message, MessageBody, Moment, Node, Step};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -12,6 +15,7 @@ const EVENTS_MAX: usize = 120;
 #[derive(Default)]
 pub(super) struct Trace {
     pub detail: Detail,
+    pub observer: Option<Observer>,
     events: VecDeque<(Moment, u64, Event)>,
 }
 
@@ -35,7 +39,9 @@ enum Event {
 
 impl Trace {
     pub fn input(&mut self, now: Moment, node: u64, input: &Input) {
-        if self.detail != Detail::Off && !is_routine(input) {
+        if let Some(observer) = &mut self.observer {
+            observer.next.input = Some(input.clone());
+        } else if self.detail != Detail::Off && !is_routine(input) {
             self.record(now, node, Event::Input(shortened(input.clone())));
         }
     }
@@ -51,7 +57,9 @@ impl Trace {
     }
 
     pub fn fault(&mut self, now: Moment, description: impl FnOnce() -> String) {
-        if self.detail != Detail::Off {
+        if let Some(observer) = &mut self.observer {
+            observer.next.faults.push(description());
+        } else if self.detail != Detail::Off {
             self.record(now, 0, Event::Fault(description()));
         }
     }

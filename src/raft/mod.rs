@@ -46,6 +46,8 @@ mod adaptive_timeouts;
 mod quorum;
 mod reads;
 mod receive;
+#[cfg(feature = "webrtc")]
+mod replica;
 mod replication;
 mod role;
 mod rounds;
@@ -78,6 +80,8 @@ pub use mutant::Mutant;
 pub use node::Node;
 pub use persistent_state::{Ballot, Durable, Write};
 pub use priority::PRIORITY_DEFAULT;
+#[cfg(feature = "webrtc")]
+pub(crate) use replica::Replica;
 pub use sessions::{ClientSessions, Decision, RECENT_MAX, Rejection};
 pub(crate) use snapshot::SnapshotImage;
 pub use snapshot::{Digest, SNAPSHOT_BYTES_MAX, Snapshot};

@@ -358,6 +358,17 @@ impl Node {
         self.durability.renumber();
     }
 
+    /// Returns when the election timer fires, if it runs.
+    #[cfg(feature = "playtest")]
+    pub(crate) fn election_deadline(&self) -> Option<Moment> {
+        Some(self.election_at).filter(|at| *at != Moment::NEVER && self.role.leadership().is_none())
+    }
+
+    #[cfg(feature = "playtest")]
+    pub(crate) fn set_election_deadline(&mut self, at: Moment) {
+        self.election_at = at;
+    }
+
     /// Returns the number of messages ignored because no honest peer would send them.
     pub fn ignored(&self) -> u64 {
         self.ignored

@@ -86,6 +86,12 @@ impl Archive {
 }
 
 impl ArchivedCommand {
+    /// Returns a committed command as an archive has it, or `None` if its author wasn't allowed to edit.
+    pub fn of(applied: crate::raft::Applied) -> Option<Self> {
+        let crate::raft::Applied { index, term, time, command, rejection } = applied;
+        rejection.is_none().then_some(Self { index, time, term, command })
+    }
+
     /// Returns the node that proposed the command.
     #[must_use]
     pub fn author(&self) -> NodeId {

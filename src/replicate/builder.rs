@@ -49,7 +49,7 @@ impl Room {
         Self::enter(OpenMode::OpenOrResume { rendezvous: rendezvous.into() }).store(folder)
     }
 
-    /// Joins a room by its invitation.
+    /// Joins a room by its invitation, or watches it by the link of its broadcast.
     ///
     /// If the [store](Self::store) already contains this room, the node returns to it. It uses the addresses in the
     /// invitation and keeps its permissions if the invitation grants fewer. An
@@ -59,6 +59,10 @@ impl Room {
     /// beforehand, parse it as an [`Invitation`](crate::wire::Invitation).
     pub fn join(invitation: impl AsRef<str>) -> Self {
         let text = invitation.as_ref();
+        #[cfg(feature = "webrtc")]
+        if crate::feed::WatchLink::is_in(text) {
+            return text.parse().map_or_else(|error| Self::new(Err(RoomError::Invitation(error))), Self::watch);
+        }
         let mode = text.parse().map(OpenMode::Return).or_else(|_| text.parse().map(OpenMode::Join));
         Self::new(mode.map(Entry::new).map_err(RoomError::from))
     }

@@ -33,6 +33,8 @@ pub(super) fn clear(world: &mut World, room: Entity) {
     if let Ok(mut entity) = world.get_entity_mut(room) {
         entity.remove::<(SharedState, SharedEntities, Archive, Voter, Learner, Leader)>();
         entity.remove::<(Predictions, Recorder, Playback)>();
+        #[cfg(feature = "webrtc")]
+        entity.remove::<crate::feed::Audience>();
     }
     world.flush();
     with(world, room, |tail: &mut LogTail| *tail = LogTail::default());

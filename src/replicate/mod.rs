@@ -7,6 +7,8 @@ mod archive;
 #[cfg(feature = "assets")]
 mod blob_assets;
 mod blobs;
+#[cfg(feature = "webrtc")]
+mod broadcast;
 mod builder;
 mod command_handlers;
 mod continue_as_new;

@@ -98,6 +98,7 @@ pub(super) fn reflect_rooms(
     peers: Query<(&Peer, Option<&Permitted>)>,
     networks: Query<(Option<&NetworkReport>, Option<&Obstacle>)>,
     routes: Query<&Route>,
+    #[cfg(feature = "webrtc")] audiences: Query<&crate::feed::Audience>,
 ) {
     for (entity, mut room, mut state, mut connection, mut progress, known) in &mut rooms {
         let Some(view) = room.shared().and_then(|shared| shared.new_view(&mut progress.view)) else { continue };
@@ -122,6 +123,8 @@ pub(super) fn reflect_rooms(
         let (report, obstacle) = networks.get(entity).unwrap_or_default();
         replace(&mut commands.entity(entity), report, view.network.as_deref());
         replace(&mut commands.entity(entity), obstacle, view.obstacle.as_ref());
+        #[cfg(feature = "webrtc")]
+        replace(&mut commands.entity(entity), audiences.get(entity).ok(), view.audience.as_ref());
     }
 }
 

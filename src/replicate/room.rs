@@ -59,6 +59,7 @@ pub struct Room {
     pub(super) stored: LogIndex,
     pub(super) caught_up: bool,
     pub(super) witness: bool,
+    pub(super) is_watcher: bool,
     #[reflect(ignore)]
     pub(super) hiding: Hiding,
     #[reflect(ignore)]
@@ -327,14 +328,19 @@ impl Room {
     /// Returns whether this room can be [continued as a new one](Self::continue_as_new).
     ///
     /// The app must have applied everything that the store knew to be committed when it was opened. A witness doesn't
-    /// apply commands, so it can't continue a room.
+    /// apply commands, so it can't continue a room. Nor can a watcher.
     pub fn can_be_continued(&self) -> bool {
-        self.status.node.is_some() && self.status.applied >= self.stored && !self.witness
+        self.status.node.is_some() && self.status.applied >= self.stored && !self.witness && !self.is_watcher
     }
 
     /// Returns whether this node is a [witness](Self::witness): it votes and stores the room, but doesn't play.
     pub fn is_witness(&self) -> bool {
         self.witness
+    }
+
+    /// Returns whether this app only watches the room's broadcast, without being a member.
+    pub fn is_watcher(&self) -> bool {
+        self.is_watcher
     }
 
     /// Picks the error for a room without a driver.

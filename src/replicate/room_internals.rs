@@ -20,6 +20,7 @@ impl Room {
             stored: LogIndex::default(),
             caught_up: false,
             witness: false,
+            is_watcher: false,
             hiding: Hiding::default(),
             recorder: None,
             #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
@@ -61,6 +62,8 @@ impl Room {
     pub(super) fn start_over(mut self, mode: OpenMode) -> Self {
         let mut entry = self.entry.take().and_then(Result::ok).unwrap_or_else(|| Entry::new(mode.clone()));
         (entry.options.store.mode, entry.continues, entry.replay) = (mode, None, None);
+        #[cfg(feature = "webrtc")]
+        entry.watches.take();
         let mut room = Self::new(Ok(entry));
         room.witness = self.witness;
         room

@@ -11,6 +11,7 @@ use super::{
     recording::{self, Recorder},
     shared_state::{self, SharedState},
     start_options::Entry,
+    whisper::Whispers,
 };
 use crate::{
     raft::Config,
@@ -68,6 +69,7 @@ fn try_start(world: &mut World, entity: Entity, mut entry: Entry, is_witness: bo
     }
     entry.options.node.blobs = entry.options.store.location.blobs();
     fit_to_game(&mut entry.options.node, world.resource(), is_witness);
+    entry.options.node.public_whispers = world.resource::<Whispers>().public.clone();
     let has_joined = entry.options.node.reports.build.is_none();
     with(world, entity, |progress: &mut Progress| progress.has_joined = has_joined);
     if state.lock().can_skip() {
@@ -118,6 +120,11 @@ fn launch(
     }
     let app = world.get_resource::<AppWaker>().map_or(Waker::noop(), AppWaker::waker).clone();
     let handle = match manual_start {
+        #[cfg(feature = "webrtc")]
+        _ if let Some(link) = entry.watches => {
+            let (app, room) = bridge(app, RoomClock::system());
+            RoomHandle::new(app, pending, crate::room::watcher::drive(link, options.node.join_timeout, room)?)
+        }
         None => {
             let (app, room) = bridge(app, RoomClock::system());
             RoomHandle::new(app, pending, drive(options, room))

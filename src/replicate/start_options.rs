@@ -18,10 +18,21 @@ pub(super) struct Entry {
     pub recording: Option<Sink>,
     /// The recording that plays in place of a room.
     pub replay: Option<Cue>,
+    /// The broadcast that is watched in place of a room.
+    #[cfg(feature = "webrtc")]
+    pub watches: Option<crate::feed::WatchLink>,
 }
 
 impl Entry {
     pub fn new(mode: OpenMode) -> Self {
-        Self { options: RoomOptions::new(mode), continues: None, manual_start: None, recording: None, replay: None }
+        Self {
+            options: RoomOptions::new(mode),
+            continues: None,
+            manual_start: None,
+            recording: None,
+            replay: None,
+            #[cfg(feature = "webrtc")]
+            watches: None,
+        }
     }
 }

@@ -52,6 +52,8 @@ type Deliver = fn(&mut World, Entity, &ReceivedWhisper) -> bool;
 pub(crate) struct Whispers {
     whispers: BTreeMap<u64, (&'static str, Deliver)>,
     messages: BTreeMap<u64, (&'static str, Deliver)>,
+    /// The kinds of whispers to everybody.
+    pub(super) public: BTreeSet<u64>,
     /// The kinds that the log has warned about.
     warned: BTreeSet<u64>,
 }
@@ -79,6 +81,7 @@ pub(super) fn register<T: Portable>(app: &mut App) {
         decode::<T>(whisper).map(|value| world.trigger(Whispered { room, from, permission, value })).is_some()
     };
     let mut all = app.world_mut().get_resource_or_init::<Whispers>();
+    all.public.insert(kind::<T>(false));
     for is_private in [false, true] {
         let former = all.whispers.insert(kind::<T>(is_private), (T::NAME, deliver));
         assert!(former.is_none(), "two whispers have the name {:?}; give each type its own", T::NAME);

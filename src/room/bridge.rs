@@ -54,6 +54,9 @@ pub(crate) enum Request {
     ChangeMember(MemberChange),
     /// Replaces the addresses in the invitation.
     SetRendezvous(Vec<String>),
+    /// Starts the broadcast at a server, or stops it.
+    #[cfg(feature = "webrtc")]
+    Broadcast(Option<String>),
     Blob(BlobRequest),
     /// Tells the room something in a command that nobody waits for.
     Announce(Bytes),
@@ -102,6 +105,7 @@ struct Views {
     seen_connection: Connection,
     seen_routes: BTreeMap<NodeId, Route>,
     seen_obstacle: Option<Obstacle>,
+    has_audience_changed: bool,
 }
 
 impl Views {
@@ -110,6 +114,7 @@ impl Views {
         self.seen_connection.clone_from(&self.latest.connection);
         self.seen_routes.clone_from(&self.latest.routes);
         self.seen_obstacle.clone_from(&self.latest.obstacle);
+        self.has_audience_changed = false;
         &self.latest
     }
 }
@@ -266,6 +271,10 @@ impl Shared {
     pub fn publish(&self, view: RoomView) {
         let mut views = lock(&self.views);
         if views.latest != view {
+            #[cfg(feature = "webrtc")]
+            {
+                views.has_audience_changed |= views.latest.audience != view.audience;
+            }
             views.latest = view;
             self.view_version.fetch_add(1, Ordering::Release);
         }
@@ -274,14 +283,12 @@ impl Shared {
     /// Returns how long a sleeping app may stay asleep after its room's status has changed, or `None` if it hasn't.
     /// Link statistics alone are no reason to wake.
     pub fn wake_delay(&self) -> Option<Duration> {
-        let Views { latest, seen, seen_connection, seen_routes, seen_obstacle } = &*lock(&self.views);
+        let Views { latest, seen, seen_connection, seen_routes, seen_obstacle, has_audience_changed } =
+            &*lock(&self.views);
         let lost_leader = seen.leader.is_some() && latest.status.leader != seen.leader;
         let is_rerouted = latest.routes != *seen_routes || latest.obstacle != *seen_obstacle;
-        (is_rerouted || latest.status != *seen || latest.connection != *seen_connection).then_some(if lost_leader {
-            ELECTION_GRACE
-        } else {
-            Duration::ZERO
-        })
+        (is_rerouted || *has_audience_changed || latest.status != *seen || latest.connection != *seen_connection)
+            .then_some(if lost_leader { ELECTION_GRACE } else { Duration::ZERO })
     }
 
     /// Wakes a sleeping app to look at the status.

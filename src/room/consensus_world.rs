@@ -88,6 +88,8 @@ impl ConsensusWorld {
         let checks = (Contact::new(now, options.join_timeout), Comparison::new(now, options.early_mark_entries));
         let rest = (References::new(options.references), Shutdown::default());
         let node = world.spawn((core, app, members, direct, checks, rest)).id();
+        #[cfg(feature = "webrtc")]
+        world.entity_mut(node).insert(systems::Broadcast::new(options.public_whispers));
         Ok(Self { world, schedule: schedule(), node, seed, replacement: None })
     }
 

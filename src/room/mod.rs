@@ -25,6 +25,8 @@ mod store;
 mod systems;
 mod time;
 mod transport;
+#[cfg(feature = "webrtc")]
+pub(crate) mod watcher;
 
 pub(crate) use app_updates::{Horizon, LogUpdate, Rejoin, Ticket, Update};
 pub(crate) use bridge::*;

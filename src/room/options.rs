@@ -67,6 +67,8 @@ pub(crate) struct NodeOptions {
     /// The number of entries from which on a small state is worth a snapshot. `None` if only `config` decides.
     pub early_mark_entries: Option<u64>,
     pub runner: Option<Box<dyn Runner>>,
+    /// The kinds of the game's whispers to everybody, which a broadcast carries.
+    pub public_whispers: BTreeSet<u64>,
 }
 
 /// Returns the folder for a room's blobs.
@@ -117,6 +119,7 @@ impl RoomOptions {
                 join_timeout: None,
                 early_mark_entries: None,
                 runner: None,
+                public_whispers: BTreeSet::new(),
             },
         }
     }

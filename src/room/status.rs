@@ -126,4 +126,6 @@ pub(crate) struct RoomView {
     pub routes: BTreeMap<NodeId, Route>,
     pub network: Option<Arc<NetworkReport>>,
     pub obstacle: Option<Obstacle>,
+    #[cfg(feature = "webrtc")]
+    pub audience: Option<crate::feed::Audience>,
 }

@@ -187,10 +187,7 @@ impl Invitation {
     /// ```
     #[must_use]
     pub fn link_at(&self, page: &str) -> String {
-        let bytes = self.to_bytes();
-        let checked = [&checksum(&bytes)[..], &bytes[..]].concat();
-        let page = page.split('#').next().unwrap_or_default();
-        format!("{page}#{MARK}{PROTOCOL_VERSION}.{}", URL_SAFE_NO_PAD.encode(checked))
+        write_link(page, (MARK, PROTOCOL_VERSION), &self.to_bytes())
     }
 
     /// Returns the canonical binary form.
@@ -221,13 +218,13 @@ impl fmt::Display for Invitation {
 
 /// Returns the address of the page that this runs in, without its query.
 #[cfg(target_arch = "wasm32")]
-fn this_page() -> Option<String> {
+pub(crate) fn this_page() -> Option<String> {
     let address = web_sys::window()?.location().href().ok().filter(|address| address.starts_with("http"))?;
     address.split(['?', '#']).next().map(ToOwned::to_owned)
 }
 
 #[cfg(not(target_arch = "wasm32"))]
-fn this_page() -> Option<String> {
+pub(crate) fn this_page() -> Option<String> {
     None
 }
 
@@ -243,6 +240,18 @@ impl FromStr for Invitation {
 
 /// Returns the encoded fields of a link that has this version and is intact.
 pub(super) fn link_bytes(text: &str, version: u16) -> Result<Vec<u8>, InvitationError> {
+    read_link(text, (MARK, version))
+}
+
+/// Returns a link to a page. Its fragment is a letter, a version, and these bytes with a checksum.
+pub(crate) fn write_link(page: &str, (letter, version): (char, u16), bytes: &[u8]) -> String {
+    let checked = [&checksum(bytes)[..], bytes].concat();
+    let page = page.split('#').next().unwrap_or_default();
+    format!("{page}#{letter}{version}.{}", URL_SAFE_NO_PAD.encode(checked))
+}
+
+/// Returns the bytes of such a link.
+pub(crate) fn read_link(text: &str, mark: (char, u16)) -> Result<Vec<u8>, InvitationError> {
     if text.len() > INVITATION_CHARS_MAX {
         return Err(InvitationError::NotAnInvitation);
     }
@@ -250,7 +259,7 @@ pub(super) fn link_bytes(text: &str, version: u16) -> Result<Vec<u8>, Invitation
     let text: String = text.chars().filter(|char| !char.is_whitespace()).collect();
     let text = text.trim_matches(is_wrapping);
     let fragment = text.rsplit_once('#').map_or(text, |(_, fragment)| fragment);
-    decode_body(split_version(text, fragment, version)?)
+    decode_body(split_version(text, fragment, mark)?)
 }
 
 /// Returns whether this is punctuation that surrounds links in messages and shells.
@@ -259,11 +268,15 @@ fn is_wrapping(char: char) -> bool {
 }
 
 /// Checks a fragment's version and returns the part after it.
-fn split_version<'a>(text: &str, fragment: &'a str, expected: u16) -> Result<&'a str, InvitationError> {
+fn split_version<'a>(
+    text: &str,
+    fragment: &'a str,
+    (letter, expected): (char, u16),
+) -> Result<&'a str, InvitationError> {
     let Some((mark, body)) = fragment.split_once('.') else {
         return Err(missing_version(text, fragment));
     };
-    let digits = mark.strip_prefix(MARK).ok_or(InvitationError::NotAnInvitation)?;
+    let digits = mark.strip_prefix(letter).ok_or(InvitationError::NotAnInvitation)?;
     let found = digits.parse().map_err(|_| InvitationError::NotAnInvitation)?;
     if found == expected { Ok(body) } else { Err(InvitationError::OtherVersion { found, expected }) }
 }

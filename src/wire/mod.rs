@@ -31,6 +31,8 @@ pub use frame::{
 };
 pub use ids::{ClusterId, node_id_of};
 pub use invitation::{INVITATION_BYTES_MAX, INVITATION_CHARS_MAX, Invitation};
+#[cfg(feature = "webrtc")]
+pub(crate) use invitation::{read_link, this_page, write_link};
 pub use notice::MESSAGE_BYTES_MAX;
 pub(crate) use notice::{Branch, Notice, NumberedMessage};
 pub use online::{PUBLIC_NOSTR_RELAYS, PUBLIC_STUN_SERVERS};
@@ -43,9 +45,9 @@ pub(crate) use secret::SeededSecrets;
 pub(crate) use secret::random_bytes;
 #[cfg(all(test, target_os = "linux"))]
 pub(crate) use secret::tests;
-#[cfg(feature = "webrtc")]
-pub(crate) use signaling_address::host_of;
 #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
 pub(crate) use signaling_address::is_local_ip;
 pub use signaling_address::{RENDEZVOUS_BYTES_MAX, RENDEZVOUS_MAX};
+#[cfg(feature = "webrtc")]
+pub(crate) use signaling_address::{check as check_address, host_of, origin};
 pub(crate) use signaling_address::{is_authority, is_local_address};

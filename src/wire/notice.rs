@@ -36,6 +36,8 @@ pub(crate) enum Notice {
     /// The sender has heard from a later branch of the log than its own, and wants to follow it.
     AskForBranch,
     Branch(Branch),
+    /// What the sender knows of the room's broadcast, in the encoding of `room::systems::broadcast`.
+    Broadcast(Bytes),
 }
 
 /// A reliable message from one member's app to another's.

@@ -21,7 +21,7 @@ pub(super) fn check_all(addresses: &[String]) -> Result<(), InvitationError> {
 }
 
 /// Returns the HTTP origin of the server at `address`. Invitation links begin with it, so that a browser can open them.
-pub(super) fn origin(address: &str) -> String {
+pub(crate) fn origin(address: &str) -> String {
     let (secure, rest) = split_scheme(address).unwrap_or((false, address));
     let host = rest.split('/').next().unwrap_or(rest);
     format!("{}://{host}", if secure { "https" } else { "http" })
@@ -47,7 +47,7 @@ pub(crate) fn is_local_ip(address: IpAddr) -> bool {
     }
 }
 
-pub(super) fn check(address: &str) -> Result<(), InvitationError> {
+pub(crate) fn check(address: &str) -> Result<(), InvitationError> {
     if is_address(address) {
         return Ok(());
     }

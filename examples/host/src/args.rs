@@ -107,6 +107,12 @@ pub struct Args {
     /// How much one address may send through the relay in a day [default: 4294967296]
     #[arg(long, value_name = "BYTES")]
     pub relay_bytes_per_day: Option<u64>,
+    /// Broadcasts to carry at the same time. Anybody who can reach the host can start one [default: 0]
+    #[arg(long, value_name = "COUNT")]
+    pub feeds: Option<usize>,
+    /// The memory for one broadcast's state and pictures [default: 268435456]
+    #[arg(long, value_name = "BYTES")]
+    pub feed_bytes: Option<usize>,
 }
 
 impl Args {
@@ -157,6 +163,8 @@ impl Args {
             relay_connections: self.relay_connections.or(other.relay_connections),
             relay_bytes_per_second: self.relay_bytes_per_second.or(other.relay_bytes_per_second),
             relay_bytes_per_day: self.relay_bytes_per_day.or(other.relay_bytes_per_day),
+            feeds: self.feeds.or(other.feeds),
+            feed_bytes: self.feed_bytes.or(other.feed_bytes),
         }
     }
 }

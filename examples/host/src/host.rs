@@ -3,6 +3,7 @@
 use crate::{
     Failure, Settings,
     client_limit::ClientLimit,
+    feeds::{Feeds, Resource},
     ice::Ice,
     kept_rooms::{KeptRoom, KeptRooms, State as KeptRoomState},
     metrics,
@@ -52,6 +53,7 @@ pub struct Host {
 struct Shared {
     pages: Pages,
     signaling: Signaling,
+    feeds: Feeds,
     kept_rooms: Mutex<Option<KeptRooms>>,
     ice: Ice,
     rendezvous: Vec<String>,
@@ -88,6 +90,7 @@ impl Host {
         let shared = Arc::new(Shared {
             pages,
             signaling: signaling(&settings, stun_server.as_ref()),
+            feeds: Feeds::new(settings.feeds),
             kept_rooms: Mutex::default(),
             ice: settings.ice,
             rendezvous: settings.rendezvous,
@@ -154,7 +157,7 @@ impl Host {
 
     fn serve(&mut self, listener: TcpListener, admin: Option<TcpListener>, limit: &ClientLimit) -> Result<(), Failure> {
         let admin_routes = Router::new().route("/health", get(health)).route("/metrics", get(metrics));
-        let routes = Router::new().route("/config.json", get(page_config)).fallback(signaling_or_page);
+        let routes = Router::new().route("/config.json", get(page_config)).fallback(any_path);
         let routes = if admin.is_some() { routes } else { routes.merge(admin_routes.clone()) };
         let mut run = |listener, certificate, routes: Router<Arc<Shared>>| {
             let routes = routes.layer(middleware::map_response(pages::secure)).with_state(self.shared.clone());
@@ -217,13 +220,16 @@ fn listen(address: SocketAddr, flag: &'static str) -> Result<(TcpListener, Socke
     Ok((listener, address))
 }
 
-async fn signaling_or_page(
+async fn any_path(
     State(shared): State<Arc<Shared>>,
     ConnectInfo(peer): ConnectInfo<SocketAddr>,
     request: Request,
 ) -> Response {
     if is_websocket(&request) {
         shared.signaling.answer(peer, request).await
+    } else if let Some(resource) = Resource::of(&request) {
+        let client = client_address(peer, request.headers(), shared.is_behind_proxy);
+        shared.feeds.answer(client, resource, request.into_body()).await
     } else {
         shared.pages.answer(request).await
     }
@@ -247,7 +253,8 @@ async fn health(State(shared): State<Arc<Shared>>) -> Response {
 }
 
 async fn metrics(State(shared): State<Arc<Shared>>) -> Response {
-    match metrics::text(&shared.signaling.statistics(), shared.signaling.relayed_bytes(), &shared.kept_rooms()) {
+    let (signaling, relayed_bytes) = (shared.signaling.statistics(), shared.signaling.relayed_bytes());
+    match metrics::with_feeds(&signaling, relayed_bytes, &shared.kept_rooms(), &shared.feeds.statistics()) {
         Ok(text) => uncached(([(header::CONTENT_TYPE, METRICS_TYPE)], text)),
         Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
     }

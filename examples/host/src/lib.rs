@@ -1,5 +1,5 @@
 //! One server for everything that rooms need besides their peers: it serves web pages, runs the signaling server,
-//! provides STUN and TURN settings, and keeps rooms alive while no players are connected.
+//! provides STUN and TURN settings, carries broadcasts, and keeps rooms alive while no players are connected.
 //!
 //! The server can't see what happens in a room. Signals are encrypted, a room's name is derived from its secret, and
 //! the contents of a kept room are opaque bytes.
@@ -7,6 +7,7 @@
 pub mod args;
 mod client_limit;
 pub mod failure;
+pub mod feeds;
 pub mod host;
 pub mod ice;
 pub mod kept_rooms;

@@ -1,6 +1,6 @@
 //! Metrics in Prometheus's text format.
 
-use crate::kept_rooms::KeptRoom;
+use crate::{feeds::FeedStatistics, kept_rooms::KeptRoom};
 use bevy_quorum::signaling::{Refusal, Statistics};
 use prometheus_client::{
     encoding::{EncodeLabelSet, text::encode},
@@ -30,7 +30,20 @@ struct RoleLabels {
 /// # Errors
 /// Returns an error if a metric can't be encoded.
 pub fn text(signaling: &Statistics, relayed_bytes: u64, kept_rooms: &[KeptRoom]) -> Result<String, fmt::Error> {
+    with_feeds(signaling, relayed_bytes, kept_rooms, &FeedStatistics::default())
+}
+
+pub(crate) fn with_feeds(
+    signaling: &Statistics,
+    relayed_bytes: u64,
+    kept_rooms: &[KeptRoom],
+    feeds: &FeedStatistics,
+) -> Result<String, fmt::Error> {
     let mut registry = Registry::with_prefix("quorum_host");
+    registry.register("feeds", "Feeds of broadcasts", gauge(feeds.feeds));
+    registry.register("feed_bytes", "Memory for the parts of feeds", gauge(feeds.bytes));
+    registry.register("feed_requests", "Requests of publishers and watchers", counter(feeds.requests));
+    registry.register("feed_uploaded_bytes", "Bytes received from publishers", counter(feeds.uploaded_bytes));
     add_signaling(&mut registry, signaling, relayed_bytes);
     add_kept_rooms(&mut registry, kept_rooms);
     let mut text = String::new();
@@ -39,11 +52,6 @@ pub fn text(signaling: &Statistics, relayed_bytes: u64, kept_rooms: &[KeptRoom])
 }
 
 fn add_signaling(registry: &mut Registry, statistics: &Statistics, relayed_bytes: u64) {
-    let counter = |value| {
-        let counter = Counter::<u64>::default();
-        counter.inc_by(value);
-        counter
-    };
     registry.register("signals", "Signals delivered", counter(statistics.signals));
     registry.register("relayed_bytes", "Bytes passed on by the relay", counter(relayed_bytes));
     let refused = Family::<ReasonLabel, Counter>::default();
@@ -70,6 +78,12 @@ fn add_kept_rooms(registry: &mut Registry, rooms: &[KeptRoom]) {
     registry.register("kept_room", "The host's role in a kept room", roles);
     registry.register("kept_room_commit", "The commit index", commits);
     registry.register("kept_room_log_bytes", "Bytes of log since the last snapshot", log_bytes);
+}
+
+fn counter(value: u64) -> Counter {
+    let counter = Counter::default();
+    counter.inc_by(value);
+    counter
 }
 
 fn gauge(value: usize) -> Gauge {

@@ -19,10 +19,10 @@ const IMMUTABLE: HeaderValue = HeaderValue::from_static("public, max-age=3153600
 /// For all other files: browsers ask each time, and usually receive "not modified".
 const REVALIDATE: HeaderValue = HeaderValue::from_static("no-cache");
 
-/// Pages may run their own scripts, WebAssembly and workers made from blobs, and connect to any signaling server. Other
-/// sites can't frame them.
+/// Pages may run their own scripts, WebAssembly and workers made from blobs, and connect to any signaling server or
+/// feed. Other sites can't frame them.
 const POLICY: &str = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self' blob:; \
-                      connect-src 'self' blob: data: ws: wss:; img-src 'self' blob: data:; font-src 'self' data:; \
+                      connect-src 'self' blob: data: ws: wss: https:; img-src 'self' blob: data:; font-src 'self' data:; \
                       style-src 'self' 'unsafe-inline'; object-src 'none'; base-uri 'none'; form-action 'none'; \
                       frame-ancestors 'none'";
 

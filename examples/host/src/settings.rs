@@ -2,6 +2,7 @@
 
 use crate::{
     Args, Failure,
+    feeds::FeedLimits,
     ice::{Ice, Turn},
     upgraded_rooms,
 };
@@ -24,6 +25,7 @@ const TURN_LIFETIME: Duration = Duration::from_secs(12 * 60 * 60);
 
 /// Enough for a class of pupils who open a page at the same time behind the same router.
 const HTTP_CONNECTIONS_PER_ADDRESS: usize = 256;
+const FEED_BYTES: usize = 256 * 1024 * 1024;
 
 /// A host's settings.
 #[derive(Clone, Debug)]
@@ -46,6 +48,8 @@ pub struct Settings {
     pub stun_listen: Option<SocketAddr>,
     /// The limits of the relay, or `None` if it is off.
     pub relay: Option<RelayLimits>,
+    /// The limits for broadcasts.
+    pub feeds: FeedLimits,
     /// Other STUN and TURN servers for the peers.
     pub ice: Ice,
     /// The rooms to keep.
@@ -87,6 +91,7 @@ impl Settings {
             rendezvous: signaling_urls(&args.rendezvous)?,
             stun_listen: args.stun_listen,
             relay: relay(&args)?,
+            feeds: FeedLimits { feeds: args.feeds.unwrap_or(0), bytes: args.feed_bytes.unwrap_or(FEED_BYTES) },
             ice: ice(&args)?,
             keep: rooms(&links(&args)?, args.data.as_deref().unwrap_or(Path::new(DATA)))?,
             limits: limits(&args)?,
@@ -228,6 +233,7 @@ fn limits(args: &Args) -> Result<Limits, Failure> {
     let counts = [limits.connections, limits.connections_per_address, limits.connections_per_room, limits.rooms];
     let has_zero = counts.contains(&0)
         || args.http_connections_per_address == Some(0)
+        || args.feed_bytes == Some(0)
         || limits.signal_bytes == 0
         || limits.signals_per_second == 0
         || limits.idle.is_zero();

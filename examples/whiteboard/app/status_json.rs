@@ -5,7 +5,7 @@ use crate::{
     transfer::draw_queue::DrawQueue,
 };
 use bevy::prelude::*;
-use bevy_quorum::link::Route;
+use bevy_quorum::{feed::Audience, link::Route};
 use bevy_quorum::{
     prelude::{Blob, Peer, Permission, RendezvousState, Room, RoomStatus},
     raft::NodeId,
@@ -48,7 +48,7 @@ impl StatusChange {
 }
 
 fn update(
-    rooms: Query<&Room>,
+    rooms: Query<(&Room, Option<&Audience>)>,
     routes: Query<(&Peer, &Route)>,
     files: Query<&Blob>,
     board: Res<Board>,
@@ -56,7 +56,7 @@ fn update(
     mut change: ResMut<StatusChange>,
 ) {
     change.changed = false;
-    let Ok(room) = rooms.single() else { return };
+    let Ok((room, audience)) = rooms.single() else { return };
     let mut status = room.status().clone();
     status.pending += queue.len();
     let version = board.version();
@@ -68,7 +68,9 @@ fn update(
     let wanted = room.downloads().len().min(files.len());
     let blobs = Blobs { held: files.len() - wanted, wanted };
     let routes = routes.iter().map(|(peer, route)| (node_name(peer.node), route.name())).collect();
-    let line = StatusLine { routes, ..StatusLine::new(&status, summary.clone(), blobs) };
+    let audience =
+        audience.map(|it| AudienceLine { watchers: it.watchers, problem: it.problem.map(|it| it.to_string()) });
+    let line = StatusLine { routes, audience, ..StatusLine::new(&status, summary.clone(), blobs) };
     change.board = Some((version, summary));
     if status.node.is_some() && change.last.as_ref() != Some(&line) {
         change.last = Some(line);
@@ -99,6 +101,14 @@ pub struct StatusLine {
     elements: BTreeMap<&'static str, usize>,
     /// How each connected peer is reached.
     routes: BTreeMap<String, &'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    audience: Option<AudienceLine>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+struct AudienceLine {
+    watchers: u32,
+    problem: Option<String>,
 }
 
 /// The number of pictures whose files are here, and of those that are still missing.
@@ -130,6 +140,7 @@ impl StatusLine {
             blobs,
             elements,
             routes: BTreeMap::new(),
+            audience: None,
         }
     }
 

@@ -46,9 +46,12 @@ fn watch(rooms: Query<(Entity, &Room, &RoomState)>, mut loading: ResMut<Loading>
         return;
     };
     if loading.room != Some(entity) {
-        *loading = Loading { room: Some(entity), ..default() };
+        *loading = Loading { room: Some(entity), is_newcomer: room.is_watcher(), ..default() };
     }
-    loading.advance(state, room.status(), room.is_caught_up(), Instant::now());
+    // A watcher doesn't search for people. Its status line says what it waits for.
+    if !room.is_watcher() || !matches!(state, RoomState::Joining) {
+        loading.advance(state, room.status(), room.is_caught_up(), Instant::now());
+    }
 }
 
 impl Loading {

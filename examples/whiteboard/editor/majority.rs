@@ -46,7 +46,8 @@ impl Plugin for MajorityPlugin {
 }
 
 fn watch(rooms: Query<(&Room, &RoomState)>, mut loss: ResMut<MajorityLoss>) {
-    let lost = rooms.iter().any(|(room, state)| matches!(state, RoomState::Open) && !has_majority(room.status()));
+    let mut joined = rooms.iter().filter(|(room, _)| !room.is_watcher());
+    let lost = joined.any(|(room, state)| matches!(state, RoomState::Open) && !has_majority(room.status()));
     match (lost, loss.0) {
         (true, None) => loss.0 = Some(Instant::now()),
         (false, Some(_)) => loss.0 = None,

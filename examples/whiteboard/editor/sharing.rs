@@ -1,7 +1,8 @@
-//! Where the board's links lead, and through which relays it goes online.
+//! Where the board's links lead, through which relays it goes online, and where it is broadcast.
 
+use super::Notice;
 use bevy::prelude::*;
-use bevy_quorum::{prelude::*, wire::PUBLIC_NOSTR_RELAYS};
+use bevy_quorum::{feed::WatchLink, prelude::*, wire::PUBLIC_NOSTR_RELAYS};
 
 #[derive(Resource, Clone, Debug, Default)]
 pub struct Sharing {
@@ -16,6 +17,10 @@ impl Sharing {
         self.page.as_ref().map_or_else(|| invitation.to_string(), |page| invitation.link_at(page))
     }
 
+    pub fn audience_link(&self, link: &WatchLink) -> String {
+        self.page.as_ref().map_or_else(|| link.to_string(), |page| link.link_at(page))
+    }
+
     /// Lets people elsewhere join, or stops that.
     pub fn set_online(&self, room: &Room, is_online: bool) -> Result<(), RoomError> {
         match &self.nostr_relays[..] {
@@ -24,4 +29,21 @@ impl Sharing {
             relays => room.set_nostr_relays(relays),
         }
     }
+}
+
+/// Starts or stops the broadcast, at the first signaling server in the board's link.
+pub fn set_broadcast(room: &Room, is_on: bool, notice: &mut Notice) {
+    let result = match room.invitation().and_then(|invitation| invitation.signaling_servers().next()) {
+        _ if !crate::board::may_draw(room) => return notice.show("Only people who can draw can broadcast the board."),
+        _ if !is_on => room.stop_broadcast(),
+        Some(server) => room.start_broadcast(server),
+        None => return notice.show("A broadcast needs a host, and this board's link names none."),
+    };
+    result.unwrap_or_else(|error| notice.show(format!("That didn't work: {error}.")));
+}
+
+/// Broadcasts the first board that opens, and none that the person opens after it.
+pub fn broadcast_at_start(open: On<CaughtUp>, rooms: Query<&Room>, mut notice: ResMut<Notice>, mut commands: Commands) {
+    rooms.get(open.room).into_iter().for_each(|room| set_broadcast(room, true, &mut notice));
+    commands.entity(open.observer()).despawn();
 }

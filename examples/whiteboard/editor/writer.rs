@@ -26,6 +26,7 @@ pub struct Writer<'w, 's> {
 }
 
 impl Writer<'_, '_> {
+    #[cfg(target_arch = "wasm32")]
     pub fn draft(&mut self) -> Option<&mut Draft> {
         self.writing.bypass_change_detection().0.as_mut()
     }

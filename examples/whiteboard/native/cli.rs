@@ -30,6 +30,9 @@ pub struct Arguments {
     /// meets whom, but nothing of the board
     #[arg(long)]
     pub online: bool,
+    /// Broadcasts the board to an audience, through its first signaling server, which has to be a host with --feeds
+    #[arg(long)]
+    pub broadcast: bool,
     /// A Nostr relay for --online and the Share dialog, in place of the public ones: wss://host; can be repeated
     #[arg(long, value_name = "URL", value_parser = relay_url)]
     pub nostr_relay: Vec<String>,

@@ -15,7 +15,11 @@ use crate::recent::BoardFolder;
 use crate::{
     app::status_json::{StatusChange, StatusPlugin, StatusSystems},
     board::{self, Board, Drafts},
-    editor::{Notice, People, View, loading::StartOwnBoard, sharing::Sharing},
+    editor::{
+        Notice, People, View,
+        loading::StartOwnBoard,
+        sharing::{self, Sharing},
+    },
     recent::OpenBoard,
     transfer::{
         draw_queue::{DrawQueue, draw_next},
@@ -25,6 +29,7 @@ use crate::{
 };
 use bevy::prelude::*;
 use bevy_quorum::{
+    feed::Audience,
     link::{NetworkReport, Obstacle, Rendezvous, ServerKind},
     prelude::*,
     replicate::Upgraded,
@@ -69,6 +74,9 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
     if let Some((path, format)) = args.export.clone() {
         app.add_plugins(ExportPlugin { path, format });
     }
+    if args.broadcast {
+        app.add_observer(sharing::broadcast_at_start);
+    }
     let mut setup = Some(setup);
     app.add_plugins(ContinuationPlugin)
         .add_message::<StartOwnBoard>()
@@ -90,7 +98,7 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
             Update,
             (
                 remember_address,
-                print_invitation,
+                (print_invitation, print_audience),
                 (draw_next, pictures::add_next).after(DroppedFilesSystems),
                 exit_if_failed,
                 exit_if_unreachable,
@@ -183,6 +191,23 @@ fn print_invitation(
         if let Some(invitation) = invitation {
             output.line(format!("invite: {}", sharing.link(invitation)));
             *printed = Some(invitation.clone());
+        }
+    }
+}
+
+/// Prints the link for the audience whenever it is new, and why the broadcast doesn't work. A watcher's log says that.
+fn print_audience(
+    rooms: Query<(&Room, &Audience), Changed<Audience>>,
+    (output, sharing): (Res<Output>, Res<Sharing>),
+    mut printed: Local<Option<Audience>>,
+) {
+    for (_, audience) in rooms.iter().filter(|(room, _)| !room.is_watcher()) {
+        let before = printed.replace(audience.clone());
+        if before.as_ref().is_none_or(|before| before.link != audience.link) {
+            output.line(format!("audience: {}", sharing.audience_link(&audience.link)));
+        }
+        if let Some(problem) = audience.problem.filter(|_| before.is_none_or(|it| it.problem != audience.problem)) {
+            eprintln!("whiteboard: {problem}");
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{cli::Arguments, continuation::Continuation, errors::Failure, folder::Folder, signaling};
 use bevy_quorum::{
+    feed::WatchLink,
     prelude::{IceServer, Room},
     signaling::SignalingServer,
     wire::Invitation,
@@ -43,6 +44,7 @@ impl Setup {
             eprintln!("whiteboard: this board was continued as a new one in {newer}");
         }
         let (room, signaling, required_server) = match (link, folder.has_board()) {
+            (Some(link), _) if WatchLink::is_in(link) => (Room::join(link), None, None),
             (None, false) => open(args)?,
             (None, true) => resume(args, &folder)?,
             (Some(link), false) => join(args, link.parse()?)?,

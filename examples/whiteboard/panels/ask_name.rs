@@ -36,7 +36,7 @@ pub fn show(
     (mut myself, was_asked): (ResMut<Myself>, Option<Res<WasAsked>>),
     (mut asking, mut name, waker): (Local<Asking>, Local<NameField>, Option<Res<AppWaker>>),
 ) -> Result {
-    let has_company = rooms.iter().any(|room| !room.status().peers.is_empty());
+    let has_company = rooms.iter().any(|room| !room.status().peers.is_empty() && !room.is_watcher());
     if *asking == Asking::NotYet && has_company {
         *asking = if myself.has_name() || was_asked.is_some() { Asking::Over } else { Asking::Now };
     }

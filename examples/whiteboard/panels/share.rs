@@ -3,12 +3,17 @@
 use super::{
     icons::Icon,
     name::NameField,
+    notice::capitalised,
     widgets::{self, fact},
 };
 use crate::{
     board::{self, Myself},
     drawing::theme::{Theme, Tokens},
-    editor::{Command, Notice, Open, majority::MajorityLoss, sharing::Sharing},
+    editor::{
+        Command, Notice, Open,
+        majority::MajorityLoss,
+        sharing::{self, Sharing},
+    },
 };
 use bevy::prelude::*;
 use bevy_egui::{
@@ -18,13 +23,17 @@ use bevy_egui::{
         text::TextFormat, vec2,
     },
 };
-use bevy_quorum::prelude::*;
+use bevy_quorum::{feed::Audience, prelude::*};
 
 const SIGNALING: &str = "A signaling server introduces your devices to each other. It sees their network addresses and \
     a room number. It can't read what you draw.";
 
 const ONLINE: &str = "Nostr relays and STUN servers, run by strangers, introduce your devices to each other. They see \
     network addresses and who meets whom. They can't read what you draw.";
+
+const PEER_TO_PEER: &str = "Strokes travel encrypted from device to device. No server stores them.";
+
+const BROADCAST: &str = "The server keeps an encrypted copy of the board for the audience. It can't read or change it.";
 
 const SERVER_LOST: &str = "No server answers, so nobody new can join right now. Everybody here can go on drawing.";
 
@@ -39,7 +48,7 @@ const BROWSER_BLOCKED: &str = "This browser can't connect to other people, so no
 
 pub fn show(
     mut contexts: EguiContexts,
-    rooms: Query<&Room>,
+    (rooms, audiences): (Query<&Room>, Query<&Audience>),
     (theme, open, majority_loss): (Res<Theme>, Res<Open>, Res<MajorityLoss>),
     (mut notice, mut myself): (ResMut<Notice>, ResMut<Myself>),
     (mut name, waker, sharing): (Local<NameField>, Option<Res<AppWaker>>, Res<Sharing>),
@@ -50,30 +59,27 @@ pub fn show(
         return Ok(());
     }
     let tokens = theme.tokens();
-    let room = rooms.iter().next();
+    let (room, audience) = (rooms.iter().next(), audiences.iter().next());
     let links = room.and_then(|room| Links::of(room.invitation()?, board::may_draw(room), &sharing));
     let (mut renews, mut continues) = (false, false);
     let stays = widgets::dialog(contexts.ctx_mut()?, tokens, "Draw together", 430.0, |ui| {
+        if let Some(audience) = audience.filter(|_| room.is_some_and(Room::is_watcher)) {
+            ui.label("Anybody with this link can watch with you:");
+            return link_row(ui, tokens, &sharing.audience_link(&audience.link), &mut notice);
+        }
         match &links {
             Some(links) => renews = links.show(ui, tokens, &mut notice),
             None => drop(ui.label(RichText::new("The link appears once the board is open.").color(tokens.weak_text))),
         }
         ui.add_space(6.0);
         room.into_iter().for_each(|room| online_switch(ui, tokens, room, &sharing, &mut notice));
+        if let Some(room) = room.filter(|room| board::may_draw(room) && links.is_some()) {
+            broadcast_switch(ui, tokens, (room, audience), &sharing, &mut notice);
+        }
         ui.add_space(10.0);
         name.show(ui, tokens, &mut myself, waker.as_deref());
         ui.add_space(12.0);
-        fact(ui, tokens, Icon::Check, "The key after the # never leaves your devices.");
-        fact(ui, tokens, Icon::Check, "Strokes travel encrypted from device to device. No server stores them.");
-        if !room.and_then(Room::invitation).is_some_and(Invitation::is_online) {
-            fact(ui, tokens, Icon::Help, SIGNALING);
-        }
-        match room.map(|room| &room.status().rendezvous) {
-            Some(RendezvousState::Lost(_)) => fact(ui, tokens, Icon::Alert, SERVER_LOST),
-            Some(RendezvousState::Full(_)) => fact(ui, tokens, Icon::Alert, SERVER_FULL),
-            Some(RendezvousState::Blocked(_)) => fact(ui, tokens, Icon::Alert, BROWSER_BLOCKED),
-            _ => {}
-        }
+        facts(ui, tokens, room, audience.is_some());
         if majority_loss.is_long() {
             fact(ui, tokens, Icon::Alert, TOO_FEW_HERE);
             continues = widgets::secondary_button(ui, tokens, "Continue without them…").clicked();
@@ -92,6 +98,40 @@ pub fn show(
         commands.write(Command::Close);
     }
     Ok(())
+}
+
+/// Says what servers see, and whether anybody can join.
+fn facts(ui: &mut Ui, tokens: &Tokens, room: Option<&Room>, is_broadcast: bool) {
+    fact(ui, tokens, Icon::Check, "The key after the # never leaves your devices.");
+    fact(ui, tokens, Icon::Check, if is_broadcast { BROADCAST } else { PEER_TO_PEER });
+    if !room.and_then(Room::invitation).is_some_and(Invitation::is_online) {
+        fact(ui, tokens, Icon::Help, SIGNALING);
+    }
+    match room.map(|room| &room.status().rendezvous) {
+        Some(RendezvousState::Lost(_)) => fact(ui, tokens, Icon::Alert, SERVER_LOST),
+        Some(RendezvousState::Full(_)) => fact(ui, tokens, Icon::Alert, SERVER_FULL),
+        Some(RendezvousState::Blocked(_)) => fact(ui, tokens, Icon::Alert, BROWSER_BLOCKED),
+        _ => {}
+    }
+}
+
+fn broadcast_switch(
+    ui: &mut Ui,
+    tokens: &Tokens,
+    (room, audience): (&Room, Option<&Audience>),
+    sharing: &Sharing,
+    notice: &mut Notice,
+) {
+    let mut is_on = audience.is_some();
+    ui.add_space(6.0);
+    if ui.checkbox(&mut is_on, "Broadcast to an audience of any size").changed() {
+        sharing::set_broadcast(room, is_on, notice);
+    }
+    let Some(audience) = audience else { return };
+    link_row(ui, tokens, &sharing.audience_link(&audience.link), notice);
+    if let Some(problem) = audience.problem {
+        fact(ui, tokens, Icon::Alert, &format!("{}.", capitalised(&problem.to_string())));
+    }
 }
 
 /// Shows the switch that lets people elsewhere join. A board without another server has to stay online.

@@ -22,7 +22,7 @@ use bevy_egui::{
     EguiContexts,
     egui::{Align, Align2, Color32, Context, FontId, Layout, Margin, Response, RichText, Sense, Ui, vec2},
 };
-use bevy_quorum::link::Route;
+use bevy_quorum::{feed::Audience, link::Route};
 use bevy_quorum::{prelude::*, raft::NodeId, wire::PROTOCOL_VERSION};
 use std::time::Duration;
 
@@ -40,6 +40,7 @@ const VALUE_CHARS_MAX: usize = 30;
 #[derive(bevy::ecs::system::SystemParam)]
 pub struct Facts<'w, 's> {
     rooms: Query<'w, 's, (&'static Room, &'static RoomState)>,
+    audiences: Query<'w, 's, &'static Audience>,
     peers: Query<'w, 's, (&'static Peer, Option<(&'static LinkStats, &'static Route)>)>,
     people: Res<'w, People>,
     board: Res<'w, Board>,
@@ -68,7 +69,11 @@ pub fn show(
     let context = contexts.ctx_mut()?;
     let changes = facts.drafts.waiting_longer_than(PENDING_GRACE);
     let waiting = Waiting { changes, stored_in: *facts.stored_in };
-    let (mood, text) = status_text::describe(state, room.status(), &facts.loading, waiting);
+    let line = status_text::describe(state, room.status(), &facts.loading, waiting);
+    let (mood, text) = match (facts.audiences.iter().next(), state) {
+        (Some(audience), RoomState::Open | RoomState::Joining) => status_text::with_audience(line, room, audience),
+        _ => line,
+    };
     let is_phone = widgets::is_phone(context);
     let (edge, place) = match Screen::of(context) {
         Screen::Desktop => (Align2::RIGHT_BOTTOM, vec2(0.0, 0.0)),

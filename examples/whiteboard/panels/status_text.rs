@@ -1,10 +1,12 @@
 //! The text of the status line. It talks about people and what they drew, not about consensus.
 
+use super::notice::capitalised;
 use crate::editor::{
     loading::Loading,
     majority::{StoredIn, voters_here},
 };
 use bevy_quorum::{
+    feed::Audience,
     prelude::*,
     raft::{Blocked, Trouble},
     wire::PROTOCOL_VERSION,
@@ -41,9 +43,27 @@ pub fn describe(state: &RoomState, status: &RoomStatus, loading: &Loading, waiti
     }
 }
 
+/// Adds a broadcast to what [`describe`] says. A watcher sees only how that is doing.
+pub fn with_audience(line: (Mood, String), room: &Room, audience: &Audience) -> (Mood, String) {
+    match (audience.problem, room.is_watcher()) {
+        (Some(problem), true) => (Mood::Waiting, capitalised(&problem.to_string())),
+        (None, true) if !room.is_caught_up() => (Mood::Busy, "Loading the board…".into()),
+        (None, true) => (Mood::Good, format!("Live · {}", watching(audience.watchers.max(1)))),
+        _ if line.0 != Mood::Good => line,
+        (Some(_), false) => (Mood::Waiting, "The broadcast has a problem. Open Share to see it".into()),
+        (None, false) => (Mood::Good, format!("{} · {}", line.1, watching(audience.watchers))),
+    }
+}
+
+fn watching(watchers: u32) -> String {
+    format!("{}{watchers} watching", if watchers > 64 { "about " } else { "" })
+}
+
 /// Returns a title and a text for somebody whose invitation is no longer valid.
 pub fn uninvited(status: &RoomStatus) -> (&'static str, &'static str) {
-    if status.commit > LogIndex(0) {
+    // A watcher may view the board, but was never let in.
+    let is_watcher = status.role == Role::Waiting && status.permission == Some(Permission::Viewer);
+    if status.commit > LogIndex(0) && !is_watcher {
         ("You were removed from this board", "To come back, ask somebody who draws there for a new link.")
     } else {
         ("This link no longer works", "The board has new links. Ask the person who sent you this one for a new one.")

@@ -21,6 +21,7 @@ use crate::{
 };
 use bevy::prelude::*;
 use bevy_quorum::{
+    feed::WatchLink,
     prelude::*,
     wire::{ClusterId, InvitationError, OutdatedLink},
 };
@@ -42,6 +43,10 @@ const SAMPLES_MAX: usize = 64;
 
 /// Returns the board that a link leads to. A link of the first release still finds a board that is stored here.
 pub fn board_of(link: &str) -> Result<ClusterId, InvitationError> {
+    if WatchLink::is_in(link) {
+        // Watchers store nothing, so all broadcasts can have the same id.
+        return link.parse::<WatchLink>().map(|_| ClusterId(default()));
+    }
     link.parse::<OutdatedLink>().map(|link| link.cluster()).or_else(|_| Ok(link.parse::<Invitation>()?.cluster))
 }
 
@@ -86,7 +91,7 @@ fn remember(
     (board, people, loading, open): (Res<Board>, Res<People>, Res<Loading>, Res<Open>),
     mut saved: Local<Option<(String, Version, Instant)>>,
 ) {
-    let Some(room) = rooms.iter().next().filter(|_| loading.is_done()) else { return };
+    let Some(room) = rooms.iter().next().filter(|room| loading.is_done() && !room.is_watcher()) else { return };
     let Some(place) = store::place(room, &here) else { return };
     let interval = if open.is_changed() && *open == Open::Boards { Duration::ZERO } else { INTERVAL };
     let is_current = saved.as_ref().is_some_and(|(known, version, when)| {

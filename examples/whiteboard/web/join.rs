@@ -83,8 +83,8 @@ pub fn retry_without_store(
 }
 
 /// Tells the page what it can say about saved data, should the app fail later.
-pub fn tell_what_is_stored(rooms: Query<&RoomState, Changed<RoomState>>, join: Res<Join>) {
-    if rooms.iter().any(|state| matches!(state, RoomState::Open)) {
+pub fn tell_what_is_stored(rooms: Query<(&Room, &RoomState), Changed<RoomState>>, join: Res<Join>) {
+    if rooms.iter().any(|(room, state)| matches!(state, RoomState::Open) && !room.is_watcher()) {
         document::keep(join.not_stored.unwrap_or(STORED));
     }
 }

@@ -22,7 +22,7 @@ use crate::{
         Notice, Open,
         loading::StartOwnBoard,
         majority::{ContinueAsNew, MajorityPlugin},
-        sharing::Sharing,
+        sharing::{self, Sharing},
     },
     formats::draw_file,
     recent::OpenBoard,
@@ -120,6 +120,9 @@ fn app(address: &Address, join: Join, settings: Settings, strokes: Vec<board::St
             PostStartup,
             (fonts::register, screen_keyboard::listen_to_keyboard, touchpad::listen_to_pinches),
         );
+    }
+    if address.broadcast() {
+        app.add_observer(sharing::broadcast_at_start);
     }
     if address.status_json() {
         app.add_plugins(StatusPlugin)

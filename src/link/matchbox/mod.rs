@@ -38,7 +38,7 @@ mod signal;
 mod signaller;
 mod socket;
 #[cfg(not(target_arch = "wasm32"))]
-mod tls;
+pub(crate) mod tls;
 #[cfg(target_arch = "wasm32")]
 mod webrtc_probe;
 mod websocket;
@@ -160,14 +160,14 @@ impl Link for MatchboxLink {
 
 /// Runs a future on its own thread.
 #[cfg(not(target_arch = "wasm32"))]
-fn spawn<F: Future<Output = ()>>(task: impl FnOnce() -> F + Send + 'static) -> std::io::Result<()> {
+pub(crate) fn spawn<F: Future<Output = ()>>(task: impl FnOnce() -> F + Send + 'static) -> std::io::Result<()> {
     let thread = std::thread::Builder::new().name("quorum links".into());
     thread.spawn(move || futures::executor::block_on(task())).map(drop)
 }
 
 /// Runs a future on the page's event loop.
 #[cfg(target_arch = "wasm32")]
-fn spawn<F: Future<Output = ()> + 'static>(task: impl FnOnce() -> F) -> std::io::Result<()> {
+pub(crate) fn spawn<F: Future<Output = ()> + 'static>(task: impl FnOnce() -> F) -> std::io::Result<()> {
     wasm_bindgen_futures::spawn_local(task());
     Ok(())
 }

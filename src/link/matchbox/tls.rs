@@ -1,4 +1,4 @@
-//! The TLS settings of native websockets.
+//! The TLS settings of native websockets and feeds.
 
 use futures_rustls::{
     TlsConnector,
@@ -11,7 +11,7 @@ use std::{
 
 /// Returns a connector that trusts this machine's certificate authorities and Mozilla's. It names its cryptography,
 /// because rustls panics if it has to choose between the providers of several crates.
-pub(super) fn connector() -> TlsConnector {
+pub(crate) fn connector() -> TlsConnector {
     static CONFIG: OnceLock<Arc<ClientConfig>> = OnceLock::new();
     let config = CONFIG.get_or_init(|| {
         let mut roots = RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
@@ -24,7 +24,7 @@ pub(super) fn connector() -> TlsConnector {
 }
 
 /// Returns what is wrong with the server's certificate, if that caused the error.
-pub(super) fn certificate_problem(error: &io::Error) -> Option<String> {
+pub(crate) fn certificate_problem(error: &io::Error) -> Option<String> {
     match error.get_ref()?.downcast_ref()? {
         Error::InvalidCertificate(problem) => Some(problem.to_string()),
         _ => None,

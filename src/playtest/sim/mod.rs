@@ -100,6 +100,13 @@ impl Simulation {
         self
     }
 
+    /// Has the run [observed](Cluster::observe).
+    #[must_use]
+    pub fn observed(mut self, observe: impl FnMut(&Cluster, super::Observation) + Send + 'static) -> Self {
+        self.cluster.observe(observe);
+        self
+    }
+
     /// Runs the whole simulation.
     ///
     /// # Panics

@@ -4,9 +4,9 @@ use super::{components::*, snapshots::SharedSnapshots};
 use crate::{
     blobs::{BlobEffect, BlobId, BlobKey, BlobProblem, BlobStore, Content, Priority, StoredPart, Transfers},
     mutex::lock,
-    raft::Moment,
-    room::Update,
-    wire::{ClusterId, Payload},
+    raft::{Moment, NodeId},
+    room::{Shared, Update},
+    wire::{BlobMessage, ClusterId, Payload},
 };
 use bevy_ecs::prelude::*;
 use bytes::Bytes;
@@ -63,13 +63,11 @@ pub struct RoomBlobs {
 impl Blobs {
     /// Opens the store for blobs in a folder, or under a name in a browser. They may take `bytes_max` bytes.
     pub fn open(seed: u64, bytes_max: usize, folder: Option<&Path>, room: ClusterId, waker: &Waker) -> Self {
-        Self(Mutex::new(RoomBlobs {
-            transfers: Transfers::new(seed, bytes_max),
-            snapshots: SharedSnapshots::default(),
-            store: folder.and_then(|folder| BlobStore::open(folder, room, waker)),
-            replies: BTreeMap::new(),
-            progress_due: None,
-        }))
+        Self(Mutex::new(RoomBlobs::new(
+            seed,
+            bytes_max,
+            folder.and_then(|folder| BlobStore::open(folder, room, waker)),
+        )))
     }
 
     pub fn lock(&self) -> MutexGuard<'_, RoomBlobs> {
@@ -78,6 +76,11 @@ impl Blobs {
 }
 
 impl RoomBlobs {
+    pub(in crate::room) fn new(seed: u64, bytes_max: usize, store: Option<BlobStore>) -> Self {
+        let (transfers, (snapshots, replies, progress_due)) = (Transfers::new(seed, bytes_max), Default::default());
+        Self { transfers, snapshots, store, replies, progress_due }
+    }
+
     pub fn deadline(&self) -> Moment {
         self.transfers.deadline().min(self.snapshots.deadline())
     }
@@ -97,9 +100,55 @@ impl RoomBlobs {
         }
     }
 
-    /// Gives up on blobs that the room doesn't refer to. Returns those that the app is waiting for. The callbacks of other
+    /// Returns whether somebody is waiting for a blob.
+    #[cfg(feature = "webrtc")]
+    pub fn is_awaited(&self, blob: BlobId) -> bool {
+        self.replies.contains_key(&blob)
+    }
+
+    /// Sends, stores and reports what the transfers have to.
+    pub fn carry_out_effects(&mut self, now: Moment, app: &Shared, mut send: impl FnMut(NodeId, BlobMessage)) {
+        let Self { transfers, snapshots, store, replies, progress_due } = self;
+        for effect in transfers.take_effects() {
+            match effect {
+                BlobEffect::Send { to, message } => send(to, message),
+                BlobEffect::Store { blob, group, bytes } => {
+                    store.iter_mut().for_each(|store| store.save(blob, group, bytes.clone()));
+                }
+                BlobEffect::Remove(blob) => store.iter_mut().for_each(|store| store.remove(blob)),
+                BlobEffect::Complete(blob) => {
+                    if let Some((_, waiting)) = replies.remove(&blob.id)
+                        && let Some(bytes) = transfers.content(blob)
+                    {
+                        for reply in waiting {
+                            let bytes = bytes.clone();
+                            match reply {
+                                BlobReply::App => app.notify(Update::BlobLoaded { blob: blob.id, bytes }),
+                                BlobReply::Other(reply) => reply(bytes),
+                            }
+                        }
+                    }
+                    // A sleeping app may be waiting to show it.
+                    app.wake_app();
+                }
+                // The leader sends it instead.
+                BlobEffect::Unavailable(blob, _) if snapshots.fetches(blob) => {}
+                BlobEffect::Unavailable(blob, problem) => {
+                    app.notify(Update::BlobUnavailable { blob: blob.id, problem });
+                }
+            }
+        }
+        let is_due = progress_due.map_or(transfers.is_downloading(), |due| now >= due);
+        if is_due || (progress_due.is_some() && !transfers.is_downloading()) {
+            *progress_due = transfers.is_downloading().then_some(now + PROGRESS_INTERVAL);
+            let downloads = transfers.downloads().into_iter().filter(|(blob, _)| !snapshots.fetches(*blob));
+            app.publish_downloads(downloads.map(|(blob, progress)| (blob.id, progress)).collect());
+        }
+    }
+
+    /// Gives up on blobs that the room doesn't refer to, and tells the app if it is waiting. The callbacks of other
     /// receivers are dropped.
-    fn drop_replies(&mut self, now: Moment) -> Vec<BlobId> {
+    pub fn drop_replies(&mut self, now: Moment, app: &Shared) {
         let mut missed = Vec::new();
         if self.replies.values().any(|(since, _)| now >= *since + LOAD_TIMEOUT) {
             let wanted: BTreeSet<BlobId> = self.transfers.downloads().into_keys().map(|key| key.id).collect();
@@ -112,16 +161,14 @@ impl RoomBlobs {
                 !is_over
             });
         }
-        missed
+        missed.into_iter().for_each(|blob| app.notify(Update::BlobUnavailable { blob, problem: BlobProblem::Missing }));
     }
 }
 
 pub fn check_timers(clock: Res<Clock>, nodes: Query<(&Blobs, &Sessions, &Bridge)>) {
     for (blobs, sessions, bridge) in &nodes {
         let mut blobs = blobs.lock();
-        for blob in blobs.drop_replies(clock.now) {
-            bridge.0.shared.notify(Update::BlobUnavailable { blob, problem: BlobProblem::Missing });
-        }
+        blobs.drop_replies(clock.now, &bridge.0.shared);
         let RoomBlobs { transfers, store, .. } = &mut *blobs;
         for StoredPart { blob, group, bytes } in store.iter_mut().flat_map(BlobStore::take_loaded) {
             transfers.restore(blob, group, bytes);
@@ -139,45 +186,11 @@ pub fn check_timers(clock: Res<Clock>, nodes: Query<(&Blobs, &Sessions, &Bridge)
 pub fn carry_out_effects(clock: Res<Clock>, nodes: Query<(&Blobs, &Sessions, &Bridge, &Shutdown)>) {
     for (blobs, sessions, bridge, shutdown) in &nodes {
         let (mut blobs, mut sessions) = (blobs.lock(), sessions.lock());
-        let RoomBlobs { transfers, snapshots, store, replies, progress_due } = &mut *blobs;
-        for effect in transfers.take_effects() {
-            match effect {
-                BlobEffect::Send { to, message } if shutdown.failure.is_none() => {
-                    // What is lost is requested again.
-                    let _ = sessions.send(to, Payload::Blob(message));
-                }
-                BlobEffect::Send { .. } => {}
-                BlobEffect::Store { blob, group, bytes } => {
-                    store.iter_mut().for_each(|store| store.save(blob, group, bytes.clone()));
-                }
-                BlobEffect::Remove(blob) => store.iter_mut().for_each(|store| store.remove(blob)),
-                BlobEffect::Complete(blob) => {
-                    if let Some((_, waiting)) = replies.remove(&blob.id)
-                        && let Some(bytes) = transfers.content(blob)
-                    {
-                        for reply in waiting {
-                            let bytes = bytes.clone();
-                            match reply {
-                                BlobReply::App => bridge.0.shared.notify(Update::BlobLoaded { blob: blob.id, bytes }),
-                                BlobReply::Other(reply) => reply(bytes),
-                            }
-                        }
-                    }
-                    // A sleeping app may be waiting to show it.
-                    bridge.0.shared.wake_app();
-                }
-                // The leader sends it instead.
-                BlobEffect::Unavailable(blob, _) if snapshots.fetches(blob) => {}
-                BlobEffect::Unavailable(blob, problem) => {
-                    bridge.0.shared.notify(Update::BlobUnavailable { blob: blob.id, problem });
-                }
+        blobs.carry_out_effects(clock.now, &bridge.0.shared, |to, message| {
+            if shutdown.failure.is_none() {
+                // What is lost is requested again.
+                let _ = sessions.send(to, Payload::Blob(message));
             }
-        }
-        let is_due = progress_due.map_or(transfers.is_downloading(), |due| clock.now >= due);
-        if is_due || (progress_due.is_some() && !transfers.is_downloading()) {
-            *progress_due = transfers.is_downloading().then_some(clock.now + PROGRESS_INTERVAL);
-            let downloads = transfers.downloads().into_iter().filter(|(blob, _)| !snapshots.fetches(*blob));
-            bridge.0.shared.publish_downloads(downloads.map(|(blob, progress)| (blob.id, progress)).collect());
-        }
+        });
     }
 }

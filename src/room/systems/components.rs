@@ -87,6 +87,8 @@ pub struct Bridge(pub RoomSide);
 #[derive(Component, Default)]
 pub struct ViewState {
     pub rendezvous: RendezvousState,
+    #[cfg(feature = "webrtc")]
+    pub audience: Option<crate::feed::Audience>,
     /// The protocol version of the last node that was refused because of its version, and when that happened.
     pub other_version: Option<(u16, Moment)>,
     /// When the last view was published.

@@ -2,6 +2,8 @@
 
 mod background;
 mod blobs;
+#[cfg(feature = "webrtc")]
+mod broadcast;
 mod comparison;
 mod components;
 mod connection;
@@ -45,6 +47,8 @@ pub(super) use seats::Seats;
 pub(super) use snapshots::FETCH_BYTES_MIN;
 pub(super) use survivor::Branches;
 pub(super) use whispers::Whispers;
+#[cfg(feature = "webrtc")]
+pub(super) use {blobs::RoomBlobs, broadcast::Broadcast};
 
 /// The stages of one step of a room, in order.
 #[derive(SystemSet, Debug, Clone, PartialEq, Eq, Hash)]
@@ -93,6 +97,8 @@ pub(super) fn add_to(schedule: &mut Schedule) {
             publish::deliver_updates,
             background::run,
             connection::follow,
+            #[cfg(feature = "webrtc")]
+            broadcast::follow,
             publish::publish_view,
             publish::wake_app,
             publish::shut_down,
@@ -122,6 +128,8 @@ pub(super) fn next_step(world: &World, entity: Entity) -> Option<Moment> {
         get::<Comparison>(node).deadline(),
         get::<Background>(node).deadline(),
         get::<Contact>(node).deadline(),
+        #[cfg(feature = "webrtc")]
+        get::<Broadcast>(node).deadline(),
         get::<ViewState>(node).deadline(),
         shutdown.deadline(blobs.transfers.needed_until()),
     ];

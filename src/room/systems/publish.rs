@@ -124,7 +124,15 @@ fn view(
         ..RoomStatus::default()
     };
     let routes = sessions.linked().filter_map(|node| Some((node, sessions.route(node)?))).collect();
-    RoomView { status, peers, routes, network: sessions.report(), ..RoomView::default() }
+    RoomView {
+        status,
+        peers,
+        routes,
+        network: sessions.report(),
+        #[cfg(feature = "webrtc")]
+        audience: state.audience.clone(),
+        ..RoomView::default()
+    }
 }
 
 /// Ends the room after a failure, or once the node has left. Leaving takes at most [`LEAVE_TIMEOUT`].

@@ -36,6 +36,8 @@ pub struct Requested {
     messages: &'static mut Messages,
     expiry: &'static mut Expiry,
     shutdown: &'static mut Shutdown,
+    #[cfg(feature = "webrtc")]
+    broadcast: &'static mut super::Broadcast,
 }
 
 pub fn take_requests(clock: Res<Clock>, mut nodes: Query<Requested>) {
@@ -77,7 +79,13 @@ impl RequestedItem<'_, '_> {
                 packets.into_iter().for_each(|(to, packet)| _ = sessions.send(to, streams::payload(packet)));
             }
             Request::Whisper { to, kind, body } if to == Some(node.id()) => app.whisper(self.own(kind, body)),
-            Request::Whisper { to, kind, body } => self.whispers.send(&mut self.sessions.lock(), to, kind, &body),
+            Request::Whisper { to, kind, body } => {
+                #[cfg(feature = "webrtc")]
+                self.broadcast.whisper(now, node.id(), kind, &body);
+                self.whispers.send(&mut self.sessions.lock(), to, kind, &body);
+            }
+            #[cfg(feature = "webrtc")]
+            Request::Broadcast(server) => self.broadcast.set(now, server),
             Request::Message(message) if message.to == node.id() => {
                 if !app.pass_message(self.own(message.kind, message.body)) {
                     app.notify(Update::Undelivered { to: message.to, name: message.name });
@@ -162,6 +170,8 @@ pub struct Receiving {
     whispers: &'static mut Whispers,
     notices: &'static mut Notices,
     shutdown: &'static mut Shutdown,
+    #[cfg(feature = "webrtc")]
+    broadcast: &'static mut super::Broadcast,
 }
 
 pub fn take_events(
@@ -247,6 +257,10 @@ impl ReceivingItem<'_, '_> {
             }
         } else {
             let (Whisper { kind, sequence, body }, app) = (whisper, &self.bridge.0.shared);
+            #[cfg(feature = "webrtc")]
+            if permission.may_edit() {
+                self.broadcast.whisper(now, from, kind, &body);
+            }
             self.whispers
                 .receive(now, sequence, ReceivedWhisper { from, permission, kind, body }, |it| app.whisper(it));
         }

@@ -87,9 +87,9 @@ fn connections_are_limited_by_address_and_in_total() {
 #[test]
 fn one_address_cannot_take_all_seats_of_a_room() {
     let (server, signaling) = start(Limits::default());
-    let _members: Vec<_> = (0..32).map(|_| Client::join(&server, "a")).collect();
-    assert_eq!(Client::refused(&server, "a").1, "too many connections from your address");
-    assert_eq!(signaling.statistics().connections, 32);
+    let _members: Vec<_> = (0..64).map(|_| Client::join(&server, "a")).collect();
+    assert_eq!(Client::refused(&server, "a").1, "this room is full: too many connections from your address");
+    assert_eq!(signaling.statistics().connections, 64);
     Client::join(&server, "b");
 }
 

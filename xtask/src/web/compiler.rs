@@ -45,7 +45,10 @@ impl Compiler {
 
     /// Compiles `examples` and returns the paths of their modules.
     pub fn build(&self, profile: Profile, examples: &[Example]) -> Result<Vec<PathBuf>, Failure> {
-        run(self.command("build", profile, examples))?;
+        // A published page doesn't get the features of another. Test pages share one build of the library.
+        for group in examples.chunk_by(|one, next| one.features == next.features || profile == Profile::WebTest) {
+            run(self.command("build", profile, group))?;
+        }
         let folder = self.target_directory.join(TARGET).join(profile.name()).join("examples");
         Ok(examples.iter().map(|example| folder.join(&example.name).with_extension("wasm")).collect())
     }
@@ -61,6 +64,8 @@ impl Compiler {
         let mut command = self.cargo();
         command.args([subcommand, "--target", TARGET, "--profile", profile.name()]);
         command.args(examples.iter().flat_map(|example| ["--example", example.name.as_str()]));
+        command
+            .args(examples.iter().filter_map(|example| example.features.as_deref()).flat_map(|it| ["--features", it]));
         command
     }
 

@@ -17,6 +17,8 @@ pub struct Example {
     pub hidden: bool,
     /// A folder with files that the page fetches only when it needs them, relative to the workspace.
     pub files: Option<PathBuf>,
+    /// The features that it needs besides the default ones.
+    pub features: Option<String>,
 }
 
 /// The workspace metadata needed to build pages.
@@ -87,6 +89,7 @@ impl Example {
             about: text(&metadata["about"], "an example's description (`about`)")?,
             hidden: metadata["hidden"].as_bool().unwrap_or_default(),
             files: metadata["files"].as_str().map(PathBuf::from),
+            features: metadata["features"].as_str().map(String::from),
         })
     }
 }

@@ -5,6 +5,7 @@ mod support;
 
 mod certificates;
 mod endpoints;
+mod feeds;
 mod pages;
 mod released_program;
 mod released_settings;

@@ -54,6 +54,11 @@ impl Address {
         self.get("relay-only").is_some()
     }
 
+    /// Returns whether to broadcast the board to an audience.
+    pub fn broadcast(&self) -> bool {
+        self.get("broadcast").is_some()
+    }
+
     /// Returns whether to publish the status for scripts.
     pub fn status_json(&self) -> bool {
         self.get("status-json").is_some()

@@ -1,0 +1,89 @@
+//! The link for watchers.
+
+use super::{FeedName, record::Signer};
+use crate::wire::{self, INVITATION_BYTES_MAX, Invitation, InvitationError, Secret};
+use serde::{Deserialize, Serialize};
+use std::{fmt, str::FromStr};
+
+/// The letter and the version at the beginning of the link's fragment.
+const MARK: (char, u16) = ('w', 1);
+const SECRET_CONTEXT: &str = "bevy_quorum 2026-12 secret of a feed";
+
+/// Lets people watch a room's broadcast. Unlike an invitation for viewing, it doesn't lead to the room's members.
+///
+/// ```
+/// use bevy_quorum::{feed::WatchLink, prelude::*};
+///
+/// let invitation = Invitation::new(["wss://game.example"], Permission::Editor)?;
+/// let link = WatchLink::new(&invitation, "wss://game.example")?;
+/// assert!(link.to_string().starts_with("https://game.example/#w1."));
+/// assert_eq!(link.to_string().parse(), Ok(link));
+/// # Ok::<(), bevy_quorum::wire::InvitationError>(())
+/// ```
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct WatchLink(Fields);
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Fields {
+    name: [u8; 32],
+    secret: Secret,
+    server: String,
+}
+
+impl WatchLink {
+    /// Returns the link that a room's broadcast has at a server, so that it can be sent out beforehand.
+    ///
+    /// # Errors
+    /// Returns an error if the invitation is for viewing, or if `server` isn't a `ws://` or `wss://` address.
+    pub fn new(invitation: &Invitation, server: &str) -> Result<Self, InvitationError> {
+        if !invitation.permission().may_edit() {
+            return Err(InvitationError::OnlyViewing);
+        }
+        wire::check_address(server)?;
+        let secret = Secret::from_bytes(invitation.secret.derive(SECRET_CONTEXT, &invitation.cluster.0));
+        Ok(Self(Fields { name: Signer::of(invitation).name().0, secret, server: server.to_owned() }))
+    }
+
+    /// Returns whether a text is meant as such a link, intact or not.
+    pub fn is_in(text: &str) -> bool {
+        let mark = text.rsplit('#').next().and_then(|fragment| fragment.trim_start().split_once('.'));
+        mark.and_then(|(mark, _)| mark.strip_prefix(MARK.0)).is_some_and(|version| version.parse::<u16>().is_ok())
+    }
+
+    /// Returns the name under which the server knows the feed.
+    pub fn name(&self) -> FeedName {
+        FeedName(self.0.name)
+    }
+
+    /// Returns a link that leads to a web page, such as the game's.
+    #[must_use]
+    pub fn link_at(&self, page: &str) -> String {
+        wire::write_link(page, MARK, &wire::encode(&self.0).expect("bytes and text always have an encoding"))
+    }
+
+    pub(super) fn secret(&self) -> &Secret {
+        &self.0.secret
+    }
+
+    /// Returns the feed's HTTP address.
+    pub(super) fn url(&self) -> String {
+        format!("{}/feed/{}", self.0.server.replacen("ws", "http", 1).trim_end_matches('/'), self.name())
+    }
+}
+
+impl fmt::Display for WatchLink {
+    /// Writes a link. It leads to the page that this runs in, or else to the server.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.link_at(&wire::this_page().unwrap_or_else(|| wire::origin(&self.0.server) + "/")))
+    }
+}
+
+impl FromStr for WatchLink {
+    type Err = InvitationError;
+
+    fn from_str(text: &str) -> Result<Self, InvitationError> {
+        let fields = wire::decode_canonical::<Fields>(&wire::read_link(text, MARK)?, INVITATION_BYTES_MAX);
+        let fields = fields.map_err(|_| InvitationError::NotAnInvitation)?;
+        wire::check_address(&fields.server).map(|()| Self(fields))
+    }
+}

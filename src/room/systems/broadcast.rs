@@ -1,0 +1,159 @@
+//! Spreads among the editors whether the room broadcasts, and has the leader publish the feed.
+//!
+//! The setting isn't in the log, which programs without broadcasts have to agree on too. So it lasts as long as any editor
+//! stays in the room.
+
+use super::{blobs::Blobs, components::*};
+use crate::{
+    feed::{Audience, Ending, Farewell, FeedError, Publisher, WatchLink},
+    link::PeerSessions,
+    raft::{Moment, Node, NodeId, Role},
+    wire::{self, Invitation, Notice, WHISPER_BYTES_MAX},
+};
+use bevy_ecs::prelude::*;
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeSet, time::Duration};
+
+/// How often the leader tells the editors about the broadcast, and they tell a leader that doesn't.
+const NOTICE_INTERVAL: Duration = Duration::from_secs(1);
+/// How long an editor waits for that before it reports that nobody publishes.
+const LEADER_PATIENCE: Duration = Duration::from_secs(5);
+/// How long a leader tries to tell the watchers that a feed has ended.
+const FAREWELL_PATIENCE: Duration = Duration::from_secs(60);
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct State {
+    /// The number of changes, and the server while the room broadcasts. The greater setting wins.
+    setting: (u64, Option<String>),
+    /// The number of watchers and the publisher's problem, as the leader sees them.
+    status: (u32, Option<FeedError>),
+}
+
+#[derive(Component, Default)]
+pub struct Broadcast {
+    state: State,
+    /// When the leader last had the same setting.
+    confirmed_at: Moment,
+    notice_due: Moment,
+    /// The link for the setting, and the epoch that it belongs to.
+    link: Option<(u32, WatchLink)>,
+    publisher: Option<Publisher>,
+    /// The end of the previous feed, and when it is given up.
+    farewell: Option<(Farewell, Moment)>,
+    due: Option<Moment>,
+    /// The kinds of the game's whispers to everybody. Any other may be meant for this node alone.
+    public_whispers: BTreeSet<u64>,
+}
+
+impl Broadcast {
+    pub fn new(public_whispers: BTreeSet<u64>) -> Self {
+        Self { public_whispers, ..Self::default() }
+    }
+
+    /// Starts the broadcast at a server, or stops it.
+    pub fn set(&mut self, now: Moment, server: Option<String>) {
+        self.adopt(now, (self.state.setting.0.saturating_add(1), server));
+    }
+
+    /// Passes an editor's whisper on to the watchers.
+    pub fn whisper(&mut self, now: Moment, from: NodeId, kind: u64, body: &Bytes) {
+        if let Some(publisher) = self.publisher.as_mut().filter(|_| self.public_whispers.contains(&kind)) {
+            publisher.whisper(now, from, kind, body.clone());
+        }
+    }
+
+    pub fn deadline(&self) -> Moment {
+        self.due.unwrap_or(Moment::NEVER)
+    }
+
+    fn adopt(&mut self, now: Moment, setting: (u64, Option<String>)) {
+        self.state = State { setting, ..State::default() };
+        (self.link, self.confirmed_at, self.notice_due) = (None, now, now);
+    }
+
+    fn hear(&mut self, now: Moment, state: State, is_from_leader: bool) {
+        if state.setting > self.state.setting {
+            self.adopt(now, state.setting.clone());
+        }
+        if is_from_leader && state.setting == self.state.setting {
+            (self.state, self.confirmed_at, self.notice_due) = (state, now, now + NOTICE_INTERVAL);
+        }
+    }
+
+    /// Derives the link. There is none from the commit of a renewal until this node has the new invitation.
+    fn follow_invitation(&mut self, now: Moment, node: &Node, invitation: &Invitation) {
+        let epoch = node.committed_membership().1.invitations.epoch;
+        let was_renewed = self.link.take_if(|(of, _)| *of != epoch).is_some();
+        if let Some(server) = self.state.setting.1.as_ref().filter(|_| self.link.is_none() && invitation.epoch == epoch)
+        {
+            self.link = WatchLink::new(invitation, server).ok().map(|link| (epoch, link));
+        }
+        let link = self.link.as_ref().map(|(_, link)| link);
+        if let Some(publisher) = self.publisher.take_if(|publisher| Some(&publisher.link) != link) {
+            let ending = if was_renewed { Ending::Renewed } else { Ending::Stopped };
+            self.farewell = Some((publisher.end(now, ending), now + FAREWELL_PATIENCE));
+        }
+    }
+
+    fn publish(&mut self, clock: &Clock, node: &Node, sessions: &PeerSessions, blobs: &Blobs) {
+        let (now, leads, invitation) = (clock.now, node.role() == Role::Leader, sessions.invitation());
+        self.publisher.take_if(|publisher| !leads || publisher.term != node.term());
+        // A witness runs on somebody's server, which players must not send to addresses of their choice.
+        let is_known = self.state.setting.1.as_ref().is_some_and(|server| invitation.rendezvous().contains(server));
+        let Some((_, link)) = self.link.as_ref().filter(|_| leads && (is_known || !node.config().witness)) else {
+            return;
+        };
+        let publisher =
+            self.publisher.get_or_insert_with(|| Publisher::new(invitation, link.clone(), node.term(), &clock.waker));
+        let present = || [node.id()].into_iter().chain(editors(node, sessions)).collect();
+        publisher.step(now, node, &mut blobs.lock().transfers, present);
+        (self.state.status, self.confirmed_at) = (publisher.status(), now);
+    }
+
+    fn tell(&mut self, now: Moment, node: &Node, sessions: &mut PeerSessions) {
+        self.notice_due = now + NOTICE_INTERVAL;
+        let notice = Notice::Broadcast(wire::encode(&self.state).expect("numbers and text have an encoding").into());
+        let receivers =
+            editors(node, sessions).filter(|peer| node.role() == Role::Leader || node.leader() == Some(*peer));
+        receivers.collect::<Vec<_>>().into_iter().for_each(|peer| _ = sessions.send(peer, notice.payload()));
+    }
+}
+
+fn editors(node: &Node, sessions: &PeerSessions) -> impl Iterator<Item = NodeId> {
+    sessions.linked().filter(|peer| node.membership().may_edit(*peer))
+}
+
+pub fn follow(
+    clock: Res<Clock>,
+    mut nodes: Query<(&ConsensusNode, &Sessions, &Blobs, &Notices, &mut Broadcast, &mut ViewState)>,
+) {
+    for (ConsensusNode(node), sessions, blobs, notices, broadcast, mut view) in &mut nodes {
+        let (now, broadcast) = (clock.now, broadcast.into_inner());
+        for (from, _, notice) in notices.0.iter().filter(|(_, permission, _)| permission.may_edit()) {
+            if let Notice::Broadcast(bytes) = notice
+                && let Ok(state) = wire::decode(bytes, WHISPER_BYTES_MAX)
+            {
+                broadcast.hear(now, state, node.leader() == Some(*from));
+            }
+        }
+        if broadcast.state.setting.0 == 0 {
+            continue;
+        }
+        let mut sessions = sessions.lock();
+        broadcast.follow_invitation(now, node, sessions.invitation());
+        broadcast.publish(&clock, node, &sessions, blobs);
+        if now >= broadcast.confirmed_at + LEADER_PATIENCE {
+            broadcast.state.status.1 = Some(FeedError::NoPublisher);
+        }
+        if now >= broadcast.notice_due {
+            broadcast.tell(now, node, &mut sessions);
+        }
+        let farewell = broadcast.farewell.as_mut().filter(|(_, until)| now < *until).and_then(|(it, _)| it.step(now));
+        broadcast.farewell.take_if(|_| farewell.is_none());
+        let publishing = broadcast.publisher.as_ref().map(Publisher::deadline);
+        broadcast.due = [farewell, publishing, Some(broadcast.notice_due)].into_iter().flatten().min();
+        let (watchers, problem) = broadcast.state.status;
+        view.audience = broadcast.link.as_ref().map(|(_, link)| Audience { link: link.clone(), watchers, problem });
+    }
+}

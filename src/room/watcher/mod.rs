@@ -1,0 +1,86 @@
+//! A watcher's driver. It stands in for consensus, and gives the app a feed as if it were a viewer's log.
+
+mod blobs;
+mod log;
+
+use super::{ReceivedWhisper, Request, RoomError, RoomSide, Shared, Update};
+use crate::{
+    feed::{FeedWhisper, WatchLink},
+    link::matchbox::spawn,
+    mutex::lock,
+    raft::{NotAccepted, Permission},
+};
+use blobs::WatchedBlobs;
+use futures::{FutureExt, StreamExt, channel::mpsc, select_biased, task::AtomicWaker};
+use futures_timer::Delay;
+use std::{
+    future::poll_fn,
+    sync::{Arc, mpsc::TryRecvError},
+    task::{Poll, Wake, Waker},
+    time::Duration,
+};
+
+/// The number of heads whose whispers wait for their turn. Those of further ones are dropped.
+const WHISPER_BATCHES_MAX: usize = 4;
+
+/// Starts a task that follows a feed until the room is left. Returns the waker for the app's requests.
+pub(crate) fn drive(link: WatchLink, timeout: Option<Duration>, bridge: RoomSide) -> Result<Waker, RoomError> {
+    let bell = Arc::<Bell>::default();
+    let waker = Waker::from(bell.clone());
+    let run = move || async move {
+        let (app, blobs) = (&*bridge.shared, WatchedBlobs::new(bridge.shared.clone()));
+        let (whispers, waiting) = mpsc::channel(WHISPER_BATCHES_MAX);
+        let end = select_biased! {
+            () = serve_requests(&bridge, &bell, &blobs).fuse() => Update::Closed,
+            error = log::follow(link.clone(), timeout, app, whispers).fuse() => Update::Failed(error),
+            _ = futures::future::join(blobs.download(link), pace_whispers(waiting, app)).fuse() => Update::Closed,
+        };
+        app.notify(end);
+        app.end();
+    };
+    spawn(run).map(|()| waker).map_err(|error| RoomError::Links(error.kind()))
+}
+
+#[derive(Default)]
+struct Bell(AtomicWaker);
+
+impl Wake for Bell {
+    fn wake(self: Arc<Self>) {
+        self.0.wake();
+    }
+}
+
+/// Returns when the app leaves.
+async fn serve_requests(bridge: &RoomSide, bell: &Bell, blobs: &WatchedBlobs) {
+    poll_fn(|context| {
+        bell.0.register(context.waker());
+        loop {
+            let (request, reason) = (lock(&bridge.requests).try_recv(), NotAccepted::ViewOnly);
+            match request {
+                Ok(Request::Leave) | Err(TryRecvError::Disconnected) => return Poll::Ready(()),
+                Err(TryRecvError::Empty) => return Poll::Pending,
+                Ok(Request::Propose { ticket, .. }) => bridge.shared.notify(Update::NotAccepted { ticket, reason }),
+                Ok(Request::Read { ticket }) => bridge.shared.notify(Update::ReadNotAccepted { ticket, reason }),
+                Ok(Request::Message(it)) => bridge.shared.notify(Update::Undelivered { to: it.to, name: it.name }),
+                Ok(Request::Blob(request)) => blobs.handle(request),
+                Ok(_) => {}
+            }
+        }
+    })
+    .await;
+}
+
+/// Delivers whispers at about the pace at which they were sent, so that pointers move smoothly.
+async fn pace_whispers(mut batches: mpsc::Receiver<Vec<FeedWhisper>>, app: &Shared) {
+    while let Some(batch) = batches.next().await {
+        let mut due = app.now();
+        for FeedWhisper { pause_ms, from, kind, body } in batch {
+            // Slightly faster, so that a backlog shrinks.
+            due = due + Duration::from_millis(pause_ms.into()) * 7 / 8;
+            if due > app.now() {
+                Delay::new(due - app.now()).await;
+            }
+            app.whisper(ReceivedWhisper { from, permission: Permission::Editor, kind, body });
+        }
+    }
+}
