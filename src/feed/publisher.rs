@@ -24,7 +24,7 @@ use std::{
 };
 
 /// The time between two heads. Each costs every watcher a request.
-const HEAD_INTERVAL: Duration = Duration::from_millis(250);
+const HEAD_INTERVAL: Duration = Duration::from_millis(400);
 /// The same while nothing happens. These heads show that nobody holds the feed back.
 const IDLE_HEAD_INTERVAL: Duration = Duration::from_secs(1);
 const INVENTORY_INTERVAL: Duration = Duration::from_secs(10);
@@ -91,7 +91,12 @@ impl Publisher {
     pub fn whisper(&mut self, now: Moment, from: NodeId, kind: u64, body: Bytes) {
         let pause = now - std::mem::replace(&mut self.whispered_at, now).max(self.published.0);
         self.whisper_bytes += WHISPER_HEADER_BYTES + body.len();
-        self.whispers.push_back(FeedWhisper { pause_ms: pause.min(HEAD_INTERVAL).as_millis() as u8, from, kind, body });
+        self.whispers.push_back(FeedWhisper {
+            pause_ms: pause.as_millis().try_into().unwrap_or(u8::MAX),
+            from,
+            kind,
+            body,
+        });
         while self.whisper_bytes > NEWS_BYTES_MAX {
             self.whisper_bytes -= self.whispers.pop_front().map_or(0, |it| WHISPER_HEADER_BYTES + it.body.len());
         }

@@ -5,7 +5,7 @@
 //! unlinked nodes then connect by exchanging signals through that neighbour. Until they succeed, the neighbour also
 //! forwards the packets of a tunnel between them.
 
-use super::{Plane, budget::Budget, forwarding};
+use super::{CROWD_PEERS, Plane, budget::Budget, forwarding};
 use crate::{
     raft::{Moment, NodeId},
     wire::{FrameBody, NEIGHBOURS_MAX, PassedSignal, SIGNAL_BYTES_MAX},
@@ -19,6 +19,8 @@ use std::{
 pub const REVIEW_INTERVAL: Duration = Duration::from_millis(500);
 /// The interval at which a node repeats an unchanged announcement, in case a neighbour missed it.
 pub const ANNOUNCE_INTERVAL: Duration = Duration::from_secs(30);
+/// The shortest time between two announcements in a crowd, where everybody's links change with each newcomer.
+const CROWD_ANNOUNCE_PAUSE: Duration = Duration::from_secs(5);
 /// How long a link must be missing before it is repaired. Neighbours still list a node that has just left.
 pub const MISSING_GRACE: Duration = Duration::from_secs(2);
 /// The interval at which the link is asked again to connect to a node that is still missing.
@@ -112,7 +114,8 @@ impl Mesh {
     fn announce(&mut self, now: Moment, linked: &BTreeMap<NodeId, bool>, actions: &mut Vec<MeshAction>) {
         let list: Vec<NodeId> =
             linked.keys().copied().filter(|node| !self.tunnelled.forwarded.contains(node)).collect();
-        if now < self.announce_at && self.announced == list {
+        let is_recent = now + ANNOUNCE_INTERVAL < self.announce_at + CROWD_ANNOUNCE_PAUSE;
+        if now < self.announce_at && (self.announced == list || (is_recent && list.len() > CROWD_PEERS)) {
             return;
         }
         self.announced.clone_from(&list);

@@ -15,7 +15,7 @@ const NAMED_MAX: u64 = 99;
 /// Returns the sentence for a step, and whether it is only about heartbeats. Returns `None` if nothing has happened.
 pub fn explain(seen: &Observation, sent: &[InFlight]) -> Option<(String, bool)> {
     // The message that was received says as much.
-    let is_told = |action: &Action| !matches!(action, Action::Durable(_) | Action::CountVote { .. });
+    let is_told = |action: &Action| !matches!(action, Action::Durable(_));
     let actions: Vec<Action> = seen.steps.iter().map(|step| step.action).filter(is_told).collect();
     let received = if let Some(Input::Receive { message, .. }) = &seen.input { Some(message) } else { None };
     let is_undecided = actions.is_empty() && seen.faults.is_empty();
@@ -54,6 +54,7 @@ fn cause(seen: &Observation, actions: &[Action]) -> Option<String> {
 fn decision(action: &Action) -> String {
     match action {
         Action::Lead(_) => "becomes the leader with a majority of the votes".into(),
+        Action::CountVote { .. } => "counts the answer".into(),
         Action::Receive(index) => format!("stores the entries up to {index}"),
         other => with_names(&other.to_string().replace(": ", " because ")),
     }

@@ -20,13 +20,11 @@ fn transcript(session: &Session) -> String {
 }
 
 #[test]
-fn each_story_is_told_to_its_end_and_its_bug_breaks_a_guarantee() {
+fn each_story_is_told_to_its_end() {
     for (source, story) in (0..).map(Source::Story).zip(&STORIES) {
-        let told = session(source.clone(), None);
+        let told = session(source, None);
         assert!(told.chapters.iter().all(|it| !it.text.contains("bug")), "{}:\n{}", story.title, transcript(&told));
         assert!(told.chapters.is_sorted_by(|one, next| one.last_step < next.last_step), "{}", story.title);
-        let broken = session(source, story.bug).run.verdict;
-        assert_eq!(broken.as_deref().and_then(Check::of).is_some(), story.bug.is_some(), "{}: {broken:?}", story.title);
     }
 }
 
@@ -37,13 +35,20 @@ fn the_returning_node_really_gets_the_snapshot() {
 }
 
 #[test]
-fn every_story_can_be_told_with_every_bug() {
-    for (story, bug) in (0..STORIES.len() as u8).flat_map(|story| Mutant::ALL.iter().map(move |bug| (story, *bug))) {
-        let mut session = session(Source::Story(story), Some(bug));
-        while let Some(stop) = session.next_stop() {
-            assert!(session.go_to(stop), "{story} with {bug:?}");
-        }
+fn every_story_can_be_told_with_every_bug_and_its_own_breaks_a_guarantee() {
+    let mut unbroken = Vec::new();
+    for (source, story) in (0..).map(Source::Story).zip(&STORIES) {
+        let breaks = |bug: &Mutant| {
+            let mut session = session(source.clone(), Some(*bug));
+            while let Some(stop) = session.next_stop() {
+                assert!(session.go_to(stop), "{} with {bug:?}", story.title);
+            }
+            session.verdict().and_then(Check::of).is_some()
+        };
+        let breaking: Vec<Mutant> = Mutant::ALL.iter().copied().filter(breaks).collect();
+        unbroken.extend((!breaking.contains(&story.bug)).then_some((story.title, breaking)));
     }
+    assert_eq!(unbroken, [], "only these bugs break the stories");
 }
 
 #[test]

@@ -67,8 +67,12 @@ fn bug(ui: &mut Ui, session: &Session, view: &mut View) -> Option<Mutant> {
     theme::section(ui, "A deliberate bug");
     let mut is_on = session.bug.is_some();
     view.target("bug", &ui.checkbox(&mut is_on, "Let the nodes make a mistake"));
-    let suited = if let Source::Story(number) = session.source { STORIES[usize::from(number)].bug } else { None };
-    let mut bug = is_on.then_some(session.bug.or(suited).unwrap_or(Mutant::VoteForAnyLog))?;
+    let suited = if let Source::Story(number) = session.source {
+        STORIES[usize::from(number)].bug
+    } else {
+        Mutant::VoteForAnyLog
+    };
+    let mut bug = is_on.then_some(session.bug.unwrap_or(suited))?;
     ComboBox::from_id_salt("bugs").selected_text(bug.name()).width(250.0).height(320.0).show_ui(ui, |ui| {
         for other in Mutant::ALL {
             ui.selectable_value(&mut bug, *other, other.name()).on_hover_text(other.mistake());

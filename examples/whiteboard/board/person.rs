@@ -15,6 +15,9 @@ pub const NAMES_MAX: usize = 256;
 const NAMELESS: &str = "Guest";
 /// How often the name is repeated for peers that missed it, since whispers can be lost.
 const INTERVAL: Duration = Duration::from_secs(4);
+/// The same among more than [`FEW_PEERS`], because each whisper wakes everybody.
+const CROWD_INTERVAL: Duration = Duration::from_secs(60);
+const FEW_PEERS: usize = 8;
 /// How long a name that is being typed has to stay the same before the board stores it.
 const TYPING_PAUSE: Duration = Duration::from_secs(2);
 
@@ -186,12 +189,14 @@ pub fn introduce_myself(
     }
 }
 
-/// Whispers the name when peers come or go, when it changes, and every [`INTERVAL`].
+/// Whispers the name when peers come or go, when it changes, and now and then.
 pub(super) fn announce(rooms: Query<&Room>, me: MyPerson, mut last: Local<Option<(Vec<NodeId>, Instant)>>) {
     for room in &rooms {
         let peers = &room.status().peers;
-        let due =
-            last.as_ref().is_none_or(|(to, when)| to != peers || me.myself.is_changed() || when.elapsed() >= INTERVAL);
+        let (least, most) =
+            if peers.len() > FEW_PEERS { (INTERVAL, CROWD_INTERVAL) } else { (Duration::ZERO, INTERVAL) };
+        let due = me.myself.is_changed()
+            || last.as_ref().is_none_or(|(to, when)| when.elapsed() >= if to == peers { most } else { least });
         if due && !peers.is_empty() {
             // A failed whisper is repeated after the interval.
             let _ = room.whisper(&me.on(room));

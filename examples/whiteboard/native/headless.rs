@@ -6,6 +6,7 @@ use crate::{
 };
 use bevy::{
     app::{PluginsState, ScheduleRunnerPlugin},
+    ecs::schedule::SingleThreadedExecutor,
     prelude::*,
 };
 use bevy_quorum::prelude::AppWaker;
@@ -19,9 +20,8 @@ use std::{
 const UPDATE_INTERVAL_MIN: Duration = Duration::from_millis(5);
 /// The maximum time between two updates.
 const UPDATE_INTERVAL_MAX: Duration = Duration::from_millis(50);
-/// The same once nothing has woken the app for [`IDLE_AFTER`].
+/// It grows up to this while nothing wakes the app.
 const IDLE_INTERVAL: Duration = Duration::from_millis(500);
-const IDLE_AFTER: Duration = Duration::from_secs(3);
 
 pub struct HeadlessPlugin;
 
@@ -53,6 +53,10 @@ fn run(mut app: App, alarm: &Alarm) -> AppExit {
     }
     app.finish();
     app.cleanup();
+    // Handing these small systems to other threads takes longer than running them.
+    for (_, schedule) in app.world_mut().resource_mut::<Schedules>().iter_mut() {
+        schedule.set_executor(SingleThreadedExecutor::new());
+    }
     let mut woken = Instant::now();
     loop {
         let started = Instant::now();
@@ -61,7 +65,7 @@ fn run(mut app: App, alarm: &Alarm) -> AppExit {
             return exit;
         }
         std::thread::sleep(UPDATE_INTERVAL_MIN.saturating_sub(started.elapsed()));
-        let interval = if woken.elapsed() < IDLE_AFTER { UPDATE_INTERVAL_MAX } else { IDLE_INTERVAL };
+        let interval = (woken.elapsed() / 3).clamp(UPDATE_INTERVAL_MAX, IDLE_INTERVAL);
         if alarm.wait(interval.saturating_sub(started.elapsed())) {
             woken = Instant::now();
         }

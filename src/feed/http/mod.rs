@@ -58,7 +58,8 @@ fn time_for(bytes: usize) -> Duration {
 }
 
 async fn within<T>(limit: Duration, work: impl Future<Output = T>) -> Result<T, FeedError> {
-    match select(pin!(work), Delay::new(limit)).await {
+    // Most work is ready at once, and then needs no timer.
+    match select(pin!(work), pin!(async { Delay::new(limit).await })).await {
         Either::Left((output, _)) => Ok(output),
         Either::Right(_) => Err(FeedError::Stalled),
     }

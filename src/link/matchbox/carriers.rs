@@ -39,8 +39,12 @@ const FORWARDED_CONSENSUS: Budget = Budget::new(192 * 1024, Duration::from_milli
 const FORWARDED_BULK: Budget = Budget::new(64 * 1024, Duration::from_millis(250));
 /// The size up to which frames are always sent, such as pings and votes.
 const SMALL_FRAME_BYTES: usize = 128;
-/// How much a tunnel carries in larger frames before it is worth a WebRTC connection in a crowd.
-const BUSY_BYTES: usize = 32 * 1024;
+/// A tunnel that exceeds one of these is worth a WebRTC connection in a crowd. Pings don't, but heartbeats and cursors do.
+const QUIET_BYTES: Budget = Budget::new(32 * 1024, Duration::from_secs(16));
+const QUIET_FRAMES: Budget = Budget::new(50, Duration::from_secs(5));
+/// The number of nodes to which everybody in a crowd has a WebRTC connection. If the leader and the relay fail together,
+/// the others find each other through these.
+const HUBS: usize = 2;
 
 /// The tunnels of one plane.
 pub(super) struct Carriers {
@@ -58,16 +62,14 @@ struct Open {
     link: LinkId,
     carrier: SignalPath,
     since: Moment,
-    /// The bytes in frames that aren't small, in both directions.
-    bytes: usize,
+    /// The bytes and frames that it may still carry in both directions, until it has become busy.
+    quiet: Option<(Budget, Budget)>,
 }
 
 impl Open {
     /// Counts a frame. Returns whether it makes the tunnel busy.
-    fn count(&mut self, frame: &[u8]) -> bool {
-        let counts = self.bytes < BUSY_BYTES && frame.len() > SMALL_FRAME_BYTES;
-        self.bytes += if counts { frame.len() } else { 0 };
-        counts && self.bytes >= BUSY_BYTES
+    fn count(&mut self, now: Moment, frame: &[u8]) -> bool {
+        self.quiet.take_if(|(bytes, frames)| !(bytes.take(now, frame.len()) && frames.take(now, 1))).is_some()
     }
 }
 
@@ -87,11 +89,9 @@ impl Carriers {
 
     /// Dials the tunnels that are missing.
     pub(super) fn review(&mut self, now: Moment, roster: &Roster, servers: &Servers) {
-        let relays =
-            |path: &&SignalPath| path.server().and_then(|server| servers.get(server)).is_some_and(|it| it.relays());
         let mut wanted = BTreeSet::new();
         for (node, remote) in roster.remotes().range(..self.own) {
-            let mut relayed = remote.paths.iter().filter(relays);
+            let mut relayed = remote.paths.iter().filter(|path| relays(servers, path));
             if let Some(open) = relayed.clone().find(|path| self.tunnels.is_open(**path)) {
                 wanted.insert(*open);
                 continue;
@@ -110,12 +110,15 @@ impl Carriers {
         }
     }
 
-    /// Returns whether a node's tunnels are enough for what it exchanges with this one.
-    pub(super) fn need(&self, remote: &Remote) -> Need {
-        match self.open.values().filter(|open| remote.paths.contains(&open.carrier)).map(|open| open.bytes).max() {
-            None => Need::UnlessTunnelOpens,
-            Some(BUSY_BYTES..) => Need::Now,
-            Some(_) => Need::NotYet,
+    /// Returns whether tunnels are enough for a node. `rank` is the number of nodes with lower ids.
+    pub(super) fn need(&self, rank: usize, remote: &Remote, servers: &Servers) -> Need {
+        let tunnels = self.open.values().filter(|open| remote.paths.contains(&open.carrier));
+        match (self.plane, tunnels.map(|open| open.quiet.is_none()).max()) {
+            (_, Some(true)) => Need::Now,
+            (Plane::Consensus, _) if !remote.paths.iter().any(|path| relays(servers, path)) => Need::Now,
+            (Plane::Consensus, _) if rank < HUBS => Need::Soon,
+            (_, Some(false)) => Need::NotYet,
+            (_, None) => Need::UnlessTunnelOpens,
         }
     }
 
@@ -135,11 +138,11 @@ impl Carriers {
                 Output::Opened(id, carrier, binding) => shared.update(|state| {
                     let route = if carrier.server().is_some() { Route::Relay } else { Route::Forwarded };
                     let link = state.open_tunnel(self.plane, id, binding, route);
-                    self.open.insert(id, Open { link, carrier, since: now, bytes: 0 });
+                    self.open.insert(id, Open { link, carrier, since: now, quiet: Some((QUIET_BYTES, QUIET_FRAMES)) });
                 }),
                 Output::Frame(id, lane, frame) => {
                     let Some(open) = self.open.get_mut(&id) else { continue };
-                    has_changed |= open.count(&frame);
+                    has_changed |= open.count(now, &frame);
                     shared.update(|state| state.receive(open.link, lane, frame.into()));
                 }
                 Output::Closed(id) => {
@@ -160,6 +163,10 @@ impl Carriers {
         if !is_forwarded || self.forwarded.take(now, frame.len()) || frame.len() <= SMALL_FRAME_BYTES {
             self.tunnels.send(id, lane, frame);
         }
-        self.open.get_mut(&id).is_some_and(|open| open.count(frame))
+        self.open.get_mut(&id).is_some_and(|open| open.count(now, frame))
     }
+}
+
+fn relays(servers: &Servers, path: &SignalPath) -> bool {
+    path.server().and_then(|server| servers.get(server)).is_some_and(|it| it.relays())
 }

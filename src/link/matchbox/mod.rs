@@ -19,6 +19,7 @@ mod exchange;
 pub mod fuzzing;
 #[cfg(target_arch = "wasm32")]
 mod gathering;
+mod handshake;
 mod ice_choice;
 mod ice_text;
 mod nostr;

@@ -3,12 +3,13 @@
 use super::{
     MatchboxConfig, Routing,
     exchange::Exchanges,
+    handshake::Handshake,
     notice::Notice,
     shared::Shared,
     signaller::{Signaling, signaling},
     socket::{Connection, MatchboxSignaller},
 };
-use crate::link::Plane;
+use crate::link::{Plane, ServerKind};
 use futures::{
     FutureExt, StreamExt,
     channel::mpsc::{UnboundedReceiver, UnboundedSender, unbounded},
@@ -61,7 +62,9 @@ async fn run(start: Start) {
                 if begins_connection(&event) && connections.len() < CONNECTIONS_MAX {
                     let (inbox, events) = unbounded();
                     inboxes.insert(id, inbox);
-                    let signaller = MatchboxSignaller { requests: requests.clone(), events, answered: None };
+                    let is_online = shared.lock().report.servers.iter().any(|it| it.kind == ServerKind::Nostr);
+                    let handshake = Handshake::new(is_online);
+                    let signaller = MatchboxSignaller { requests: requests.clone(), events, handshake };
                     let connection = Connection::new(plane, id, exchanges.clone(), shared.clone());
                     connections.push(connection.run(ice.borrow().clone(), signaller));
                 }

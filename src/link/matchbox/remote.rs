@@ -22,11 +22,15 @@ const GREETING_LIFETIME: Duration = Duration::from_secs(5);
 pub(super) const TUNNEL_PATIENCE: Duration = Duration::from_secs(10);
 /// How long an attempt keeps further ones waiting. After that, its node is probably out of reach.
 pub(super) const CALL_TURN: Duration = Duration::from_secs(2);
+/// How long a newcomer takes to learn who is in the room.
+const GREETINGS: Duration = Duration::from_secs(1);
 
 /// How soon a node needs a WebRTC connection.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Need {
+    #[default]
     Now,
+    Soon,
     UnlessTunnelOpens,
     NotYet,
 }
@@ -102,6 +106,7 @@ pub(super) struct Remote {
     call_at: Option<Moment>,
     /// No call is made before this.
     needed_at: Option<Moment>,
+    need: Need,
 }
 
 impl Remote {
@@ -171,9 +176,13 @@ impl Remote {
     }
 
     pub(super) fn set_need(&mut self, now: Moment, need: Need) {
+        if std::mem::replace(&mut self.need, need) == need {
+            return;
+        }
         self.needed_at = match need {
             Need::Now => None,
-            Need::UnlessTunnelOpens => Some(self.needed_at.unwrap_or(Moment::NEVER).min(now + TUNNEL_PATIENCE)),
+            Need::Soon => Some(now + GREETINGS),
+            Need::UnlessTunnelOpens => Some(now + TUNNEL_PATIENCE),
             Need::NotYet => Some(Moment::NEVER),
         };
     }

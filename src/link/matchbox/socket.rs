@@ -6,6 +6,7 @@
 
 use super::{
     exchange::Exchanges,
+    handshake::Handshake,
     notice::Notice,
     remote::CALL_AGAIN_MAX,
     shared::{Channels, Shared},
@@ -24,8 +25,8 @@ use futures::{
 };
 use futures_timer::Delay;
 use matchbox_socket::{
-    ChannelConfig, MessageLoopFuture, Packet, PeerEvent, PeerId, PeerRequest, PeerSignal, PeerState,
-    RtcIceServerConfig, SignalingError, Signaller, SignallerBuilder, WebRtcSocket, WebRtcSocketBuilder,
+    ChannelConfig, MessageLoopFuture, Packet, PeerEvent, PeerId, PeerRequest, PeerState, RtcIceServerConfig,
+    SignalingError, Signaller, SignallerBuilder, WebRtcSocket, WebRtcSocketBuilder,
 };
 use std::{
     any::Any,
@@ -38,9 +39,6 @@ use std::{
 
 /// How long an attempt to connect may take. Pages that were asleep answer late.
 const ATTEMPT_TIMEOUT: Duration = CALL_AGAIN_MAX;
-/// How long a native handshake may take once both sides have the other's description. After eight seconds without an
-/// answer, WebRTC gives up, and matchbox panics.
-const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(7);
 /// How long a closed connection lingers, so that the last frames arrive.
 const LINGER: Duration = Duration::from_secs(2);
 /// The interval at which the socket is asked whether the connection runs through a relay.
@@ -71,8 +69,7 @@ pub(super) struct Connection {
 pub(super) struct MatchboxSignaller {
     pub(super) requests: UnboundedSender<PeerRequest>,
     pub(super) events: UnboundedReceiver<PeerEvent>,
-    /// Fires at the first sign that the peer has this node's description.
-    pub(super) answered: Option<oneshot::Sender<()>>,
+    pub(super) handshake: Handshake,
 }
 
 impl Connection {
@@ -94,8 +91,9 @@ impl Connection {
     }
 
     /// Runs the socket. Returns an error with the reason if the socket or the peer ends the connection.
-    async fn serve(&mut self, ice: IceServer, mut signaller: MatchboxSignaller) -> Result<(), String> {
-        let mut too_slow = Box::pin(signaller.handshake_timeout()).fuse();
+    async fn serve(&mut self, ice: IceServer, signaller: MatchboxSignaller) -> Result<(), String> {
+        let handshake = signaller.handshake.clone();
+        let mut too_slow = Box::pin(handshake.timeout()).fuse();
         let (mut socket, message_loop) = self.build(ice, signaller);
         let mut split = |channel| socket.take_channel(channel).expect("both channels were added above").split();
         let ((unreliable, mut unreliable_in), (reliable, mut reliable_in)) = (split(0), split(1));
@@ -104,13 +102,14 @@ impl Connection {
         let mut relay_check = Delay::new(RELAYED_INTERVAL).fuse();
         let (mut expired, mut closed) = (Delay::new(ATTEMPT_TIMEOUT).fuse(), Fuse::terminated());
         loop {
+            let unfinished = self.link.is_none().then_some(&handshake);
             select! {
                 () = too_slow => {
                     // Closing at once could end the peer's handshake before it has given up too.
                     Delay::new(LINGER).await;
                     return Err("the handshake took too long".to_owned());
                 }
-                states = run_until_state_changes(&mut message_loop, &mut socket).fuse() => {
+                states = run_until_state_changes(&mut message_loop, &mut socket, unfinished).fuse() => {
                     for state in states? {
                         match state {
                             PeerState::Connected => {
@@ -189,28 +188,19 @@ impl Connection {
     }
 }
 
-impl MatchboxSignaller {
-    /// Resolves when a native handshake has to be given up. A browser's fails without a panic.
-    fn handshake_timeout(&mut self) -> impl Future<Output = ()> + use<> {
-        let (sender, answered) = oneshot::channel();
-        self.answered = cfg!(not(target_arch = "wasm32")).then_some(sender);
-        async {
-            match answered.await {
-                Ok(()) => Delay::new(HANDSHAKE_TIMEOUT).await,
-                Err(oneshot::Canceled) => pending().await,
-            }
-        }
-    }
-}
-
 type Guarded = CatchUnwind<AssertUnwindSafe<MessageLoopFuture>>;
 
 /// Runs matchbox until the peer connects or disconnects. Returns an error with the reason if the socket ends.
 async fn run_until_state_changes(
     message_loop: &mut Guarded,
     socket: &mut WebRtcSocket,
+    unfinished: Option<&Handshake>,
 ) -> Result<Vec<PeerState>, String> {
     poll_fn(|context| {
+        // On a busy machine, the timer may fire too late.
+        if unfinished.is_some_and(Handshake::is_overdue) {
+            return Poll::Pending;
+        }
         if let Poll::Ready(end) = message_loop.poll_unpin(context) {
             return Poll::Ready(Err(match end {
                 Ok(Ok(())) => "it was closed".to_owned(),
@@ -255,6 +245,7 @@ impl SignallerBuilder for SignallerOnce {
 #[cfg_attr(target_arch = "wasm32", async_trait(?Send))]
 impl Signaller for MatchboxSignaller {
     async fn send(&mut self, request: PeerRequest) -> Result<(), SignalingError> {
+        self.handshake.send(&request);
         // Sending fails only during shutdown.
         let _ = self.requests.unbounded_send(request);
         Ok(())
@@ -262,10 +253,7 @@ impl Signaller for MatchboxSignaller {
 
     async fn next_message(&mut self) -> Result<PeerEvent, SignalingError> {
         let Some(event) = self.events.next().await else { return pending().await };
-        // A caller sends its candidates once it has the answer.
-        if let PeerEvent::Signal { data: PeerSignal::Answer(_) | PeerSignal::IceCandidate(_), .. } = event {
-            self.answered.take().into_iter().for_each(|answered| _ = answered.send(()));
-        }
+        self.handshake.receive(&event);
         Ok(event)
     }
 }

@@ -1,6 +1,6 @@
 //! Keeps idle connections cheap in a crowd, where most pairs of nodes have nothing to say to each other.
 //!
-//! A connection that carries payloads, or has an unanswered ping, is pinged as in a small room.
+//! A direct connection that carries payloads, or has an unanswered ping, is pinged as in a small room.
 
 use super::{PING_INTERVAL, PeerSessions};
 use crate::{
@@ -13,6 +13,10 @@ use std::time::Duration;
 const QUIET_MAX: Duration = Duration::from_millis(1_300);
 /// The longest time between two pings on an idle connection.
 const IDLE_PING_INTERVAL: Duration = Duration::from_secs(30);
+/// A relay that answers late is overloaded, and more pings or new tunnels would make that worse. So pings through it are
+/// at least this far apart, and a silent tunnel is kept this long.
+pub(super) const RELAY_PING_INTERVAL: Duration = Duration::from_millis(1_500);
+pub(super) const RELAY_PATIENCE: Duration = Duration::from_secs(20);
 
 impl PeerSessions {
     pub(super) fn is_crowd(&self) -> bool {

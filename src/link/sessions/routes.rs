@@ -57,6 +57,8 @@ impl PeerSessions {
         connection.ping_due = if is_crowd { crowd::aligned(due) } else { due };
         // A tunnel is cheap to replace, and its other end may have forgotten it.
         let patience = if connection.route.is_tunnel() { SILENCE_MAX } else { ABANDONED_AFTER };
+        let shares_relay = is_crowd && connection.route == Route::Relay;
+        let patience = if shares_relay { crowd::RELAY_PATIENCE } else { patience };
         let unanswered = connection.unanswered_since.map_or(Duration::ZERO, |since| now - since);
         if is_superseded {
             if silence >= SILENCE_MAX {
@@ -66,6 +68,10 @@ impl PeerSessions {
             self.link.redial(link);
             self.remove(link, UnlinkReason::Silent);
         } else if (is_preferred && !(is_crowd && crowd::can_skip_ping(connection, now))) || connection.is_stalled {
+            if shares_relay {
+                connection.ping_due =
+                    connection.ping_due.max(crowd::aligned(now + crowd::RELAY_PING_INTERVAL + unanswered));
+            }
             self.ping(now, link);
         } else {
             connection.unanswered_since = None;

@@ -2,6 +2,7 @@
 
 mod meeting;
 
+mod crowd;
 mod frames;
 mod golden;
 #[cfg(all(feature = "webrtc", not(target_arch = "wasm32")))]

@@ -11,24 +11,24 @@ use director::{Director, all, has, has_committed, has_voters, leads};
 pub struct Story {
     pub title: &'static str,
     /// A bug that breaks a guarantee in this story.
-    pub bug: Option<Mutant>,
+    pub bug: Mutant,
     setup: Setup,
     script: fn(&mut Director) -> Option<()>,
 }
 
 pub const STORIES: [Story; 7] = [
-    Story { title: "An election", bug: None, setup: nodes(3), script: election },
-    Story { title: "A split vote", bug: Some(Mutant::HalfIsMajority), setup: nodes(4), script: split_vote },
-    Story { title: "A partition", bug: Some(Mutant::LeadWithoutQuorum), setup: nodes(5), script: partition },
+    Story { title: "An election", bug: Mutant::VoteBeforeDurable, setup: nodes(3), script: election },
+    Story { title: "A split vote", bug: Mutant::VoteBeforeDurable, setup: nodes(4), script: split_vote },
+    Story { title: "A partition", bug: Mutant::LeadWithoutQuorum, setup: nodes(5), script: partition },
     Story {
         title: "Figure 8",
-        bug: Some(Mutant::CommitOlderTerms),
+        bug: Mutant::CommitOlderTerms,
         setup: Setup { is_textbook: true, ..nodes(5) },
         script: figure_8,
     },
-    Story { title: "A snapshot", bug: Some(Mutant::CutUnagreed), setup: nodes(3), script: snapshot },
-    Story { title: "New members", bug: None, setup: nodes(3), script: members },
-    Story { title: "From two to one", bug: None, setup: nodes(2), script: pair },
+    Story { title: "A snapshot", bug: Mutant::CutUnagreed, setup: nodes(3), script: snapshot },
+    Story { title: "New members", bug: Mutant::AcknowledgeUnsynced, setup: nodes(3), script: members },
+    Story { title: "From two to one", bug: Mutant::HalfIsMajority, setup: nodes(2), script: pair },
 ];
 
 const fn nodes(nodes: u64) -> Setup {
@@ -116,7 +116,9 @@ fn figure_8(story: &mut Director) -> Option<()> {
     story.say(
         "(b) S1 crashes. S5 wins term 3 with the votes of S3 and S4. It appends another entry 3, which reaches nobody.",
     )?;
-    story.act([Crash(5), Restart(1)])?;
+    story.act([Crash(5)])?;
+    story.until(|frame| frame.flights.iter().all(|flight| flight.from != 5))?;
+    story.act([Restart(1)])?;
     story.elect(1)?;
     let is_acknowledging = |it: &Flight| matches!(it.message.body, MessageBody::Appended { .. });
     story.losing(
@@ -127,7 +129,9 @@ fn figure_8(story: &mut Director) -> Option<()> {
         false => "(c) S5 crashes, and S1 is elected again. It copies A to a majority, but doesn't commit it: a leader counts copies only for entries of its own term.",
         true => "(c) S5 crashes, and S1 is elected again. It copies A to a majority. Because of the bug, it commits A, although that entry is from an earlier term.",
     })?;
-    story.act([Crash(1), Restart(5)])?;
+    story.act([Crash(1)])?;
+    story.losing(|_, flight| flight.from == 1, |frame| frame.flights.iter().all(|flight| flight.from != 1))?;
+    story.act([Restart(5)])?;
     story.elect(5)?;
     story.until(all([2, 3, 4, 5], |node| node.commit == 4 && !has("A")(node)))?;
     story.say("(d) S1 crashes. The log of S5 ends in a later term than the others, so it wins and overwrites A. No promise is broken, because A was never committed.")

@@ -138,12 +138,19 @@ impl Roster {
         self.remove_paths(|path| path == SignalPath::Members(node));
     }
 
-    /// In a crowd, postpones each call until `need` asks for it.
-    pub(super) fn postpone_calls(&mut self, now: Moment, need: impl Fn(&Remote) -> Need) {
-        let is_crowd =
-            self.remotes.values().filter(|it| !it.paths.is_empty() || it.is_connected()).count() > CROWD_PEERS;
-        for remote in self.remotes.values_mut() {
-            remote.set_need(now, if is_crowd { need(remote) } else { Need::Now });
+    /// In a crowd, postpones each call until `need` asks for it. It also gets the number of nodes with lower ids.
+    pub(super) fn postpone_calls(&mut self, now: Moment, need: impl Fn(usize, &Remote) -> Need) {
+        let is_present = |remote: &Remote| !remote.paths.is_empty() || remote.is_connected();
+        let latest = match self.remotes.values().filter(|it| is_present(it)).count() {
+            0..=2 => Need::Now,
+            // These may be the first of a crowd.
+            3..=CROWD_PEERS => Need::Soon,
+            _ => Need::NotYet,
+        };
+        for (rank, remote) in
+            self.remotes.range_mut(..self.own).map(|(_, it)| it).filter(|it| is_present(it)).enumerate()
+        {
+            remote.set_need(now, need(rank, remote).min(latest));
         }
     }
 

@@ -236,13 +236,14 @@ fn a_newcomer_calls_a_crowd_a_few_at_a_time() {
 }
 
 #[test]
-fn only_a_crowd_postpones_calls() {
+fn only_a_crowd_postpones_calls_for_long() {
     let due = |nodes, needs: &[Need]| {
         let mut roster = roster_that_seeks(nodes);
-        (0..).zip(needs).for_each(|(second, need)| roster.postpone_calls(seconds(second), |_| *need));
+        (0..).zip(needs).for_each(|(second, need)| roster.postpone_calls(seconds(second), |_, _| *need));
         roster.deadline()
     };
-    assert_eq!(due(8, &[Need::NotYet]), Some(Moment::ZERO));
+    assert_eq!(due(2, &[Need::NotYet]), Some(Moment::ZERO));
+    assert_eq!(due(8, &[Need::UnlessTunnelOpens, Need::NotYet]), Some(seconds(1)));
     assert_eq!(due(9, &[Need::NotYet]), None);
     assert_eq!(due(9, &[Need::NotYet, Need::Now]), Some(Moment::ZERO));
     let tunnel_lost = [Need::NotYet, Need::UnlessTunnelOpens, Need::UnlessTunnelOpens];

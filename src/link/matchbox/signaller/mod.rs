@@ -167,9 +167,7 @@ impl SignalingClient {
         }
         if self.routing.has_services {
             self.carriers.review(now, &self.roster, &self.servers);
-            if self.plane == Plane::Bulk {
-                self.roster.postpone_calls(now, |remote| self.carriers.need(remote));
-            }
+            self.roster.postpone_calls(now, |rank, remote| self.carriers.need(rank, remote, &self.servers));
         }
         self.report();
     }
