@@ -125,10 +125,7 @@ fn figure_8(story: &mut Director) -> Option<()> {
         |frame, flight| brings(4, frame, flight),
         |it| all([3, 4], has("A"))(it) && !it.flights.iter().any(is_acknowledging),
     )?;
-    story.say(match all([1], has_committed("A"))(story.run.last()) {
-        false => "(c) S5 crashes, and S1 is elected again. It copies A to a majority, but doesn't commit it: a leader counts copies only for entries of its own term.",
-        true => "(c) S5 crashes, and S1 is elected again. It copies A to a majority. Because of the bug, it commits A, although that entry is from an earlier term.",
-    })?;
+    story.say("(c) S5 crashes, and S1 is elected again. It copies A to a majority, but doesn't commit it: a leader counts copies only for entries of its own term.")?;
     story.act([Crash(1)])?;
     story.losing(|_, flight| flight.from == 1, |frame| frame.flights.iter().all(|flight| flight.from != 1))?;
     story.act([Restart(5)])?;
