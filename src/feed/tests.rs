@@ -54,7 +54,7 @@ fn head(stamp: u128) -> Batch {
 fn the_format_is_fixed() {
     let batch = Batch { inventory: Some((1, vec![snapshot(1)])), head: head(2).head, ..file(snapshot(1)) };
     let hash = blake3::hash(&[link().link_at("").as_bytes(), &sealed(&batch)].concat());
-    assert_eq!(&hash.to_hex()[..32], "GOLDEN");
+    assert_eq!(&hash.to_hex()[..32], "4189681abff73ceae936ea35707b74ce");
 }
 
 #[test]

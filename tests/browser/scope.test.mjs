@@ -119,7 +119,7 @@ test("a person meddles with a run in a page, and its link opens the same step in
     await says(/S2/, "Step");
     await says(/delays a pre-vote request from S2 to S1/, "a pre-vote request from S2 to S1", "Delay");
     await scope.app.picture("scope with a message");
-    await says(/loses a pre-vote request from S2 to S3/, "a pre-vote request from S2 to S3", "Drop");
+    await says(/loses a pre-vote from S3 to S2/, "a pre-vote from S3 to S2", "Drop");
     await says(/delays/, "Back");
     await says(/between S1 and S3 is cut/, "S1-S3");
     await says(/S3 crashes/, "S3", "Crash");

@@ -35,7 +35,11 @@ fn the_defaults_stay() {
     for settings in read("", "", &[]) {
         assert_eq!((settings.listen.to_string().as_str(), settings.behind_proxy), ("127.0.0.1:8080", false));
         let limits = settings.limits;
-        assert_eq!((limits.connections, limits.connections_per_address, limits.connections_per_room), (50_000, 64, 64));
+        // The releases had 64 and 64, which kept a part of a class out.
+        assert_eq!(
+            (limits.connections, limits.connections_per_address, limits.connections_per_room),
+            (50_000, 256, 128)
+        );
         assert_eq!((limits.rooms, limits.signal_bytes, limits.signals_per_second), (20_000, 65_536, 50));
         assert_eq!((limits.idle.as_secs(), settings.http_connections_per_address), (90, 256));
     }
