@@ -43,9 +43,11 @@ function residentMb({ child }) {
  * @returns {Promise<void>}
  */
 async function measureClass(whiteboard, count) {
+    // The host goes first, as on a machine of its own.
+    const command = ["-n", "19", whiteboard, "--status-json", "--headless"];
     /** @type {(seed: number, args: string[]) => Promise<Native>} */
     const start = async (seed, args) =>
-        new Native(whiteboard, ["--status-json", "--headless", "--data", await folder(), ...(await drawing(seed, 5)), ...args]);
+        new Native("nice", [...command, "--data", await folder(), ...(await drawing(seed, 5)), ...args]);
     const first = await start(0, ["--signal", (await Host.start()).url.replace("http", "ws")]);
     const [link, began] = [await first.link(), performance.now()];
     const elapsed = () => `${((performance.now() - began) / 1_000).toFixed(1)} s`;

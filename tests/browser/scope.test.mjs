@@ -24,6 +24,7 @@ class Scope {
         await page.setViewport(viewport);
         await page.goto(`${host.url}/scope/?status-json${fragment}`);
         await board.wait("the scope", (status) => status.targets.Play);
+        await until("the end of loading", () => page.$eval("#loading", (it) => getComputedStyle(it).visibility === "hidden"));
         return new Scope(board, async (x, y) => {
             await page.mouse.move(x, y);
             await settle(page, 2);
