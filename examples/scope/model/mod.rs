@@ -14,6 +14,7 @@ mod tests;
 pub use act::{Act, NODES_MAX};
 pub use failure::catch_failures;
 pub use frame::{Flight, Frame, NodeView};
+#[cfg(not(target_arch = "wasm32"))]
 pub use link::bug_named;
 pub use run::Setup;
 pub use sentence::{is_heartbeat, message_name, message_text};
