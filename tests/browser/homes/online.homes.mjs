@@ -11,7 +11,7 @@ afterEach(cleanUp);
 
 /** Places in a page of 900 by 700 pixels. */
 const SHARE_BUTTON = [840, 34];
-const ONLINE_SWITCH = [300, 307];
+const ONLINE_SWITCH = [300, 293];
 
 async function publicServers() {
     const internet = new Internet();
