@@ -101,7 +101,10 @@ impl Signaling {
                 () = until(offer.as_ref().and_then(|offer| offer.renew_at)) => {
                     offer.iter_mut().for_each(|offer| offer.renew(self));
                 }
-                event = events.next() => websocket::write(socket, event.message.clone(), period).await?,
+                batch = events.next_batch() => {
+                    let messages = batch.iter().map(|event| event.message.clone()).collect();
+                    websocket::write_all(socket, messages, period).await?;
+                }
                 _ = ticks.tick() => {
                     pass(&mut offer).into_iter().for_each(Pass::apply);
                     silent_ticks += 1;

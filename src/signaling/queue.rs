@@ -19,6 +19,9 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 pub(super) const QUEUE_SIGNALS_MAX: usize = 256;
 /// The maximum number of bytes in relayed packets that wait for a peer. Unreliable ones may take half.
 const QUEUE_PACKET_BYTES_MAX: usize = 512 * 1024;
+/// The maximum number of events that are written together, and the maximum size of each but the first.
+const BATCH_MAX: usize = 32;
+const SMALL_BYTES_MAX: usize = 1_024;
 
 /// A peer's queue. Clones share it.
 #[derive(Clone)]
@@ -99,8 +102,17 @@ impl Queue {
         }
     }
 
-    /// Waits for the next event. This is cancel safe.
-    pub(super) async fn next(&self) -> QueuedEvent {
+    /// Waits for the next event, and adds those behind it while they are small packets. This is cancel safe.
+    pub(super) async fn next_batch(&self) -> Vec<QueuedEvent> {
+        let first = self.next().await;
+        let is_small =
+            |event: &&QueuedEvent| matches!(&event.message, Message::Binary(it) if it.len() <= SMALL_BYTES_MAX);
+        let mut events = self.lock();
+        let count = events.iter().take(BATCH_MAX - 1).take_while(is_small).count();
+        std::iter::once(first).chain(events.drain(..count)).collect()
+    }
+
+    async fn next(&self) -> QueuedEvent {
         loop {
             if let Some(event) = self.pop() {
                 return event;

@@ -1,6 +1,7 @@
 //! Writing to websockets whose clients may not read.
 
 use axum::extract::ws::{CloseFrame, Message, WebSocket};
+use futures::{SinkExt, stream};
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -16,7 +17,16 @@ pub(super) enum WriteError {
 }
 
 pub(super) async fn write(socket: &mut WebSocket, message: Message, time: Duration) -> Result<(), WriteError> {
-    match timeout(time, socket.send(message)).await {
+    write_all(socket, vec![message], time).await
+}
+
+/// Writes messages together, which takes far less time than one by one.
+pub(super) async fn write_all(
+    socket: &mut WebSocket,
+    messages: Vec<Message>,
+    time: Duration,
+) -> Result<(), WriteError> {
+    match timeout(time, socket.send_all(&mut stream::iter(messages.into_iter().map(Ok)))).await {
         Ok(Ok(())) => Ok(()),
         Ok(Err(_)) => Err(WriteError::Gone),
         Err(_) => Err(WriteError::TimedOut),
