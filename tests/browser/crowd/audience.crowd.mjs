@@ -2,10 +2,15 @@
 
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
-import { Board, agreed, chromium, cleanUp, firefox, strokes, until } from "../lab.mjs";
+import { Board, agreed, chromium, cleanUp, firefox, settle, strokes, until } from "../lab.mjs";
 import { Site, all, assertNoPanic, audienceLink, drawing, peer } from "./site.mjs";
 
 afterEach(cleanUp);
+
+/** Places in a page of 900 by 700 pixels. */
+const SHARE_BUTTON = [840, 34];
+const BROADCAST_SWITCH = [300, 389];
+const COPY_BUTTON = [626, 400];
 
 test("a thousand watchers and a page end with the members' digest, although the leader and the host fail", async (context) => {
     const site = await Site.start();
@@ -60,6 +65,28 @@ test("a page broadcasts to another browser, which notices when the feed stalls",
     await watcher.wait("a warning", (status) => status.audience.problem && status.strokes === 30);
     await watcher.picture("a stalled broadcast");
     assertNoPanic([teacher, watcher]);
+});
+
+test("the switch in the Share dialog starts a broadcast, and the dialog copies its link", async () => {
+    const [site, browser] = [await Site.start(), await chromium()];
+    await browser.defaultBrowserContext().overridePermissions(site.url, ["clipboard-read", "clipboard-sanitized-write"]);
+    const teacher = await Board.open(browser, site.url, { viewport: { width: 900, height: 700 } });
+    await teacher.wait("its servers", (status) => status.role === "leader" && status.rendezvous === "connected");
+    await teacher.draw(strokes(0, 3));
+    const click = async (point) => {
+        await settle(teacher.page, 20);
+        await teacher.page.mouse.move(...point);
+        await settle(teacher.page);
+        await teacher.picture(`broadcast before ${point}`);
+        await teacher.page.mouse.click(...point, { delay: 100 });
+    };
+    await click(SHARE_BUTTON);
+    await click(BROADCAST_SWITCH);
+    await teacher.wait("a broadcast", (status) => status.audience);
+    await click(COPY_BUTTON);
+    const link = await until("a link", async () => (await teacher.page.evaluate(() => navigator.clipboard.readText())) || undefined);
+    await agreed(3, teacher, await peer(link));
+    await teacher.wait("a watcher that is no member", (status) => status.audience.watchers === 1 && status.peers.length === 0);
 });
 
 test("hosts share the rooms, and each room survives the loss of any host", async () => {
