@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Site, all, drawing, isLinked } from "../../tests/browser/crowd/site.mjs";
+import { Site, all, drawing, isLinked, signalOf } from "../../tests/browser/crowd/site.mjs";
 import { Host, Native, agreed, cleanUp, folder } from "../../tests/browser/lab.mjs";
 import { processorSeconds } from "../browser/processes.mjs";
 import { Table, percentile } from "../browser/table.mjs";
@@ -43,12 +43,10 @@ function residentMb({ child }) {
  * @returns {Promise<void>}
  */
 async function measureClass(whiteboard, count) {
-    // The host goes first, as on a machine of its own.
-    const command = ["-n", "19", whiteboard, "--status-json", "--headless"];
     /** @type {(seed: number, args: string[]) => Promise<Native>} */
     const start = async (seed, args) =>
-        new Native("nice", [...command, "--data", await folder(), ...(await drawing(seed, 5)), ...args]);
-    const first = await start(0, ["--signal", (await Host.start()).url.replace("http", "ws")]);
+        new Native(whiteboard, ["--status-json", "--headless", "--data", await folder(), ...(await drawing(seed, 5)), ...args]);
+    const first = await start(0, signalOf(await Host.start()));
     const [link, began] = [await first.link(), performance.now()];
     const elapsed = () => `${((performance.now() - began) / 1_000).toFixed(1)} s`;
     const peers = [first, ...(await Promise.all(Array.from({ length: count - 1 }, (_, it) => start(it + 1, [link]))))];

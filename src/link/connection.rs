@@ -34,7 +34,11 @@ pub(super) struct Connection {
     pub(super) invited: (u32, Permission),
     /// Whether the peer has refused this node's invitation.
     pub(super) refused_invitation: bool,
-    pub(super) timeout: Moment,
+    /// Until when it may then prove that it has a say.
+    pub(super) proof_due: Moment,
+    pub(super) opened_at: Moment,
+    /// Whether it is a tunnel through the relay of a crowd. If the crowd thins out, this lasts until the next frame.
+    pub(super) shares_relay: bool,
     pub(super) hello_due: Moment,
     pub(super) ping_due: Moment,
     /// When the last ping was sent, unless a payload has followed it.
@@ -71,7 +75,9 @@ impl Connection {
             grant: None,
             invited: (0, Permission::Viewer),
             refused_invitation: false,
-            timeout: now + HANDSHAKE_TIMEOUT,
+            proof_due: Moment::NEVER,
+            opened_at: now,
+            shares_relay: false,
             hello_due: now,
             ping_due: now,
             idle_since: None,
@@ -84,6 +90,11 @@ impl Connection {
             foreign_frames: 0,
             unproven_bytes: 0,
         }
+    }
+
+    /// Returns how long the oldest ping has waited for its answer.
+    pub(super) fn unanswered_for(&self, now: Moment) -> Duration {
+        self.unanswered_since.map_or(Duration::ZERO, |since| now - since)
     }
 
     /// Makes a ping due, even if the connection is idle.

@@ -5,7 +5,7 @@
 //! unlinked nodes then connect by exchanging signals through that neighbour. Until they succeed, the neighbour also
 //! forwards the packets of a tunnel between them.
 
-use super::{CROWD_PEERS, Plane, budget::Budget, forwarding};
+use super::{CROWD_PATIENCE, CROWD_PEERS, Plane, budget::Budget, forwarding};
 use crate::{
     raft::{Moment, NodeId},
     wire::{FrameBody, NEIGHBOURS_MAX, PassedSignal, SIGNAL_BYTES_MAX},
@@ -74,11 +74,13 @@ pub(super) struct Tunnelled {
     pub(super) awake: BTreeSet<NodeId>,
     /// Those that another member forwards for. They can't forward in turn.
     pub(super) forwarded: BTreeSet<NodeId>,
+    /// Whether this node is on the relay of a crowd, where a missing link is probably only late.
+    pub(super) shares_relay: bool,
 }
 
 struct Missing {
-    seek_at: Moment,
-    sought: bool,
+    since: Moment,
+    sought_at: Option<Moment>,
 }
 
 /// The number of signals that a neighbour may still send.
@@ -115,7 +117,8 @@ impl Mesh {
         let list: Vec<NodeId> =
             linked.keys().copied().filter(|node| !self.tunnelled.forwarded.contains(node)).collect();
         let is_recent = now + ANNOUNCE_INTERVAL < self.announce_at + CROWD_ANNOUNCE_PAUSE;
-        if now < self.announce_at && (self.announced == list || (is_recent && list.len() > CROWD_PEERS)) {
+        let is_crowd = self.tunnelled.shares_relay || list.len() > CROWD_PEERS;
+        if now < self.announce_at && (self.announced == list || (is_recent && is_crowd)) {
             return;
         }
         self.announced.clone_from(&list);
@@ -134,16 +137,16 @@ impl Mesh {
 
         self.missing.retain(|(plane, node), missing| {
             let is_wanted = wanted.contains(&(*plane, *node));
-            if !is_wanted && missing.sought {
+            if !is_wanted && missing.sought_at.is_some() {
                 actions.push(MeshAction::StopSeeking(*plane, *node));
             }
             is_wanted
         });
+        let grace = if self.tunnelled.shares_relay { CROWD_PATIENCE } else { MISSING_GRACE };
         for (plane, node) in wanted {
-            let first = Missing { seek_at: now + MISSING_GRACE, sought: false };
-            let missing = self.missing.entry((plane, node)).or_insert(first);
-            if now >= missing.seek_at {
-                *missing = Missing { seek_at: now + SEEK_INTERVAL, sought: true };
+            let missing = self.missing.entry((plane, node)).or_insert(Missing { since: now, sought_at: None });
+            if now >= missing.sought_at.map_or(missing.since + grace, |at| at + SEEK_INTERVAL) {
+                missing.sought_at = Some(now);
                 actions.push(MeshAction::Seek(plane, node));
             }
         }
@@ -269,6 +272,27 @@ mod tests {
     }
 
     #[test]
+    fn a_crowd_waits_for_its_relay_unless_that_is_lost() {
+        for (seconds, shares_relay) in [(30, true), (21, false)] {
+            let mut mesh = mesh();
+            mesh.set_tunnelled(Tunnelled { shares_relay: true, ..Tunnelled::default() });
+            assert_eq!([0, 20].map(|seconds| repairs(&mut mesh, seconds, &[(1, true)])), [[], []]);
+            mesh.set_tunnelled(Tunnelled { shares_relay, ..Tunnelled::default() });
+            assert_eq!(repairs(&mut mesh, seconds, &[(1, true)]), [MeshAction::Seek(Plane::Consensus, NodeId(2))]);
+        }
+    }
+
+    #[test]
+    fn a_growing_crowd_announces_its_links_only_every_five_seconds() {
+        let mut mesh = Mesh::default();
+        let announces = |second: &u64| {
+            let linked: Vec<_> = (0..=*second).map(|node| (100 + node, true)).collect();
+            !tick(&mut mesh, *second, &linked).is_empty()
+        };
+        assert_eq!((5..20).filter(announces).collect::<Vec<_>>(), [5, 6, 7, 12, 17]);
+    }
+
+    #[test]
     fn a_node_that_has_just_left_is_not_sought() {
         let mut mesh = mesh();
         assert_eq!(repairs(&mut mesh, 0, &[(1, true)]), []);
@@ -326,7 +350,7 @@ mod tests {
     fn a_forwarded_node_is_still_sought_and_neither_announced_nor_asked_to_forward() {
         let mut mesh = mesh();
         mesh.record_neighbours(NodeId(2), vec![NodeId(3)]);
-        mesh.set_tunnelled(Tunnelled { awake: [NodeId(2)].into(), forwarded: [NodeId(2)].into() });
+        mesh.set_tunnelled(Tunnelled { awake: [NodeId(2)].into(), forwarded: [NodeId(2)].into(), shares_relay: false });
         let linked = [(1, true), (2, true)];
         let announcement = MeshAction::Send(NodeId(1), FrameBody::Neighbours(vec![NodeId(1)]));
         assert!(tick(&mut mesh, 0, &linked).contains(&announcement));

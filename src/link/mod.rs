@@ -54,11 +54,14 @@ pub use crate::compat::names::{LinkSessions as Sessions, MISSING_PATIENCE, RETEL
 
 use crate::raft::NodeId;
 use bytes::Bytes;
-use std::{sync::Arc, task::Waker};
+use std::{sync::Arc, task::Waker, time::Duration};
 
-/// With more peers than this, a node is in a crowd: it pings idle connections rarely, and makes bulk connections only
+/// With more peers than this, a node is in a crowd: it pings idle connections rarely, and makes WebRTC connections only
 /// when they are needed.
 pub(crate) const CROWD_PEERS: usize = 8;
+/// How long a node in a crowd waits for the relay before it tries other routes. These cost far more, so an overloaded
+/// room wouldn't recover if all its pairs tried them.
+const CROWD_PATIENCE: Duration = Duration::from_secs(30);
 
 /// One of the four channels to a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

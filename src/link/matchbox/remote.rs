@@ -19,7 +19,7 @@ const GREET_STALLED_AFTER: Duration = Duration::from_millis(3_500);
 /// How long a greeting counts as a sign that a connection is broken, if that stalls only afterwards.
 const GREETING_LIFETIME: Duration = Duration::from_secs(5);
 /// How long a call waits for a tunnel that could make it unnecessary. Nodes of a release without tunnels open none.
-pub(super) const TUNNEL_PATIENCE: Duration = Duration::from_secs(10);
+pub(super) const TUNNEL_PATIENCE: Duration = crate::link::CROWD_PATIENCE;
 /// How long an attempt keeps further ones waiting. After that, its node is probably out of reach.
 pub(super) const CALL_TURN: Duration = Duration::from_secs(2);
 /// How long a newcomer takes to learn who is in the room.
@@ -142,6 +142,11 @@ impl Remote {
     /// Returns whether the node has a connection that works.
     pub(super) fn is_connected(&self) -> bool {
         self.is_open && !self.is_stalled
+    }
+
+    /// Returns whether the node is connected, or could be called.
+    pub(super) fn is_present(&self) -> bool {
+        !self.paths.is_empty() || self.is_connected()
     }
 
     /// Returns whether an attempt is under way.

@@ -8,7 +8,7 @@ use super::{
     exchange::Exchanges,
     handshake::Handshake,
     notice::Notice,
-    remote::CALL_AGAIN_MAX,
+    remote::{CALL_AGAIN_MAX, CALL_TIMEOUT},
     shared::{Channels, Shared},
 };
 use crate::link::{IceServer, Lane, LinkId, Plane};
@@ -41,6 +41,9 @@ use std::{
 const ATTEMPT_TIMEOUT: Duration = CALL_AGAIN_MAX;
 /// How long a closed connection lingers, so that the last frames arrive.
 const LINGER: Duration = Duration::from_secs(2);
+/// How long a handshake that was given up stays open. Closing it would make the peer's matchbox panic unless the peer has
+/// given up too, and a caller begins later by the time that the answer took.
+const GIVEN_UP_LINGER: Duration = CALL_TIMEOUT.saturating_add(LINGER);
 /// The interval at which the socket is asked whether the connection runs through a relay.
 const RELAYED_INTERVAL: Duration = Duration::from_secs(1);
 /// The same once that is known.
@@ -82,12 +85,14 @@ impl Connection {
         let end = self.serve(ice, signaller).await;
         match (self.link, end) {
             (Some(link), _) => self.shared.update(|state| state.lose(link)),
-            (None, Err(reason)) => {
-                self.shared.lock().notify(self.plane, Notice::Failed { id: self.id, reason });
-            }
+            (None, Err(reason)) => self.fail(reason),
             (None, Ok(())) => {}
         }
         self.id
+    }
+
+    fn fail(&self, reason: String) {
+        self.shared.lock().notify(self.plane, Notice::Failed { id: self.id, reason });
     }
 
     /// Runs the socket. Returns an error with the reason if the socket or the peer ends the connection.
@@ -105,9 +110,9 @@ impl Connection {
             let unfinished = self.link.is_none().then_some(&handshake);
             select! {
                 () = too_slow => {
-                    // Closing at once could end the peer's handshake before it has given up too.
-                    Delay::new(LINGER).await;
-                    return Err("the handshake took too long".to_owned());
+                    self.fail("the handshake took too long".to_owned());
+                    Delay::new(GIVEN_UP_LINGER).await;
+                    return Ok(());
                 }
                 states = run_until_state_changes(&mut message_loop, &mut socket, unfinished).fuse() => {
                     for state in states? {

@@ -125,7 +125,7 @@ impl PeerSessions {
             self.refused_at.get_or_insert(now);
         }
         connection.refused_invitation = true;
-        connection.timeout = connection.timeout.min(now + PROOF_GRACE);
+        connection.proof_due = connection.proof_due.min(now + PROOF_GRACE);
         if connection.proven.is_some() {
             self.end_uninvited(link);
         }

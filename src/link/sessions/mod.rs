@@ -19,7 +19,7 @@ use super::{
     Credentials, DATAGRAM_BYTES_MAX, Lane, Link, LinkId, LinkStats, NetworkReport, Plane, RefusalReason, Refusals,
     SendError, SessionEvent, UnlinkReason,
     authority::Authority,
-    connection::{Connection, HELLO_INTERVAL},
+    connection::Connection,
     forwarding,
     mesh_repair::{Mesh, MeshAction},
     peer::Peer,
@@ -29,6 +29,7 @@ use crate::{
     wire::{ByeReason, Frame, FrameBody, Invitation, Payload, SessionTag},
 };
 use bytes::Bytes;
+use crowd::Pace;
 use std::{
     collections::{BTreeMap, VecDeque},
     sync::Arc,
@@ -67,6 +68,7 @@ pub struct PeerSessions {
     /// When a peer first refused the invitation of this newcomer.
     refused_at: Option<Moment>,
     waker: Option<Waker>,
+    is_crowd: bool,
     left: bool,
 }
 
@@ -88,6 +90,7 @@ impl PeerSessions {
             refusals: Refusals::default(),
             refused_at: None,
             waker: None,
+            is_crowd: false,
             left: false,
         }
     }
@@ -136,11 +139,12 @@ impl PeerSessions {
     /// missing links.
     pub fn tick(&mut self, now: Moment) {
         self.believe_refusal(now);
+        self.count_crowd();
         let links: Vec<LinkId> = self.connections.keys().copied().collect();
         for link in links {
             self.tick_connection(now, link);
         }
-        let silent = |peer: &Peer| peer.linked && now >= peer.stats.heard_at + SILENCE_MAX;
+        let silent = |peer: &Peer| peer.linked && now >= self.silent_at(peer, SILENCE_MAX);
         let silent: Vec<NodeId> = self.peers.iter().filter(|(_, peer)| silent(peer)).map(|(node, _)| *node).collect();
         for node in silent {
             self.unlink(node, UnlinkReason::Silent);
@@ -156,10 +160,10 @@ impl PeerSessions {
     /// Returns when [`tick`](Self::tick) is next due.
     pub fn deadline(&self) -> Moment {
         let connections = self.connections.values().map(|connection| match connection.proven {
-            None => connection.timeout.min(connection.hello_due),
+            None => handshake_due(connection).min(connection.hello_due),
             Some(_) => connection.ping_due,
         });
-        let peers = self.peers.values().filter(|peer| peer.linked).map(|peer| peer.stats.heard_at + SILENCE_MAX);
+        let peers = self.peers.values().filter(|peer| peer.linked).map(|peer| self.silent_at(peer, SILENCE_MAX));
         let refusal = self.refused_at.map(|refused_at| refused_at + REFUSAL_PATIENCE);
         connections.chain(peers).chain(refusal).min().unwrap_or(Moment::NEVER)
     }
@@ -247,15 +251,15 @@ impl PeerSessions {
 
     fn tick_connection(&mut self, now: Moment, link: LinkId) {
         let Some(connection) = self.connections.get_mut(&link) else { return };
-        let plane = connection.plane;
+        let (plane, pace) = (connection.plane, Pace::of(connection));
         if connection.proven.is_some() {
             return self.tick_proven(now, link);
         }
-        if now >= connection.timeout {
+        if now >= handshake_due(connection) {
             return self.time_out(link);
         }
         if now >= connection.hello_due {
-            connection.hello_due = now + HELLO_INTERVAL;
+            connection.hello_due = now + pace.hello_interval;
             let hello = FrameBody::Hello(connection.ours.clone());
             self.send_frame(link, Lane::reliable(plane), SessionTag::NONE, hello);
         }
@@ -345,4 +349,9 @@ impl PeerSessions {
         let connection = self.connections.get(&link).filter(|connection| connection.proven.is_some())?;
         self.peers.get_mut(&connection.claimed_node()?)
     }
+}
+
+/// Returns when an unproven connection times out.
+fn handshake_due(connection: &Connection) -> Moment {
+    connection.proof_due.min(connection.opened_at + Pace::of(connection).handshake_timeout)
 }

@@ -43,6 +43,7 @@ impl PeerSessions {
         if self.connections.len() > LINKS_MAX {
             return self.refuse(link, RefusalReason::NoRoom);
         }
+        self.count_crowd();
         self.tick_connection(now, link);
     }
 
@@ -61,6 +62,7 @@ impl PeerSessions {
             Ok(None) => {}
             Ok(Some(body)) => {
                 connection.heard_at = now;
+                connection.shares_relay &= self.is_crowd;
                 if let Some(peer) = self.peer_of(link) {
                     peer.record_frame(now, lane.plane(), bytes.len());
                 }

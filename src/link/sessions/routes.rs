@@ -4,7 +4,7 @@
 //! that nothing is lost while both sides switch over. Among the others, the best route wins unless it has stalled.
 //! Worse routes stand by without any traffic. A stalled one is pinged until it answers or is abandoned.
 
-use super::{ABANDONED_AFTER, PING_INTERVAL, PeerSessions, SILENCE_MAX, SLOW_PING_INTERVAL, crowd};
+use super::{PING_INTERVAL, Pace, PeerSessions, SILENCE_MAX, SLOW_PING_INTERVAL, crowd};
 use crate::{
     link::{Lane, LinkId, Plane, Route, UnlinkReason, mesh_repair::Tunnelled},
     raft::{Moment, NodeId},
@@ -28,7 +28,8 @@ impl PeerSessions {
 
     /// Returns the linked nodes that are reached through tunnels.
     pub(super) fn tunnelled(&self, now: Moment) -> Tunnelled {
-        let mut tunnelled = Tunnelled::default();
+        let shares_relay = self.connections.values().any(|connection| connection.shares_relay);
+        let mut tunnelled = Tunnelled { shares_relay, ..Tunnelled::default() };
         for node in self.linked() {
             let Some(route) = self.route(node).filter(|route| route.is_tunnel()) else { continue };
             let is_quiet =
@@ -50,16 +51,12 @@ impl PeerSessions {
         };
         let (plane, silence) = (connection.plane, now - connection.heard_at);
         let is_preferred = self.peer_of(link).is_some_and(|peer| peer.preferred(plane) == Some(link));
-        let (is_superseded, is_crowd) = (self.is_superseded(link), self.is_crowd());
+        let (is_superseded, is_crowd) = (self.is_superseded(link), self.is_crowd);
         let Some(connection) = self.connections.get_mut(&link) else { return };
         let is_slow = silence >= SILENCE_MAX || plane == Plane::Bulk || !is_preferred;
-        let due = now + if is_slow { SLOW_PING_INTERVAL } else { PING_INTERVAL };
-        connection.ping_due = if is_crowd { crowd::aligned(due) } else { due };
-        // A tunnel is cheap to replace, and its other end may have forgotten it.
-        let patience = if connection.route.is_tunnel() { SILENCE_MAX } else { ABANDONED_AFTER };
-        let shares_relay = is_crowd && connection.route == Route::Relay;
-        let patience = if shares_relay { crowd::RELAY_PATIENCE } else { patience };
-        let unanswered = connection.unanswered_since.map_or(Duration::ZERO, |since| now - since);
+        let interval = if is_slow { SLOW_PING_INTERVAL } else { PING_INTERVAL };
+        connection.ping_due = if is_crowd { crowd::next_ping(connection, now, interval) } else { now + interval };
+        let (patience, unanswered) = (Pace::of(connection).abandoned_after, connection.unanswered_for(now));
         if is_superseded {
             if silence >= SILENCE_MAX {
                 self.close(link, ByeReason::Superseded, UnlinkReason::Closed);
@@ -68,10 +65,6 @@ impl PeerSessions {
             self.link.redial(link);
             self.remove(link, UnlinkReason::Silent);
         } else if (is_preferred && !(is_crowd && crowd::can_skip_ping(connection, now))) || connection.is_stalled {
-            if shares_relay {
-                connection.ping_due =
-                    connection.ping_due.max(crowd::aligned(now + crowd::RELAY_PING_INTERVAL + unanswered));
-            }
             self.ping(now, link);
         } else {
             connection.unanswered_since = None;
@@ -107,12 +100,12 @@ impl PeerSessions {
 
     fn ping(&mut self, now: Moment, link: LinkId) {
         let Some(connection) = self.connections.get_mut(&link) else { return };
-        let (plane, tag) = (connection.plane, connection.tag());
+        let (plane, tag, pace) = (connection.plane, connection.tag(), Pace::of(connection));
         connection.outstanding.record_ping(now);
         connection.idle_since = Some(now);
         let unanswered = now - *connection.unanswered_since.get_or_insert(now);
         self.send_frame(link, Lane::unreliable(plane), tag, FrameBody::Ping(now.0));
-        if unanswered >= if plane == Plane::Bulk { SILENCE_MAX } else { STALLED_AFTER } {
+        if unanswered >= pace.stalled_after {
             self.set_stalled(link, true);
         }
     }

@@ -26,7 +26,7 @@ const TUNNELS_MAX: usize = 1_024;
 /// The maximum number of answered calls from one carrier that haven't led to a tunnel yet. The oldest makes room.
 const ANSWERED_MAX: usize = 4;
 /// How long an answered call waits for the caller's first frame.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
+const ANSWER_TIMEOUT: Duration = super::CROWD_PATIENCE;
 /// The delay before a call is repeated. It doubles each time.
 const CALL_AGAIN_MIN: Duration = Duration::from_secs(1);
 /// The longest delay. Nodes of a release without tunnels never answer.

@@ -63,9 +63,9 @@ impl Sessions {
     }
 }
 
-/// Returns whether a peer has been heard from in the last few seconds.
+/// Returns whether a peer has been heard from recently.
 pub fn is_present(sessions: &PeerSessions, peer: NodeId, now: Moment) -> bool {
-    sessions.stats(peer).is_some_and(|link| now - link.heard_at <= PRESENCE_TIMEOUT)
+    sessions.hears(now, peer, PRESENCE_TIMEOUT)
 }
 
 /// The core's effects, sorted by destination. Every step empties the buffers, and the next one reuses them.

@@ -80,10 +80,9 @@ const answers = (url) => fetch(`${url}/health`).then(({ ok }) => ok, () => false
 
 export const audienceLink = (member) => member.until("its audience", (line) => line.match(/^audience: (\S+)/)?.[1]);
 
-/** Lets the signaling server go first, as on a machine of its own. Forty peers on two cores would starve it. */
-export async function pupil(...args) {
-    return new Native("nice", ["-n", "19", QUORUM_WHITEBOARD, "--status-json", "--headless", "--data", await folder(), ...args]);
-}
+export const signalOf = (host) => ["--signal", host.url.replace("http", "ws")];
+
+export const countRoutes = (status, route) => Object.values(status.routes).filter((it) => it === route).length;
 
 export async function peer(...args) {
     return Native.start(["--headless", "--data", await folder(), ...args]);

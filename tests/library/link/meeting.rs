@@ -2,8 +2,8 @@
 
 use bevy_quorum::{
     link::{
-        Credentials, PeerSessions, RefusalReason, SessionEvent, UnlinkReason,
-        in_process::{Address, Network},
+        Credentials, Link, PeerSessions, RefusalReason, SessionEvent, UnlinkReason,
+        in_process::{Address, Endpoint, Network},
     },
     raft::{Moment, NodeId, Permission},
     wire::{ClusterId, Invitation, Payload, Secret, Whisper},
@@ -58,11 +58,15 @@ impl Meeting {
 
     /// Returns the member's index in `members`.
     pub fn join(&mut self, credentials: Credentials) -> usize {
+        self.join_through(credentials, |endpoint| Box::new(endpoint))
+    }
+
+    pub fn join_through(&mut self, credentials: Credentials, link: impl Fn(Endpoint) -> Box<dyn Link>) -> usize {
         let endpoint = self.network.endpoint();
         let (address, node) = (endpoint.address(), credentials.node());
         let mut seed = [0; 32];
         seed[0] = address.0 as u8;
-        let sessions = PeerSessions::new(Box::new(endpoint), credentials, seed);
+        let sessions = PeerSessions::new(link(endpoint), credentials, seed);
         self.members.push(Member { address, node, sessions, events: Vec::new() });
         self.members.len() - 1
     }

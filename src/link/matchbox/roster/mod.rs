@@ -140,18 +140,24 @@ impl Roster {
 
     /// In a crowd, postpones each call until `need` asks for it. It also gets the number of nodes with lower ids.
     pub(super) fn postpone_calls(&mut self, now: Moment, need: impl Fn(usize, &Remote) -> Need) {
-        let is_present = |remote: &Remote| !remote.paths.is_empty() || remote.is_connected();
-        let latest = match self.remotes.values().filter(|it| is_present(it)).count() {
+        let latest = match self.head_count() {
             0..=2 => Need::Now,
             // These may be the first of a crowd.
             3..=CROWD_PEERS => Need::Soon,
             _ => Need::NotYet,
         };
-        for (rank, remote) in
-            self.remotes.range_mut(..self.own).map(|(_, it)| it).filter(|it| is_present(it)).enumerate()
-        {
+        let callees = self.remotes.range_mut(..self.own).map(|(_, remote)| remote);
+        for (rank, remote) in callees.filter(|remote| remote.is_present()).enumerate() {
             remote.set_need(now, need(rank, remote).min(latest));
         }
+    }
+
+    /// Returns how many other nodes there are at least. Behind a slow server, most of a crowd are still strangers.
+    pub(super) fn head_count(&self) -> usize {
+        let mut at_servers = BTreeMap::<usize, usize>::new();
+        let paths = self.strangers.keys().chain(self.remotes.values().flat_map(|remote| &remote.paths));
+        paths.filter_map(|path| path.server()).for_each(|server| *at_servers.entry(server).or_default() += 1);
+        at_servers.into_values().fold(self.remotes.values().filter(|remote| remote.is_present()).count(), usize::max)
     }
 
     /// Makes the calls and repeats the greetings that are due.

@@ -249,3 +249,12 @@ fn only_a_crowd_postpones_calls_for_long() {
     let tunnel_lost = [Need::NotYet, Need::UnlessTunnelOpens, Need::UnlessTunnelOpens];
     assert_eq!(due(9, &tunnel_lost), Some(seconds(1) + TUNNEL_PATIENCE));
 }
+
+#[test]
+fn strangers_count_towards_a_crowd_but_not_once_for_each_server() {
+    let mut roster = roster_that_seeks(2);
+    for (server, peer) in (0..3).flat_map(|server| (0..5).map(move |peer| (server, peer))) {
+        roster.peer_joined(Moment::ZERO, SignalPath::Server { server, peer: PeerId(uuid::Uuid::from_u128(peer)) });
+    }
+    assert_eq!(roster.head_count(), 5);
+}

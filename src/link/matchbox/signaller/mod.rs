@@ -25,7 +25,7 @@ use super::{
     signal::Request,
 };
 use crate::{
-    link::{IceServer, LinkError, NetworkReport, Plane, Rendezvous, forwarding},
+    link::{CROWD_PEERS, IceServer, LinkError, NetworkReport, Plane, Rendezvous, forwarding},
     raft::{Moment, NodeId},
     wire::Secret,
 };
@@ -237,7 +237,9 @@ impl SignalingClient {
                 self.roster.stop_seeking(node);
             }
             Notice::CheckServers => {
-                self.servers.iter().for_each(|server| server.check(CHECK_TIMEOUT));
+                // A crowd's server may only be busy, and reconnecting would end all tunnels through it.
+                let timeout = if self.roster.head_count() > CROWD_PEERS { PING_TIMEOUT } else { CHECK_TIMEOUT };
+                self.servers.iter().for_each(|server| server.check(timeout));
                 self.nostr.iter_mut().for_each(|nostr| nostr.check_relays(now, CHECK_TIMEOUT));
             }
             Notice::Stun(urls) => self.ice_choice.hear(urls),
