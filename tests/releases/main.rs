@@ -2,13 +2,12 @@
 #![cfg(unix)]
 #![allow(clippy::unwrap_used)]
 
-#[path = "../support/mod.rs"]
+#[allow(dead_code)]
+#[path = "../support/lab.rs"]
 mod support;
 
-mod boards;
 mod frame_handlers;
 mod games;
-mod interrupted;
 mod names;
 mod programs;
 mod stores;

@@ -36,8 +36,11 @@ pub enum Failure {
     #[error("wasm-bindgen can't process {}: {reason:#}", module.display())]
     Bindings { module: PathBuf, reason: Box<dyn Error + Send + Sync> },
     /// A page for publishing would take too long to load.
-    #[error("{name} is {size}, but the limit is {limit}; install wasm-opt, or make the page smaller")]
-    TooLarge { name: String, size: String, limit: String },
+    #[error("{name} is a download of {size}, which is more than {limit}; the page works, but loads slowly")]
+    LargeDownload { name: String, size: String, limit: String },
+    /// Some static sites would refuse a module.
+    #[error("{name} has {size}; the page works, but Cloudflare Pages accepts only files up to {limit}")]
+    LargeModule { name: String, size: String, limit: String },
     /// A file or folder can't be read or written.
     #[error("can't access {}: {error}; `--out` chooses another folder", path.display())]
     File { path: PathBuf, error: io::Error },

@@ -57,7 +57,7 @@ pub use look::{Align, FillStyle, Head, LineStyle, Look, LookChange, Style, Typef
 pub use permission::may_draw;
 #[cfg(any(test, target_arch = "wasm32"))]
 pub use person::BrowserSecret;
-#[cfg(all(test, feature = "playtest"))]
+#[cfg(test)]
 pub use person::Introduce;
 #[cfg(not(target_arch = "wasm32"))]
 pub use person::recall_my_name;
@@ -77,7 +77,7 @@ pub use stroke::{Point, Rgb, STEPS_PER_PX, Stroke, StrokeError, steps};
 pub use text::{Content, LINE_HEIGHT, TEXT_BYTES_MAX, Text};
 pub use ties::{Binding, GROUPS_MAX, Groups, Ties};
 pub use whispers::{Cursor, DRAGGED_PART_MAX, Dragged, LivePiece, LiveStroke, LiveText, PIECE_POINTS_MAX};
-#[cfg(all(test, feature = "playtest"))]
+#[cfg(test)]
 pub use {connection::Remains, undo::UNDO_MAX};
 
 use bevy::prelude::*;

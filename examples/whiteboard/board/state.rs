@@ -301,6 +301,6 @@ pub(super) fn follow_entities(app: &mut App) {
         });
 }
 
-#[cfg(all(test, feature = "playtest"))]
+#[cfg(test)]
 #[path = "state_tests.rs"]
 mod tests;

@@ -180,7 +180,7 @@ pub fn update_shown(
     }
 }
 
-#[cfg(all(test, feature = "playtest"))]
+#[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;

@@ -192,7 +192,7 @@ fn connect(url: &str) -> io::Result<()> {
 }
 
 fn host_and_port(url: &str) -> Option<(String, u16)> {
-    let uri: axum::http::Uri = url.parse().ok()?;
+    let uri: http::Uri = url.parse().ok()?;
     let port = if uri.scheme_str() == Some("wss") { 443 } else { 80 };
     let host = uri.host()?.trim_start_matches('[').trim_end_matches(']');
     Some((host.to_owned(), uri.port_u16().unwrap_or(port)))

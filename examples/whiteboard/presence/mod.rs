@@ -5,7 +5,7 @@ mod drags;
 mod following;
 mod pacer;
 mod selections;
-#[cfg(all(test, feature = "playtest"))]
+#[cfg(test)]
 mod together_tests;
 
 pub use following::Following;

@@ -2,7 +2,7 @@
 
 mod reel;
 mod restore;
-#[cfg(all(test, feature = "playtest"))]
+#[cfg(test)]
 mod tests;
 mod viewing;
 

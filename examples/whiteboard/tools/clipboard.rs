@@ -111,6 +111,6 @@ pub fn paste(
     }
 }
 
-#[cfg(all(test, feature = "playtest"))]
+#[cfg(test)]
 #[path = "clipboard_tests.rs"]
 mod tests;

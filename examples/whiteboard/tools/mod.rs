@@ -14,7 +14,7 @@ mod menu;
 mod new_shape;
 mod pen;
 mod select;
-#[cfg(all(test, feature = "playtest"))]
+#[cfg(test)]
 mod tests;
 mod text;
 mod zoom_to_fit;

@@ -50,8 +50,7 @@ impl Assets {
         match (&optimiser, profile) {
             (Some(optimiser), _) => println!("optimising modules with {optimiser}"),
             (None, Profile::Web) => println!(
-                "wasm-opt 116 or later is not installed, so downloads are about 2 % larger: install it with `npm install -g \
-                 binaryen`"
+                "optional: wasm-opt 116 or later (`npm install -g binaryen`) makes downloads about 2 % smaller"
             ),
             (None, Profile::WebTest) => {}
         }

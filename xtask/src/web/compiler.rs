@@ -3,7 +3,7 @@
 //! Rustup downloads the standard library for browsers. Debian packages only its source, which Debian's compiler can
 //! build. Cargo supports that only on nightly or with `RUSTC_BOOTSTRAP`.
 
-use super::{Profile, TARGET, manifest::Example};
+use super::{Profile, TARGET, manifest::{Example, Manifest}};
 use crate::failure::Failure;
 use std::{
     env,
@@ -30,17 +30,20 @@ pub enum Kind {
 pub struct Compiler {
     kind: Kind,
     target_directory: PathBuf,
+    packages: Vec<String>,
 }
 
 impl Compiler {
     /// Returns the requested compiler, or the first that works.
-    pub fn find(requested: Option<Kind>, target_directory: &Path) -> Result<Self, Failure> {
+    pub fn find(requested: Option<Kind>, manifest: &Manifest) -> Result<Self, Failure> {
         let kind = match requested {
             None => [Kind::Installed, Kind::Distribution].into_iter().find(|kind| kind.works()),
             Some(kind) => kind.works().then_some(kind),
         };
-        let kind = kind.ok_or(Failure::NoCompiler)?;
-        Ok(Self { kind, target_directory: kind.target_directory(target_directory) })
+        // Nothing is downloaded while a compiler on this machine can do the job.
+        let download = || requested != Some(Kind::Distribution) && add_target() && has_standard_library();
+        let kind = kind.or_else(|| download().then_some(Kind::Installed)).ok_or(Failure::NoCompiler)?;
+        Ok(Self { kind, target_directory: kind.target_directory(&manifest.target_directory), packages: manifest.packages.clone() })
     }
 
     /// Compiles `examples` and returns the paths of their modules.
@@ -63,6 +66,7 @@ impl Compiler {
     fn command(&self, subcommand: &str, profile: Profile, examples: &[Example]) -> Command {
         let mut command = self.cargo();
         command.args([subcommand, "--target", TARGET, "--profile", profile.name()]);
+        command.args(self.packages.iter().flat_map(|package| ["--package", package.as_str()]));
         command.args(examples.iter().flat_map(|example| ["--example", example.name.as_str()]));
         command
             .args(examples.iter().filter_map(|example| example.features.as_deref()).flat_map(|it| ["--features", it]));
@@ -93,7 +97,7 @@ fn run(mut command: Command) -> Result<(), Failure> {
 impl Kind {
     fn works(self) -> bool {
         match self {
-            Self::Installed => has_standard_library() || (add_target() && has_standard_library()),
+            Self::Installed => has_standard_library(),
             Self::Distribution => has_source_and_linker(),
         }
     }
@@ -179,7 +183,7 @@ mod tests {
 
     #[test]
     fn debians_compiler_comes_first_and_may_build_the_standard_library() {
-        let compiler = Compiler { kind: Kind::Distribution, target_directory: "/target-web".into() };
+        let compiler = Compiler { kind: Kind::Distribution, target_directory: "/target-web".into(), packages: Vec::new() };
         let command = compiler.cargo();
         let variable = |name: &str| command.get_envs().find(|(key, _)| *key == name).and_then(|(_, value)| value);
         assert!(variable("PATH").is_some_and(|path| path.to_string_lossy().starts_with("/usr/bin")));

@@ -26,6 +26,8 @@ pub struct Example {
 pub struct Manifest {
     /// Every example that runs in a browser. The front page leads to the first.
     pub examples: Vec<Example>,
+    /// The packages that contain them.
+    pub packages: Vec<String>,
     /// The library's version, which the pages include in error reports.
     pub version: String,
     pub workspace_root: PathBuf,
@@ -57,8 +59,10 @@ impl Manifest {
         if examples.is_empty() {
             return Err(Failure::Manifest { what: "examples for browsers" });
         }
+        let packages = package["metadata"]["web"]["packages"].as_array().into_iter().flatten();
         Ok(Self {
             examples,
+            packages: packages.map(|name| text(name, "a package's name")).collect::<Result<_, _>>()?,
             version: text(&package["version"], "the version")?,
             workspace_root: text(&metadata["workspace_root"], "the workspace")?.into(),
             target_directory: text(&metadata["target_directory"], "the target directory")?.into(),

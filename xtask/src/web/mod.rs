@@ -47,6 +47,9 @@ pub struct Arguments {
     /// Runs clippy on the examples instead of building pages.
     #[arg(long, conflicts_with = "serve")]
     lint: bool,
+    /// Fails if a page is too large to publish. Otherwise, that is only a warning.
+    #[arg(long, conflicts_with_all = ["serve", "lint"])]
+    enforce_limits: bool,
     /// Serves the pages after the build, along with a signaling server, until Ctrl+C.
     #[arg(long, value_name = "ADDRESS", num_args = 0..=1, default_missing_value = "127.0.0.1:8080")]
     serve: Option<SocketAddr>,
@@ -57,7 +60,8 @@ pub struct Arguments {
 pub enum Profile {
     /// Small, for publishing. The build takes many minutes.
     Web,
-    /// Larger but faster to build, for tests and development.
+    /// Larger but faster to build, for tests and development. Also called `quick`.
+    #[value(alias = "quick")]
     WebTest,
 }
 
@@ -75,7 +79,7 @@ impl Profile {
 pub fn run(arguments: &Arguments) -> Result<(), Failure> {
     let manifest = manifest::Manifest::read()?;
     let examples = manifest.select(&arguments.examples)?;
-    let compiler = compiler::Compiler::find(arguments.compiler, &manifest.target_directory)?;
+    let compiler = compiler::Compiler::find(arguments.compiler, &manifest)?;
     if arguments.lint {
         return compiler.lint(arguments.profile, &examples);
     }
@@ -103,11 +107,10 @@ pub fn run(arguments: &Arguments) -> Result<(), Failure> {
     let sizes = sizes::Table::of(&shell, &built)?;
     print!("{sizes}");
     println!("pages: {}", out.display());
-    let checked = if arguments.profile == Profile::Web { sizes.check() } else { Ok(()) };
-    let Some(address) = arguments.serve else { return checked };
-    // A page that is too large still works.
-    if let Err(failure) = checked {
-        eprintln!("xtask: {failure}");
+    match sizes.check() {
+        Err(failure) if arguments.enforce_limits => return Err(failure),
+        Err(failure) if arguments.profile == Profile::Web => eprintln!("warning: {failure}"),
+        _ => {}
     }
-    serve::serve(&out, address)
+    arguments.serve.map_or(Ok(()), |address| serve::serve(&out, address))
 }

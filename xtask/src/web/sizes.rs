@@ -6,6 +6,8 @@ use std::{fmt, fs, path::Path};
 
 /// The maximum download of a published page, in compressed bytes.
 const PAGE_BYTES_MAX: u64 = 5_000_000;
+/// The largest file that Cloudflare Pages accepts, before compression.
+const MODULE_BYTES_MAX: u64 = 25 << 20;
 
 /// One line for each file, and one for each page's total download.
 pub struct Table {
@@ -34,10 +36,11 @@ impl Table {
 
     /// Returns an error if a page is too large to publish.
     pub fn check(&self) -> Result<(), Failure> {
-        match self.rows.iter().rfind(|row| row.brotli > PAGE_BYTES_MAX) {
-            Some(row) => {
-                Err(Failure::TooLarge { name: row.name.clone(), size: size(row.brotli), limit: size(PAGE_BYTES_MAX) })
-            }
+        if let Some(row) = self.rows.iter().rfind(|row| row.brotli > PAGE_BYTES_MAX) {
+            return Err(Failure::LargeDownload { name: row.name.clone(), size: size(row.brotli), limit: size(PAGE_BYTES_MAX) });
+        }
+        match self.rows.iter().find(|row| row.name.ends_with(".wasm") && row.raw > MODULE_BYTES_MAX) {
+            Some(row) => Err(Failure::LargeModule { name: row.name.clone(), size: size(row.raw), limit: size(MODULE_BYTES_MAX) }),
             None => Ok(()),
         }
     }
@@ -105,5 +108,13 @@ mod tests {
         let table = |brotli| Table { rows: vec![Row { name: "pen total".into(), raw: 20_000_000, brotli }] };
         assert!(table(5_000_000).check().is_ok());
         assert!(table(5_000_001).check().is_err());
+    }
+
+    #[test]
+    fn a_module_may_have_25_mebibytes() {
+        let table = |name: &str, raw| Table { rows: vec![Row { name: name.into(), raw, brotli: 1 }] };
+        assert!(table("pen_bg.wasm", 26_214_400).check().is_ok());
+        assert!(table("pen total", 26_214_401).check().is_ok());
+        assert!(matches!(table("pen_bg.wasm", 26_214_401).check(), Err(Failure::LargeModule { .. })));
     }
 }

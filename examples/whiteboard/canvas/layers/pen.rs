@@ -12,7 +12,7 @@ use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_egui::{EguiContexts, egui::Order};
 use wasm_bindgen::prelude::*;
 
-#[wasm_bindgen(module = "/examples/whiteboard/canvas/layers/pen.js")]
+#[wasm_bindgen(module = "/canvas/layers/pen.js")]
 extern "C" {
     fn show(discs: &[f32], color: &str, opacity: f32, panels: &[f32], scale: f32);
     fn hide();

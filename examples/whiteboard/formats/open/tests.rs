@@ -61,7 +61,7 @@ fn other_files_are_named() {
 
 #[test]
 fn a_drawing_that_is_cut_or_changed_anywhere_opens_or_is_refused() {
-    let file = include_bytes!("../../../../tests/support/diagram.excalidraw");
+    let file = include_bytes!("../../tests/support/diagram.excalidraw");
     arbtest::arbtest(|u| {
         let mut file = file.to_vec();
         for _ in 0..u.int_in_range(1..=4)? {

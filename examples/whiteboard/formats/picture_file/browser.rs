@@ -6,7 +6,7 @@ use js_sys::{ArrayBuffer, Uint8Array};
 use wasm_bindgen::prelude::*;
 use web_sys::ImageBitmap;
 
-#[wasm_bindgen(module = "/examples/whiteboard/formats/picture_file/browser.js")]
+#[wasm_bindgen(module = "/formats/picture_file/browser.js")]
 extern "C" {
     #[wasm_bindgen(catch)]
     async fn run(file: &[u8], output: &str, side_max: u32, quality: f32) -> Result<JsValue, JsValue>;

@@ -7,7 +7,7 @@ use crate::{
 };
 use serde_json::Value;
 
-const FILE: &[u8] = include_bytes!("../../../../tests/support/diagram.excalidraw");
+const FILE: &[u8] = include_bytes!("../../tests/support/diagram.excalidraw");
 /// The elements' ids in the file.
 const NAMES: [&str; 6] = ["left", "right", "elbow", "detour", "curve", "double"];
 const ARROWS: [&str; 4] = ["elbow", "detour", "curve", "double"];

@@ -79,7 +79,7 @@ pub fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
     fs::write(&dialog, format!("#!/bin/sh\necho '{}'\n", drawing.display())).unwrap();
     fs::set_permissions(&dialog, fs::Permissions::from_mode(0o755)).unwrap();
     let ada = Person::sit_down(&screen, &lab, None);
-    fs::write(&drawing, include_str!("../../support/diagram.excalidraw")).unwrap();
+    fs::write(&drawing, include_str!("../support/diagram.excalidraw")).unwrap();
     move_a_box_of_a_diagram(&ada);
     fs::write(&drawing, format!(r#"{{"type":"excalidraw","elements":[{ellipse}]}}"#)).unwrap();
     for end_drag in [DraggedFile::leave, DraggedFile::release] {
@@ -120,7 +120,7 @@ pub fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
     ada.press("9");
     ada.sees(&[("ellipse", 4), ("rectangle", 8)]);
 
-    fs::write(&drawing, include_str!("../../support/unsupported.excalidraw")).unwrap();
+    fs::write(&drawing, include_str!("../support/unsupported.excalidraw")).unwrap();
     ada.press("ctrl+o");
     ada.sees_ink("a long notice about what the board can't show", 300..400, 712);
 }

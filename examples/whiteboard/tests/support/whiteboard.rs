@@ -1,6 +1,6 @@
 //! Controls a whiteboard process and reads its output.
 
-use super::program;
+use super::{TIMEOUT, program};
 use serde::Deserialize;
 use std::{
     collections::BTreeMap,
@@ -11,9 +11,6 @@ use std::{
     thread::{self, JoinHandle},
     time::{Duration, Instant},
 };
-
-/// How long a test waits for any single step. Busy machines are slow.
-pub const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// One line of `--status-json`.
 #[derive(Clone, Debug, PartialEq, Deserialize)]

@@ -1,7 +1,7 @@
 //! An upgrade loses nothing, wherever it is interrupted, and refuses a damaged store.
 
 use crate::{
-    boards::shows,
+    released_boards::shows,
     stores::{FIRST, Stored},
     support::{Lab, TIMEOUT},
 };

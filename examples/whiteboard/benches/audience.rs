@@ -3,10 +3,6 @@
 //!
 //! Prints `ready` once all watchers have the board, and draws until SIGTERM. Then it prints a line of JSON.
 
-#[path = "../../examples/whiteboard/board/mod.rs"]
-#[allow(dead_code, unused_imports)]
-mod board;
-
 use bevy::prelude::*;
 use bevy_quorum::{
     feed::{Event, Reader, WatchLink},
@@ -14,7 +10,7 @@ use bevy_quorum::{
     replay::Rerun,
     replicate::ArchivedCommand,
 };
-use board::{AddStroke, Board, BoardPlugin, ElementId, Stroke};
+use bevy_quorum_whiteboard::{AddStroke, Board, BoardPlugin, ElementId, Stroke};
 use clap::Parser;
 use futures::{StreamExt, stream::FuturesUnordered};
 use std::{

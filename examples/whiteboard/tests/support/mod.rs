@@ -6,11 +6,13 @@
 
 mod dragged_file;
 mod input_method;
+#[path = "../../../../tests/support/lab.rs"]
+mod lab;
 mod likeness;
 mod on_failure;
 mod person;
+#[path = "../../../../tests/support/program.rs"]
 mod program;
-mod rendezvous;
 mod strokes;
 mod virtual_screen;
 mod whiteboard;
@@ -21,41 +23,17 @@ pub use likeness::differences;
 pub use on_failure::OnFailure;
 pub use person::{Person, eventually};
 pub use program::program;
-pub use rendezvous::Rendezvous;
+pub use lab::{Lab, Rendezvous, TIMEOUT};
 pub use strokes::{StrokeFile, strokes};
 pub use virtual_screen::VirtualScreen;
-pub use whiteboard::{Status, TIMEOUT, Whiteboard, run_and_fail};
+pub use whiteboard::{Status, Whiteboard, run_and_fail};
 
 use std::{
     thread,
     time::{Duration, Instant},
 };
-use tempfile::TempDir;
-
-/// The environment of one test: a signaling server, and a folder for each whiteboard.
-pub struct Lab {
-    /// Set this to `None` to stop the server.
-    pub rendezvous: Option<Rendezvous>,
-    url: String,
-    root: TempDir,
-}
 
 impl Lab {
-    pub fn new() -> Self {
-        let rendezvous = Rendezvous::start();
-        Self { url: rendezvous.url(), rendezvous: Some(rendezvous), root: tempfile::tempdir().unwrap() }
-    }
-
-    /// Returns the signaling server's address, even after the server has stopped.
-    pub fn url(&self) -> &str {
-        &self.url
-    }
-
-    /// Returns a path in the test's temporary folder.
-    pub fn path(&self, name: &str) -> std::path::PathBuf {
-        self.root.path().join(name)
-    }
-
     /// Starts a whiteboard without a window that stores its board under `name`.
     pub fn whiteboard(&self, name: &str, more: &[&str]) -> Whiteboard {
         let data = self.path(name);
@@ -65,7 +43,7 @@ impl Lab {
 
     /// Starts a whiteboard that opens a new board.
     pub fn open(&self, name: &str) -> Whiteboard {
-        self.whiteboard(name, &["--signal", &self.url])
+        self.whiteboard(name, &["--signal", self.url()])
     }
 
     /// Starts whiteboards that share a new board. All of them are voters.

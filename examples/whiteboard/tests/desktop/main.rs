@@ -5,13 +5,13 @@
 #![allow(clippy::unwrap_used)]
 
 #[cfg(unix)]
-#[path = "../../support/relay.rs"]
+#[path = "../../../../tests/support/relay.rs"]
 mod relay;
 #[cfg(unix)]
-#[path = "../../support/requirement.rs"]
+#[path = "../../../../tests/support/requirement.rs"]
 mod requirement;
 #[cfg(unix)]
-#[path = "../../support/mod.rs"]
+#[path = "../support/mod.rs"]
 mod support;
 
 #[cfg(unix)]

@@ -8,9 +8,9 @@
 
 mod drawing;
 mod join;
-#[path = "../bulk/line.rs"]
+#[path = "../../../../benches/bulk/line.rs"]
 mod line;
-#[path = "../../tests/support/relay.rs"]
+#[path = "../../../../tests/support/relay.rs"]
 #[allow(clippy::unwrap_used)]
 mod turn;
 

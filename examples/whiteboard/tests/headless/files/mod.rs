@@ -13,7 +13,7 @@ use std::{
 
 /// Returns the path of a file in `cases/`. Its ending is `.excalidraw`, unless the name has another.
 fn case(name: &str) -> PathBuf {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/whiteboard/files/cases").join(name);
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/headless/files/cases").join(name);
     if name.contains('.') { path } else { path.with_extension("excalidraw") }
 }
 
