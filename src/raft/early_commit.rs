@@ -18,7 +18,7 @@
 //! the leader has announced as durable: a follower may have acted on it.
 
 use super::{
-    LogIndex, Mutant, Node, NodeId,
+    Action, LogIndex, Mutant, Node, NodeId,
     role::{Following, RoleState},
 };
 
@@ -29,6 +29,7 @@ impl Node {
         let Some(leader) = following.leader else { return };
         let index = self.durable_on_both(following);
         if index > self.commit && self.is_majority_with(leader, index) {
+            self.note(Action::CountCopies { leader, index });
             self.commit_to(index);
         }
     }

@@ -108,6 +108,14 @@ pub enum Action {
     Diverge(LogIndex),
     /// Ignores a message that no honest peer would send.
     Ignore,
+    /// Finds that an entry is durable on this follower and on its leader, which are a majority of three voters. It then
+    /// commits the entry without waiting for the leader.
+    CountCopies {
+        /// The leader.
+        leader: NodeId,
+        /// The entry.
+        index: LogIndex,
+    },
 }
 
 /// Why a node becomes a follower or refuses a vote.
@@ -227,6 +235,9 @@ impl fmt::Display for Action {
             Self::Install(mark) => write!(f, "installs the snapshot of {mark}"),
             Self::Diverge(mark) => write!(f, "has a different snapshot of {mark} than the others"),
             Self::Ignore => write!(f, "ignores a message that no honest peer sends"),
+            Self::CountCopies { leader, index } => {
+                write!(f, "knows that both it and {leader} have stored entry {index}")
+            }
         }
     }
 }

@@ -121,7 +121,21 @@ impl Room {
         self.request_blob(BlobRequest::Load { blob, reply: BlobReply::App })
     }
 
-    /// Returns the blobs that are still being downloaded.
+    /// Returns whether this device has all bytes of a blob that the room refers to.
+    ///
+    /// ```
+    /// # use bevy_ecs::prelude::*;
+    /// # use bevy_quorum::prelude::*;
+    /// fn is_level_here(room: Single<&Room>, files: Query<&Blob>) -> bool {
+    ///     files.iter().all(|file| room.has_blob(file))
+    /// }
+    /// ```
+    pub fn has_blob(&self, blob: &Blob) -> bool {
+        self.shared().is_some_and(|shared| shared.complete_blobs().contains(&blob.key()))
+    }
+
+    /// Returns the blobs that are still being downloaded. A download begins a moment after its [`Blob`] appears, so use
+    /// [`has_blob`](Self::has_blob) to learn whether one is here.
     pub fn downloads(&self) -> BTreeMap<BlobId, BlobProgress> {
         self.shared().map(|shared| shared.downloads()).unwrap_or_default()
     }

@@ -49,6 +49,6 @@ impl Room {
         if self.status.permission == Some(Permission::Viewer) {
             return Err(InvitationError::OnlyViewing.into());
         }
-        self.request(Request::Broadcast(server)).then_some(()).ok_or(RoomError::Unsupported("the room isn't open"))
+        self.request(Request::Broadcast(server)).then_some(()).ok_or(RoomError::NotOpen)
     }
 }

@@ -71,9 +71,8 @@ impl Room {
     /// # Errors
     /// Returns an error if an address is invalid, if the room would have none left, or if it isn't open.
     pub fn set_nostr_relays(&self, relays: impl IntoIterator<Item = impl AsRef<str>>) -> Result<(), RoomError> {
-        let not_open = || RoomError::Unsupported("the room isn't open");
-        let changed = self.invitation().ok_or_else(not_open)?.clone().with_nostr_relays(relays)?;
-        self.request(Request::SetRendezvous(changed.rendezvous().to_vec())).then_some(()).ok_or_else(not_open)
+        let changed = self.invitation().ok_or(RoomError::NotOpen)?.clone().with_nostr_relays(relays)?;
+        self.request(Request::SetRendezvous(changed.rendezvous().to_vec())).then_some(()).ok_or(RoomError::NotOpen)
     }
 }
 

@@ -19,6 +19,8 @@ const WARNINGS_MAX: usize = 64;
 
 /// A whisper from another peer. Triggered on the room's entity. Whispers that arrive after a newer one are dropped.
 ///
+/// If an observer panics, the whisper is dropped and the app goes on. What the observer changed until then stays.
+///
 /// ```
 /// use bevy_ecs::prelude::*;
 /// use bevy_quorum::prelude::*;
@@ -44,7 +46,7 @@ pub struct Whispered<T: Portable> {
     pub value: T,
 }
 
-/// Triggers the event of a whisper or a message. Returns `false` if it can't be decoded, even if its decoder panics.
+/// Triggers the event of a whisper or a message. Returns `false` if it can't be decoded, or if the game's code panics.
 type Deliver = fn(&mut World, Entity, &ReceivedWhisper) -> bool;
 
 /// An app's whispers and messages with their names, by kind.
@@ -78,7 +80,7 @@ pub(super) fn register<T: Portable>(app: &mut App) {
         {
             recorder.add(Event::Whisper { from, kind: whisper.kind, body: whisper.body.clone() });
         }
-        decode::<T>(whisper).map(|value| world.trigger(Whispered { room, from, permission, value })).is_some()
+        observe(world, whisper, |world, value: T| world.trigger(Whispered { room, from, permission, value }))
     };
     let mut all = app.world_mut().get_resource_or_init::<Whispers>();
     all.public.insert(kind::<T>(false));
@@ -92,7 +94,7 @@ pub(super) fn register<T: Portable>(app: &mut App) {
 pub(super) fn register_message<T: Portable>(app: &mut App) {
     let deliver: Deliver = |world, room, message| {
         let &ReceivedWhisper { from, permission, .. } = message;
-        decode::<T>(message).map(|value| world.trigger(Received { room, from, permission, value })).is_some()
+        observe(world, message, |world, value: T| world.trigger(Received { room, from, permission, value }))
     };
     let former =
         app.world_mut().get_resource_or_init::<Whispers>().messages.insert(state::kind::<T>(), (T::NAME, deliver));
@@ -100,10 +102,16 @@ pub(super) fn register_message<T: Portable>(app: &mut App) {
     app.world_mut().get_resource_or_init::<StateRegistry>().add_direct::<T>();
 }
 
-fn decode<T: Portable>(whisper: &ReceivedWhisper) -> Option<T> {
+/// Decodes a value and triggers its event. Anybody chooses these bytes, so a panic in the game's code only drops them.
+fn observe<T: Portable>(world: &mut World, whisper: &ReceivedWhisper, trigger: impl FnOnce(&mut World, T)) -> bool {
     // A page reloads once per source. Anybody can join with a published link again and again, so viewers count as one.
     let source = (T::NAME, whisper.permission.may_edit().then_some(whisper.from));
-    state::catch_decoding(source, || wire::decode(&whisper.body, WHISPER_BYTES_MAX))?.ok()
+    let deliver = || {
+        trigger(world, wire::decode(&whisper.body, WHISPER_BYTES_MAX).ok()?);
+        world.flush();
+        Some(())
+    };
+    state::catch_decoding(source, deliver).flatten().is_some()
 }
 
 /// Triggers the events of everything that has arrived. What this build doesn't know or can't decode is dropped.
@@ -130,7 +138,8 @@ fn warn_once(world: &mut World, received: &ReceivedWhisper, name: Option<&str>, 
     let (what, method) = if is_message { ("message", "add_private_message") } else { ("whisper", "add_whisper") };
     match name {
         Some(name) => tracing::warn!(
-            "the {what} {name:?} from {} can't be decoded; check its serde attributes, and that all builds have the same fields",
+            "the {what} {name:?} from {} can't be decoded, or its observer panicked; check its serde attributes, and that \
+             all builds have the same fields",
             received.from
         ),
         None => tracing::warn!(

@@ -1,18 +1,19 @@
 //! The bridge between the main world and the consensus world: requests go one way, updates the other.
 
 use super::{
-    BlobRequest, Connection, Fingerprints, OutgoingMessage, PacketQueue, RoomClock, RoomError, RoomStatus, RoomView,
+    BlobReply, BlobRequest, Connection, Fingerprints, OutgoingMessage, PacketQueue, RoomClock, RoomError, RoomStatus,
+    RoomView,
     app_updates::{Horizon, Inbox, LogUpdate, Rejoin, Ticket, Update},
 };
 use crate::{
-    blobs::{BlobId, BlobProgress},
+    blobs::{BlobId, BlobKey, BlobProblem, BlobProgress},
     link::{Obstacle, Route},
     mutex::lock,
-    raft::{LogIndex, LogTime, MemberChange, Moment, NodeId, Permission, Snapshot},
+    raft::{LogIndex, LogTime, MemberChange, Moment, NodeId, NotAccepted, Permission, Snapshot},
 };
 use bytes::Bytes;
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     sync::{
         Arc, Condvar, Mutex, MutexGuard,
         atomic::{AtomicBool, AtomicU64, Ordering},
@@ -22,7 +23,8 @@ use std::{
     time::Duration,
 };
 
-/// The maximum number of whispers waiting for a stalled main world. Beyond that, the oldest is dropped.
+/// The maximum number of whispers waiting for a stalled main world. Beyond that, the oldest one from a viewer is
+/// dropped, or else the oldest of all.
 const WHISPERS_WAITING_MAX: usize = 1_024;
 /// The maximum number of reliable messages waiting for it. Beyond that, their senders have to repeat them. Viewers may use
 /// only half of this.
@@ -74,6 +76,22 @@ pub(crate) enum Request {
         state: Bytes,
     },
     Leave,
+}
+
+impl Request {
+    /// Answers for a driver without a node, such as a replay's, so that the app doesn't wait for ever.
+    pub fn refuse(self, app: &Shared) {
+        let reason = NotAccepted::ViewOnly;
+        app.notify(match self {
+            Self::Propose { ticket, .. } => Update::NotAccepted { ticket, reason },
+            Self::Read { ticket } => Update::ReadNotAccepted { ticket, reason },
+            Self::Message(message) => Update::Undelivered { to: message.to, name: message.name },
+            Self::Blob(BlobRequest::Load { blob, reply: BlobReply::App }) => {
+                Update::BlobUnavailable { blob, problem: BlobProblem::Missing }
+            }
+            _ => return,
+        });
+    }
 }
 
 /// A whisper or a reliable message from another node.
@@ -133,6 +151,7 @@ pub(crate) struct Shared {
     view_version: AtomicU64,
     /// The progress of the blobs that aren't complete yet.
     downloads: Mutex<BTreeMap<BlobId, BlobProgress>>,
+    complete_blobs: Mutex<BTreeSet<BlobKey>>,
     clock: RoomClock,
     ended: Mutex<bool>,
     end: Condvar,
@@ -223,10 +242,11 @@ impl Shared {
     /// Passes a received whisper to the main world.
     pub fn whisper(&self, whisper: ReceivedWhisper) {
         let mut whispers = lock(&self.whispers);
-        if whispers.len() == WHISPERS_WAITING_MAX {
-            whispers.pop_front();
-        }
         whispers.push_back(whisper);
+        if whispers.len() > WHISPERS_WAITING_MAX {
+            let oldest = whispers.iter().position(|waiting| !waiting.permission.may_edit());
+            whispers.remove(oldest.unwrap_or(0));
+        }
         drop(whispers);
         self.wake_app();
     }
@@ -342,6 +362,10 @@ impl Shared {
         lock(&self.downloads).clone()
     }
 
+    pub fn complete_blobs(&self) -> MutexGuard<'_, BTreeSet<BlobKey>> {
+        lock(&self.complete_blobs)
+    }
+
     /// Returns the driver's time.
     pub fn now(&self) -> Moment {
         self.clock.now()
@@ -399,6 +423,7 @@ pub(crate) fn bridge(app: Waker, clock: RoomClock) -> (AppSide, RoomSide) {
         views: Mutex::default(),
         view_version: AtomicU64::new(0),
         downloads: Mutex::default(),
+        complete_blobs: Mutex::default(),
         clock,
         ended: Mutex::new(false),
         end: Condvar::new(),
@@ -423,6 +448,21 @@ mod tests {
         fn wake(self: Arc<Self>) {
             lock(&self.seen).extend(self.room.get().map(|room| room.shared.downloads()));
         }
+    }
+
+    #[test]
+    fn whispers_of_viewers_never_push_out_those_of_editors() {
+        let (AppSide { shared, .. }, _) = bridge(Waker::noop().clone(), RoomClock::manual(Moment::ZERO));
+        let whisper = |permission, kind| {
+            shared.whisper(ReceivedWhisper { from: NodeId(1), permission, kind, body: Bytes::new() })
+        };
+        let waiting = || shared.take_whispers().into_iter().map(|whisper| whisper.kind);
+        whisper(Permission::Editor, 0);
+        (1..=2_000).for_each(|kind| whisper(Permission::Viewer, kind));
+        assert!(waiting().eq([0].into_iter().chain(978..=2_000)));
+        (1..=2_000).for_each(|kind| whisper(Permission::Editor, kind));
+        whisper(Permission::Viewer, 0);
+        assert!(waiting().eq(977..=2_000));
     }
 
     #[test]

@@ -74,6 +74,9 @@ pub enum RoomError {
     /// A [replay](crate::replicate::Room::replay) can't be played.
     #[error(transparent)]
     Replay(super::ReplayError),
+    /// The room hasn't started yet, has failed or was left. Its [`RoomState`](crate::replicate::RoomState) says which.
+    #[error("the room isn't open")]
+    NotOpen,
 }
 
 impl From<StorageError> for RoomError {

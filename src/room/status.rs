@@ -80,7 +80,7 @@ pub enum RendezvousState {
 impl RendezvousState {
     /// Returns whether the signaling server has no place left in this room, although it may have in others.
     pub fn is_room_full(&self) -> bool {
-        matches!(self, Self::Full(reason) if reason.contains("this room is full"))
+        matches!(self, Self::Full(reason) if reason.contains(crate::wire::ROOM_FULL))
     }
 }
 

@@ -1,5 +1,6 @@
 //! The reasons for refusing a client, and how the client learns them.
 
+use crate::wire::ROOM_FULL;
 use axum::extract::ws::{CloseFrame, close_code};
 
 /// Why the server refused or closed a connection.
@@ -48,9 +49,9 @@ impl Refusal {
             Self::RoomName => (close_code::POLICY, "the room's name is too long"),
             Self::ServerFull => (close_code::AGAIN, "this server has too many connections"),
             Self::AddressFull => (close_code::AGAIN, "too many connections from your address"),
-            Self::RoomFull => (close_code::AGAIN, "this room is full"),
+            Self::RoomFull => (close_code::AGAIN, ROOM_FULL),
             Self::RoomFullForAddress => {
-                (close_code::AGAIN, "this room is full: too many connections from your address")
+                (close_code::AGAIN, &*format!("{ROOM_FULL}: too many connections from your address"))
             }
             Self::TooManyRooms => (close_code::AGAIN, "this server has too many rooms"),
             Self::SignalTooLarge => (close_code::SIZE, "the signal is too large"),

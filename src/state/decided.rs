@@ -36,7 +36,9 @@ pub struct Decided<T> {
 impl<T> Decided<T> {
     /// Returns random numbers that are the same on every peer, but differ between commands, ticks and calls.
     ///
-    /// Nobody can predict them before the command is in the log, except for the member that leads the room.
+    /// They follow from the command's index, author, serial and time, so they are fair only among unchanged programs. A
+    /// changed one can estimate those values and wait for a good moment, and as the leader it can choose them. Where
+    /// players may cheat, let each contribute a [hidden](crate::state::Hidden) number.
     ///
     /// ```
     /// # use bevy_quorum::prelude::*;

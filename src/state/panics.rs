@@ -11,7 +11,7 @@ pub(super) fn catch<T>(_name: &str, _info: CommandInfo, run: impl FnOnce() -> T)
     catch_unwind(AssertUnwindSafe(run)).ok()
 }
 
-/// Decodes a value outside of a command. Returns `None` if that panics. Pages skip everything from the same `source`
+/// Decodes or delivers a value outside of a command. Returns `None` if that panics. Pages skip everything from the same `source`
 /// after a panic.
 pub(crate) fn catch_decoding<T>(_source: impl Hash, decode: impl FnOnce() -> T) -> Option<T> {
     catch_unwind(AssertUnwindSafe(decode)).ok()

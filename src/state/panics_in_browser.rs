@@ -4,7 +4,7 @@
 //! caused it, and reloads the page. From then on, the command is rejected without carrying it out, as on all platforms
 //! that can catch panics.
 //!
-//! A panic while decoding a whisper or a stored value is noted in the same way, but only until somebody loads the page
+//! A panic while delivering a whisper or decoding a stored value is noted in the same way, but only until somebody loads the page
 //! again. Otherwise, a repaired game would still refuse the value.
 
 use super::CommandInfo;
@@ -48,7 +48,7 @@ pub(super) fn catch<T>(name: &str, info: CommandInfo, run: impl FnOnce() -> T) -
     run_unless_noted(Work::Command(command ^ u64::from(info.handler)), run)
 }
 
-/// Decodes a value outside of a command. Returns `None` if a value from this `source` has panicked before.
+/// Decodes or delivers a value outside of a command. Returns `None` if a value from this `source` has panicked before.
 pub(crate) fn catch_decoding<T>(source: impl Hash, decode: impl FnOnce() -> T) -> Option<T> {
     run_unless_noted(Work::Decoding(hash(source)), decode)
 }

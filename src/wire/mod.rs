@@ -51,3 +51,7 @@ pub use signaling_address::{RENDEZVOUS_BYTES_MAX, RENDEZVOUS_MAX};
 #[cfg(feature = "webrtc")]
 pub(crate) use signaling_address::{check as check_address, host_of, origin};
 pub(crate) use signaling_address::{is_authority, is_local_address};
+
+/// How a signaling server's reason begins if only one room is full. All of its limits share one close code, which released
+/// clients rely on, so these words are part of the protocol.
+pub(crate) const ROOM_FULL: &str = "this room is full";

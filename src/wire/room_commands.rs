@@ -33,6 +33,17 @@ impl Rules {
         let body = open(Self::NAME, command)?;
         decode(body, body.len()).ok()
     }
+
+    /// Returns whether a command would set rules, with or without a time limit.
+    pub fn are_in(command: &[u8]) -> bool {
+        open(Self::NAME, Expiring::open(command).map_or(command, |expiring| expiring.command)).is_some()
+    }
+
+    /// Returns a command that every build rejects. It takes the place of forbidden rules, because serials have no gaps.
+    pub fn refused() -> Bytes {
+        // Without the outer envelope, its author would take it for the room's own command, and never settle it.
+        Expiring { deadline: LogTime(u64::MAX), command: &seal("room:rules", &[]) }.seal()
+    }
 }
 
 /// A game's command that counts only if a leader appends it in time.

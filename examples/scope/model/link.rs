@@ -55,5 +55,9 @@ impl Link {
 }
 
 pub fn bug_named(name: &str) -> Result<Mutant, &'static str> {
-    Mutant::ALL.iter().copied().find(|mutant| mutant.name() == name).ok_or("docs/mutants.md lists the known mistakes")
+    Mutant::ALL
+        .iter()
+        .copied()
+        .find(|mutant| mutant.name() == name)
+        .ok_or("src/raft/mutant.rs lists the known mistakes")
 }

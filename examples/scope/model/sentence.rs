@@ -3,7 +3,7 @@
 use super::frame::label;
 use bevy_quorum::{
     playtest::{InFlight, Observation},
-    raft::{Action, Input, LogPosition, Message, MessageBody as Body, NodeId},
+    raft::{Action, Input, LogPosition, Message, MessageBody as Body, NodeId, Reason},
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,7 +31,20 @@ pub fn explain(seen: &Observation, sent: &[InFlight]) -> Option<(String, bool)> 
         (None, _) => list(&deeds),
     };
     let faults: String = seen.faults.iter().rev().take(LISTED_MAX).rev().map(|fault| format!("({fault}) ")).collect();
-    Some((format!("{faults}S{} {what}.", seen.node), is_routine))
+    let difference = actions.iter().find_map(difference).map(|text| format!(" Unlike in the paper, {text}."));
+    Some((format!("{faults}S{} {what}.{}", seen.node, difference.unwrap_or_default()), is_routine))
+}
+
+/// Returns the reason for an action that readers of the Raft paper wouldn't expect.
+fn difference(action: &Action) -> Option<&'static str> {
+    Some(match action {
+        Action::CountCopies { .. } => "it needn't wait for the leader: two of three are a majority",
+        Action::PreVote => "it asks whether it could win before it raises its term",
+        Action::CatchUp(_) => "a candidate may catch up, because the voter with the newer log may be unable to lead",
+        Action::Follow { reason: Reason::NoMajority, .. } => "a leader that is cut off steps down by itself",
+        Action::Store(_) => "the nodes first agree on a snapshot's digest",
+        _ => return None,
+    })
 }
 
 fn cause(seen: &Observation, actions: &[Action]) -> Option<String> {
@@ -95,6 +108,7 @@ pub fn message_name(message: &Message) -> &'static str {
         Body::Append { .. } => "an append",
         Body::Appended { .. } => "an acknowledgement",
         Body::Mismatch { .. } => "the refusal of an append",
+        Body::CommitUpdate { commit, durable } if durable > commit.index => "word of a finished write",
         Body::CommitUpdate { .. } => "the commit index",
         Body::Heartbeat { .. } => "a heartbeat",
         Body::HeartbeatReply { .. } => "a heartbeat's answer",
@@ -137,6 +151,9 @@ pub fn message_text(message: &Message) -> String {
         }
         Body::Appended { matched } => format!("My disk has your log up to entry {matched}."),
         Body::Mismatch { hint, .. } => format!("Our logs agree at most up to {}.", entry(hint)),
+        Body::CommitUpdate { commit, durable } if *durable > commit.index => {
+            format!("My disk has my log up to entry {durable}. I have committed {}.", entry(commit))
+        }
         Body::Heartbeat { commit, .. } | Body::CommitUpdate { commit, .. } => {
             format!("I lead, and have committed {}.", entry(commit))
         }

@@ -29,6 +29,15 @@ fn each_story_is_told_to_its_end() {
 }
 
 #[test]
+fn a_follower_that_commits_before_its_leader_says_why() {
+    let frames = session(Source::Story(0), None).run.frames;
+    let is_ahead = |frame: &&Frame| frame.nodes[1..].iter().any(|node| node.commit > frame.nodes[0].commit);
+    let sentence = &frames.iter().find(is_ahead).unwrap().sentence;
+    assert!(sentence.contains("knows that both it and S1 have stored entry 2"), "{sentence}");
+    assert!(sentence.contains("Unlike in the paper") && !sentence.contains("the commit index"), "{sentence}");
+}
+
+#[test]
 fn the_returning_node_really_gets_the_snapshot() {
     let told = transcript(&session(Source::Story(4), None));
     assert!(told.contains("S3 receives a piece of a snapshot from S1, so it") && told.contains("installs"), "{told}");

@@ -11,7 +11,7 @@ use bevy_quorum::{
     raft::NodeId,
 };
 use serde::Serialize;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// Updates [`StatusChange`].
 pub struct StatusPlugin;
@@ -64,9 +64,9 @@ fn update(
         Some((_, summary)) => summary,
         None => BoardSummary { digest: board.digest().to_string(), elements: board.kinds() },
     };
-    let files: BTreeSet<_> = files.iter().map(Blob::id).collect();
-    let wanted = room.downloads().len().min(files.len());
-    let blobs = Blobs { held: files.len() - wanted, wanted };
+    let files: BTreeMap<_, _> = files.iter().map(|file| (file.id(), file)).collect();
+    let held = files.values().filter(|file| room.has_blob(file)).count();
+    let blobs = Blobs { held, wanted: files.len() - held };
     let routes = routes.iter().map(|(peer, route)| (node_name(peer.node), route.name())).collect();
     let audience =
         audience.map(|it| AudienceLine { watchers: it.watchers, problem: it.problem.map(|it| it.to_string()) });
@@ -179,6 +179,34 @@ fn node_names(nodes: &[NodeId]) -> Vec<String> {
 mod tests {
     use super::*;
     use bevy_quorum::raft::{LogIndex, Role, Term};
+
+    #[test]
+    fn a_picture_is_wanted_until_its_bytes_have_arrived() {
+        use bevy_quorum::{playtest::Party, prelude::*};
+
+        #[derive(Serialize, serde::Deserialize, Portable)]
+        struct Hang(Blob);
+
+        let mut party = Party::new(1, |app| {
+            app.add_plugins((crate::board::BoardPlugin, StatusPlugin))
+                .insert_resource(DrawQueue::of_strokes(Vec::new()));
+            app.add_command(|hang: In<Decided<Hang>>, mut room: RoomCommands| {
+                room.spawn(hang.value.0.clone());
+                Ok(())
+            });
+        });
+        let [host, guest] = party.gather();
+        let picture = party.room(host).add_blob(vec![7; 300_000], "png").expect("the room is open");
+        party.room(host).propose(&Hang(picture)).expect("the room is open");
+        let mut counts = Vec::new();
+        for _ in 0..300 {
+            let line = &party.app(guest).world().resource::<StatusChange>().last;
+            counts.extend(line.as_ref().map(|line| (line.blobs.held, line.blobs.wanted)));
+            party.run_for(bevy_quorum::playtest::FRAME);
+        }
+        counts.dedup();
+        assert_eq!(counts, [(0, 0), (0, 1), (1, 0)]);
+    }
 
     #[test]
     fn the_released_values_keep_their_names() {

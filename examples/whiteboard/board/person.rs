@@ -224,4 +224,21 @@ mod tests {
         assert_eq!(id("a", 1), id("a", 1));
         assert!(id("a", 1) != id("a", 2) && id("a", 1) != id("b", 1));
     }
+
+    /// All releases read this variable. A process can't safely change its own, so the test runs again in another one.
+    #[test]
+    fn the_variable_user_gives_the_default_name() {
+        use std::{env, process::Command};
+
+        if env::var("USER").is_ok_and(|user| user == "ada") {
+            assert_eq!(Myself::called(None).0.as_str(), "ada");
+            assert_eq!(Myself::called(Some("Bob")).0.as_str(), "Bob");
+            return;
+        }
+        let mut again = Command::new(env::current_exe().expect("the test has a path"));
+        again.args(["the_variable_user_gives_the_default_name"]).env("USER", "ada");
+        let output = again.output().expect("the test can start itself");
+        let report = String::from_utf8_lossy(&output.stdout);
+        assert!(report.contains(" 1 passed"), "{report}");
+    }
 }

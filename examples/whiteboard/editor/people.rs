@@ -24,6 +24,9 @@ pub const DRAGGED_MAX: usize = 1_000;
 /// How long elements that another person is dragging stay there without an update. Idle windows send one every 2 s.
 const DRAG_TIMEOUT: Duration = Duration::from_secs(3);
 
+/// The maximum number of people to remember besides those whose names are on the board. A room has at most 256 members.
+const VISITORS_MAX: usize = 512;
+
 /// What is known about people, including the one at this device.
 #[derive(Resource, Default)]
 pub struct People(pub BTreeMap<NodeId, OtherPerson>);
@@ -131,6 +134,15 @@ impl People {
     /// Returns whether somebody else is changing this text.
     pub fn is_writing(&self, id: ElementId) -> bool {
         self.texts().any(|text| text.id == id)
+    }
+
+    /// Forgets the visitors who have left, once there are too many. `named` are the people whose names are on the board.
+    pub fn forget_visitors(&mut self, status: &RoomStatus, named: impl ExactSizeIterator<Item = NodeId>) {
+        if self.0.len() > named.len() + VISITORS_MAX {
+            let mut kept = everybody(status);
+            kept.extend(named);
+            self.0.retain(|node, _| kept.contains(node));
+        }
     }
 
     pub fn entry(&mut self, node: NodeId) -> &mut OtherPerson {

@@ -209,8 +209,9 @@ fn live_piece(id: ElementId, look: &Look, presses: &[Press]) -> Option<LivePiece
 }
 
 /// Removes the cursors, views and selections of people who left, and live strokes and drags that were committed or abandoned.
-fn clean_up(rooms: Query<&Room>, board: Res<Board>, mut people: ResMut<People>) {
+fn clean_up(rooms: Query<&Room>, named: Query<&Member, With<Person>>, board: Res<Board>, mut people: ResMut<People>) {
     let Ok(room) = rooms.single() else { return };
+    people.bypass_change_detection().forget_visitors(room.status(), named.iter().map(|member| member.0));
     let peers = &room.status().peers;
     let is_over = |(live, updated): &(LiveStroke, Instant)| {
         board.get(live.id).is_some() || updated.elapsed() > LIVE_STROKE_TIMEOUT

@@ -123,3 +123,17 @@ fn a_selection_reaches_people_who_join_later_and_goes_with_its_owner() {
     lab.0.run_for(Duration::from_secs(20));
     assert_eq!((lab.selected(ADA, bob), lab.get::<Following>(ADA).leader()), (Selected::Nothing, None));
 }
+
+#[test]
+fn a_flood_of_visitors_is_forgotten_but_not_the_people_who_are_here() {
+    let mut lab = Lab::new();
+    let bob = lab.node(BOB);
+    lab.act(ADA, |world| {
+        for node in (0..600).map(NodeId).chain([bob]) {
+            world.resource_mut::<People>().entry(node).name = crate::board::PersonName::tidied("Somebody");
+        }
+    });
+    let people = lab.get::<People>(ADA);
+    assert!(people.0.len() <= 3, "{} people", people.0.len());
+    assert_eq!(people.name(bob), "Somebody");
+}

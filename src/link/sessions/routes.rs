@@ -28,7 +28,8 @@ impl PeerSessions {
 
     /// Returns the linked nodes that are reached through tunnels.
     pub(super) fn tunnelled(&self, now: Moment) -> Tunnelled {
-        let shares_relay = self.connections.values().any(|connection| connection.shares_relay);
+        // A standby tunnel gets no frames, so it keeps its mark after a crowd has thinned out.
+        let shares_relay = self.is_crowd && self.connections.values().any(|connection| connection.shares_relay);
         let mut tunnelled = Tunnelled { shares_relay, ..Tunnelled::default() };
         for node in self.linked() {
             let Some(route) = self.route(node).filter(|route| route.is_tunnel()) else { continue };

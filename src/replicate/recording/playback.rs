@@ -3,11 +3,11 @@
 use super::{Event, Recording};
 use crate::{
     mutex::lock,
-    raft::{Applied, LogIndex, LogPosition, Moment, NotAccepted, Permission, Snapshot, Term},
+    raft::{Applied, LogIndex, LogPosition, Moment, Permission, Snapshot, Term},
     replicate::{AppWaker, Room, RoomHandle, pending::Pending, shared_state::SharedState},
     room::{
-        Connection, Horizon, LogUpdate, OpenMode, ReceivedWhisper, RendezvousState, ReplayError, Request, RoomClock,
-        RoomError, RoomSide, RoomStatus, RoomView, Update, bridge,
+        Connection, Horizon, LogUpdate, OpenMode, ReceivedWhisper, RendezvousState, ReplayError, RoomClock, RoomError,
+        RoomSide, RoomStatus, RoomView, bridge,
     },
     state::{Build, StateRegistry},
     wire,
@@ -177,12 +177,7 @@ impl Playback {
 
     fn refuse_requests(&self) {
         for request in lock(&self.driver.requests).try_iter() {
-            let reason = NotAccepted::ViewOnly;
-            match request {
-                Request::Propose { ticket, .. } => self.driver.shared.notify(Update::NotAccepted { ticket, reason }),
-                Request::Read { ticket } => self.driver.shared.notify(Update::ReadNotAccepted { ticket, reason }),
-                _ => {}
-            }
+            request.refuse(&self.driver.shared);
         }
     }
 }

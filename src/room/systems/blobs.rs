@@ -115,8 +115,12 @@ impl RoomBlobs {
                 BlobEffect::Store { blob, group, bytes } => {
                     store.iter_mut().for_each(|store| store.save(blob, group, bytes.clone()));
                 }
-                BlobEffect::Remove(blob) => store.iter_mut().for_each(|store| store.remove(blob)),
+                BlobEffect::Remove(blob) => {
+                    app.complete_blobs().remove(&blob);
+                    store.iter_mut().for_each(|store| store.remove(blob));
+                }
                 BlobEffect::Complete(blob) => {
+                    app.complete_blobs().insert(blob);
                     if let Some((_, waiting)) = replies.remove(&blob.id)
                         && let Some(bytes) = transfers.content(blob)
                     {

@@ -3,11 +3,11 @@
 //! The setting isn't in the log, which programs without broadcasts have to agree on too. So it lasts as long as any editor
 //! stays in the room.
 
-use super::{blobs::Blobs, components::*};
+use super::{blobs::Blobs, components::*, report::Reporter};
 use crate::{
     feed::{Audience, Ending, Farewell, FeedError, Publisher, WatchLink},
     link::PeerSessions,
-    raft::{Moment, Node, NodeId, Role},
+    raft::{LogIndex, Moment, Node, NodeId, Role},
     wire::{self, Invitation, Notice, WHISPER_BYTES_MAX},
 };
 use bevy_ecs::prelude::*;
@@ -21,10 +21,12 @@ const NOTICE_INTERVAL: Duration = Duration::from_secs(1);
 const LEADER_PATIENCE: Duration = Duration::from_secs(5);
 /// How long a leader tries to tell the watchers that a feed has ended.
 const FAREWELL_PATIENCE: Duration = Duration::from_secs(60);
+/// How many changes of the setting fit between two entries of the log.
+const VERSIONS_PER_ENTRY: u64 = 1 << 16;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct State {
-    /// The number of changes, and the server while the room broadcasts. The greater setting wins.
+    /// A version, and the server while the room broadcasts. The greater setting wins.
     setting: (u64, Option<String>),
     /// The number of watchers and the publisher's problem, as the leader sees them.
     status: (u32, Option<FeedError>),
@@ -33,6 +35,8 @@ struct State {
 #[derive(Component, Default)]
 pub struct Broadcast {
     state: State,
+    /// The server that the app has asked for, and the commit index when this node was first ready to act on that.
+    request: Option<(Option<String>, Option<LogIndex>)>,
     /// When the leader last had the same setting.
     confirmed_at: Moment,
     notice_due: Moment,
@@ -52,8 +56,8 @@ impl Broadcast {
     }
 
     /// Starts the broadcast at a server, or stops it.
-    pub fn set(&mut self, now: Moment, server: Option<String>) {
-        self.adopt(now, (self.state.setting.0.saturating_add(1), server));
+    pub fn set(&mut self, server: Option<String>) {
+        self.request = Some((server, None));
     }
 
     /// Passes an editor's whisper on to the watchers.
@@ -65,6 +69,20 @@ impl Broadcast {
 
     pub fn deadline(&self) -> Moment {
         self.due.unwrap_or(Moment::NEVER)
+    }
+
+    /// Turns the app's request into a setting that outranks all earlier ones.
+    ///
+    /// A newcomer may not have heard of those. So versions also grow with the commit index, and a newcomer waits until
+    /// the command that announces its arrival has raised that index.
+    fn take_request(&mut self, now: Moment, node: &Node, has_caught_up: bool) {
+        let (version, commit) = (self.state.setting.0, node.commit());
+        let is_ready = |(_, since): &mut (Option<String>, Option<LogIndex>)| {
+            version > 0 || (has_caught_up && (node.waiting() == 0 || *since.get_or_insert(commit) < commit))
+        };
+        if let Some((server, _)) = self.request.take_if(is_ready) {
+            self.adopt(now, (version.saturating_add(1).max(commit.0.saturating_mul(VERSIONS_PER_ENTRY)), server));
+        }
     }
 
     fn adopt(&mut self, now: Moment, setting: (u64, Option<String>)) {
@@ -126,9 +144,9 @@ fn editors(node: &Node, sessions: &PeerSessions) -> impl Iterator<Item = NodeId>
 
 pub fn follow(
     clock: Res<Clock>,
-    mut nodes: Query<(&ConsensusNode, &Sessions, &Blobs, &Notices, &mut Broadcast, &mut ViewState)>,
+    mut nodes: Query<(&ConsensusNode, &Sessions, &Blobs, &Notices, &Reporter, &mut Broadcast, &mut ViewState)>,
 ) {
-    for (ConsensusNode(node), sessions, blobs, notices, broadcast, mut view) in &mut nodes {
+    for (ConsensusNode(node), sessions, blobs, notices, reporter, broadcast, mut view) in &mut nodes {
         let (now, broadcast) = (clock.now, broadcast.into_inner());
         for (from, _, notice) in notices.0.iter().filter(|(_, permission, _)| permission.may_edit()) {
             if let Notice::Broadcast(bytes) = notice
@@ -137,6 +155,7 @@ pub fn follow(
                 broadcast.hear(now, state, node.leader() == Some(*from));
             }
         }
+        broadcast.take_request(now, node, reporter.has_caught_up);
         if broadcast.state.setting.0 == 0 {
             continue;
         }

@@ -1,8 +1,17 @@
 //! Passes the app's requests, completed writes and received frames to the node.
 
 use super::{
-    blobs::Blobs, components::*, expiry::Expiry, history::History, members::Members, messages::Messages,
-    report::Reporter, rules::RoomRules, seats::Seats, survivor::Branches, whispers::Whispers,
+    blobs::Blobs,
+    components::*,
+    expiry::Expiry,
+    history::History,
+    members::Members,
+    messages::Messages,
+    report::Reporter,
+    rules::{self, RoomRules},
+    seats::Seats,
+    survivor::Branches,
+    whispers::Whispers,
 };
 use crate::{
     link::SessionEvent,
@@ -68,9 +77,12 @@ impl RequestedItem<'_, '_> {
     fn handle(&mut self, now: Moment, request: Request) {
         let (node, app) = (&mut self.node.0, &self.bridge.0.shared);
         match request {
-            Request::Propose { ticket, body, lifetime: None } => app.notify(answer(ticket, node.propose(now, body))),
-            Request::Propose { ticket, body, lifetime: Some(lifetime) } => {
-                let proposed = self.propose_within(now, &body, lifetime);
+            Request::Propose { ticket, mut body, lifetime } => {
+                rules::void_unless_allowed(node.membership(), node.id(), &mut body);
+                let proposed = match lifetime {
+                    Some(lifetime) => self.propose_within(now, &body, lifetime),
+                    None => node.propose(now, body),
+                };
                 self.bridge.0.shared.notify(answer(ticket, proposed));
             }
             Request::Packets(packets) => {
@@ -85,7 +97,7 @@ impl RequestedItem<'_, '_> {
                 self.whispers.send(&mut self.sessions.lock(), to, kind, &body);
             }
             #[cfg(feature = "webrtc")]
-            Request::Broadcast(server) => self.broadcast.set(now, server),
+            Request::Broadcast(server) => self.broadcast.set(server),
             Request::Message(message) if message.to == node.id() => {
                 if !app.pass_message(self.own(message.kind, message.body)) {
                     app.notify(Update::Undelivered { to: message.to, name: message.name });
@@ -231,7 +243,7 @@ impl ReceivingItem<'_, '_> {
         }
     }
 
-    fn receive_message(&mut self, now: Moment, from: NodeId, permission: Permission, message: Message) {
+    fn receive_message(&mut self, now: Moment, from: NodeId, permission: Permission, mut message: Message) {
         let node = &mut self.node.0;
         let breaks_rules = matches!(&message.body, MessageBody::ChangeMembership(request)
             if !self.rules.allow(node.membership(), from, request.change));
@@ -243,6 +255,11 @@ impl ReceivingItem<'_, '_> {
         }
         if permission.may_edit() {
             self.history.hear(now, &message.body, node);
+        }
+        if let MessageBody::Forward { commands, .. } = &mut message.body {
+            for (_, command) in commands {
+                rules::void_unless_allowed(node.membership(), from, command);
+            }
         }
         node.handle(now, Input::Receive { from, permission, message });
     }

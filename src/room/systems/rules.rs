@@ -6,6 +6,7 @@ use crate::{
     wire::Rules,
 };
 use bevy_ecs::prelude::*;
+use bytes::Bytes;
 
 /// The room's rules.
 #[derive(Component)]
@@ -43,6 +44,14 @@ impl RoomRules {
     /// Returns whether the rules let `author` make a change that its permission allows.
     pub fn allow(&self, membership: &Membership, author: NodeId, change: MemberChange) -> bool {
         !self.current.only_owners_remove || !change.concerns_others(author) || is_owner(membership, author)
+    }
+}
+
+/// Replaces a command that would set the rules, unless `author` owns the room. This has to happen before the command is
+/// appended, because every build obeys the rules that it finds in its log.
+pub fn void_unless_allowed(membership: &Membership, author: NodeId, command: &mut Bytes) {
+    if Rules::are_in(command) && !is_owner(membership, author) {
+        *command = Rules::refused();
     }
 }
 

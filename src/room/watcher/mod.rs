@@ -8,7 +8,7 @@ use crate::{
     feed::{FeedWhisper, WatchLink},
     link::matchbox::spawn,
     mutex::lock,
-    raft::{NotAccepted, Permission},
+    raft::Permission,
 };
 use blobs::WatchedBlobs;
 use futures::{FutureExt, StreamExt, channel::mpsc, select_biased, task::AtomicWaker};
@@ -55,15 +55,12 @@ async fn serve_requests(bridge: &RoomSide, bell: &Bell, blobs: &WatchedBlobs) {
     poll_fn(|context| {
         bell.0.register(context.waker());
         loop {
-            let (request, reason) = (lock(&bridge.requests).try_recv(), NotAccepted::ViewOnly);
+            let request = lock(&bridge.requests).try_recv();
             match request {
                 Ok(Request::Leave) | Err(TryRecvError::Disconnected) => return Poll::Ready(()),
                 Err(TryRecvError::Empty) => return Poll::Pending,
-                Ok(Request::Propose { ticket, .. }) => bridge.shared.notify(Update::NotAccepted { ticket, reason }),
-                Ok(Request::Read { ticket }) => bridge.shared.notify(Update::ReadNotAccepted { ticket, reason }),
-                Ok(Request::Message(it)) => bridge.shared.notify(Update::Undelivered { to: it.to, name: it.name }),
                 Ok(Request::Blob(request)) => blobs.handle(request),
-                Ok(_) => {}
+                Ok(request) => request.refuse(&bridge.shared),
             }
         }
     })

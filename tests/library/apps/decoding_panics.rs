@@ -97,6 +97,29 @@ fn a_viewers_whisper_whose_decoder_panics_is_dropped() {
 }
 
 #[test]
+fn a_whisper_or_a_message_whose_observer_panics_is_dropped() {
+    use bevy_quorum::replicate::Received;
+
+    let mut party = Party::new(1, |app| {
+        app.add_whisper::<Sturdy>().add_private_message::<Sturdy>().init_resource::<Seen>();
+        app.add_observer(|it: On<Whispered<Sturdy>>, mut seen: ResMut<Seen>| seen.numbers.push(12 / it.value.0));
+        // This one panics later, in a command.
+        app.add_observer(|it: On<Received<Sturdy>>, mut commands: Commands| {
+            let number = it.value.0;
+            commands.queue(move |world: &mut World| world.resource_mut::<Seen>().numbers.push(60 / number));
+        });
+    });
+    let [host, guest] = party.gather();
+    for number in [1, 0, 2] {
+        party.room(guest).whisper(&Sturdy(number)).unwrap();
+        party.run_for(SECOND);
+        party.room(guest).send_to(party.room(host).status().node.unwrap(), &Sturdy(number)).unwrap();
+        party.run_for(SECOND);
+    }
+    assert_eq!(seen(&mut party, host).numbers, [12, 60, 6, 30]);
+}
+
+#[test]
 fn a_command_whose_decoder_panics_is_rejected_by_everybody() {
     let mut party = Party::new(2, game::<0>);
     let [_, author, _] = party.gather();

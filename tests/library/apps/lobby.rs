@@ -92,3 +92,46 @@ fn only_an_owner_removes_players_if_the_room_says_so() {
     party.run_for(secs(3));
     assert!(failure(&mut party, cleo).is_some());
 }
+
+/// Has the name and the encoding of the room's own command.
+#[derive(Default, serde::Serialize, serde::Deserialize, Portable)]
+#[portable(name = "quorum:rules")]
+struct NoRules(Option<u16>, bool, Option<u32>);
+
+#[test]
+fn an_editor_cannot_replace_the_owners_rules_even_as_the_leader() {
+    let mut party = Party::new(7, coins).rooms(Room::only_owners_remove);
+    let [ada, bob, cleo] = party.gather();
+    party.run_for(secs(2));
+    party.kill(ada);
+    party.run_for(secs(5));
+    for (editor, other) in [(bob, cleo), (cleo, bob)] {
+        party.room(editor).propose(&NoRules::default()).unwrap();
+        party.room(editor).propose_within(secs(9), &NoRules::default()).unwrap();
+        mint(&party, editor, 1);
+        party.run_for(secs(2));
+        let outcomes = outcomes(&mut party, editor);
+        assert!(
+            matches!(outcomes[..], [Outcome::Rejected { .. }, Outcome::Rejected { .. }, Outcome::Committed(_)]),
+            "{outcomes:?}"
+        );
+        assert!(party.room(editor).remove(node(&party, other)).is_err());
+    }
+}
+
+/// The same from a program that doesn't check its own commands: here, an owner who doesn't know yet that it is none.
+#[test]
+fn the_leader_refuses_rules_from_anybody_but_an_owner() {
+    let mut party = Party::new(7, coins).rooms(Room::only_owners_remove);
+    let [ada, bob, cleo] = party.gather();
+    party.room(ada).set_permission(node(&party, bob), Permission::Owner).unwrap();
+    party.run_for(secs(2));
+    cut_off(&party, bob);
+    party.room(bob).propose(&NoRules::default()).unwrap();
+    party.room(ada).set_permission(node(&party, bob), Permission::Editor).unwrap();
+    party.run_for(secs(2));
+    party.network().heal();
+    party.run_for(secs(10));
+    assert!(matches!(outcomes(&mut party, bob)[..], [Outcome::Rejected { .. }]));
+    assert!(party.room(cleo).remove(node(&party, bob)).is_err());
+}

@@ -11,6 +11,8 @@ use bevy_quorum::{
     prelude::*,
     realtime::{Mine, Stream},
     replay::{Playback, Recording},
+    replicate::Undelivered,
+    wire::BlobId,
 };
 use std::{
     cell::Cell,
@@ -252,4 +254,23 @@ fn a_replay_has_new_entities_from_their_first_step_and_only_public_whispers() {
     assert!(path[0].distance(start().translation.xy()) < 3.0 * STEP, "{}", path[0]);
     assert!(steps(&path[2..]).0 > 0.9 && steps(&path).1 < 1.1, "{:?}", steps(&path));
     assert_eq!(app.world().resource::<Notes>().0, ["in public"; 2]);
+}
+
+#[test]
+fn a_replay_says_that_it_has_no_blobs_and_delivers_no_messages() {
+    let file = File::default();
+    let sink = file.clone();
+    let mut party = Party::new(7, game).rooms(move |room| room.record(sink.clone()));
+    let [host] = party.gather();
+    party.run_for(secs(1));
+    party.leave(host);
+    let mut app = watch(&file.0.lock().unwrap(), game);
+    app.add_observer(|_: On<BlobUnavailable>, mut notes: ResMut<Notes>| notes.0.push("no blob".into()));
+    app.add_observer(|_: On<Undelivered>, mut notes: ResMut<Notes>| notes.0.push("not delivered".into()));
+    (0..5).for_each(|_| app.update());
+    let room = app.world_mut().query::<&Room>().single(app.world()).unwrap();
+    room.load_blob(BlobId([7; 32])).unwrap();
+    room.send_to(room.status().node.unwrap(), &Say("hello".into())).unwrap();
+    (0..5).for_each(|_| app.update());
+    assert_eq!(app.world().resource::<Notes>().0, ["no blob", "not delivered"]);
 }

@@ -1,9 +1,17 @@
 //! Idle sessions among many peers.
 
 use super::meeting::{Meeting, credentials};
-use bevy_quorum::link::{Lane, Link, LinkEvent, LinkId, Route, UnlinkReason, in_process::Endpoint};
+use bevy_quorum::{
+    link::{Lane, Link, LinkEvent, LinkId, Plane, Route, UnlinkReason, in_process::Endpoint},
+    raft::NodeId,
+};
 use bytes::Bytes;
-use std::{task::Waker, time::Duration};
+use std::{cell::Cell, task::Waker, time::Duration};
+
+thread_local! {
+    /// How often this test's members have asked for a better link.
+    static SEEKS: Cell<usize> = const { Cell::new(0) };
+}
 
 /// A link whose connections count as tunnels through a relay.
 struct Relayed(Endpoint);
@@ -23,6 +31,10 @@ impl Link for Relayed {
 
     fn route(&self, _: LinkId) -> Route {
         Route::Relay
+    }
+
+    fn seek(&mut self, _: Plane, _: NodeId) {
+        SEEKS.set(SEEKS.get() + 1);
     }
 
     fn wake(&mut self, waker: Waker) {
@@ -94,4 +106,14 @@ fn quiet_peers_stay_linked_when_a_crowd_thins_out() {
         let heard_at = meeting.members[0].sessions.stats(meeting.members[1].node).unwrap().heard_at;
         assert!(meeting.now - heard_at < Duration::from_secs(1), "they ping as in a small room");
     }
+}
+
+#[test]
+fn a_crowd_that_has_thinned_out_repairs_links_quickly_although_a_tunnel_stays_silent() {
+    let mut meeting = relayed(10);
+    meeting.network.partition(&[meeting.members[8].address]);
+    meeting.members[9].sessions.leave();
+    SEEKS.set(0);
+    meeting.advance(Duration::from_secs(8));
+    assert!(SEEKS.get() > 0);
 }

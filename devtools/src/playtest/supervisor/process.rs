@@ -80,7 +80,8 @@ impl Process {
         socket.set_nonblocking(false).and_then(|()| socket.set_read_timeout(Some(GREETING_TIMEOUT))).ok()?;
         let mut reader = BufReader::new(socket.try_clone().ok()?);
         protocol::read(&mut reader).filter(|token: &u64| *token == self.token)?;
-        socket.set_read_timeout(None).ok()?;
+        // On Windows, each handle of a socket has its own timeout.
+        reader.get_ref().set_read_timeout(None).ok()?;
         let (sender, reports) = channel();
         let read = move || while protocol::read(&mut reader).is_some_and(|report| sender.send(report).is_ok()) {};
         self.readers.push(thread::spawn(read));

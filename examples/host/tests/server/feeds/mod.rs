@@ -204,3 +204,25 @@ async fn a_host_tells_caches_what_lasts_and_takes_only_new_signed_uploads() {
         assert_eq!(send(host.address(), &Method::POST, &format!("{feed}/upload"), body).await.0, status);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_newcomer_starts_or_stops_a_broadcast_before_it_has_heard_of_earlier_ones() {
+    let (_host, url, mut apps, ada) = open(1).await;
+    apps.broadcast(ada, &url);
+    for is_on in [false, true, false, true] {
+        let newcomer = apps.start(Room::join(apps.invitation(ada)));
+        apps.until("a running room", |apps| {
+            let room = apps.room(newcomer);
+            if is_on { room.start_broadcast(&url) } else { room.stop_broadcast() }.is_ok()
+        });
+        apps.until("the newcomer's choice", |apps| apps.get::<Audience>(ada).is_some() == is_on);
+    }
+}
+
+#[test]
+fn a_room_that_is_not_open_says_so() {
+    let room = Room::open("ws://127.0.0.1:9");
+    for result in [room.stop_broadcast(), room.set_nostr_relays(["ws://127.0.0.1:9"])] {
+        assert_eq!(result.unwrap_err().to_string(), "the room isn't open");
+    }
+}
