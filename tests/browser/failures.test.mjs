@@ -161,19 +161,26 @@ test("a page whose storage is full stops, and the other peers continue with ever
     const third = Native.start(["--headless", "--data", await folder(), await board.link()]);
     await third.wait("three voters", (status) => status.voters.length === 3);
     await board.drawLine(200);
-    const committed = await board.wait("a stroke", (status) => status.strokes === 1 && status.pending === 0);
+    await board.draw(strokes(2, 40));
+    const committed = await board.wait("all strokes", (status) => status.strokes === 41 && status.pending === 0);
     const session = await board.page.createCDPSession();
     await session.send("Storage.overrideQuotaForOrigin", { origin: host.url, quotaSize: 1_000 });
     // Browsers take a while to update their count of the storage a site uses.
+    let shown = committed.strokes;
     await until("full storage", async () => {
+        for (const peer of [board, native, third]) shown = Math.max(shown, (await peer.status()).strokes);
         const full = await board.page.$eval("#failure", (card) => !card.hidden);
         if (!full) await board.draw(strokes(1, 100)).catch(() => {});
         return full;
     });
     assert.match((await failure(board)).text, /no space is left/i);
     const leadsWithoutPage = (status) => status.role === "leader" && !status.peers.includes(committed.node);
-    const leader = await Promise.any([native, third].map((peer) => peer.wait("a new leader", leadsWithoutPage)));
-    assert.ok(leader.strokes >= committed.strokes);
+    await Promise.any([native, third].map((peer) => peer.wait("a new leader", leadsWithoutPage)));
+    shown = Math.max(shown, (await board.status()).strokes);
+    await until(`the same board with all ${shown} committed strokes`, async () => {
+        const [one, other] = [await native.status(), await third.status()];
+        return one.strokes >= shown && one.digest === other.digest;
+    });
 });
 
 test("connected pages continue without their server", async () => {

@@ -1,4 +1,4 @@
-// Two people on one board. `tests/whiteboard/desktop/together.rs` does the same natively.
+// Two people on one board. `examples/whiteboard/tests/desktop/together.rs` does the same natively.
 
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
@@ -43,7 +43,7 @@ test("a guest sees the host's selection, follows her, and is asked to follow aga
     const { ada, bob } = await withRectangle();
     await showsPixel(bob, "the box around it", [510, 292], (pixel) => Math.min(...pixel) < 190);
 
-    await follow(bob.page, "click 1113 39");
+    await follow(bob.page, "choose Another person");
     await showsPixel(bob, "the frame of a follower", [1, 400], (pixel) => !isPaper(pixel));
     await follow(ada.page, "middle 800 500 800 600");
     await showsPixel(bob, "the rectangle where Ada sees it", [510, 400], isInk);
@@ -52,6 +52,6 @@ test("a guest sees the host's selection, follows her, and is asked to follow aga
 
     await follow(ada.page, "key alt+p");
     await showsPixel(bob, "the button that accepts", [680, 131], isNear([84, 80, 201]));
-    await follow(bob.page, "click 680 143");
+    await follow(bob.page, "choose Follow");
     await showsPixel(bob, "the rectangle where Ada sees it", [510, 400], isInk);
 });

@@ -1,5 +1,6 @@
-// Uses a page with the mouse and the keyboard, in the words of the tours in `tests/support/tours`.
+// Uses a page with the mouse and the keyboard, in the words of the tours in `examples/whiteboard/tests/support/tours`.
 
+import { click } from "./controls.mjs";
 import { TIMEOUT_MS, settle, until } from "./lab.mjs";
 
 /** Drags from the first point along the others. */
@@ -43,6 +44,7 @@ export async function follow(page, instruction) {
         down: () => page.keyboard.down(keyName(words[0])),
         up: () => page.keyboard.up(keyName(words[0])),
         click: () => page.mouse.click(...points[0]),
+        choose: () => click(page, words.join(" ")),
         menu: () => page.mouse.click(...points[0], { button: "right" }),
         drag: () => drag(page, ...points),
         double: () => page.mouse.click(...points[0], { count: 2 }),
@@ -68,7 +70,7 @@ export async function follow(page, instruction) {
         },
     };
     await actions[verb]();
-    if (["click", "menu", "release", "write"].includes(verb)) await settle(page);
+    if (["choose", "click", "menu", "release", "write"].includes(verb)) await settle(page);
 }
 
 async function paste(page) {

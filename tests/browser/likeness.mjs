@@ -1,4 +1,4 @@
-// Compares a page with the picture that its board saves. `tests/support/likeness.rs` explains the numbers.
+// Compares a page with the picture that its board saves. `examples/whiteboard/tests/support/likeness.rs` explains the numbers.
 
 /** Returns the number of pixels that have no counterpart in the other picture. `saved` is a PNG file. */
 export async function differences(page, saved) {

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
+import { click, locate } from "./controls.mjs";
 import { Board, Host, Native, chromium, cleanUp, folder, settle } from "./lab.mjs";
 
 after(cleanUp);
@@ -49,8 +50,10 @@ test("a phone asks for the name in a single row", async () => {
     const name = await board.page.waitForSelector("#text-field");
     await settle(board.page, 8);
     await board.picture("the name prompt on a phone");
-    const { x, y, width, height } = await name.boundingBox();
+    const { y, height } = await name.boundingBox();
     assert.ok(y + height < viewport.height / 4, `the field ends at ${y + height}`);
-    await board.page.mouse.click(x + width + 25, y + height / 2);
+    const [, buttonY] = await locate(board.page, "Done");
+    assert.ok(y < buttonY && buttonY < y + height, `the button is at ${buttonY}`);
+    await click(board.page, "Done");
     await board.page.waitForSelector("#text-field", { hidden: true });
 });

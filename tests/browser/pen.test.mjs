@@ -88,7 +88,7 @@ for (const launch of [chromium, firefox]) {
         };
         const [red, white] = [isNear([224, 49, 49]), isNear([255, 255, 255])];
         await board.page.focus("#board");
-        await does("click 72 111", "hold 500 85 120 85");
+        await does("choose Colour/Red", "hold 500 85 120 85");
         await showsPixel(board, "the stroke under the pen", [350, 85], red);
         await showsPixel(board, "the panel above the stroke", [150, 85], white);
         await does("key Escape", "release");

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { click } from "./controls.mjs";
 import { choose, follow, press } from "./input.mjs";
 import { Board, Host, Native, chromium, firefox, cleanUp, folder, isNear, settle, showsPixel, showsRed, until } from "./lab.mjs";
 
@@ -165,7 +166,7 @@ test("a guest whose browser resists fingerprinting sees distant pictures, and sh
     // This browser doubles every pixel, so this window is wider than its largest texture.
     await board.page.setViewport({ width: 1200, height: 300 });
     await settle(board.page);
-    await board.page.mouse.click(289, 261);
+    await click(board.page, "Undo");
     await board.wait("an undo", ({ elements }) => elements.picture === 2);
 });
 

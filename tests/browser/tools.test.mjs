@@ -4,13 +4,14 @@ import assert from "node:assert/strict";
 import { readFile, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, test } from "node:test";
+import { click } from "./controls.mjs";
 import { drag, follow, press } from "./input.mjs";
 import { Board, Host, Native, chromium, cleanUp, firefox, folder, isNear, settle, showsPixel, until } from "./lab.mjs";
 import { differences } from "./likeness.mjs";
 
 afterEach(cleanUp);
 
-const TOURS = new URL("../support/tours/", import.meta.url);
+const TOURS = new URL("../../examples/whiteboard/tests/support/tours/", import.meta.url);
 
 /** The number of pixels in which a page may differ from the picture that it saves. */
 const DIFFERENCES_MAX = 10;
@@ -35,7 +36,7 @@ async function seesWhatIsSaved(board, downloads) {
     await until("the saved picture", isSame, async () => `${count} pixels differ in ${await board.picture("tour")}`);
 }
 
-/** Returns what a saved drawing says about its elements. See `summary` in `tests/whiteboard/desktop/tours.rs`. */
+/** Returns what a saved drawing says about its elements. See `summary` in `examples/whiteboard/tests/desktop/tours.rs`. */
 function summary({ elements }) {
     return elements.map((element) => {
         const words = ["type", "strokeStyle", "strokeColor", "backgroundColor", "originalText", "name"];
@@ -89,15 +90,14 @@ test("shapes and text are drawn, moved and undone in Firefox, and the list of bo
     await page.keyboard.up("Control");
     await board.wait("the first place", (status) => status.digest === drawn.digest);
 
-    const chooseInList = async (click) => {
-        for (const instruction of ["click 39 39", "click 100 90"]) await follow(page, instruction);
-        await settle(page);
-        await Promise.all([page.waitForNavigation(), page.mouse.click(...click)]);
+    const chooseInList = async (name) => {
+        for (const instruction of ["choose Menu", "choose Your boards"]) await follow(page, instruction);
+        await Promise.all([page.waitForNavigation(), click(page, name)]);
     };
-    await chooseInList([265, 252]);
+    await chooseInList("New board");
     await board.wait("a new board", ({ role, digest }) => role === "leader" && digest !== drawn.digest);
     await settle(page);
-    await chooseInList([300, 370]);
+    await chooseInList("Board");
     await board.wait("the first board", (status) => status.digest === drawn.digest);
 
     // Firefox opens its menus with Alt and a letter, unless the page prevents that.
@@ -129,7 +129,7 @@ test("a guest is asked for a name, and others see the guest drag and write", asy
     await settle(bob.page);
     await name.click({ count: 3 });
     await bob.page.keyboard.type("Bob\n");
-    await does("click 560 156");
+    await does("choose Done");
     await bob.page.waitForSelector("input#text-field", { hidden: true });
     assert.equal(await bob.page.evaluate(() => localStorage["whiteboard-name"]), "Bob");
 
@@ -166,7 +166,7 @@ test("a guest is asked for a name, and others see the guest drag and write", asy
     await sees(bob, {});
     await does("release");
     await showsPixel(bob, "the offer to bring the shape back", [360, 166], isNear([84, 80, 201]));
-    await does("click 400 176");
+    await does("choose Bring it back");
     await sees(ada, { rectangle: 1 });
 });
 
@@ -230,6 +230,6 @@ test("a tour of all tools leaves the same drawing as natively, and copies it as 
     assert.equal(scene.elements.length, 1, "the keys pasted once");
     await page.evaluate((text) => navigator.clipboard.writeText(text), JSON.stringify(scene));
     await follow(page, "menu 1000 300");
-    await follow(page, "click 1070 352");
+    await follow(page, "choose Paste");
     await sees(board, { picture: 1 });
 });

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
+import { locate } from "./controls.mjs";
 import { Board, Host, chromium, cleanUp, colors, isNear, settle, showsPixel, until } from "./lab.mjs";
 
 afterEach(cleanUp);
@@ -18,7 +19,8 @@ async function openOnPhone(size = {}) {
     const session = await board.page.createCDPSession();
     const fingers = (type, ...points) =>
         session.send("Input.dispatchTouchEvent", { type, touchPoints: points.map(([x, y], id) => ({ x, y, id })) });
-    const tap = async (...points) => {
+    const tap = async (...places) => {
+        const points = await Promise.all(places.map((place) => (Array.isArray(place) ? place : locate(board.page, place))));
         // All at once, or a slow frame would make it a long press.
         await Promise.all(points.flatMap((point) => [fingers("touchStart", point), fingers("touchEnd")]));
         await settle(board.page, 8);
@@ -45,18 +47,17 @@ test("one finger draws and opens menus, and pinching leaves no stroke", async ()
     const after = await board.wait("another stroke", (status) => status.commit > drawn.commit && status.pending === 0);
     assert.equal(after.strokes, 2);
 
-    // A long press opens the menu, whose third entry draws a frame.
+    // A long press opens the menu.
     await fingers("touchStart", [60, 340]);
-    await settle(board.page, 45);
+    await locate(board.page, "Draw a frame");
     await fingers("touchEnd");
-    await tap([120, 448]);
+    await tap("Draw a frame");
     await touchscreen.touchStart(100, 400);
     await touchscreen.touchMove(200, 460);
     await touchscreen.touchEnd();
     assert.equal((await board.wait("a frame", ({ elements }) => elements.frame === 1)).strokes, 2);
-    // The last button of the toolbar opens the main menu.
-    await tap([327, 736]);
-    await tap([250, 638]);
+    await tap("Menu");
+    await tap("Light or dark");
     await until("the dark theme", async () => (await colors(board.page)).light < 50_000);
 });
 
@@ -73,26 +74,26 @@ test("a phone that is held sideways reaches every property, undo and the lasso",
         await settle(board.page, 8);
     };
     const has = (count) => board.wait(`${count} rectangles`, ({ elements }) => (elements.rectangle ?? 0) === count);
-    await tap([88, 346]);
+    await tap("Rectangle");
     await swipe([250, 120], [350, 220]);
     await has(1);
-    await tap([800, 346]);
+    await tap("More choices");
     // All properties don't fit, so the board's backgrounds appear only after scrolling.
     for (let count = 0; count < 3; count++) await swipe([778, 290], [778, 270], [778, 150], [778, 10]);
     await board.picture("a phone that is held sideways");
-    await tap([756, 298]);
+    await tap("Background of the board/Yellow");
     await showsPixel(board, "a yellow background", [444, 204], isNear([255, 249, 219]));
-    await tap([800, 346]);
-    await tap([756, 346]);
+    await tap("Fewer choices");
+    await tap("Delete");
     await has(0);
-    await tap([88, 44]);
+    await tap("Undo");
     await has(1);
 
     await tap([450, 280]);
-    await tap([308, 346]);
-    await tap([100, 262]);
+    await tap("Menu");
+    await tap("Select with a lasso");
     await swipe([220, 100], [400, 100], [400, 250], [220, 250]);
-    await tap([756, 346]);
+    await tap("Delete");
     await has(0);
 });
 
@@ -123,7 +124,7 @@ test("a tap opens the keyboard, the text stays above it, and a double tap opens 
     const { board, session, fingers, tap } = await openOnPhone();
     const { page } = board;
     await page.evaluate(watchFocus);
-    await tap([239, 736]);
+    await tap("Note");
     await fingers("touchStart", [200, 520]);
     const field = await page.waitForSelector("textarea:focus");
     await fingers("touchEnd");
@@ -158,12 +159,12 @@ test("a tap opens the keyboard, the text stays above it, and a double tap opens 
 
     // The finger is beside the field when it is lifted, and the browser then clicks on the board.
     await tap([40, 400]);
-    await tap([195, 736]);
+    await tap("Text");
     await tap([120, 250]);
     assert.ok(await page.$("textarea:focus"), "the field stays open");
 
     await tap([40, 400]);
-    await tap([107, 736]);
+    await tap("Rectangle");
     for (const [from, to] of [[[40, 200], [80, 240]], [[370, 340], [5, 20]]]) {
         await Promise.all([fingers("touchStart", from), fingers("touchMove", to), fingers("touchEnd")]);
         await settle(page, 8);
@@ -171,7 +172,7 @@ test("a tap opens the keyboard, the text stays above it, and a double tap opens 
     await page.keyboard.press("s");
     await settle(page, 8);
     await board.picture("all properties on a phone");
-    await tap([129, 375]);
+    await tap("Align/Center horizontally");
     await page.keyboard.press("s");
     await showsPixel(board, "the note, centred on the square", [90, 150], isNear([255, 236, 153]));
 });

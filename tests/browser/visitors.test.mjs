@@ -3,13 +3,14 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { click } from "./controls.mjs";
 import { choose, follow } from "./input.mjs";
 import { Board, Host, Native, agreed, chromium, cleanUp, folder, isNear, settle, showsPixel, until } from "./lab.mjs";
 
 afterEach(cleanUp);
 
 const PHONE = { viewport: { width: 390, height: 780 }, query: "&name=Ada" };
-const UNSUPPORTED = fileURLToPath(new URL("../support/unsupported.excalidraw", import.meta.url));
+const UNSUPPORTED = fileURLToPath(new URL("../../examples/whiteboard/tests/support/unsupported.excalidraw", import.meta.url));
 
 const isInk = (pixel) => Math.min(...pixel) < 190;
 const [isWhite, isBorder] = [isNear([255, 255, 255]), isNear([230, 232, 238])];
@@ -43,14 +44,14 @@ test("a person goes on alone while five visitors are away, and is the same perso
     await showsPixel(ada, "that the stroke is saved here", [335, 106], isBorder);
     await showsPixel(ada, "a green dot", [37, 106], isNear([43, 138, 62]));
     await showsPixel(ada, "the stroke in full colour", [200, 300], isNear([30, 30, 30]));
-    await does("click 300 44");
+    await does("choose People");
     await showsPixel(ada, "the last absent person in the list", [44, 315], (pixel) => !isWhite(pixel) && !isInk(pixel));
     await does("key Escape");
     await agreed(1, ada, ...names.map(visit));
 
     await does("key n", "click 200 340", "write Plan");
     const { digest } = await ada.wait("a note", ({ elements, pending }) => elements.rectangle === 1 && pending === 0);
-    await does("click 300 44", "click 100 414");
+    await does("choose People", "choose Your boards…");
     await showsPixel(ada, "the note in the small picture", [87, 430], isInk);
     assert.equal(await ada.page.evaluate(() => JSON.parse(localStorage["whiteboard-boards"])[0].title), "Plan");
 
@@ -79,7 +80,7 @@ test("the bare address opens the last board, and lists all boards if there are s
     await board.wait("the last board", ({ digest }) => digest === digests[1]);
     await showsPixel(board, "the list, which dims the board", [5, 5], isNear([228, 228, 228]));
     await board.picture("the list at the bare address");
-    await Promise.all([board.page.waitForNavigation(), board.page.mouse.click(120, 560)]);
+    await Promise.all([board.page.waitForNavigation(), click(board.page, "Board")]);
     await board.wait("the first board", ({ digest }) => digest === digests[0]);
 
     const addOlder = (cards) => [...cards, ...Array.from({ length: 30 }, (_, opened) => ({ ...cards[0], place: "", opened }))];

@@ -3,6 +3,10 @@
 #![allow(missing_docs)]
 #![allow(clippy::unwrap_used)]
 
+#[cfg(all(target_arch = "wasm32", feature = "transform"))]
+#[path = "../library/docs/snippets.rs"]
+#[rustfmt::skip]
+mod snippets;
 #[cfg(target_arch = "wasm32")]
 mod pair;
 #[cfg(target_arch = "wasm32")]

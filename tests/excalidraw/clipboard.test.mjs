@@ -26,15 +26,18 @@ test("elements are copied from Excalidraw to the whiteboard, and back", async ()
     await press(page, "ctrl+a");
     await press(page, "ctrl+c", { commands: ["Copy"] });
 
-    const board = Native.start(["--data", await folder(), "--listen", "127.0.0.1:0"]);
+    const board = Native.start(["--controls", "--data", await folder(), "--listen", "127.0.0.1:0"]);
     const keys = (...names) => execFileSync("xdotool", ["search", "--sync", "--name", "^Whiteboard", "windowfocus", "--sync", "key", ...names]);
     await board.wait("a leader", (status) => status.role === "leader");
+    const shows = (text) => board.until(text, (line) => (line.startsWith("controls:") && line.includes(text)) || undefined);
+    await shows("Menu");
     keys("ctrl+v");
     await board.wait("both elements", ({ elements }) => elements.rectangle === 1 && elements.ellipse === 1);
     keys("ctrl+d");
     const { applied } = await board.wait("the duplicates", ({ elements }) => elements.ellipse === 2);
     keys("ctrl+a", "ctrl+x");
     await board.wait("an empty board", (status) => status.applied > applied && !status.elements.ellipse);
+    await shows("Copied");
 
     await press(page, "ctrl+v", { commands: ["Paste"] });
     await until("four more elements", async () => (await elements()).length === 6);

@@ -3,6 +3,9 @@
 //! `apps/`, `properties/` and `networks/` are executables of their own.
 #![allow(clippy::unwrap_used)]
 
+#[cfg(all(feature = "webrtc", feature = "disk", feature = "signaling", unix))]
+#[path = "../support/console.rs"]
+mod console;
 #[cfg(feature = "playtest")]
 mod lab;
 #[cfg(all(feature = "webrtc", feature = "disk", feature = "signaling", unix))]
@@ -10,6 +13,8 @@ mod lab;
 mod program;
 #[cfg(feature = "disk")]
 mod rooms;
+#[path = "../support/sources.rs"]
+mod sources;
 #[cfg(feature = "playtest")]
 mod stories;
 
@@ -18,9 +23,11 @@ mod arena;
 mod blobs;
 #[cfg(all(feature = "webrtc", feature = "disk", feature = "signaling", unix))]
 mod cards;
+mod docs;
 #[cfg(feature = "playtest")]
 mod exhaustive;
 mod invitation;
+mod layers;
 #[cfg(feature = "playtest")]
 mod link;
 #[cfg(feature = "playtest")]

@@ -26,3 +26,19 @@ fn main() -> ExitCode {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn released_and_documented_command_lines_are_accepted() {
+        for line in [
+            "xtask web --profile web --examples whiteboard,arena --out site --compiler installed --serve 0.0.0.0:1",
+            "xtask web --profile web-test --compiler distribution --lint",
+            "xtask web --examples whiteboard --profile quick --serve",
+        ] {
+            assert!(Task::try_parse_from(line.split(' ')).is_ok(), "{line}");
+        }
+    }
+}

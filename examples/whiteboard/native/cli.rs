@@ -95,6 +95,9 @@ pub struct Arguments {
     /// Moves the view by itself, prints how long the frames took, and exits. For `benches/board`
     #[arg(long, hide = true, conflicts_with_all = ["headless", "screenshot"])]
     pub measure: bool,
+    /// Prints where the controls are. For tests
+    #[arg(long, hide = true, conflicts_with_all = ["headless", "board_only"])]
+    pub controls: bool,
 }
 
 impl Arguments {

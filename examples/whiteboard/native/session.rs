@@ -20,6 +20,7 @@ use crate::{
         loading::StartOwnBoard,
         sharing::{self, Sharing},
     },
+    panels::controls::{self, Controls},
     recent::OpenBoard,
     transfer::{
         draw_queue::{DrawQueue, draw_next},
@@ -56,6 +57,11 @@ struct RequiredServer {
 pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue, pictures: PictureQueue) {
     if args.status_json {
         app.add_plugins(StatusPlugin).add_systems(PostUpdate, print_status.after(StatusSystems));
+    }
+    if args.controls {
+        let print =
+            |controls: Res<Controls>, output: Res<Output>| output.line(format!("controls: {}", controls.json()));
+        app.add_plugins(controls::plugin).add_systems(Last, print.run_if(resource_changed::<Controls>));
     }
     match (&args.name, args.headless) {
         (None, false) => {
@@ -267,9 +273,12 @@ fn exit_with(failure: &Failure, exit: &mut MessageWriter<AppExit>) {
     exit.write(AppExit::from_code(failure.code()));
 }
 
-fn print_status(change: Res<StatusChange>, output: Res<Output>) {
-    if let Some(line) = change.line() {
-        output.state(line.json());
+fn print_status(change: Res<StatusChange>, controls: Option<Res<Controls>>, output: Res<Output>) {
+    match change.line() {
+        // The answer to a test's ping must not overtake the status.
+        Some(line) if controls.is_some() => output.line(line.json()),
+        Some(line) => output.state(line.json()),
+        None => {}
     }
 }
 

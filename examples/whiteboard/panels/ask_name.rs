@@ -62,6 +62,7 @@ pub fn show(
                     ui.vertical(|ui| field(ui, SMALL_WIDTH_PX));
                     widgets::primary_button(ui, tokens, Icon::Check, "")
                 });
+                super::controls::name(&row.inner, "Done");
                 row.inner
             } else {
                 ui.set_width(WIDTH_PX);

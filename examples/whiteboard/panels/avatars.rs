@@ -100,6 +100,7 @@ fn stack<'a>(ui: &mut Ui, tokens: &Tokens, people: &'a [Participant], slots: usi
         row(ui, tokens, people, slots)
     });
     let button = ui.interact(avatars.response.rect, Id::new("avatar stack"), Sense::click());
+    super::controls::name(&button, "People");
     button.clicked().then_some(Click::Open(Open::People))
 }
 
@@ -151,6 +152,7 @@ fn avatar(ui: &mut Ui, tokens: &Tokens, person: &Participant) -> Response {
         _ => format!("{}; click to follow", person.remark()),
     };
     widgets::tooltip(tokens, &response, &person.name, &remark);
+    super::controls::name(&response, if matches!(person.opens, Open::Person(_)) { "Another person" } else { "People" });
     response
 }
 

@@ -65,6 +65,7 @@ fn show_card(ui: &mut Ui, theme: Theme, card: &Card) -> bool {
     if !ui.is_rect_visible(rect) {
         return false;
     }
+    super::controls::name(&response, "Board");
     let border = if response.hovered() { tokens.accent } else { tokens.border };
     ui.painter().rect(rect, 8.0, tokens.panel, Stroke::new(1.0, border), StrokeKind::Inside);
     let picture = Rect::from_min_size(rect.min, vec2(rect.width(), PICTURE_PX)).shrink(8.0);

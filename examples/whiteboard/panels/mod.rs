@@ -9,6 +9,7 @@ mod bring_back;
 pub mod browser;
 mod confirm;
 mod continue_board;
+pub mod controls;
 mod cursors;
 mod drop_hint;
 mod export;

@@ -52,6 +52,7 @@ mod field {
                 .margin(Margin::symmetric(10, 8))
                 .background_color(tokens.hover);
             let response = ui.add(field);
+            crate::panels::controls::name(&response, "Your name");
             let changed = response.changed().then(|| typed.clone());
             if response.lost_focus() {
                 // The next frame shows the applied name.

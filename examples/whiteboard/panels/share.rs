@@ -124,7 +124,9 @@ fn broadcast_switch(
 ) {
     let mut is_on = audience.is_some();
     ui.add_space(6.0);
-    if ui.checkbox(&mut is_on, "Broadcast to an audience of any size").changed() {
+    let switch = ui.checkbox(&mut is_on, "Broadcast to an audience of any size");
+    super::controls::name(&switch, "Broadcast");
+    if switch.changed() {
         sharing::set_broadcast(room, is_on, notice);
     }
     let Some(audience) = audience else { return };
@@ -139,7 +141,9 @@ fn online_switch(ui: &mut Ui, tokens: &Tokens, room: &Room, sharing: &Sharing, n
     let Some(invitation) = room.invitation() else { return };
     let mut is_online = invitation.is_online();
     let switch = Checkbox::new(&mut is_online, "Let people anywhere join, through public servers");
-    if ui.add_enabled(invitation.signaling_servers().next().is_some(), switch).changed() {
+    let switch = ui.add_enabled(invitation.signaling_servers().next().is_some(), switch);
+    super::controls::name(&switch, "Online");
+    if switch.changed() {
         match sharing.set_online(room, is_online) {
             Ok(()) if is_online => notice.show("The links have changed. Send the new one."),
             Ok(()) => {

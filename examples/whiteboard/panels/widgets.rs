@@ -1,6 +1,9 @@
 //! The building blocks of all panels: floating panels, buttons, tooltips and dialogs.
 
-use super::icons::{self, Icon};
+use super::{
+    controls,
+    icons::{self, Icon},
+};
 use crate::drawing::theme::Tokens;
 pub use crate::editor::{BUTTON_PX, FRAME_PX, MARGIN_PX, Screen, TOUCH_PX};
 use bevy_egui::egui::{
@@ -168,6 +171,7 @@ pub fn icon_button(ui: &mut Ui, tokens: &Tokens, face: Face, state: ButtonState)
 
 /// Shows a tooltip with a keyboard shortcut, or some other short remark, next to the text.
 pub fn tooltip(tokens: &Tokens, response: &Response, label: &str, keys: &str) {
+    controls::name(response, label);
     response.clone().on_hover_ui(|ui| {
         ui.horizontal(|ui| {
             ui.spacing_mut().item_spacing.x = 8.0;
@@ -193,6 +197,7 @@ pub fn primary_button(ui: &mut Ui, tokens: &Tokens, icon: Icon, label: &str) -> 
     icons::paint(ui.painter(), center, icon, on_accent);
     let at = rect.left_center() + vec2(34.0, -text.size().y / 2.0);
     ui.painter().galley(at, text, on_accent);
+    controls::name(&response, label);
     response
 }
 
@@ -203,6 +208,7 @@ pub fn secondary_button(ui: &mut Ui, tokens: &Tokens, label: &str) -> Response {
     let fill = if response.hovered() { tokens.hover } else { Color32::TRANSPARENT };
     ui.painter().rect(rect, 8.0, fill, Stroke::new(1.0, tokens.border), StrokeKind::Inside);
     ui.painter().galley(rect.center() - text.size() / 2.0, text, tokens.text);
+    controls::name(&response, label);
     response
 }
 
@@ -212,6 +218,7 @@ pub fn menu_item(ui: &mut Ui, tokens: &Tokens, label: &str) -> Response {
     ui.painter().rect_filled(rect, 7.0, if response.hovered() { tokens.hover } else { Color32::TRANSPARENT });
     let (at, font) = (rect.left_center() + vec2(10.0, 0.0), FontId::proportional(TEXT_PX));
     ui.painter().text(at, Align2::LEFT_CENTER, label, font, tokens.text);
+    controls::name(&response, label);
     response
 }
 
@@ -221,6 +228,7 @@ pub fn quiet_button(ui: &mut Ui, tokens: &Tokens, label: &str) -> Response {
     let (rect, response) = ui.allocate_exact_size(vec2(text.size().x, height(ui)), Sense::click());
     let color = if response.hovered() { tokens.text } else { tokens.weak_text };
     ui.painter().galley_with_override_text_color(rect.left_center() - vec2(0.0, text.size().y / 2.0), text, color);
+    controls::name(&response, label);
     response
 }
 

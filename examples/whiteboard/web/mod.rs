@@ -35,7 +35,10 @@ use crate::{
 };
 
 use crate::{
-    panels::browser::{failure::fail_link, screen_keyboard},
+    panels::{
+        browser::{failure::fail_link, screen_keyboard},
+        controls::{self, Controls},
+    },
     platform::browser::{
         address::{self, Address},
         document,
@@ -129,6 +132,9 @@ fn app(address: &Address, join: Join, settings: Settings, strokes: Vec<board::St
             .add_systems(Update, script_api::publish)
             .add_systems(PostUpdate, publish_status.after(StatusSystems));
     }
+    if address.status_json() && !address.board_only() {
+        app.add_plugins(controls::plugin).add_systems(Last, publish_controls.run_if(resource_changed::<Controls>));
+    }
     app
 }
 
@@ -150,6 +156,10 @@ fn publish_status(change: Res<StatusChange>) {
         // Fails only on a page without a root element, where no script could read the status.
         let _ = document::publish("data-status", &line.json());
     }
+}
+
+fn publish_controls(controls: Res<Controls>) {
+    let _ = document::publish("data-controls", &controls.json());
 }
 
 fn start_own_board(mut requests: MessageReader<StartOwnBoard>) {

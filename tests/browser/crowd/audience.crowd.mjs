@@ -2,15 +2,11 @@
 
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
-import { Board, agreed, chromium, cleanUp, firefox, settle, strokes, until } from "../lab.mjs";
+import { click } from "../controls.mjs";
+import { Board, agreed, chromium, cleanUp, firefox, strokes, until } from "../lab.mjs";
 import { Site, all, assertNoPanic, audienceLink, drawing, peer } from "./site.mjs";
 
 afterEach(cleanUp);
-
-/** Places in a page of 900 by 700 pixels. */
-const SHARE_BUTTON = [840, 34];
-const BROADCAST_SWITCH = [300, 389];
-const COPY_BUTTON = [626, 400];
 
 test("a thousand watchers and a page end with the members' digest, although the leader and the host fail", async (context) => {
     const site = await Site.start();
@@ -73,17 +69,10 @@ test("the switch in the Share dialog starts a broadcast, and the dialog copies i
     const teacher = await Board.open(browser, site.url, { viewport: { width: 900, height: 700 } });
     await teacher.wait("its servers", (status) => status.role === "leader" && status.rendezvous === "connected");
     await teacher.draw(strokes(0, 3));
-    const click = async (point) => {
-        await settle(teacher.page, 20);
-        await teacher.page.mouse.move(...point);
-        await settle(teacher.page);
-        await teacher.picture(`broadcast before ${point}`);
-        await teacher.page.mouse.click(...point, { delay: 100 });
-    };
-    await click(SHARE_BUTTON);
-    await click(BROADCAST_SWITCH);
+    await click(teacher.page, "Share");
+    await click(teacher.page, "Broadcast");
     await teacher.wait("a broadcast", (status) => status.audience);
-    await click(COPY_BUTTON);
+    await click(teacher.page, "Copy");
     const link = await until("a link", async () => (await teacher.page.evaluate(() => navigator.clipboard.readText())) || undefined);
     await agreed(3, teacher, await peer(link));
     await teacher.wait("a watcher that is no member", (status) => status.audience.watchers === 1 && status.peers.length === 0);

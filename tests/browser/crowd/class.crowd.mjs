@@ -13,6 +13,7 @@ const PICTURE = fileURLToPath(new URL("../../../assets/whiteboard.png", import.m
 
 for (const [count, where, server] of [
     [40, "with a host", async () => signalOf(await Host.start())],
+    [12, "with a host", async () => signalOf(await Host.start())],
     [16, "without a server", () => []],
 ]) {
     test(`${count} peers join, draw and agree ${where}`, async () => {

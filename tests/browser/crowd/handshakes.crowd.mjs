@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { afterEach, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Board, Host, agreed, chromium, cleanUp, onCleanUp } from "../lab.mjs";
+import { Board, Host, agreed, chromium, cleanUp, onCleanUp, until } from "../lab.mjs";
 import { all, assertNoPanic, countRoutes, drawing, peer, signalOf } from "./site.mjs";
 
 afterEach(cleanUp);
@@ -18,8 +18,21 @@ const hasDirect = (count) => (status) => countRoutes(status, "direct") === count
 
 /** Drops one type of record, while connectivity checks still pass. Returns the function that ends this. */
 function drop(type) {
-    execFileSync("nft", [`table inet stall { chain input { type filter hook input priority 0; meta l4proto udp @th,64,8 ${type} drop; }; }`]);
+    execFileSync("nft", [`table inet stall { chain input { type filter hook input priority 0; meta l4proto udp @th,64,8 ${type} counter drop; }; }`]);
     return onCleanUp(async () => execFileSync("nft", ["flush ruleset"]));
+}
+
+/** Waits until handshakes have stalled, and these native peers have closed all sockets that they then had for WebRTC. */
+async function attemptsEnd(peers) {
+    const run = (program, ...args) => execFileSync(program, args, { encoding: "utf8" });
+    const sockets = ({ child }) => {
+        const own = run("ss", "-Huanpe", "sport != 5353").split("\n").filter((line) => line.includes(`pid=${child.pid},`));
+        return own.map((line) => line.match(/ino:\d+/)[0]);
+    };
+    const hasStalled = () => /packets [1-9]/.test(run("nft", "list ruleset")) && peers.every((it) => sockets(it).length > 0);
+    await until("a stalled handshake", hasStalled);
+    const stalled = peers.flatMap(sockets);
+    await until("its end", () => !peers.flatMap(sockets).some((socket) => stalled.includes(socket)), () => run("ss", "-uanpe"));
 }
 
 /** Starts a proxy that passes on the host's messages late, by its current `ms`. */
@@ -42,8 +55,7 @@ test("a callee that gives up doesn't make its caller panic, whose handshake bega
     const [mend, line] = [drop(DATA), await delayed(await Host.start(), 3_000)];
     const first = await peer(...signalOf(line), ...(await drawing(0, 2)));
     const boards = [first, await peer(await first.link())];
-    // Until the first attempt has been closed on both sides.
-    await sleep(45_000);
+    await attemptsEnd(boards);
     line.ms = 0;
     await mend();
     await all(boards, "a direct link", hasDirect(1));
@@ -60,15 +72,14 @@ test("handshakes that stall or are abandoned end without a panic", async () => {
     const leaver = await peer(link);
     await agreed(2, leaver);
     await leaver.kill();
-    // Longer than any timeout of a handshake.
-    await sleep(35_000);
+    await attemptsEnd([first, boards[2]]);
     await all(boards, "no direct link", hasDirect(0));
     await mend();
     await all(boards, "direct links", hasDirect(2));
     assertNoPanic(boards);
 });
 
-const SOAK = { skip: process.env.QUORUM_CROWDS !== "all" && "takes minutes; .ci/release runs it" };
+const SOAK = { skip: process.env.QUORUM_CROWDS !== "all" && "takes minutes; .ci/crowd runs it" };
 
 test("people who come and go don't use up a page's connections", SOAK, async () => {
     const page = await Board.open(await chromium(), (await Host.start()).url);

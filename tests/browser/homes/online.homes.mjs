@@ -4,14 +4,11 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, test } from "node:test";
-import { Board, agreed, cleanUp, settle, strokes, until } from "../lab.mjs";
+import { click } from "../controls.mjs";
+import { Board, agreed, cleanUp, strokes, until } from "../lab.mjs";
 import { Internet, becomes, hasRoutes, recovers, strokeFile, timed } from "./network.mjs";
 
 afterEach(cleanUp);
-
-/** Places in a page of 900 by 700 pixels. */
-const SHARE_BUTTON = [840, 34];
-const ONLINE_SWITCH = [300, 293];
 
 async function publicServers() {
     const internet = new Internet();
@@ -62,13 +59,7 @@ test("a page in a frame opens a board online, and another joins it by pasting th
     await ada.draw(strokes(0, 3));
     assert.deepEqual(relay.events(), [], "going online is the person's choice");
     const offline = await ada.page.evaluate(() => location.href);
-    for (const point of [SHARE_BUTTON, ONLINE_SWITCH]) {
-        await ada.page.mouse.move(...point);
-        await settle(ada.page);
-        await ada.page.mouse.click(...point, { delay: 100 });
-        await settle(ada.page, 20);
-        await ada.picture(`share dialog after ${point}`);
-    }
+    for (const name of ["Share", "Online"]) await click(ada.page, name);
     await becomes(ada, "a board that is online", (status) => status.rendezvous === "connected");
     const link = await ada.page.evaluate(() => location.href);
     assert.notEqual(link, offline);

@@ -2,7 +2,7 @@
 //! story.
 //!
 //! `cargo test --workspace --all-features --test library mutants:: -- --nocapture` prints what detects each of them.
-//! `docs/mutants.md` lists them.
+//! `docs/mutants.md` explains the method.
 
 mod table;
 

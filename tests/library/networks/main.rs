@@ -8,7 +8,7 @@
 //! Run: `cargo test --workspace --all-features --test networks`. These variables change what runs:
 //!
 //! - `BEVY_QUORUM_SEED=7` repeats one seed.
-//! - `BEVY_QUORUM_TRIALS=100`, with `-- --ignored` at the end, tries many seeds.
+//! - `BEVY_QUORUM_TRIALS=100`, with `-- --ignored many_seeds` at the end, tries many seeds.
 //! - `BEVY_QUORUM_MUTANT=AcknowledgeUnsynced` puts a known mistake into every peer. Then the tests should fail.
 
 #![allow(clippy::unwrap_used, missing_docs)]
@@ -61,6 +61,8 @@ fn test() -> ExitCode {
     let namespaces = Requirement::new("BEVY_QUORUM_NAMESPACES", missing);
     let relay = Requirement::new("BEVY_QUORUM_RELAY", missing_program(&["turnserver"]));
     let trial = |name, run: fn() -> Result<(), Failed>| namespaces.trial(name, run);
+    // `.ci/links` runs these.
+    let long = |name, run| trial(name, run).with_ignored_flag(true);
     let mut arguments = Arguments::from_args();
     // The trials mostly wait for their faults to end. But they depend on timing, so only two run at once.
     arguments.test_threads = arguments.test_threads.or(Some(2));
@@ -78,10 +80,10 @@ fn test() -> ExitCode {
             "a_link_through_a_relay_is_reported_as_relayed",
             relayed::a_link_through_a_relay_is_reported_as_relayed,
         ),
-        trial("five_peers_stay_linearizable_through_faults", || sandbox::run_trial(FIVE)),
-        trial("two_peers_stay_linearizable_through_faults", || sandbox::run_trial(TWO)),
+        long("five_peers_stay_linearizable_through_faults", || sandbox::run_trial(FIVE)),
+        long("two_peers_stay_linearizable_through_faults", || sandbox::run_trial(TWO)),
         trial("three_peers_stay_linearizable_through_faults", || sandbox::run_trial(THREE)),
-        trial("two_peers_reconnect_through_a_third_without_a_signaling_server", sandbox::run_reconnect),
+        long("two_peers_reconnect_through_a_third_without_a_signaling_server", sandbox::run_reconnect),
         trial("commands_stay_linearizable_while_routes_switch_and_the_relay_restarts", sandbox::run_routes),
         trial("many_seeds_stay_linearizable_through_faults", sandbox::run_many_trials).with_ignored_flag(true),
     ];

@@ -1,6 +1,7 @@
 //! Programs exactly as they were written for each release. Never change one to make it compile.
 //!
 //! `readme_*.rs` are the programs in the releases' READMEs. Their `main` is only compiled, because it runs for ever.
+//! `game_d793ea7.rs` is built as an example.
 
 pub mod game_13dc858;
 pub mod game_49ecc69;
@@ -38,5 +39,26 @@ mod readme_13dc858 {
             party.agree(|world| world.query::<&Player>().iter(world).map(|it| it.points).collect::<Vec<_>>());
         points.sort_unstable();
         assert_eq!(points, [0, 4]);
+    }
+}
+
+mod readme_d793ea7 {
+    include!("readme_d793ea7.rs");
+
+    /// That release's parties take both kinds of conditions.
+    #[test]
+    fn two_players_agree_on_the_scores_over_a_slow_connection() {
+        use bevy_quorum::{link::in_process, playtest};
+
+        let _: fn() = main;
+        let party = playtest::Party::new(1, |app| _ = app.replicate::<Player>().add_command(score).add_command(joined));
+        let mut party = party.over(in_process::Conditions::default()).over(playtest::Conditions::default());
+        for player in party.gather::<2>() {
+            party.room(player).propose(&Score { points: 4 }).unwrap();
+        }
+        assert_eq!(
+            party.agree(|world| world.query::<&Player>().iter(world).map(|it| it.points).collect::<Vec<_>>()),
+            [4, 4]
+        );
     }
 }

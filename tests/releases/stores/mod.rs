@@ -9,6 +9,19 @@ use std::{
 
 pub const FIRST: &str = "49ecc69";
 pub const SECOND: &str = "13dc858";
+pub const THIRD: &str = "d793ea7";
+
+/// Returns the folder of a release's stores. Tests of other packages include this file, too.
+pub fn folder_of(release: &str) -> PathBuf {
+    let mut folders = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().map(|it| it.join("tests/releases/stores"));
+    folders.find(|folder| folder.is_dir()).unwrap().join(release)
+}
+
+/// Returns a program that was built from the sources of the latest release.
+pub fn released_program(name: &str) -> PathBuf {
+    Path::new(&std::env::var_os("QUORUM_RELEASE").expect("`.ci/run` builds the release and sets QUORUM_RELEASE"))
+        .join(name)
+}
 
 /// What a release knew about a store when it wrote it.
 pub struct Stored(Value);
@@ -16,7 +29,7 @@ pub struct Stored(Value);
 impl Stored {
     /// Puts a store into a new folder.
     pub fn unpack(release: &str, name: &str, folder: &Path) -> Self {
-        let stores = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/releases/stores").join(release);
+        let stores = folder_of(release);
         fs::create_dir_all(folder).unwrap();
         let mut tar = Command::new("tar");
         tar.arg("-xzf").arg(stores.join(format!("{name}.tar.gz"))).arg("-C").arg(folder);

@@ -3,7 +3,10 @@
 //! Rustup downloads the standard library for browsers. Debian packages only its source, which Debian's compiler can
 //! build. Cargo supports that only on nightly or with `RUSTC_BOOTSTRAP`.
 
-use super::{Profile, TARGET, manifest::{Example, Manifest}};
+use super::{
+    Profile, TARGET,
+    manifest::{Example, Manifest},
+};
 use crate::failure::Failure;
 use std::{
     env,
@@ -43,7 +46,11 @@ impl Compiler {
         // Nothing is downloaded while a compiler on this machine can do the job.
         let download = || requested != Some(Kind::Distribution) && add_target() && has_standard_library();
         let kind = kind.or_else(|| download().then_some(Kind::Installed)).ok_or(Failure::NoCompiler)?;
-        Ok(Self { kind, target_directory: kind.target_directory(&manifest.target_directory), packages: manifest.packages.clone() })
+        Ok(Self {
+            kind,
+            target_directory: kind.target_directory(&manifest.target_directory),
+            packages: manifest.packages.clone(),
+        })
     }
 
     /// Compiles `examples` and returns the paths of their modules.
@@ -183,7 +190,8 @@ mod tests {
 
     #[test]
     fn debians_compiler_comes_first_and_may_build_the_standard_library() {
-        let compiler = Compiler { kind: Kind::Distribution, target_directory: "/target-web".into(), packages: Vec::new() };
+        let compiler =
+            Compiler { kind: Kind::Distribution, target_directory: "/target-web".into(), packages: Vec::new() };
         let command = compiler.cargo();
         let variable = |name: &str| command.get_envs().find(|(key, _)| *key == name).and_then(|(_, value)| value);
         assert!(variable("PATH").is_some_and(|path| path.to_string_lossy().starts_with("/usr/bin")));

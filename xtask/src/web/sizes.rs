@@ -37,10 +37,16 @@ impl Table {
     /// Returns an error if a page is too large to publish.
     pub fn check(&self) -> Result<(), Failure> {
         if let Some(row) = self.rows.iter().rfind(|row| row.brotli > PAGE_BYTES_MAX) {
-            return Err(Failure::LargeDownload { name: row.name.clone(), size: size(row.brotli), limit: size(PAGE_BYTES_MAX) });
+            return Err(Failure::LargeDownload {
+                name: row.name.clone(),
+                size: size(row.brotli),
+                limit: size(PAGE_BYTES_MAX),
+            });
         }
         match self.rows.iter().find(|row| row.name.ends_with(".wasm") && row.raw > MODULE_BYTES_MAX) {
-            Some(row) => Err(Failure::LargeModule { name: row.name.clone(), size: size(row.raw), limit: size(MODULE_BYTES_MAX) }),
+            Some(row) => {
+                Err(Failure::LargeModule { name: row.name.clone(), size: size(row.raw), limit: size(MODULE_BYTES_MAX) })
+            }
             None => Ok(()),
         }
     }

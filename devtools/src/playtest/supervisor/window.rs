@@ -106,17 +106,30 @@ fn show(mut contexts: EguiContexts, shared: Res<Shared>, mut traffic: Local<(Tra
     actions.into_iter().for_each(|action| supervisor.players.carry_out(action));
 }
 
+/// Shows a button, and logs its place for tests that click it by name.
+fn is_clicked<'a>(
+    ui: &mut egui::Ui,
+    label: &'a str,
+    button: impl FnOnce(&'a str) -> Button<'a>,
+    is_enabled: bool,
+) -> bool {
+    let response = ui.add_enabled(is_enabled, button(label));
+    let (center, state) = (response.rect.center(), if response.hovered() { "hovered" } else { "shown" });
+    trace!(target: "controls", "{label} is {state} at {:.0} {:.0}", center.x, center.y);
+    response.clicked()
+}
+
 fn show_controls(ui: &mut egui::Ui, supervisor: &mut Supervisor, actions: &mut Vec<Action>) {
     ui.horizontal(|ui| {
         ui.spacing_mut().button_padding = egui::vec2(12.0, 7.0);
-        let kill =
-            Button::new(RichText::new("Kill the leader").color(Color32::WHITE)).fill(Color32::from_rgb(170, 40, 55));
-        actions.extend(
-            ui.add_enabled(supervisor.players.leader().is_some(), kill).clicked().then_some(Action::KillLeader),
-        );
-        let has_seat = supervisor.players.all.len() < PLAYERS_MAX;
-        actions.extend(ui.add_enabled(has_seat, Button::new("Add a player")).clicked().then_some(Action::Add));
-        if ui.add_enabled(supervisor.comparison.is_none(), Button::new("Compare states")).clicked() {
+        let kill = |label| Button::new(RichText::new(label).color(Color32::WHITE)).fill(Color32::from_rgb(170, 40, 55));
+        if is_clicked(ui, "Kill the leader", kill, supervisor.players.leader().is_some()) {
+            actions.push(Action::KillLeader);
+        }
+        if is_clicked(ui, "Add a player", Button::new, supervisor.players.all.len() < PLAYERS_MAX) {
+            actions.push(Action::Add);
+        }
+        if is_clicked(ui, "Compare states", Button::new, supervisor.comparison.is_none()) {
             supervisor.compare();
         }
     });

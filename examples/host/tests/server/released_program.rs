@@ -1,4 +1,4 @@
-//! The program keeps the routes, output and environment variables of the releases 49ecc69 and 13dc858.
+//! The program keeps the routes, output and environment variables of all releases.
 //!
 //! People's scripts, proxies and dashboards rely on these names. Add to them, but don't change them.
 
@@ -119,5 +119,15 @@ async fn a_link_in_keep_is_kept_with_a_warning_that_rust_log_can_hide() {
         let log = String::from_utf8(host.child.wait_with_output().await.unwrap().stderr).unwrap();
         assert_eq!(log.contains("may see the link in --keep"), warns, "{log}");
         assert!(!log.contains(&link), "{log}");
+    }
+}
+
+/// `released_boards.rs` of the whiteboard's tests has the release itself use the routes of feeds and of the relay.
+#[tokio::test]
+async fn the_metrics_of_d793ea7_are_there() {
+    let mut host = Program::start(&["--feeds", "1"], &[]);
+    let metrics = get(host.address("serving").await, "/metrics").await.text();
+    for name in ["feeds", "feed_bytes", "feed_requests_total", "feed_uploaded_bytes_total", "relayed_bytes_total"] {
+        assert!(metrics.contains(&format!("quorum_host_{name} 0\n")), "{name}: {metrics}");
     }
 }

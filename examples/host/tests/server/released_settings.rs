@@ -1,4 +1,4 @@
-//! The flags and config keys of the releases 49ecc69 and 13dc858 keep their meaning.
+//! The flags and config keys of all releases keep their meaning.
 //!
 //! People's scripts and config files contain these lines. Add to them, but don't change them.
 
@@ -35,7 +35,7 @@ fn the_defaults_stay() {
     for settings in read("", "", &[]) {
         assert_eq!((settings.listen.to_string().as_str(), settings.behind_proxy), ("127.0.0.1:8080", false));
         let limits = settings.limits;
-        // The releases had 64 and 64, which kept a part of a class out.
+        // The first two releases had 64 and 64, which kept a part of a class out.
         assert_eq!(
             (limits.connections, limits.connections_per_address, limits.connections_per_room),
             (50_000, 256, 128)
@@ -151,5 +151,23 @@ fn keep_takes_a_file_as_in_13dc858() {
     let config = "keep = 'DIR/links'\ndata = 'kept'";
     for settings in read("--keep DIR/links --data kept", config, &[("links", links.as_bytes())]) {
         assert_keeps(&settings, &invitations, "kept");
+    }
+}
+
+#[test]
+fn the_relay_the_feeds_and_the_stun_server_of_d793ea7_can_be_set() {
+    let flags = "--stun-listen 127.0.0.1:1 --relay-connections 2 --relay-bytes-per-second 3 --relay-bytes-per-day 4 \
+                 --feeds 5 --feed-bytes 6";
+    let config = r#"
+        stun_listen = "127.0.0.1:1"
+        relay_connections = 2
+        relay_bytes_per_second = 3
+        relay_bytes_per_day = 4
+        feeds = 5
+        feed_bytes = 6"#;
+    for Settings { stun_listen, relay, feeds, .. } in read(flags, config, &[]) {
+        assert_eq!(stun_listen.unwrap().to_string(), "127.0.0.1:1");
+        assert_eq!(relay.map(|it| (it.connections, it.bytes_per_second, it.bytes_per_day)), Some((2, 3, 4)));
+        assert_eq!((feeds.feeds, feeds.bytes), (5, 6));
     }
 }

@@ -1,6 +1,9 @@
 //! The small buttons of the properties panel.
 
-use crate::{drawing::theme::Tokens, panels::widgets};
+use crate::{
+    drawing::theme::Tokens,
+    panels::{controls, widgets},
+};
 use bevy_egui::egui::{Color32, Painter, Rect, RichText, Sense, Stroke, Ui, Vec2, vec2};
 
 pub const SWATCH_PX: f32 = 28.0;
@@ -11,6 +14,7 @@ fn target(ui: &Ui, height: f32) -> Vec2 {
 }
 
 pub fn heading(ui: &mut Ui, tokens: &Tokens, text: &str) {
+    controls::section(ui, Some(text));
     ui.label(RichText::new(text).size(10.5).color(tokens.weak_text));
 }
 

@@ -6,7 +6,7 @@ use crate::{
     drawing::theme::{OPACITIES, PALETTE, QUICK_COLORS, WIDTHS},
     editor::{Command, Tool},
     panels::{
-        toolbar,
+        controls, toolbar,
         widgets::{self, ButtonState},
     },
     tools::TEXT_SIZES,
@@ -54,6 +54,7 @@ fn offers<T: Copy>(values: &[(T, &'static str)], change: impl Fn(T) -> LookChang
 impl Panel {
     /// Shows what people need most often, in six buttons.
     pub(super) fn phone_row(&mut self, ui: &mut Ui) {
+        controls::section(ui, None);
         if let Tool::Shape(chosen) = self.tool {
             for (kind, face) in toolbar::shapes() {
                 let state = if kind == chosen { ButtonState::Selected } else { ButtonState::Enabled };

@@ -30,6 +30,15 @@ mod windows;
 use libtest_mimic::{Arguments, Trial};
 use std::process::ExitCode;
 
+/// The tests that always run. `.ci/whiteboard` runs the others, with `--include-ignored`.
+#[cfg(unix)]
+const MAIN_PATHS: [&str; 4] = [
+    "tours::arrows",
+    "tools::people_draw_change_and_delete_shapes_with_mouse_and_keyboard",
+    "playtest::the_fight_goes_on_when_the_leader_is_killed_with_its_button",
+    "relayed::relay_only_peers_connect_through_a_relay_and_report_it",
+];
+
 fn main() -> ExitCode {
     libtest_mimic::run(&Arguments::from_args(), trials()).exit_code()
 }
@@ -73,7 +82,9 @@ fn trials() -> Vec<Trial> {
     });
     trials.extend(tests! { input_method: tools::people_write_with_dead_keys_an_input_method_and_the_clipboard, });
     trials.extend(tests! { relay: relayed::relay_only_peers_connect_through_a_relay_and_report_it, });
-    trials
+    assert!(MAIN_PATHS.iter().all(|name| trials.iter().any(|trial| trial.name() == *name)));
+    let choose = |trial: Trial| if MAIN_PATHS.contains(&trial.name()) { trial } else { trial.with_ignored_flag(true) };
+    trials.into_iter().map(choose).collect()
 }
 
 #[cfg(not(unix))]

@@ -9,9 +9,8 @@ use std::{
     time::Instant,
 };
 
-/// Places in the supervisor's window, which is in the screen's corner.
+/// A pixel of the red button in the supervisor's window, which is in the screen's corner.
 const KILL_THE_LEADER: [u32; 2] = [14, 22];
-const COMPARE_STATES: [u32; 2] = [280, 22];
 const BUTTON_COLOR: [u8; 3] = [170, 40, 55];
 const WALL_COLOR: [u8; 3] = [112, 118, 255];
 
@@ -28,7 +27,10 @@ impl Drop for Playtest {
 pub fn the_fight_goes_on_when_the_leader_is_killed_with_its_button() {
     let screen = VirtualScreen::start();
     let mut arena = Command::new(program("arena"));
-    arena.env("DISPLAY", screen.display()).env("QUORUM_PLAYERS", "3").env("RUST_LOG", "error,arena=debug");
+    arena
+        .env("DISPLAY", screen.display())
+        .env("QUORUM_PLAYERS", "3")
+        .env("RUST_LOG", "error,arena=debug,controls=trace");
     let mut playtest = Playtest(arena.stderr(Stdio::piped()).spawn().unwrap());
     let (errors, (sender, lines)) = (BufReader::new(playtest.0.stderr.take().unwrap()), channel());
     thread::spawn(move || errors.lines().map_while(Result::ok).try_for_each(|line| sender.send(line)));
@@ -38,15 +40,19 @@ pub fn the_fight_goes_on_when_the_leader_is_killed_with_its_button() {
         loop {
             let line = lines.recv_timeout(end - Instant::now()).unwrap_or_else(|_| panic!("no {text:?} in {seen:#?}"));
             seen.push(line.clone());
-            if line.contains(text) {
-                return;
+            if let Some((_, rest)) = line.split_once(text) {
+                return rest.to_owned();
             }
         }
     };
     let xdotool = |arguments: &str| {
         Command::new("xdotool").env("DISPLAY", screen.display()).args(arguments.split(' ')).output().unwrap().stdout
     };
-    let click = |[x, y]: [u32; 2]| xdotool(&format!("mousemove {x} {y} sleep 1.5 click 1"));
+    let click = |name: &str, wait_for: &mut dyn FnMut(&str) -> String| {
+        xdotool(&format!("mousemove {}", wait_for(&format!("{name} is shown at "))));
+        wait_for(&format!("{name} is hovered"));
+        xdotool("click 1");
+    };
     let is_near = |pixel: &image::Rgb<u8>, color: [u8; 3]| pixel.0.iter().zip(color).all(|(a, b)| a.abs_diff(b) < 9);
 
     wait_for("The players are in the room");
@@ -61,10 +67,10 @@ pub fn the_fight_goes_on_when_the_leader_is_killed_with_its_button() {
     eventually(|| Some(screen.picture()).filter(is_ready)).expect("the supervisor and three arenas side by side");
     assert!((1..=3).all(|player| !xdotool(&format!("search --name Player.{player}.*Arena")).is_empty()));
 
-    click(KILL_THE_LEADER);
+    click("Kill the leader", &mut wait_for);
     wait_for("(the leader) is killed");
     wait_for(" leads in term ");
-    (0..4).for_each(|_| wait_for(" hits "));
-    click(COMPARE_STATES);
+    (0..4).for_each(|_| _ = wait_for(" hits "));
+    click("Compare states", &mut wait_for);
     wait_for("2 of 2 players have");
 }

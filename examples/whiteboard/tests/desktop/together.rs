@@ -24,7 +24,7 @@ fn a_guest_follows_the_host_and_sees_her_selection() {
         (288..296).any(|y| (450..550).all(|x| screen.get_pixel(x, y).0.iter().any(|channel| *channel < 190)))
     });
 
-    bob.follow("click 1113 39");
+    bob.choose("Another person");
     bob.sees_on_screen("the frame of a follower", |screen| screen.get_pixel(1, 400).0 != PAPER);
     ada.follow("middle 800 500 800 600");
     bob.sees_pixel("the rectangle where Ada sees it", (510, 400), INK);
@@ -33,7 +33,7 @@ fn a_guest_follows_the_host_and_sees_her_selection() {
 
     ada.press("alt+p");
     bob.sees_pixel("the button that accepts", (680, 131), [84, 80, 201]);
-    bob.follow("click 680 143");
+    bob.choose("Follow");
     bob.sees_pixel("the rectangle where Ada sees it", (510, 400), INK);
 }
 
@@ -73,7 +73,7 @@ fn the_toolbars_button_adds_a_selected_picture_for_both() {
     let ada = Person::sit_down(&screens[0], &lab, None);
     let bob = Person::sit_down(&screens[1], &lab, Some(&ada));
     ada.sees_ink("a second avatar", 1064..1065, 39);
-    ada.follow("click 887 39");
+    ada.choose("Add a picture or file");
     for person in [&ada, &bob] {
         person.sees_pixel("the dot", (640, 400), [0, 128, 0]);
     }

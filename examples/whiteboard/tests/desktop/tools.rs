@@ -3,7 +3,7 @@
 use crate::support::{DraggedFile, InputMethod, Lab, Person, VirtualScreen, Whiteboard, eventually};
 use image::RgbImage;
 use serde_json::Value;
-use std::{fs, os::unix::fs::PermissionsExt, thread, time::Duration};
+use std::{fs, os::unix::fs::PermissionsExt};
 
 pub fn people_draw_change_and_delete_shapes_with_mouse_and_keyboard() {
     let screen = VirtualScreen::start();
@@ -30,9 +30,7 @@ pub fn people_draw_change_and_delete_shapes_with_mouse_and_keyboard() {
     ada.drag((700, 300), (900, 400));
     ada.press("t");
     ada.click((500, 600));
-    // Nothing but the window itself shows that people can write now.
-    thread::sleep(Duration::from_secs(2));
-    ada.act("type --delay 60 Hello");
+    ada.follow("type Hello");
     ada.press("Escape");
     ada.sees(&[("arrow", 1), ("rectangle", 2), ("text", 1)]);
     ada.press("ctrl+a");
@@ -104,7 +102,7 @@ pub fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
     let red = ada.sees_change(&black);
 
     ada.leave_for_list();
-    ada.follow("click 440 450");
+    ada.choose("Board");
     ada.window.wait("the first board", |status| status.digest == red);
 
     // A saved picture has the drawing inside.
@@ -114,7 +112,7 @@ pub fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
     fs::rename(picture, &drawing).unwrap();
     ada.press("ctrl+o");
     ada.sees(&[("ellipse", 2), ("rectangle", 4)]);
-    ada.choose_in_menu(215);
+    ada.choose_in_menu("Save as SVG");
     let svg = || fs::read_to_string(lab.path("whiteboard.svg")).ok().filter(|file| file.contains("</svg>"));
     fs::write(&drawing, eventually(svg).unwrap()).unwrap();
     ada.press("9");
@@ -145,7 +143,7 @@ pub fn people_write_with_dead_keys_an_input_method_and_the_clipboard() {
     ada.press("shift+space ctrl+Return");
     ada.sees_on_screen("the selection tool", |screen| screen.get_pixel(457, 39).0 == [227, 226, 254]);
     // Changes are stored in order, so the text is complete once this shape is there.
-    ada.follow("click 507 39");
+    ada.choose("Rectangle");
     ada.drag((500, 400), (600, 500));
     ada.sees(&[("rectangle", 1), ("text", 1)]);
     ada.sees_what_is_saved(&lab);
@@ -284,8 +282,8 @@ pub fn a_window_that_hangs_carries_out_everything_in_order_afterwards() {
     let lab = Lab::new();
     let ada = Person::sit_down(&screen, &lab, None);
     ada.sees_pixel("the toolbar", (685, 39), [227, 226, 254]);
-    ada.window.stall(|| {
-        ada.click((507, 39));
+    ada.stall(|| {
+        ada.choose("Rectangle");
         ada.drag((400, 200), (500, 300));
         ada.press("o");
         ada.drag((600, 200), (700, 300));
@@ -316,13 +314,13 @@ pub fn a_copied_picture_can_be_pasted_and_people_who_only_look_around_change_not
     ada.sees(&[("rectangle", 1)]);
     ada.press("alt+shift+c");
     // Only the notice shows that the picture has been drawn and copied.
-    thread::sleep(Duration::from_secs(3));
+    ada.window.controls("the notice", |controls| controls.notice.as_ref()?.to_lowercase().find("copied"));
     ada.press("ctrl+v");
     let pasted = ada.sees(&[("picture", 1), ("rectangle", 1)]);
 
     let switch = || {
         ada.press("alt+r");
-        thread::sleep(Duration::from_secs(1));
+        ada.settle();
     };
     switch();
     ada.press("o");
@@ -344,15 +342,15 @@ pub fn a_shape_that_somebody_deletes_during_a_drag_stays_deleted_and_can_return(
     ada.drag((400, 200), (600, 300));
     let drawn = ada.sees(&[("rectangle", 1)]);
     bob.sees(&[("rectangle", 1)]);
-    ada.act("mousemove 460 200 sleep 0.1 mousedown 1 mousemove 480 260 sleep 0.1 mousemove 500 320");
+    ada.follow("hold 460 200 500 320");
     let is_ink = |screen: &RgbImage, y| screen.get_pixel(480, y)[0] < 100;
     bob.sees_on_screen("the drag", |screen| is_ink(screen, 320) && !is_ink(screen, 200));
     bob.press("ctrl+a");
     bob.press("Delete");
     ada.sees(&[]);
-    ada.act("mousemove 520 380 sleep 0.1 mouseup 1");
+    ada.act("mousemove 520 380 mouseup 1");
     ada.sees_pixel("the offer to bring it back", (600, 166), [84, 80, 201]);
-    ada.follow("click 640 176");
+    ada.choose("Bring it back");
     bob.sees_ink("the shape where the drag ended", 500..501, 380);
     ada.press("ctrl+z");
     ada.sees(&[]);
@@ -378,9 +376,9 @@ pub fn a_shape_that_somebody_deletes_during_a_drag_stays_deleted_and_can_return(
 
     let is_asked = |screen: &RgbImage| screen.get_pixel(1006, 156)[0] < 150;
     ada.sees_on_screen("the question for a name", is_asked);
-    ada.follow("click 1200 116");
+    ada.choose("Your name");
     ada.act("type --delay 60 Ada");
-    ada.follow("click 1040 156");
+    ada.choose("Done");
     ada.sees_on_screen("no more question", |screen| !is_asked(screen));
     ada.press("t");
     ada.click((500, 500));

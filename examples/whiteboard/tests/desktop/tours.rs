@@ -1,4 +1,4 @@
-//! Follows the tours in `tests/support/tours` with a real mouse and keyboard. `tests/browser/tools.test.mjs` does the same
+//! Follows the tours in `../support/tours` with a real mouse and keyboard. `tests/browser/tools.test.mjs` does the same
 //! on a page.
 
 use crate::support::{Lab, OnFailure, Person, VirtualScreen};
@@ -6,8 +6,6 @@ use serde_json::{Value, json};
 use std::{
     fs,
     path::{Path, PathBuf},
-    thread,
-    time::Duration,
 };
 
 /// Returns the files of all tours. The longest comes first.
@@ -40,9 +38,7 @@ pub fn follow(file: &Path) {
         if step["saves"].is_array() {
             Person::finds_saved(&lab, &step["saves"]);
         } else if step["same"] == true {
-            if step["pixels"].is_null() {
-                thread::sleep(Duration::from_secs(1));
-            }
+            ada.settle();
             assert_eq!(ada.sees(&elements), digest, "{step}");
         } else {
             ada.sees_change(&digest);

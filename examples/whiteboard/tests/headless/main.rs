@@ -2,6 +2,8 @@
 #![cfg(unix)]
 #![allow(clippy::unwrap_used)]
 
+#[path = "../../../../tests/support/sources.rs"]
+mod sources;
 #[path = "../../../../tests/releases/stores/mod.rs"]
 mod stores;
 #[path = "../support/mod.rs"]

@@ -1,14 +1,14 @@
-//! The whiteboard and the host open the boards of both releases.
+//! The whiteboard and the host open the boards of all releases.
 
 use crate::{
-    stores::{FIRST, SECOND, Stored},
+    stores::{FIRST, SECOND, Stored, THIRD, folder_of, released_program},
     support::{Lab, Status, StrokeFile, Whiteboard, program, run_and_fail, strokes, wait_for_agreement},
 };
 use std::{
     collections::BTreeMap,
     fs,
     io::{BufRead, BufReader},
-    path::Path,
+    path::{Path, PathBuf},
     process::{Child, Command, Stdio},
 };
 
@@ -29,7 +29,7 @@ struct Host(Child);
 
 impl Host {
     fn keep(data: &Path, link: &str) -> Self {
-        let mut command = Command::new(program("whiteboard").parent().unwrap().with_file_name("host"));
+        let mut command = Command::new(host_program());
         command.args(["--listen", "127.0.0.1:0", "--data"]).arg(data);
         // Each release took its links in another way.
         if link.contains("#q3.") {
@@ -43,6 +43,18 @@ impl Host {
         assert!(started.is_some(), "the host didn't start");
         host
     }
+}
+
+/// Starts a host that carries broadcasts. Returns its address, too.
+fn serve(program: &Path) -> (Host, String) {
+    let flags = ["--listen", "127.0.0.1:0", "--feeds", "1"];
+    let mut host = Host(Command::new(program).args(flags).stdout(Stdio::piped()).spawn().unwrap());
+    let line = BufReader::new(host.0.stdout.as_mut().unwrap()).lines().next().unwrap().unwrap();
+    (host, line.replace("serving: http", "ws"))
+}
+
+fn host_program() -> PathBuf {
+    program("whiteboard").parent().unwrap().with_file_name("host")
 }
 
 impl Drop for Host {
@@ -59,7 +71,7 @@ fn at(lab: &Lab, link: &str) -> String {
 
 #[test]
 fn a_board_opens_with_every_element_and_again_after_a_kill() {
-    for (release, name) in [(FIRST, "board"), (FIRST, "board-killed"), (SECOND, "board")] {
+    for (release, name) in [(FIRST, "board"), (FIRST, "board-killed"), (SECOND, "board"), (THIRD, "board")] {
         let lab = Lab::new();
         let stored = Stored::unpack(release, name, &lab.path("ada"));
         let ada = lab.open("ada");
@@ -74,7 +86,7 @@ fn a_board_opens_with_every_element_and_again_after_a_kill() {
         let bob = lab.whiteboard("bob", &[&link, "--draw", file.as_ref()]);
         ada.wait("the guest's strokes", |status| status.strokes == stored.get::<usize>("strokes") + 2);
         let board = wait_for_agreement(&[&ada, &bob]);
-        if release == SECOND {
+        if release != FIRST {
             bob.wait("the picture", |status| status.blobs.held == 1);
         }
         for whiteboard in &lab.restart([ada, bob], [&[], &[]]) {
@@ -85,7 +97,7 @@ fn a_board_opens_with_every_element_and_again_after_a_kill() {
 
 #[test]
 fn the_old_link_opens_a_stored_board_every_time() {
-    for release in [FIRST, SECOND] {
+    for release in [FIRST, SECOND, THIRD] {
         let lab = Lab::new();
         let stored = Stored::unpack(release, "board", &lab.path("ada"));
         for is_first_time in [true, false] {
@@ -153,4 +165,41 @@ fn a_host_continues_a_board_of_the_first_release_under_a_new_link() {
     let link = at(&lab, &link);
     let _host = Host::keep(&lab.path("kept"), &link);
     shows(&lab.whiteboard("ada", &[&link]), &stored);
+}
+
+/// The digest leaves out the background and the pictures' files, but a saved drawing has them.
+#[test]
+fn a_board_with_every_kind_of_element_is_saved_as_its_release_saved_it() {
+    let lab = Lab::new();
+    let stored = Stored::unpack(THIRD, "board", &lab.path("ada"));
+    assert_eq!(stored.get::<BTreeMap<String, usize>>("elements").len(), 10);
+    let file = lab.path("board.excalidraw");
+    let (code, errors) = lab.whiteboard("ada", &["--signal", lab.url(), "--export", file.to_str().unwrap()]).end();
+    assert_eq!(code, Some(0), "{errors}");
+    let read = |file| serde_json::from_slice::<serde_json::Value>(&fs::read(file).unwrap()).unwrap();
+    assert_eq!(read(file), read(folder_of(THIRD).join("board.excalidraw")));
+}
+
+#[test]
+#[ignore = "needs the release's own programs, which .ci/run builds"]
+fn the_third_release_and_this_build_share_a_board_a_host_and_a_broadcast() {
+    let (old, new) = (released_program("whiteboard"), program("whiteboard"));
+    for (owner, guest, host) in [(&old, &new, host_program()), (&new, &old, released_program("host"))] {
+        let (lab, (_host, url)) = (Lab::new(), serve(&host));
+        let start = |program: &Path, name: &str, more: &[&str]| {
+            let data = lab.path(name).display().to_string();
+            Whiteboard::start_program(program, [], &[&["--headless", "--status-json", "--data", &data], more].concat())
+        };
+        let drawing = folder_of(THIRD).join("board.excalidraw");
+        let ada = start(owner, "ada", &["--signal", &url, "--open", drawing.to_str().unwrap()]);
+        let file = StrokeFile::write(lab.path("more.json"), &strokes(7, 20));
+        let bob = start(guest, "bob", &[&ada.invitation(), "--draw", file.as_ref(), "--broadcast"]);
+        let watcher = start(guest, "watcher", &[&ada.watch_link()]);
+        for one in [&ada, &bob, &watcher] {
+            one.wait("everything", |it| it.elements.len() == 10 && it.strokes > 20 && it.blobs.held == 1);
+        }
+        wait_for_agreement(&[&ada, &bob, &watcher]);
+        let audience = Some(serde_json::json!({ "watchers": 1, "problem": null }));
+        bob.wait("WebRTC and a watcher", |it| it.routes.values().eq(["direct"]) && it.audience == audience);
+    }
 }

@@ -1,4 +1,4 @@
-//! The flags and environment variables of the releases 49ecc69 and 13dc858 keep working.
+//! The flags and environment variables of all releases keep working.
 //!
 //! People's scripts contain these lines. Add to them, but don't change them. `desktop/` tests what the flags for
 //! windows and relays do.
@@ -28,14 +28,28 @@ const LINES_OF_13DC858: &[&str] = &[
     "--measure --board-only",
 ];
 
+/// What d793ea7 added, except for `--check-connection`, which acts at once.
+const LINES_OF_D793EA7: &[&str] = &[
+    "--online --nostr-relay ws://127.0.0.1:9 --nostr-relay wss://localhost --ice-server stun:127.0.0.1:9",
+    "--broadcast --no-webrtc --page https://localhost/board/",
+];
+
 /// The program reads the file of `--draw` right after its arguments, so a missing one ends it before it acts on them.
 #[test]
 fn every_released_command_line_is_accepted() {
-    for line in [LINES_OF_49ECC69, LINES_OF_13DC858].concat() {
+    for line in [LINES_OF_49ECC69, LINES_OF_13DC858, LINES_OF_D793EA7].concat() {
         let arguments: Vec<&str> = line.split(' ').chain(["--draw", "missing-strokes.json"]).collect();
         let (code, text) = run_and_fail(&arguments);
         assert!(code == Some(1) && text.contains("missing-strokes.json"), "`{line}` ends with {code:?}: {text}");
     }
+}
+
+#[test]
+fn a_script_for_d793ea7_checks_a_connection() {
+    let lab = Lab::new();
+    let ada = lab.open("ada");
+    let (code, errors) = Whiteboard::start(&["--check-connection", &ada.invitation()]).end();
+    assert_eq!(code, Some(0), "{errors}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! `--status-json` keeps the fields of the releases 49ecc69 and 13dc858, with their order and their types.
+//! `--status-json` keeps the fields of all releases, with their order and their types.
 //!
 //! People's scripts read them. Add fields at the end, but don't change these.
 
@@ -8,6 +8,8 @@ use serde_json::{Value, json};
 const FIELDS_OF_49ECC69: &str =
     "node role leader term commit applied voters learners peers pending strokes digest relayed rendezvous";
 const FIELDS_OF_13DC858: &str = "permission blobs elements";
+/// `released_boards.rs` checks `audience`, which is there only during a broadcast.
+const FIELDS_OF_D793EA7: &str = "routes";
 
 fn is_hexadecimal(value: &Value) -> bool {
     value.as_str().is_some_and(|text| !text.is_empty() && text.chars().all(|digit| digit.is_ascii_hexdigit()))
@@ -21,10 +23,13 @@ fn the_status_has_the_released_fields() {
     let bob = lab.whiteboard("bob", &[&ada.invitation()]);
     let line = bob.wait_for_line("a follower with the strokes", |status| {
         let counts = (status.strokes, status.pending, status.voters.len(), status.peers.len());
-        counts == (3, 0, 2, 1) && status.role == "follower" && status.rendezvous == "connected"
+        counts == (3, 0, 2, 1)
+            && status.role == "follower"
+            && status.rendezvous == "connected"
+            && status.routes.values().eq(["direct"])
     });
 
-    let fields = FIELDS_OF_49ECC69.split(' ').chain(FIELDS_OF_13DC858.split(' '));
+    let fields = [FIELDS_OF_49ECC69, FIELDS_OF_13DC858, FIELDS_OF_D793EA7].into_iter().flat_map(|all| all.split(' '));
     let position = |field| line.find(&format!("\"{field}\":")).unwrap_or_else(|| panic!("no {field} in {line}"));
     assert!(fields.map(position).is_sorted(), "{line}");
 
@@ -45,6 +50,7 @@ fn the_status_has_the_released_fields() {
         ("/blobs/held", json!(0)),
         ("/blobs/wanted", json!(0)),
         ("/elements", json!({ "stroke": 3 })),
+        ("/routes", json!({ status["leader"].as_str().unwrap(): "direct" })),
     ] {
         assert_eq!(status.pointer(field), Some(&value), "{field} in {line}");
     }

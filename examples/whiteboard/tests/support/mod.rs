@@ -19,11 +19,11 @@ mod whiteboard;
 
 pub use dragged_file::DraggedFile;
 pub use input_method::InputMethod;
+pub use lab::{Lab, Rendezvous, TIMEOUT};
 pub use likeness::differences;
 pub use on_failure::OnFailure;
 pub use person::{Person, eventually};
 pub use program::program;
-pub use lab::{Lab, Rendezvous, TIMEOUT};
 pub use strokes::{StrokeFile, strokes};
 pub use virtual_screen::VirtualScreen;
 pub use whiteboard::{Status, Whiteboard, run_and_fail};

@@ -4,7 +4,7 @@ use super::{Lab, OnFailure, TIMEOUT, VirtualScreen, Whiteboard, differences};
 use image::RgbImage;
 use serde_json::Value;
 use std::{
-    cell::RefCell,
+    cell::{Cell, RefCell},
     fs,
     ops::Range,
     process::Command,
@@ -20,6 +20,7 @@ const DIFFERENCES_MAX: usize = 10;
 pub struct Person<'a> {
     screen: &'a VirtualScreen,
     pub window: Whiteboard,
+    is_stalled: Cell<bool>,
 }
 
 impl<'a> Person<'a> {
@@ -39,7 +40,7 @@ impl<'a> Person<'a> {
 
     /// The same with more environment variables.
     pub fn start_in(variables: &[(&str, &str)], screen: &'a VirtualScreen, lab: &Lab, arguments: &[&str]) -> Self {
-        let arguments = [&["--status-json"], arguments].concat();
+        let arguments = [&["--status-json", "--controls"], arguments].concat();
         // A system without a session bus shows its dialog with this program, which chooses a file at once.
         let programs = lab.path("programs");
         let search_path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap());
@@ -54,12 +55,47 @@ impl<'a> Person<'a> {
             ("DBUS_SESSION_BUS_ADDRESS", "unix:path=/nonexistent"),
         ];
         let environment = environment.iter().chain(variables).copied();
-        let person = Self { screen, window: Whiteboard::start_in(environment, &arguments) };
+        let person =
+            Self { screen, window: Whiteboard::start_in(environment, &arguments), is_stalled: Cell::new(false) };
         person.window.invitation();
         // Without a window manager, nothing else gives the window the focus.
         person.act("search --sync --name Whiteboard windowfocus --sync");
-        thread::sleep(Duration::from_secs(3));
+        person.window.controls("the first panels", |controls| controls.targets.first().map(drop));
+        person.settle();
         person
+    }
+
+    /// Waits until the window has handled all input so far.
+    pub fn settle(&self) {
+        if !self.is_stalled.get() {
+            let before = self.window.controls("the controls", |controls| Some(controls.pings));
+            self.act("click 10");
+            self.window.controls("the answer to a ping", |controls| (controls.pings > before).then_some(()));
+        }
+    }
+
+    /// Acts while the window hangs.
+    pub fn stall(&self, meanwhile: impl FnOnce()) {
+        self.is_stalled.set(true);
+        self.window.stall(meanwhile);
+        self.is_stalled.set(false);
+    }
+
+    /// Waits for the control with this name, and clicks it.
+    pub fn choose(&self, name: &str) {
+        let find = || {
+            let named = |(other, at): &(String, _)| (other == name).then_some(*at);
+            self.window.controls(name, |controls| controls.targets.iter().rev().find_map(named))
+        };
+        // A panel moves in its first frames.
+        let rests = |&(x, y): &(i32, i32)| {
+            self.act(&format!("mousemove {x} {y}"));
+            self.settle();
+            find() == (x, y)
+        };
+        eventually(|| Some(find()).filter(rests)).expect("the control stops moving");
+        self.act("click 1");
+        self.settle();
     }
 
     /// Sends real events to the display.
@@ -87,14 +123,15 @@ impl<'a> Person<'a> {
             let ((from_x, from_y), (to_x, to_y)) = (ends[0], ends[1]);
             (1..=4).map(move |part| (between(from_x, to_x, part), between(from_y, to_y, part)))
         });
-        let moves: String = moves.map(|(x, y)| format!("mousemove {x} {y} sleep 0.05 ")).collect();
+        let moves: String = moves.map(|(x, y)| format!("mousemove {x} {y} ")).collect();
         let (x, y) = points[0];
-        // A slow window may see the last motion and the next keys in the same frame.
-        self.act(&format!("mousemove {x} {y} sleep 0.1 mousedown 1 {moves}sleep 0.2"));
+        self.act(&format!("mousemove {x} {y} mousedown 1 {moves}"));
+        // Otherwise, the window may see the last motion and the next keys in the same frame.
+        self.settle();
     }
 
     pub fn click(&self, at: (i32, i32)) {
-        self.act(&format!("mousemove {} {} sleep 0.1 click 1", at.0, at.1));
+        self.act(&format!("mousemove {} {} click 1", at.0, at.1));
     }
 
     pub fn press(&self, keys: &str) {
@@ -109,10 +146,10 @@ impl<'a> Person<'a> {
         match verb {
             "key" => self.press(rest),
             "down" | "up" => self.act(&format!("key{verb} {rest}")),
-            // A panel that a click opens needs a few frames until people can use it.
-            "click" => self.act(&format!("mousemove {rest} sleep 0.1 click 1 sleep 0.5")),
-            "menu" => self.act(&format!("mousemove {rest} sleep 0.1 click 3 sleep 0.5")),
-            "double" => self.act(&format!("mousemove {rest} sleep 0.1 click --repeat 2 --delay 1 1")),
+            "choose" => self.choose(rest),
+            "click" => self.act(&format!("mousemove {rest} click 1")),
+            "menu" => self.act(&format!("mousemove {rest} click 3")),
+            "double" => self.act(&format!("mousemove {rest} click --repeat 2 --delay 1 1")),
             "drag" => self.drag_along(&points),
             "hold" => self.hold_along(&points),
             "middle" => {
@@ -121,9 +158,10 @@ impl<'a> Person<'a> {
             }
             // The window counts the press and the release of a simulated wheel, so this is two notches down.
             "wheel" => self.act(&format!("mousemove {rest} click 5")),
-            "release" => self.act("mouseup 1 sleep 0.2"),
+            "release" => self.act("mouseup 1"),
             "type" => {
-                thread::sleep(Duration::from_secs(2));
+                self.window.controls("a text field", |controls| controls.is_writing.then_some(()));
+                self.settle();
                 self.act(&format!("type --delay 60 {rest}"));
             }
             "write" => {
@@ -132,22 +170,25 @@ impl<'a> Person<'a> {
             }
             _ => panic!("{instruction}"),
         }
+        if ["click", "menu", "release"].contains(&verb) {
+            self.settle();
+        }
     }
 
-    /// Opens the main menu, and clicks the entry at this height.
-    pub fn choose_in_menu(&self, y: i32) {
-        self.follow("click 39 39");
+    /// Opens the main menu, and clicks an entry.
+    pub fn choose_in_menu(&self, entry: &str) {
+        self.choose("Menu");
         self.sees_ink("the menu", 75..105, 91);
-        self.follow(&format!("click 100 {y}"));
+        self.choose(entry);
     }
 
     /// Starts a new board and opens the list of boards, which shows only those that aren't open.
     pub fn leave_for_list(&self) {
-        self.choose_in_menu(90);
+        self.choose_in_menu("Your boards");
         self.sees_ink("the button for a new board", 354..355, 412);
-        self.follow("click 405 412");
+        self.choose("New board");
         self.sees(&[]);
-        self.choose_in_menu(90);
+        self.choose_in_menu("Your boards");
         self.sees_ink("the same button above a card", 354..355, 336);
     }
 

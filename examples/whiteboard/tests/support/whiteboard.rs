@@ -35,6 +35,7 @@ pub struct Status {
     /// The number of shown elements of each kind.
     pub elements: BTreeMap<String, usize>,
     pub routes: BTreeMap<String, String>,
+    pub audience: Option<serde_json::Value>,
 }
 
 /// The number of pictures whose files are here, and of those that are still missing.
@@ -43,6 +44,15 @@ pub struct Status {
 pub struct Blobs {
     pub held: usize,
     pub wanted: usize,
+}
+
+/// One line of `--controls`.
+#[derive(Clone, Debug, Default, Deserialize)]
+pub struct Controls {
+    pub targets: Vec<(String, (i32, i32))>,
+    pub pings: usize,
+    pub is_writing: bool,
+    pub notice: Option<String>,
 }
 
 impl Status {
@@ -70,9 +80,11 @@ struct Output {
 #[derive(Default)]
 struct Latest {
     invitation: Option<String>,
+    watch_link: Option<String>,
     status: Option<Status>,
     /// The text of that status.
     line: String,
+    controls: Controls,
     ended: bool,
 }
 
@@ -88,9 +100,18 @@ impl Whiteboard {
 
     /// Starts a whiteboard with these environment variables. Without a display, it has no window.
     pub fn start_in<'a>(environment: impl IntoIterator<Item = (&'a str, &'a str)>, arguments: &[&str]) -> Self {
+        Self::start_program(&program("whiteboard"), environment, arguments)
+    }
+
+    /// The same with any build of the whiteboard.
+    pub fn start_program<'a>(
+        program: &Path,
+        environment: impl IntoIterator<Item = (&'a str, &'a str)>,
+        arguments: &[&str],
+    ) -> Self {
         let data = arguments.iter().skip_while(|argument| **argument != "--data").nth(1);
         let name = data.and_then(|data| Path::new(data).file_name()).map(|name| name.to_string_lossy().into_owned());
-        let mut command = Command::new(program("whiteboard"));
+        let mut command = Command::new(program);
         command.env_remove("WAYLAND_DISPLAY").envs(environment);
         let mut child =
             command.args(arguments).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
@@ -111,6 +132,11 @@ impl Whiteboard {
         self.wait_for("an invitation", |latest| latest.invitation.clone())
     }
 
+    /// Waits for the link of the board's broadcast.
+    pub fn watch_link(&self) -> String {
+        self.wait_for("a broadcast", |latest| latest.watch_link.clone())
+    }
+
     /// Waits for a status that meets a condition. `what` describes the condition in the timeout message.
     pub fn wait(&self, what: &str, condition: impl Fn(&Status) -> bool) -> Status {
         self.wait_for(what, |latest| latest.status.clone().filter(&condition))
@@ -119,6 +145,11 @@ impl Whiteboard {
     /// Does the same, but returns the status as it was printed.
     pub fn wait_for_line(&self, what: &str, condition: impl Fn(&Status) -> bool) -> String {
         self.wait_for(what, |latest| latest.status.as_ref().is_some_and(&condition).then(|| latest.line.clone()))
+    }
+
+    /// Waits until `find` returns something for the window's controls.
+    pub fn controls<T>(&self, what: &str, find: impl Fn(&Controls) -> Option<T>) -> T {
+        self.wait_for(what, |latest| find(&latest.controls))
     }
 
     /// Returns the latest status.
@@ -135,9 +166,9 @@ impl Whiteboard {
             }
             let time_left = deadline.saturating_duration_since(Instant::now());
             if latest.ended || time_left.is_zero() {
-                let (ended, status) = (latest.ended, latest.status.clone());
+                let (ended, status, controls) = (latest.ended, latest.status.clone(), latest.controls.clone());
                 drop(latest);
-                panic!("{}: waited for {what}; ended: {ended}; last status: {status:?}", self.name);
+                panic!("{}: waited for {what}; ended: {ended}; last status: {status:?}; {controls:?}", self.name);
             }
             latest = self.output.changed.wait_timeout(latest, time_left).unwrap().0;
         }
@@ -213,10 +244,12 @@ impl Output {
         for line in BufReader::new(stdout).lines() {
             let Ok(line) = line else { break };
             let mut latest = self.latest();
-            match line.strip_prefix("invite: ") {
-                Some(link) => latest.invitation = Some(link.to_owned()),
+            match line.split_once(": ") {
+                Some(("invite", link)) => latest.invitation = Some(link.to_owned()),
+                Some(("audience", link)) => latest.watch_link = Some(link.to_owned()),
+                Some(("controls", json)) => latest.controls = serde_json::from_str(json).unwrap_or_default(),
                 // The last line of a killed process may be incomplete.
-                None => {
+                _ => {
                     if let Ok(status) = serde_json::from_str(&line) {
                         (latest.status, latest.line) = (Some(status), line);
                     }

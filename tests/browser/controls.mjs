@@ -1,0 +1,20 @@
+// Finds the whiteboard's controls by name. `examples/whiteboard/panels/controls.rs` publishes them.
+
+import { settle, until } from "./lab.mjs";
+
+/** Waits until a control is there and has stopped moving. Returns its centre. Of several, it takes the last. */
+export function locate(page, name) {
+    const published = () => page.evaluate(() => document.documentElement.dataset.controls ?? "{}");
+    const find = async () => JSON.parse(await published()).targets?.findLast(([other]) => other === name)?.[1];
+    const rests = async () => {
+        const before = await find();
+        await settle(page);
+        return String(before) === String(await find()) && before;
+    };
+    return until(`the control "${name}"`, rests, published);
+}
+
+/** Clicks a control. It doesn't wait afterwards, because the click may load another page. */
+export async function click(page, name) {
+    await page.mouse.click(...(await locate(page, name)));
+}

@@ -1,0 +1,78 @@
+//! The Rust code of the pages under `docs/`, with what it needs to compile. A test page compiles it for browsers, too.
+#![allow(dead_code, unused_variables)]
+
+use bevy::prelude::*;
+use bevy_quorum::prelude::*;
+use serde::{Deserialize, Serialize};
+
+#[derive(Component, Serialize, Deserialize, Portable)]
+struct Coin;
+
+#[derive(Serialize, Deserialize, Portable)]
+struct TakeCoin {
+    coin: SharedId,
+}
+
+#[derive(Serialize, Deserialize, Portable)]
+struct DropCoin {
+    worth: u32,
+}
+
+#[cfg(not(target_arch = "wasm32"))]
+fn lobby() -> Room {
+    Room::open_here().max_players(4).only_owners_remove()
+}
+
+fn take_coin(take: In<Decided<TakeCoin>>, coins: Shared<&Coin>, mut room: RoomCommands) -> Result<(), Reject> {
+    coins.get(take.coin).or_reject("somebody was faster")?;
+    room.despawn(take.coin);
+    Ok(())
+}
+
+#[cfg(not(target_arch = "wasm32"))]
+fn testing(game: fn(&mut App)) -> Result {
+    use bevy_quorum::playtest::Party;
+
+    let mut party = Party::new(7, game); // a seed, and a function that sets up an app
+    let [host, guest] = party.gather();
+    party.room(guest).propose(&DropCoin { worth: 5 })?;
+    assert_eq!(party.agree(|world| world.query::<&Coin>().iter(world).count()), 1);
+    Ok(())
+}
+
+fn movement(app: &mut App) {
+    use bevy_quorum::realtime::*;
+
+    app.stream(Stream::transform_2d(2_048.0))       // the world reaches this far from the origin
+        .spawn_players(|_| Transform::default());   // an entity for each player, which that player owns
+
+    fn fly(mut ship: Single<&mut Transform, With<Mine>>, time: Res<Time>) {
+        ship.translation.x += 100.0 * time.delta_secs();
+    }
+}
+
+fn prediction(app: &mut App) {
+    use bevy_quorum::realtime::*;
+
+    app.add_command(take_coin).predict::<TakeCoin>();
+}
+
+#[cfg(not(target_arch = "wasm32"))]
+fn local_network(mut commands: Commands) {
+    commands.spawn(match std::env::args().nth(1) {
+        Some(link) => Room::join(link),
+        None => Room::open_here(),
+    });
+}
+
+#[cfg(not(target_arch = "wasm32"))]
+fn playtest() {
+    App::new()
+        .add_plugins(bevy_quorum_devtools::PlaytestPlugin) // before DefaultPlugins
+        .run();
+}
+
+#[cfg(target_arch = "wasm32")]
+fn enter(mut commands: Commands) {
+    commands.spawn(Room::for_page());
+}

@@ -1,0 +1,28 @@
+//! The library's modules are layers, as `DESIGN.md` shows: a module imports only from those below it.
+
+use crate::sources::upward_imports;
+use std::path::Path;
+
+/// From the bottom up. Modules in one row don't import each other.
+const LAYERS: [&[&str]; 11] = [
+    &["raft", "lifecycle", "mutex"],
+    &["wire"],
+    &["blobs", "link", "storage"],
+    &["feed", "signaling"],
+    &["room"],
+    &["state"],
+    &["replicate"],
+    &["inspect", "replay"],
+    &["page", "realtime"],
+    &["playtest"],
+    &["compat"],
+];
+
+#[test]
+fn imports_point_only_downwards_except_for_the_first_releases_names_and_handlers() {
+    let may_use_compat = ["raft/mod.rs", "link/mod.rs", "room/mod.rs", "replicate/", "playtest/rehearsal.rs"];
+    let mut upwards = upward_imports(Path::new("src"), &LAYERS);
+    upwards
+        .retain(|import| !(import.ends_with(" compat") && may_use_compat.iter().any(|file| import.starts_with(file))));
+    assert_eq!(upwards, [""; 0]);
+}
