@@ -3,7 +3,7 @@
 import { settle, until } from "./lab.mjs";
 
 /** Waits until a control is there and has stopped moving. Returns its centre. Of several, it takes the last. */
-export function locate(page, name) {
+export async function locate(page, name) {
     const published = () => page.evaluate(() => document.documentElement.dataset.controls ?? "{}");
     const find = async () => JSON.parse(await published()).targets?.findLast(([other]) => other === name)?.[1];
     const rests = async () => {
@@ -11,7 +11,10 @@ export function locate(page, name) {
         await settle(page);
         return String(before) === String(await find()) && before;
     };
-    return until(`the control "${name}"`, rests, published);
+    const [x, y] = await until(`the control "${name}"`, rests, published);
+    // A canvas that has reached its largest size doesn't fill the window.
+    const { left, top } = await page.$eval("#board", (board) => board.getBoundingClientRect().toJSON());
+    return [left + x, top + y];
 }
 
 /** Clicks a control. It doesn't wait afterwards, because the click may load another page. */
