@@ -1,4 +1,4 @@
-// The page opens the boards that both releases stored in IndexedDB. `tests/releases/stores/README.md` describes them.
+// The page opens the boards that the first two releases stored in IndexedDB. `tests/releases/stores/README.md` describes them.
 
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";

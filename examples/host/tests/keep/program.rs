@@ -79,7 +79,7 @@ impl Program {
     /// Sends SIGTERM. Returns the exit code and everything the process wrote to standard error.
     pub fn terminate(self) -> (Option<i32>, String) {
         let id = self.child.id().to_string();
-        assert!(Command::new("kill").args(["-TERM", &id]).status().unwrap().success());
+        assert!(Command::new("sh").args(["-c", &format!("kill -TERM {id}")]).status().unwrap().success());
         self.wait_for_exit()
     }
 

@@ -200,7 +200,9 @@ impl Whiteboard {
 
     #[cfg(unix)]
     fn signal(&self, signal: &str) {
-        assert!(Command::new("kill").args([signal, &self.child.id().to_string()]).status().unwrap().success());
+        assert!(
+            Command::new("sh").args(["-c", &format!("kill {signal} {}", self.child.id())]).status().unwrap().success()
+        );
     }
 
     /// Waits until the process ends. Returns the exit code and the text from standard error.
