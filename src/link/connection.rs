@@ -13,9 +13,11 @@ use crate::{
 use std::time::Duration;
 
 /// How long a handshake may take.
+/// On a crowd's relay, the time is longer.
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The interval at which a hello is repeated until the peer's proof arrives. A full buffer loses frames even on
 /// reliable lanes.
+/// On a crowd's relay, the time is longer.
 pub const HELLO_INTERVAL: Duration = Duration::from_secs(1);
 /// The maximum number of bytes accepted from a peer before its proof.
 pub const UNPROVEN_BYTES_MAX: usize = 64 * 1024;

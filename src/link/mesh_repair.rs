@@ -22,6 +22,7 @@ pub const ANNOUNCE_INTERVAL: Duration = Duration::from_secs(30);
 /// The shortest time between two announcements in a crowd, where everybody's links change with each newcomer.
 const CROWD_ANNOUNCE_PAUSE: Duration = Duration::from_secs(5);
 /// How long a link must be missing before it is repaired. Neighbours still list a node that has just left.
+/// On a crowd's relay, the time is longer.
 pub const MISSING_GRACE: Duration = Duration::from_secs(2);
 /// The interval at which the link is asked again to connect to a node that is still missing.
 pub const SEEK_INTERVAL: Duration = Duration::from_secs(5);

@@ -48,6 +48,7 @@ pub const PING_INTERVAL: Duration = Duration::from_millis(500);
 /// The interval between pings to a silent peer or on a bulk connection.
 pub const SLOW_PING_INTERVAL: Duration = Duration::from_secs(2);
 /// How long a peer may stay silent before it is unlinked.
+/// On a crowd's relay, the time is longer.
 pub const SILENCE_MAX: Duration = Duration::from_secs(5);
 /// How long a connection may stay silent before it is abandoned and a new one may be tried.
 pub const ABANDONED_AFTER: Duration = Duration::from_secs(120);

@@ -51,6 +51,7 @@ impl RoomRules {
 /// appended, because every build obeys the rules that it finds in its log.
 pub fn void_unless_allowed(membership: &Membership, author: NodeId, command: &mut Bytes) {
     if Rules::are_in(command) && !is_owner(membership, author) {
+        tracing::debug!(%author, "refused rules from a member that doesn't own the room");
         *command = Rules::refused();
     }
 }
