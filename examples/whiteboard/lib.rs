@@ -1,7 +1,7 @@
 //! The whiteboard. `main.rs` starts it as a program or as a page.
 //!
 //! The folders are layers, and imports point one way. `CONTRIBUTING.md` lists them in order.
-#![allow(missing_docs, reason = "only this package's own programs use the library")]
+#![allow(missing_docs, rustdoc::private_intra_doc_links, reason = "only this package's own programs use the library")]
 
 mod app;
 mod board;
