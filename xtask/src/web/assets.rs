@@ -1,6 +1,6 @@
-//! Creates the folders under `assets`. Each name contains a hash of the folder's contents.
+//! Creates the folders under `assets`. Each name contains a hash of what the folder is made from.
 //!
-//! Optimising and compressing are slow. Examples that haven't changed since the last build skip both.
+//! Generating bindings, optimising and compressing are slow. Examples that haven't changed since the last build skip them.
 
 use super::{Profile, bindings, shrink::Optimiser};
 use crate::failure::{Failure, OrFail};
@@ -69,10 +69,11 @@ impl Assets {
 
     /// Writes the module and the scripts of one example.
     pub fn example(&self, name: &str, module: &Path) -> Result<Folder, Failure> {
-        println!("generating the bindings of {name}");
         let draft = self.draft(name)?;
-        bindings::generate(module, name, self.profile, &draft)?;
-        self.finish(name, &draft, Some(&draft.join(bindings::module(name))))
+        // The compiled module contains its scripts and the version of wasm-bindgen, so its hash covers them.
+        let copy = draft.join(bindings::module(name));
+        fs::copy(module, &copy).or_fail(module)?;
+        self.finish(name, &draft, Some(&copy))
     }
 
     /// Copies the files that an example fetches later. They get their own hash, so they stay cached when its code changes.
@@ -102,9 +103,13 @@ impl Assets {
         if path.exists() {
             fs::remove_dir_all(draft).or_fail(draft)?;
         } else {
-            if let (Some(module), Some(optimiser)) = (module, &self.optimiser) {
-                println!("optimising {name}, which takes a few minutes");
-                optimiser.shrink(module)?;
+            if let Some(module) = module {
+                println!("generating the bindings of {name}");
+                bindings::generate(module, name, self.profile, draft)?;
+                if let Some(optimiser) = &self.optimiser {
+                    println!("optimising {name}, which takes a few minutes");
+                    optimiser.shrink(module)?;
+                }
             }
             println!("compressing {name}");
             for file in files(draft)? {
@@ -121,6 +126,7 @@ impl Assets {
         let mut hasher = blake3::Hasher::new();
         let optimiser = self.optimiser.as_ref().map(Optimiser::to_string).unwrap_or_default();
         hasher.update(format!("{} {optimiser}\0", self.profile.name()).as_bytes());
+        hasher.update(include_bytes!("bindings.rs"));
         for path in files(folder)? {
             let name = path.strip_prefix(folder).unwrap_or(&path).to_string_lossy().into_owned();
             let bytes = fs::read(&path).or_fail(&path)?;

@@ -7,7 +7,7 @@
 //! assets/whiteboard-files-77d2…/      what it fetches later, which doesn't count towards its size
 //! assets/page-93ab…/                  the files that all pages share
 //! ```
-//! Folders under `assets` are named after the hash of their content, so a server may let browsers cache them forever.
+//! Folders under `assets` are named after the hash of their sources, so a server may let browsers cache them forever.
 //! Everything else must be revalidated. Each file has compressed copies next to it: `.br`, and `.gz` for plain HTTP,
 //! over which browsers don't accept Brotli.
 
