@@ -98,7 +98,7 @@ impl Assets {
     }
 
     fn finish(&self, name: &str, draft: &Path, module: Option<&Path>) -> Result<Folder, Failure> {
-        let folder = format!("{name}-{}", self.hash(draft)?);
+        let folder = format!("{name}-{}", self.hash(draft, module.is_some())?);
         let path = self.parent.join(&folder);
         if path.exists() {
             fs::remove_dir_all(draft).or_fail(draft)?;
@@ -122,11 +122,13 @@ impl Assets {
     }
 
     /// Hashes the files, their names, and the settings for the steps that follow.
-    fn hash(&self, folder: &Path) -> Result<String, Failure> {
+    fn hash(&self, folder: &Path, has_module: bool) -> Result<String, Failure> {
         let mut hasher = blake3::Hasher::new();
         let optimiser = self.optimiser.as_ref().map(Optimiser::to_string).unwrap_or_default();
         hasher.update(format!("{} {optimiser}\0", self.profile.name()).as_bytes());
-        hasher.update(include_bytes!("bindings.rs"));
+        if has_module {
+            hasher.update(include_bytes!("bindings.rs"));
+        }
         for path in files(folder)? {
             let name = path.strip_prefix(folder).unwrap_or(&path).to_string_lossy().into_owned();
             let bytes = fs::read(&path).or_fail(&path)?;
@@ -226,6 +228,21 @@ mod tests {
         let first = folder(&assets, "chess", "a").name;
         assert_eq!(folder(&assets, "chess", "a").name, first);
         assert_ne!(folder(&assets, "chess", "b").name, first);
+    }
+
+    #[test]
+    fn bindings_are_generated_again_only_if_the_module_has_changed() {
+        let root = tempfile::tempdir().expect("a temporary folder");
+        let (assets, module) = (assets(&root), root.path().join("chess.wasm"));
+        let script_for = |note: u8| {
+            // A module with a memory and a custom section, which is also where scripts are embedded.
+            let sections = [5, 3, 1, 0, 1, 0, 3, 1, b'n', note];
+            fs::write(&module, [b"\0asm\x01\0\0\0".as_slice(), &sections].concat()).expect("the folder is writable");
+            assets.example("chess", &module).expect("a valid module").path.join(bindings::script("chess"))
+        };
+        fs::write(script_for(1), "kept").expect("the folder is writable");
+        assert_eq!(fs::read_to_string(script_for(1)).expect("a script"), "kept");
+        assert!(fs::read_to_string(script_for(2)).expect("a script").contains("WebAssembly"));
     }
 
     #[test]
