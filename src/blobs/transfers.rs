@@ -37,6 +37,8 @@ pub struct Transfers {
     pub(super) bytes_used: usize,
     /// Whether blobs can be removed although they were stored earlier.
     knows_references: bool,
+    /// Blobs that stay although the room doesn't refer to them.
+    pub(crate) pinned: BTreeSet<BlobKey>,
     pub(super) blobs: BTreeMap<BlobKey, BlobState>,
     /// The wanted blobs that aren't complete.
     queue: BTreeMap<Turn, BlobKey>,
@@ -63,6 +65,7 @@ impl Transfers {
             bytes_max,
             bytes_used: 0,
             knows_references: false,
+            pinned: BTreeSet::new(),
             blobs: BTreeMap::new(),
             queue: BTreeMap::new(),
             peers: BTreeMap::new(),
@@ -316,7 +319,7 @@ impl Transfers {
         let idle = |blob: &&BlobState| blob.turn.is_none() && now >= blob.kept_until && blob.allocated > 0;
         let mut idle: Vec<_> = self.blobs.values().filter(idle).map(|blob| (blob.last_use, blob.key)).collect();
         idle.sort_unstable();
-        for (_, key) in idle {
+        for (_, key) in idle.into_iter().filter(|(_, key)| !self.pinned.contains(key)) {
             if self.bytes_used + bytes <= self.bytes_max {
                 return;
             }

@@ -46,6 +46,8 @@ pub(crate) struct Publisher {
     store: Option<u64>,
     held: BTreeSet<Part>,
     count: Count,
+    /// The upper half of the stamps.
+    era: u64,
     /// The clock in the last stamp.
     stamped_at: Moment,
     /// When the last head was sent, and its commit index.
@@ -77,6 +79,7 @@ impl Publisher {
             store,
             held,
             count,
+            era: era(term),
             stamped_at,
             published,
             inventory_due,
@@ -148,7 +151,10 @@ impl Publisher {
     /// Returns a stamp above all earlier ones of the feed. A term has one leader, whose clock doesn't go back.
     fn stamp(&mut self, now: Moment) -> u128 {
         self.stamped_at = now.max(Moment(self.stamped_at.0 + 1));
-        u128::from(self.term.0) << 64 | u128::from(self.stamped_at.0)
+        if self.log.problem.is_some() {
+            self.era = self.era.max(era(self.term));
+        }
+        u128::from(self.era) << 64 | u128::from(self.stamped_at.0)
     }
 
     fn record(&mut self, batch: Batch, receipt: &Receipt) {
@@ -222,6 +228,12 @@ impl Farewell {
         }
         Some(self.uploader.ready_at)
     }
+}
+
+/// Returns what orders the publishers of a feed. Where any group goes on, a branch with lower terms can win, so the
+/// time of day takes the place of the term.
+fn era(term: Term) -> u64 {
+    if term.is_branching() { 1 << 63 | unix_ms() } else { term.0 }
 }
 
 fn extent(node: &Node) -> Extent {

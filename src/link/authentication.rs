@@ -49,6 +49,22 @@ impl Credentials {
         Hello { cluster, node: self.node(), key: self.key(), nonce, plane }
     }
 
+    /// Proves the key to a node that claims the same one. The sender's nonce comes first, so the proof can't be
+    /// reflected. The sender's age takes the place of the epoch.
+    pub(super) fn prove_to_twin(&self, binding: ChannelBinding, nonces: [[u8; 16]; 2], age: u32) -> Proof {
+        Proof { epoch: age, ..self.prove(&self.twin_transcript(binding, nonces, age)) }
+    }
+
+    pub(super) fn is_from_twin(&self, binding: ChannelBinding, nonces: [[u8; 16]; 2], proof: &Proof) -> bool {
+        let statement = self.twin_transcript(binding, nonces, proof.epoch).statement(&self.key());
+        verify(&self.key(), &statement, proof.node).is_ok()
+    }
+
+    fn twin_transcript(&self, binding: ChannelBinding, nonces: [[u8; 16]; 2], age: u32) -> Transcript {
+        let parts = [&self.invitation.cluster.0[..], &binding.0, nonces.as_flattened(), &age.to_le_bytes()];
+        Transcript(blake3::derive_key("bevy_quorum hello: twins", &parts.concat()))
+    }
+
     pub(super) fn prove(&self, transcript: &Transcript) -> Proof {
         let statement = transcript.statement(&self.key());
         let sign = |key: &SigningKey| {
@@ -69,6 +85,11 @@ impl Credentials {
 pub(super) struct InvalidProof;
 
 impl Proof {
+    /// Checks only the signature of the node with `key`.
+    pub(super) fn verify_node(&self, transcript: &Transcript, key: &[u8; 32]) -> Result<(), InvalidProof> {
+        verify(key, &transcript.statement(key), self.node)
+    }
+
     /// Checks the signature of the node with `key`, and that of its invitation. Returns `None` if the invitation is of
     /// another epoch than `keys`, so that it can't be checked.
     pub(super) fn verify(

@@ -19,11 +19,15 @@ pub(super) struct Authority {
     members: BTreeMap<NodeId, Permission>,
     /// The epoch of the committed configuration, once this node has one.
     committed_epoch: Option<u32>,
+    /// Whether that configuration has other keys for the same epoch, because this node got its own on another branch.
+    is_disputed: bool,
+    /// Whether any group of the room may go on without the others.
+    pub has_branches: bool,
 }
 
 impl Authority {
     pub fn new(keys: InvitationKeys) -> Self {
-        Self { keys, members: BTreeMap::new(), committed_epoch: None }
+        Self { keys, members: BTreeMap::new(), committed_epoch: None, is_disputed: false, has_branches: false }
     }
 
     pub fn keys(&self) -> &InvitationKeys {
@@ -43,7 +47,9 @@ impl Authority {
     pub fn adopt_membership(&mut self, membership: &Membership) -> bool {
         self.members = membership.members.iter().map(|(node, member)| (*node, member.permission)).collect();
         self.committed_epoch = Some(membership.invitations.epoch);
-        self.adopt_keys(membership.invitations)
+        let is_later = self.adopt_keys(membership.invitations);
+        self.is_disputed = self.has_branches && self.keys != membership.invitations;
+        is_later
     }
 
     /// Returns whether this node has a committed configuration.
@@ -54,7 +60,7 @@ impl Authority {
     /// Returns whether the log says that invitations of this epoch are the current ones. Only then is it safe to pass
     /// them on: the configuration that made them necessary may have removed somebody.
     pub fn confirms(&self, epoch: u32) -> bool {
-        self.committed_epoch == Some(epoch)
+        self.committed_epoch == Some(epoch) && !self.is_disputed
     }
 
     /// Returns whether a node is certainly neither a member nor invited. While this node's log is behind, it can't tell

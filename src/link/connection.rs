@@ -26,7 +26,9 @@ pub const UNPROVEN_BYTES_MAX: usize = 64 * 1024;
 pub(super) struct Connection {
     pub(super) plane: Plane,
     pub(super) ours: Hello,
-    binding: ChannelBinding,
+    pub(super) binding: ChannelBinding,
+    /// The nonce of a hello that claims this node's own key.
+    pub(super) twin: Option<[u8; 16]>,
     pub(super) theirs: Option<Theirs>,
     /// What the peer may do, once it has proven its identity.
     pub(super) proven: Option<Permission>,
@@ -72,6 +74,7 @@ impl Connection {
             plane: ours.plane,
             ours,
             binding,
+            twin: None,
             theirs: None,
             proven: None,
             grant: None,
@@ -195,6 +198,11 @@ impl Connection {
     pub(super) fn receive_proof(&mut self, authority: &Authority, proof: &Proof) -> Result<bool, RefusalReason> {
         let Some(theirs) = &self.theirs else { return Ok(false) };
         let grant = proof.verify(&theirs.transcript, &theirs.hello.key, authority.keys());
+        // Another branch may have other invitations in the same epoch.
+        let grant = grant.or_else(|invalid| match authority.has_branches {
+            true => proof.verify_node(&theirs.transcript, &theirs.hello.key).map(|()| None),
+            false => Err(invalid),
+        });
         let grant = grant.map_err(|_| RefusalReason::Unproven)?;
         (self.grant, self.invited) = (grant.or(self.grant), (proof.epoch, proof.permission));
         if proof.epoch <= authority.keys().epoch && authority.excludes(theirs.hello.node, self.grant) {

@@ -16,7 +16,9 @@
 //! assert!(matches!(last, Some(LinkEvent::Received { .. })));
 //! ```
 
-use super::{ChannelBinding, Lane, Link, LinkEvent, LinkId, Plane};
+use super::{
+    ChannelBinding, Lane, Link, LinkEvent, LinkId, NetworkReport, Plane, Rendezvous, ServerKind, ServerReport,
+};
 use crate::raft::{Moment, NodeId};
 use bytes::Bytes;
 use std::{
@@ -110,9 +112,17 @@ impl Network {
         }
     }
 
+    /// Makes a [partition](Self::partition) in which `group` also reaches no server, like a home whose connection is
+    /// down.
+    pub fn take_offline(&self, group: &[Address]) {
+        self.partition(group);
+        self.state().offline.extend(group);
+    }
+
     /// Removes all cuts and partitions.
     pub fn heal(&self) {
         self.state().cuts.clear();
+        self.state().offline.clear();
     }
 
     /// Closes all connections between two endpoints, which both notice immediately. They are not replaced
@@ -204,6 +214,14 @@ impl Link for Endpoint {
         }
     }
 
+    fn report(&self) -> Option<Arc<NetworkReport>> {
+        self.network.state().offline.contains(&self.address).then(|| {
+            let (url, kind, state) = ("wss://signal.example".into(), ServerKind::Signaling, Rendezvous::Connecting);
+            let servers = vec![ServerReport { url, kind, state, relays: false, relay_limit: None }];
+            Arc::new(NetworkReport { servers, ..NetworkReport::default() })
+        })
+    }
+
     fn wake(&mut self, waker: Waker) {
         self.network.state().inbox(self.address).waker = Some(waker);
     }
@@ -226,6 +244,7 @@ struct State {
     conditions: Conditions,
     conditions_between: BTreeMap<(Address, Address), Conditions>,
     cuts: BTreeSet<(Address, Address)>,
+    offline: BTreeSet<Address>,
     /// When the frames sent so far have left, where the bandwidth is limited.
     busy_until: BTreeMap<(Address, Address), Moment>,
     uplinks: BTreeMap<Address, Uplink>,

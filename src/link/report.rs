@@ -116,6 +116,12 @@ impl NetworkReport {
         others().find_map(error).map_or(Obstacle::NotOnThisNetwork, Obstacle::NoServer)
     }
 
+    /// Returns whether the room has servers beyond the local network, and none of them answers.
+    pub(crate) fn is_offline(&self) -> bool {
+        let mut remote = self.servers.iter().filter(|server| !crate::wire::is_local_address(&server.url)).peekable();
+        remote.peek().is_some() && remote.all(|server| server.state != Rendezvous::Connected)
+    }
+
     fn has_relay(&self) -> bool {
         self.servers.iter().any(|server| server.relays && server.kind != ServerKind::Own)
     }

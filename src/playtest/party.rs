@@ -158,6 +158,16 @@ impl Party {
         self.add(MemoryDisk::new(), Room::join(invitation).witness())
     }
 
+    /// Starts an app from a disk that has the room already, such as a [backup](MemoryDisk::backup) of a guest's.
+    pub fn resume(&mut self, disk: MemoryDisk) -> Guest {
+        self.add(disk, Room::resume("memory"))
+    }
+
+    /// Starts an app with an empty disk that enters a room in the test's own way.
+    pub fn enter(&mut self, room: Room) -> Guest {
+        self.add(MemoryDisk::new(), room)
+    }
+
     fn invitation(&self) -> String {
         let host = self.seats.iter().position(Seat::is_in_room).expect("an app is running");
         self.room(Guest(host)).invitation().expect("the host's room is open").to_string()

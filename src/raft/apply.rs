@@ -1,6 +1,6 @@
 //! Applies committed entries in log order.
 
-use super::{Batch, Decision, Effect, LogIndex, Node, Payload, Permission, Rejection};
+use super::{Batch, BranchMutant, Decision, Effect, Founding, LogIndex, Node, Payload, Permission, Rejection};
 
 impl Node {
     /// Returns the bodies of the committed commands after `index` that the log still has.
@@ -32,13 +32,16 @@ impl Node {
         let entry = self.log.get(self.applied.next()).expect("committed entries are in the log");
         let (position, time) = (entry.position(), entry.time);
         if let Payload::Command(_) = &entry.payload {
-            return self.apply_commands().map(Effect::Apply);
+            let batch = if position.term.is_branching() { self.apply_on_branch() } else { self.apply_commands() };
+            return batch.map(Effect::Apply);
         }
         self.applied = position.index;
         match &entry.payload {
             Payload::Membership(membership) => {
                 self.sessions.configure(membership, time);
                 self.enter_session();
+                // The outbox may have waited for this entry.
+                self.dirty |= position.term.is_branching();
                 None
             }
             Payload::Mark => self.apply_mark(position, time),
@@ -49,6 +52,32 @@ impl Node {
             }
             Payload::Empty | Payload::Command(_) => None,
         }
+    }
+
+    /// Applies the next commands of a branching term, up to and including the first one that doesn't count.
+    fn apply_on_branch(&mut self) -> Option<Batch> {
+        let [counts_twice, forgets] = [BranchMutant::CountTwice, BranchMutant::ForgetLedger].map(|it| self.errs(it));
+        let (first, mut last, mut own) = (self.applied.next(), None, None);
+        let membership = self.log.membership_at(first);
+        for entry in self.log.entries_between(first, self.commit) {
+            let Payload::Command(command) = &entry.payload else { break };
+            self.applied = entry.index;
+            own = own.max(Some(command.serial).filter(|_| command.author == self.id));
+            if let Some(ledger) =
+                self.sessions.ledger.as_mut().filter(|_| forgets && command.author == Founding::AUTHOR)
+            {
+                ledger.forget_runs();
+            }
+            if !self.sessions.decide_on_branch(entry, command, membership) && !counts_twice {
+                break;
+            }
+            last = Some(entry.index);
+        }
+        if let Some(own) = own {
+            self.settle_up_to(own);
+        }
+        let last = last.filter(|_| !self.config.witness)?;
+        Some(Batch { entries: self.log.share_between(first, last), rejection: None })
     }
 
     /// Applies the next command, together with the following ones that also count and have the same rejection. Returns

@@ -121,7 +121,7 @@ impl Node {
     /// Returns whether a member is certain to have answered recently; this node itself always has. A new leader at
     /// first treats every member as heard from, but it must not count on a voter that was gone before its term began: a
     /// room that needs a voter whose store is lost can never change its configuration again.
-    fn is_proven(&self, node: NodeId) -> bool {
+    pub(crate) fn is_proven(&self, node: NodeId) -> bool {
         node == self.id || {
             let progress = self.role.leadership().and_then(|leadership| leadership.peers.get(&node));
             progress.is_some_and(|progress| progress.is_proven(self.now, self.election_timeout, &self.config))
@@ -164,7 +164,7 @@ impl Node {
         Some((joiner.node, joiner.permission))
     }
 
-    fn permit(&mut self, node: NodeId, permission: Permission) {
+    pub(crate) fn permit(&mut self, node: NodeId, permission: Permission) {
         if let Some(member) = self.membership().members.get(&node).copied() {
             self.set_member(node, Some(Member { permission, ..member }));
         }

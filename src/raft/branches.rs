@@ -1,27 +1,57 @@
-//! Branches of the log: how the survivor of a pair goes on without its leader.
+//! Branches of the log: how a node goes on without a majority.
 //!
-//! Raft doesn't allow that, because the leader may still be running and committing alone. So the survivor starts a
-//! *branch*, which the upper bits of its terms name. Within a branch, all of Raft's guarantees hold. Nodes of different
-//! branches must not exchange messages. Their driver sees to that, and replaces the node of the earlier branch.
+//! Raft doesn't allow that, because the others may be committing too. So the node founds a *branch*, which the upper
+//! bits of its terms name. Within a branch, all of Raft's guarantees hold. No two branches share a term, so logs that
+//! have the same position agree up to it, even across branches. Nodes of different branches exchange no messages.
 
 use super::{
-    Ballot, Config, LogIndex, Moment, Node, NodeId, Payload, Reason, Role, Serial, Standing, Term, role::Stage,
+    Ballot, BranchMutant, Command, Config, Durable, Entry, Founding, Ledger, LogIndex, Membership, Moment, Node,
+    NodeId, Payload, Reason, Role, Rule, Serial, Standing, Term, role::Stage,
 };
 use bytes::Bytes;
 use std::collections::BTreeMap;
 
-/// The lower bits of a term count the elections within its branch.
+/// In a pair, the lower bits of a term count the elections within its branch.
 const ELECTION_BITS: u32 = 40;
-/// The lower bits of a branch tell apart those that began at the same time. The others count how many came before.
+/// The lower bits of such a branch tell apart those that began at the same time. The others count how many came before.
 const TIE_BITS: u32 = 10;
 
+/// The bits for elections in a room in which any group goes on.
+const BRANCHING_ELECTION_BITS: u32 = 20;
+/// A branch of such a room is ahead of its parent by a random number up to this one.
+const JUMP_MAX: u64 = 1 << 28;
+/// The range of its terms. Builds without the rule ignore them.
+const BRANCHING_TERMS: std::ops::Range<u64> = Term::MAX.0 + (1 << BRANCHING_ELECTION_BITS)..u64::MAX - (1 << 32);
+
 impl Term {
-    /// Returns the term's branch. That is zero unless somebody has gone on alone.
-    pub(crate) fn branch(self) -> u64 {
-        self.0 >> ELECTION_BITS
+    /// Returns the term's branch of the log. That is zero unless the room can go on without a majority.
+    #[must_use]
+    pub fn branch(self) -> u64 {
+        self.0 >> self.election_bits()
     }
 
-    /// Returns whether a message may have this term.
+    /// Returns the term's number within its branch.
+    #[must_use]
+    pub fn in_branch(self) -> u64 {
+        self.0 % (1 << self.election_bits())
+    }
+
+    fn election_bits(self) -> u32 {
+        if self.is_branching() { BRANCHING_ELECTION_BITS } else { ELECTION_BITS }
+    }
+
+    /// Returns whether the term belongs to a room in which any group goes on.
+    pub(crate) fn is_branching(self) -> bool {
+        BRANCHING_TERMS.contains(&self.0)
+    }
+
+    /// Returns the first term of a new branch, or `None` if the room has used up its branches.
+    pub(crate) fn branch_off(self, random: u64) -> Option<Self> {
+        let branch = (self.max(Self::MAX).0 >> BRANCHING_ELECTION_BITS) + 1 + random % JUMP_MAX;
+        branch.checked_mul(1 << BRANCHING_ELECTION_BITS).map(|zero| Self(zero + 1)).filter(|term| term.is_branching())
+    }
+
+    /// Returns whether the term is possible in a pair.
     pub(crate) fn is_valid(self) -> bool {
         self <= Self::MAX
     }
@@ -45,16 +75,100 @@ impl Node {
         if term >= Term::MAX {
             return false;
         }
+        self.lead_branch(now, term, self.membership().clone());
+        true
+    }
+
+    /// Returns whether this node's log lets it found a branch.
+    pub(crate) fn can_found(&self) -> bool {
+        self.membership().may_edit(self.id) && !self.is_viewer() && self.leaving.is_none()
+    }
+
+    /// Founds a branch with these members, among which this node becomes the only voter.
+    pub(crate) fn found(&mut self, now: Moment, term: Term, mut members: Membership, rule: Rule, takes_over: bool) {
+        assert!(term > self.term() && term.is_branching(), "a branch follows its parent");
+        let founding = Founding { rule, takes_over, fork: self.log.last() };
+        let own = members.members.get_mut(&self.id).expect("a founder is a member");
+        if self.outbox.session() > Some(self.last()) {
+            // The configuration follows the leader's empty entry.
+            own.session = self.last().next().next();
+            self.bind_outbox(own.session);
+        }
+        self.lead_branch(now, term, members);
+        self.append(Payload::Command(Command { author: Founding::AUTHOR, serial: Serial(0), body: founding.seal() }));
+    }
+
+    /// Founds a branch as a room does after it has lost its majority.
+    #[cfg(feature = "playtest")]
+    #[doc(hidden)]
+    pub fn found_branch(&mut self, now: Moment, random: u64) {
+        let term = self.term().branch_off(random).expect("the room has branches left");
+        self.found(now, term, self.membership().clone(), Rule::default(), true);
+    }
+
+    fn lead_branch(&mut self, now: Moment, term: Term, mut membership: Membership) {
         self.advance_clock(now);
         self.set_ballot(Ballot { term, vote: Some(self.id) });
+        (self.term_limit, self.incoming) = Default::default();
         self.become_candidate(Stage::Vote { transfer: false }, BTreeMap::new());
         self.become_leader();
-        let mut membership = self.membership().clone();
         for (node, member) in &mut membership.members {
             member.standing = if *node == self.id { Standing::Voter } else { Standing::Learner };
         }
         self.append_membership(membership);
-        true
+    }
+
+    /// Returns whether this node may see a message with this term.
+    pub(super) fn is_on_branch_of(&self, term: Term) -> bool {
+        if self.term().is_branching() { term.branch() == self.term().branch() } else { term.is_valid() }
+    }
+
+    /// Returns the ledger as of the last applied entry, once the room has the rule.
+    pub(crate) fn ledger(&self) -> Option<&Ledger> {
+        self.sessions.ledger.as_deref()
+    }
+
+    /// Returns the entries that the log still has.
+    pub(crate) fn entries(&self) -> impl Iterator<Item = &Entry> {
+        self.log.entries_between(self.log.base().index.next(), self.last())
+    }
+
+    /// Returns what the store has once everything is written.
+    pub(crate) fn contents(&self) -> Durable {
+        Durable {
+            ballot: self.ballot,
+            snapshot: self.snapshot().cloned(),
+            base: self.base(),
+            log: self.entries().cloned().collect(),
+            commit: self.commit,
+            session: self.outbox.session(),
+            outbox: self.waiting_commands().1.map(|(serial, body)| (serial, body.clone())).collect(),
+            last_serial: self.outbox.last(),
+        }
+    }
+
+    /// Sets aside the entries up to `last`, which are about to leave the log, if another branch may need them.
+    pub(super) fn retire(&mut self, last: LogIndex) {
+        if self.term().is_branching() {
+            self.retired.extend(self.log.entries_between(self.log.base().index.next(), last).cloned());
+        }
+    }
+
+    /// Returns the committed entries that have left the log since the last call.
+    pub(crate) fn take_retired(&mut self) -> Vec<Entry> {
+        std::mem::take(&mut self.retired)
+    }
+
+    /// Returns whether the node should make this mistake.
+    pub(crate) fn errs(&self, mutant: BranchMutant) -> bool {
+        cfg!(feature = "playtest") && self.branch_mutant == Some(mutant)
+    }
+
+    /// Makes the node err on purpose.
+    #[cfg(feature = "playtest")]
+    #[doc(hidden)]
+    pub fn set_branch_mutant(&mut self, mutant: Option<BranchMutant>) {
+        self.branch_mutant = mutant;
     }
 
     /// Lets a node without a log follow a branch.
@@ -77,8 +191,7 @@ impl Node {
         if self.role() != Role::Leader || self.log.term_at(self.applied) != Some(self.term()) {
             return None;
         }
-        let mut entries = self.log.entries_between(self.log.base().index.next(), self.last());
-        let first = entries.find(|entry| entry.term.branch() == self.term().branch());
+        let first = self.entries().find(|entry| entry.term.branch() == self.term().branch());
         Some(first.map_or(self.last(), |entry| entry.index))
     }
 
@@ -89,8 +202,7 @@ impl Node {
 
     /// Returns this node's settled commands that its log still has, with their indexes.
     pub(crate) fn settled_commands(&self) -> impl Iterator<Item = (LogIndex, Serial, &Bytes)> {
-        let entries = self.log.entries_between(self.log.base().index.next(), self.last());
-        entries.filter_map(|entry| match &entry.payload {
+        self.entries().filter_map(|entry| match &entry.payload {
             Payload::Command(command) if command.author == self.id && command.serial <= self.outbox.settled() => {
                 Some((entry.index, command.serial, &command.body))
             }
@@ -105,7 +217,7 @@ impl Node {
 
     /// Keeps the priority of the node that this one replaces.
     pub(crate) fn take_priority_of(&mut self, former: &Self) {
-        self.priority = former.priority;
+        (self.priority, self.branch_mutant) = (former.priority, former.branch_mutant);
     }
 
     /// Returns the settings.

@@ -242,6 +242,7 @@ impl Node {
             base = needed.fold(base, LogIndex::min);
         }
         if base > self.log.base().index {
+            self.retire(base);
             self.log.compact(base);
             self.durability.stage_compaction(self.log.base());
         }

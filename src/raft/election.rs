@@ -185,11 +185,16 @@ impl Node {
 
     /// Returns whether this node may campaign. Voters may, and so may a node that an uncommitted configuration removes,
     /// because its vote may be needed to commit that configuration (§4.2.2).
-    pub(super) fn may_campaign(&self) -> bool {
+    pub(crate) fn may_campaign(&self) -> bool {
         let was_voter = || self.membership_at(self.commit).is_voter(self.id);
         let is_left_out = || was_voter() && !self.config.errs(Mutant::LeftOutNeverCampaigns);
         let has_vote = self.membership().is_voter(self.id) || is_left_out();
-        has_vote && self.leaving.is_none() && !self.is_viewer() && self.has_reached_branch()
+        has_vote
+            && self.leaving.is_none()
+            && !self.is_viewer()
+            && self.has_reached_branch()
+            && self.may_vote()
+            && !self.has_twin()
     }
 
     /// Asks all voters whether they would vote for this node.

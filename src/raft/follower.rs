@@ -1,8 +1,8 @@
 //! The follower's side of replication: how it handles what the leader sends, and what it acknowledges.
 
 use super::{
-    Action, COMMAND_BYTES_MAX, Entries, Entry, LogIndex, LogPosition, MEMBERS_MAX, MessageBody, Moment, Mutant, Node,
-    NodeId, Payload, Serial, Term, role::RoleState,
+    Action, Entries, Entry, LogIndex, LogPosition, MEMBERS_MAX, MessageBody, Moment, Mutant, Node, NodeId, Payload,
+    Serial, Term, role::RoleState,
 };
 
 impl Node {
@@ -109,6 +109,7 @@ impl Node {
         }
         self.adopt_election_timeout(election_timeout_ms);
         self.learn_commit(commit);
+        self.remind_leader(from, commit, sent);
         let (priority, marked) = (self.priority(), self.marked());
         self.send(from, MessageBody::HeartbeatReply { priority, round, sent, marked });
     }
@@ -160,16 +161,16 @@ pub(super) fn are_consecutive(previous: LogPosition, entries: &Entries, term: Te
     previous.term <= term
         && entries.iter().all(|entry| {
             let next = last.index.0.checked_add(1) == Some(entry.index.0);
-            let fits = next && (last.term..=term).contains(&entry.term) && is_bounded(&entry.payload);
+            let fits = next && (last.term..=term).contains(&entry.term) && is_bounded(entry);
             last = entry.position();
             fits
         })
 }
 
-fn is_bounded(payload: &Payload) -> bool {
-    match payload {
+fn is_bounded(entry: &Entry) -> bool {
+    match &entry.payload {
         Payload::Empty | Payload::Mark | Payload::Agreed { .. } => true,
-        Payload::Command(command) => command.serial <= Serial::MAX && command.body.len() <= COMMAND_BYTES_MAX,
+        Payload::Command(command) => command.serial <= Serial::MAX && command.body.len() <= entry.term.body_bytes_max(),
         Payload::Membership(membership) => membership.members.len() <= MEMBERS_MAX,
     }
 }

@@ -1,7 +1,7 @@
 //! How commands get from their author's outbox into the leader's log.
 
 use super::{
-    Blocked, COMMAND_BYTES_MAX, LogIndex, MessageBody, Moment, Mutant, Node, NodeId, Serial,
+    Blocked, LogIndex, MessageBody, Moment, Mutant, Node, NodeId, Serial,
     entry::ENTRY_BYTES,
     inflight::{Inflight, RoundTrip},
     role::{Leadership, RoleState},
@@ -92,7 +92,7 @@ impl Node {
         }
         let Some(leader) = self.forward_target().filter(|leader| *leader != self.id) else { return };
         let Some(session) = self.own_session().filter(|_| !self.forwarding.forgotten) else { return };
-        if self.is_viewer() {
+        if self.is_viewer() || self.holds_commands() || self.has_twin() {
             return;
         }
         while self.forwarding.has_room(self.config.forward_window_bytes) {
@@ -192,7 +192,8 @@ impl Node {
         mut commands: Vec<(Serial, Bytes)>,
         sent: Moment,
     ) {
-        let is_bounded = |(serial, body): &(Serial, Bytes)| *serial <= Serial::MAX && body.len() <= COMMAND_BYTES_MAX;
+        let bytes_max = self.term().body_bytes_max();
+        let is_bounded = |(serial, body): &(Serial, Bytes)| *serial <= Serial::MAX && body.len() <= bytes_max;
         if after > Serial::MAX || !commands.iter().all(is_bounded) {
             return self.ignore();
         }
@@ -258,7 +259,9 @@ impl Node {
     pub(super) fn own_session(&self) -> Option<LogIndex> {
         let session = self.membership().members.get(&self.id)?.session;
         let is_durable = self.durability.session() == Some(session) || self.config.errs(Mutant::ForwardUnbound);
-        is_durable.then_some(session)
+        // After a move, the entries before the session may still settle commands.
+        let is_reached = session <= self.applied || !self.term().is_branching();
+        (is_durable && is_reached).then_some(session)
     }
 
     /// Returns whether a session is open, so that its commands may be appended.

@@ -142,7 +142,7 @@ impl Batch {
             index: entry.index,
             term: entry.term,
             time: entry.time,
-            command: command.clone(),
+            command: command.as_given(entry.term),
             rejection: self.rejection,
         })
     }

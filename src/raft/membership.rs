@@ -85,6 +85,10 @@ impl Membership {
         self.members.get(&node).is_some_and(|member| member.permission.may_edit())
     }
 
+    pub(crate) fn is_owner(&self, node: NodeId) -> bool {
+        self.members.get(&node).is_some_and(|member| member.permission == Permission::Owner)
+    }
+
     /// Returns whether `node` votes in this configuration.
     pub fn is_voter(&self, node: NodeId) -> bool {
         self.members.get(&node).is_some_and(|member| member.standing == Standing::Voter)

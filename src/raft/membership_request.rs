@@ -45,9 +45,17 @@ pub enum ChangeForbidden {
 }
 
 impl MemberChange {
+    /// Returns the member that this removes or changes.
+    pub(crate) fn member(self) -> Option<NodeId> {
+        match self {
+            Self::Remove(node) | Self::Permit(node, _) => Some(node),
+            Self::RenewInvitations => None,
+        }
+    }
+
     /// Returns whether this removes somebody other than `author`, or changes what they may do.
     pub(crate) fn concerns_others(self, author: NodeId) -> bool {
-        matches!(self, Self::Remove(node) | Self::Permit(node, _) if node != author)
+        self.member().is_some_and(|member| member != author)
     }
 
     /// Checks that somebody with the permission of `author` may make this change. `permission_of` returns the

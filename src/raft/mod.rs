@@ -24,7 +24,9 @@ mod forwarding;
 mod ids;
 mod inflight;
 mod input_and_effect;
+mod kept;
 mod leave;
+mod ledger;
 mod log;
 mod membership;
 mod membership_change;
@@ -59,7 +61,9 @@ mod status;
 mod term_limit;
 mod trace;
 mod transfer;
+mod twins;
 mod viewers;
+mod welcome;
 mod window;
 
 pub use backpressure::Queue;
@@ -70,13 +74,15 @@ pub use entries::Entries;
 pub use entry::{COMMAND_BYTES_MAX, Command, Entry, Payload};
 pub use ids::{LogIndex, LogPosition, LogTime, NodeId, ReadId, Serial, Term, WriteId};
 pub use input_and_effect::{Applied, Batch, Effect, Input, Joiner, NotAccepted};
+pub(crate) use kept::{Kept, KeptId};
+pub(crate) use ledger::{Founding, Ledger, Rule};
 pub use membership::{InvitationKeys, MEMBERS_MAX, Member, Membership, Permission, Standing};
 pub use membership_change::ChangeRefused;
 pub use membership_request::{ChangeForbidden, MemberChange, MembershipRequest};
 pub use message::{Marked, Message, MessageBody};
 pub use moment::Moment;
 #[cfg(feature = "playtest")]
-pub use mutant::Mutant;
+pub use mutant::{BranchMutant, Mutant};
 pub use node::Node;
 pub use persistent_state::{Ballot, Durable, Write};
 pub use priority::PRIORITY_DEFAULT;
@@ -94,4 +100,4 @@ pub use trace::{Action, Reason, Step};
 pub use crate::compat::names::{Deed, Holdup, Load, RaftSessions as Sessions, Refusal, Rejected, RoleKind, Why};
 
 #[cfg(not(feature = "playtest"))]
-use mutant::Mutant;
+pub(crate) use mutant::{BranchMutant, Mutant};

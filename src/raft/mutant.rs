@@ -173,3 +173,21 @@ mutants! {
         ReuseIdentity,
     }
 }
+
+/// A deliberate bug in the way that branches meet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum BranchMutant {
+    /// The rank ignores how often the invitations were renewed.
+    RankWithoutEpoch,
+    /// The rank ignores how many editors are present.
+    RankWithoutEditors,
+    /// A kept command counts although the ledger has it.
+    CountTwice,
+    /// A new branch begins with an empty ledger.
+    ForgetLedger,
+    /// A node votes before its log has its welcome.
+    VoteBeforeWelcome,
+    /// A welcome leaves a returning node its vote.
+    WelcomeAsVoter,
+}

@@ -1,8 +1,8 @@
 //! The Raft state machine of one node.
 
 use super::{
-    Ballot, Config, Durable, Effect, Entry, Input, LogIndex, LogPosition, Membership, Moment, NodeId, NotAccepted,
-    Role, Serial, Term,
+    Ballot, BranchMutant, Config, Durable, Effect, Entry, Input, LogIndex, LogPosition, Membership, Moment, NodeId,
+    NotAccepted, Role, Serial, Term,
     autopilot::Links,
     compaction::Snapshots,
     dice::Dice,
@@ -19,6 +19,7 @@ use super::{
     snapshot::SnapshotImage,
     term_limit::TermLimit,
     trace::Trace,
+    twins::Twins,
 };
 use bytes::Bytes;
 use std::{collections::VecDeque, time::Duration};
@@ -87,6 +88,10 @@ pub struct Node {
     pub(super) snapshots: Snapshots,
     /// The snapshot that the leader is sending.
     pub(super) incoming: Option<Incoming>,
+    /// The entries that have left the log of a branch, until the driver takes them.
+    pub(super) retired: Vec<Entry>,
+    pub(super) twins: Twins,
+    pub(super) branch_mutant: Option<BranchMutant>,
     pub(super) ignored: u64,
     /// Whether something has changed since the last flush.
     pub(super) dirty: bool,
@@ -144,6 +149,9 @@ impl Node {
             term_limit: TermLimit::default(),
             snapshots,
             incoming: None,
+            retired: Vec::new(),
+            twins: Twins::default(),
+            branch_mutant: None,
             ignored: 0,
             dirty: true,
             log,
@@ -197,6 +205,13 @@ impl Node {
     /// node is leaving, is a witness, or may only view the room.
     pub fn propose(&mut self, now: Moment, body: Bytes) -> Result<Serial, NotAccepted> {
         self.advance_clock(now);
+        self.check_proposal(&body)?;
+        Ok(self.enqueue(body))
+    }
+
+    /// Checks that this node may propose a command now.
+    #[inline]
+    pub(crate) fn check_proposal(&self, body: &[u8]) -> Result<(), NotAccepted> {
         self.check_takes_requests()?;
         if self.is_viewer() {
             return Err(NotAccepted::ViewOnly);
@@ -207,13 +222,24 @@ impl Node {
         if self.is_log_full() {
             return Err(NotAccepted::LogFull { bytes: usize::try_from(self.log_bytes()).unwrap_or(usize::MAX) });
         }
-        let serial = self.outbox.add(body, &self.config).map_err(|error| match error {
+        self.outbox.check(body, &self.config).map_err(|error| match error {
             NotAccepted::OutboxFull { waiting, .. } => NotAccepted::OutboxFull { waiting, blocked: self.blocked() },
             error => error,
-        })?;
+        })
+    }
+
+    /// Puts a command into the outbox without any checks.
+    pub(crate) fn enqueue_at(&mut self, now: Moment, body: Bytes) -> Serial {
+        self.advance_clock(now);
+        self.enqueue(body)
+    }
+
+    #[inline]
+    fn enqueue(&mut self, body: Bytes) -> Serial {
+        let serial = self.outbox.push(body);
         self.durability.stage_command(serial);
         self.dirty = true;
-        Ok(serial)
+        serial
     }
 
     /// Checks that this node may propose and read.

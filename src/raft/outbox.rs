@@ -44,21 +44,26 @@ impl Outbox {
         }
     }
 
-    /// Adds a command and returns its serial.
-    pub fn add(&mut self, body: Bytes, config: &Config) -> Result<Serial, NotAccepted> {
+    /// Checks that a command fits.
+    pub fn check(&self, body: &[u8], config: &Config) -> Result<(), NotAccepted> {
         if body.len() > COMMAND_BYTES_MAX {
             return Err(NotAccepted::TooLarge { bytes: body.len(), limit: COMMAND_BYTES_MAX });
         }
         if self.commands.len() >= config.outbox_commands_max || self.bytes + body.len() > config.outbox_bytes_max {
             return Err(NotAccepted::OutboxFull { waiting: self.commands.len(), blocked: None });
         }
+        Ok(())
+    }
+
+    /// Adds a command and returns its serial.
+    pub fn push(&mut self, body: Bytes) -> Serial {
         self.last = self.last.next();
         self.bytes += body.len();
         self.commands.push_back(self.arena.store(body));
-        Ok(self.last)
+        self.last
     }
 
-    /// Replaces the body of a waiting command with one that isn't larger.
+    /// Replaces the body of a waiting command.
     fn replace(&mut self, serial: Serial, body: Bytes) {
         let position = self.position(serial);
         if let Some(former) = self.commands.get_mut(position).filter(|_| serial > self.settled) {
@@ -177,6 +182,19 @@ impl Node {
         self.outbox.replace(serial, body);
     }
 
+    /// Empties the outbox, and returns its commands. They get no [`Effect::Settled`].
+    pub(crate) fn take_outbox(&mut self) -> Vec<(Serial, Bytes)> {
+        let waiting = self.waiting_commands().1.map(|(serial, body)| (serial, body.clone())).collect();
+        self.settle_up_to(self.outbox.last());
+        waiting
+    }
+
+    /// Moves the outbox to a session on another branch.
+    pub(super) fn bind_outbox(&mut self, session: LogIndex) {
+        self.outbox.session = Some(session);
+        self.durability.stage_session(session);
+    }
+
     /// Settles this node's commands up to `serial`.
     pub(super) fn settle_up_to(&mut self, serial: Serial) {
         if self.outbox.settle(serial) {
@@ -189,6 +207,9 @@ impl Node {
     /// session, it shows which commands were decided, and the outcomes of the latest. If not, the session is over, and
     /// the outcomes of commands that may have been sent are unknown.
     pub(super) fn settle_restored(&mut self) {
+        if self.sessions.of(self.id).is_some_and(|session| session.last > Some(self.last_sent())) && self.find_twin() {
+            return;
+        }
         if let Some(bound) = self.outbox.session().filter(|bound| *bound <= self.applied) {
             let session = self.sessions.of(self.id).filter(|session| session.opened == bound);
             let last = session.map_or(Some(self.outbox.durable()), |session| session.last).unwrap_or_default();
@@ -239,6 +260,9 @@ impl Node {
         if self.leader() != Some(from) || until > LogIndex::MAX {
             return self.ignore();
         }
+        if self.find_twin() {
+            return;
+        }
         self.restoring_until = self.restoring_until.max(until);
         self.settle_waiting(None);
     }
@@ -253,6 +277,12 @@ impl Node {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+
+    impl Outbox {
+        pub fn add(&mut self, body: Bytes, config: &Config) -> Result<Serial, NotAccepted> {
+            self.check(&body, config).map(|()| self.push(body))
+        }
+    }
 
     fn outbox() -> Outbox {
         Outbox::new(BTreeMap::new(), Serial(0), None)

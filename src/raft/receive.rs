@@ -6,7 +6,7 @@ impl Node {
     /// Applies the term rules (§3.3) to every message, then handles each kind.
     pub(super) fn receive(&mut self, from: NodeId, permission: Permission, message: Message) {
         let Message { term, body } = message;
-        if from == self.id || term > Term::MAX {
+        if from == self.id || !self.is_on_branch_of(term) || self.has_twin() {
             return self.ignore();
         }
         if !permission.may_edit() {
@@ -16,6 +16,7 @@ impl Node {
             return;
         }
         match &body {
+            MessageBody::PreVote { .. } | MessageBody::Vote { .. } if !self.may_vote() => return,
             // §9.6: a pre-vote is about a term that may never begin, so it doesn't change the term. Late ones are
             // answered too, so that the sender learns the current term.
             MessageBody::PreVote { last } => return self.handle_pre_vote(from, term, *last),

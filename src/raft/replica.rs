@@ -19,9 +19,13 @@ impl Replica {
 
     /// Applies the next entry as a node does. Returns its command, unless that is a duplicate.
     pub fn apply(&mut self, entry: Entry) -> Option<Applied> {
-        let Entry { term, index, time, payload } = entry;
+        let Entry { term, index, time, .. } = entry;
         (self.index, self.time) = (index, time);
-        match payload {
+        match entry.payload {
+            Payload::Command(ref command) if term.is_branching() => {
+                let counts = self.sessions.decide_on_branch(&entry, command, &self.membership);
+                counts.then(|| Applied { index, term, time, command: command.as_given(term), rejection: None })
+            }
             Payload::Membership(membership) => {
                 self.sessions.configure(&membership, time);
                 self.membership = *membership;

@@ -15,6 +15,7 @@ use std::{collections::BTreeMap, time::Duration};
 impl Node {
     pub(super) fn become_leader(&mut self) {
         assert_eq!(self.role(), Role::Candidate, "only a candidate can be elected");
+        self.twins.held_after = None;
         let next = self.last().next();
         let peers = self.membership().members.keys().filter(|member| **member != self.id);
         let mut appended = Appended::new(&self.sessions);

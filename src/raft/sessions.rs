@@ -4,7 +4,7 @@
 //! one begins, when the node gains or loses the permission to edit. Serials never start over, so a command of an
 //! earlier session can't be mistaken for one of the current session.
 
-use super::{LogIndex, LogTime, Membership, NodeId, Serial};
+use super::{Ledger, LogIndex, LogTime, Membership, NodeId, Serial};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -20,6 +20,9 @@ pub const RECENT_MAX: usize = 32;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClientSessions {
     members: BTreeMap<NodeId, Session>,
+    /// Only rooms in which any group goes on have one. Their snapshots encode it after everything else.
+    #[serde(skip)]
+    pub(super) ledger: Option<Box<Ledger>>,
 }
 
 /// The session of one member.
@@ -88,6 +91,11 @@ impl ClientSessions {
         self.of_mut(author).is_some_and(|session| session.decide(serial, time, decision))
     }
 
+    /// Returns the last command of each session that has any.
+    pub(super) fn last_serials(&self) -> impl Iterator<Item = (NodeId, Serial)> {
+        self.members.iter().filter_map(|(member, session)| Some((*member, session.last?)))
+    }
+
     /// Returns the largest number of outcomes remembered for any member.
     pub(super) fn recent(&self) -> usize {
         self.members.values().map(|session| session.recent.len()).max().unwrap_or_default()
@@ -105,6 +113,7 @@ impl ClientSessions {
         let opened = self.members.iter().map(|(node, session)| (*node, session.opened));
         opened.eq(membership.members.iter().map(|(node, member)| (*node, member.session)))
             && self.members.values().all(is_valid)
+            && self.ledger.as_deref().is_none_or(Ledger::is_valid)
     }
 }
 

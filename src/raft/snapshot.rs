@@ -9,7 +9,7 @@ use std::{fmt, sync::Arc};
 pub const SNAPSHOT_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// The maximum encoded size of the room's own part, in bytes.
-pub(super) const ROOM_BYTES_MAX: usize = 512 * 1024;
+pub(super) const ROOM_BYTES_MAX: usize = 2_560 * 1024;
 /// The size of the length field before that part.
 const LENGTH_BYTES: usize = 4;
 
@@ -68,7 +68,11 @@ impl Snapshot {
             membership_index: self.membership_index,
             sessions: &self.sessions,
         };
-        bincode::serde::encode_to_vec(room, bincode::config::standard()).expect("numbers and maps always encode").into()
+        let encoded = match &self.sessions.ledger {
+            Some(ledger) => bincode::serde::encode_to_vec((room, ledger), bincode::config::standard()),
+            None => bincode::serde::encode_to_vec(room, bincode::config::standard()),
+        };
+        encoded.expect("numbers and maps always encode").into()
     }
 
     /// Returns the hash of the encoded snapshot.
@@ -82,12 +86,16 @@ impl Snapshot {
         let config = bincode::config::standard().with_limit::<{ 16 * ROOM_BYTES_MAX }>();
         let bounded = room.len() <= ROOM_BYTES_MAX && state.len() <= SNAPSHOT_BYTES_MAX;
         let (decoded, read) = bincode::serde::decode_from_slice(room, config).ok().filter(|_| bounded)?;
-        let Room { position, time, membership, membership_index, sessions }: Room<Membership, ClientSessions> = decoded;
+        let Room { position, time, membership, membership_index, mut sessions }: Room<Membership, ClientSessions> =
+            decoded;
+        if position.term.is_branching() {
+            sessions.ledger = Some(bincode::serde::decode_from_slice(&room[read..], config).ok()?.0);
+        }
         let snapshot = Self { position, time, membership, membership_index, sessions, state };
         let is_valid = membership_index <= position.index
             && snapshot.membership.members.len() <= MEMBERS_MAX
             && snapshot.sessions.is_valid(&snapshot.membership);
-        (is_valid && read == room.len() && snapshot.room() == room).then_some(snapshot)
+        (is_valid && snapshot.room() == room).then_some(snapshot)
     }
 }
 

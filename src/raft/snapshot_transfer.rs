@@ -140,6 +140,7 @@ impl Node {
     /// right after the commit index, so none of it is kept.
     pub(super) fn begin_log_after(&mut self, snapshot: &Snapshot) {
         self.durability.stage_truncation(self.commit.next());
+        self.retire(self.commit);
         self.log.reset(snapshot);
         self.durability.stage_compaction(snapshot.position);
     }

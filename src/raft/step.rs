@@ -101,7 +101,7 @@ impl Node {
     }
 
     /// Returns whether this node is the only voter in the configuration in force.
-    pub(super) fn is_sole_voter(&self) -> bool {
+    pub(crate) fn is_sole_voter(&self) -> bool {
         self.membership().voters().eq([self.id])
     }
 

@@ -27,7 +27,7 @@ impl MessageBody {
     }
 
     /// Returns whether only a leader sends this.
-    fn is_from_leader(&self) -> bool {
+    pub(crate) fn is_from_leader(&self) -> bool {
         matches!(
             self,
             Self::Append { .. }

@@ -227,7 +227,7 @@ impl QuorumAppExt for App {
     }
 
     fn replicate<T: Component<Mutability: ReplaceComponent<T>> + Portable>(&mut self) -> &mut Self {
-        self.world_mut().get_resource_or_init::<StateRegistry>().add_type(ValueType::component::<T>());
+        self.world_mut().get_resource_or_init::<StateRegistry>().add_component(ValueType::component::<T>());
         #[cfg(debug_assertions)]
         local_changes::watch_component::<T>(self, T::NAME);
         self
@@ -237,7 +237,7 @@ impl QuorumAppExt for App {
         &mut self,
         name: &'static str,
     ) -> &mut Self {
-        self.world_mut().get_resource_or_init::<StateRegistry>().add_type(ValueType::foreign_component::<T>(name));
+        self.world_mut().get_resource_or_init::<StateRegistry>().add_component(ValueType::foreign_component::<T>(name));
         #[cfg(debug_assertions)]
         local_changes::watch_component::<T>(self, name);
         self

@@ -1,8 +1,8 @@
 //! Brings the app up to date with its rooms, within a time budget per frame.
 
 use super::{
-    BlobLoaded, BlobUnavailable, Diverged, Outcome, Proposal, Read, Room, RoomState, Undelivered, continue_as_new,
-    inspect,
+    BlobLoaded, BlobUnavailable, Carried, CopyKept, Diverged, NewIdentity, Outcome, Proposal, Read, Room, RoomState,
+    Undelivered, continue_as_new, inspect,
     machine::{Report, Step},
     outcomes::{finish_read, restore_outbox, settle, settle_rest, with_pending},
     prediction,
@@ -169,10 +169,21 @@ impl RunningRoom {
 
 fn apply_update(world: &mut World, room: Entity, update: Update) {
     match update {
-        Update::Opened { node, invitation, outbox, stored, hiding } => {
+        Update::Opened { node, invitation, outbox, stored, hiding, former } => {
+            with(world, room, |room: &mut Room| room.hiding.former = former);
             with(world, room, |room: &mut Room| room.opened(node, invitation, stored, hiding));
             restore_outbox(world, room, outbox);
             continue_as_new::finish(world, room);
+        }
+        Update::NewIdentity { former, node, hiding } => {
+            with(world, room, |room: &mut Room| room.renamed(former, node, hiding));
+            world.trigger(NewIdentity { room, former });
+        }
+        Update::Carried { author, commands } => world.trigger(Carried { room, author, commands }),
+        Update::Copies(copies) => with(world, room, |room: &mut Room| room.copies = copies),
+        Update::CopyKept(number) => {
+            let copy = world.get::<Room>(room).and_then(|room| room.copies.iter().find(|copy| copy.number == number));
+            copy.cloned().into_iter().for_each(|copy| world.trigger(CopyKept { room, copy }));
         }
         Update::Invited(invitation) => with(world, room, |room: &mut Room| room.invited(invitation)),
         Update::Accepted { ticket, serial } => {

@@ -1,6 +1,6 @@
 //! Blobs in an app: sharing and loading them, and keeping those that the room refers to.
 
-use super::{Room, SharedIn};
+use super::{Room, RoomHandle, SharedIn};
 use crate::{
     blobs::{BlobId, BlobKey, BlobProblem, BlobProgress, Content},
     lifecycle::{OnDiscard, OnInsert},
@@ -183,16 +183,19 @@ pub(super) fn release(
 /// Gives the room that continues an old one the blobs that its state refers to.
 pub(super) fn hand_over(world: &World, old: Entity, new: Entity) {
     let references = world.get::<References>(old).map(|references| references.0.keys());
-    let (Some(old), Some(new)) = (world.get::<Room>(old), world.get::<Room>(new).and_then(Room::handle)) else {
-        return;
-    };
-    for key in references.into_iter().flatten() {
+    if let [Some(old), Some(new)] = [old, new].map(|room| world.get::<Room>(room).and_then(Room::handle)) {
+        pass_on(references.into_iter().flatten(), &old, &new);
+    }
+}
+
+pub(super) fn pass_on<'a>(blobs: impl IntoIterator<Item = &'a BlobKey>, old: &RoomHandle, new: &RoomHandle) {
+    for key in blobs {
         let new = new.clone();
         let add = move |bytes| {
             let content = Content::new(bytes);
             content.into_iter().for_each(|content| _ = new.request(Request::Blob(BlobRequest::Add(content))));
         };
         // What the old room doesn't have can't be handed over.
-        let _ = old.request_blob(BlobRequest::Load { blob: key.id, reply: BlobReply::Other(Box::new(add)) });
+        old.request(Request::Blob(BlobRequest::Load { blob: key.id, reply: BlobReply::Other(Box::new(add)) }));
     }
 }

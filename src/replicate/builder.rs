@@ -245,6 +245,14 @@ impl Room {
         self.with_entry(|entry| entry.options.node.config = Config { append_bytes_max, ..config })
     }
 
+    /// Makes the node err on purpose, to prove that a test notices.
+    #[cfg(feature = "playtest")]
+    #[doc(hidden)]
+    #[must_use]
+    pub fn branch_mutant(self, mutant: Option<crate::raft::BranchMutant>) -> Self {
+        self.with_entry(|entry| entry.options.node.mutant = mutant)
+    }
+
     /// Lets a test provide the store, the network, the randomness and the clock. The room does nothing until the test
     /// steps it.
     #[cfg(feature = "playtest")]

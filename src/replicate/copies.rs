@@ -3,7 +3,7 @@
 use super::{prediction::Predicted, shared_state::is_primary};
 use crate::{
     lifecycle::{OnDiscard, OnRemove},
-    state::{Arrival, Change, Portable, SharedChildOf, SharedId, StateRegistry, ValueType},
+    state::{Age, Arrival, Change, Portable, SharedChildOf, SharedId, StateRegistry, ValueType},
     wire,
 };
 use bevy_ecs::{bundle::BundleScratch, entity::EntityHash, prelude::*};
@@ -202,7 +202,8 @@ fn last_of_each_type(changes: &[Change]) -> Vec<&Change> {
 fn sort_children(world: &mut World, parent: Entity) {
     let Some(children) = world.get::<Children>(parent) else { return };
     let is_predicted = |child| world.get::<SharedIn>(child).is_some() && world.get::<SharedId>(child).is_none();
-    let ids = children.iter().map(|child| (child, (is_predicted(child), world.get::<SharedId>(child).copied())));
+    let age = |child| world.get::<Age>(child).map(|age| age.0).or(world.get::<SharedId>(child).map(|id| id.0));
+    let ids = children.iter().map(|child| (child, (is_predicted(child), age(child))));
     let ids: HashMap<_, _, EntityHash> = ids.collect();
     if let Some(mut children) = world.get_mut::<Children>(parent) {
         children.sort_by_key(|child| ids[child]);

@@ -8,7 +8,8 @@ use crate::{
 
 /// Methods for managing members.
 ///
-/// Editors can change and remove viewers and other editors, unless the room [forbids that](Self::only_owners_remove). Only owners can do the same with owners; the player who
+/// Editors can change and remove viewers and other editors, unless the room [forbids that](Self::only_owners_remove) or
+/// [goes on](Self::go_on) without a majority. Only owners can do the same with owners; the player who
 /// opened the room is its first one. Changes are made one after another, as soon as the room has a majority. A request
 /// is lost if this app closes before then.
 impl Room {
@@ -77,7 +78,7 @@ impl Room {
         let own = shared.status().permission.ok_or(MemberError::NotReady)?;
         change.check(Some(own), |node| shared.permission_of(node))?;
         let concerns_others = self.status().node.is_none_or(|node| change.concerns_others(node));
-        if concerns_others && own < Permission::Owner && shared.only_owners_remove() {
+        if own < Permission::Owner && shared.view(|view| view.goes_on || (concerns_others && view.only_owners_remove)) {
             return Err(ChangeForbidden::NotOwner.into());
         }
         if self.request(Request::ChangeMember(change)) { Ok(()) } else { Err(MemberError::Closed) }

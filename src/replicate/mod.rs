@@ -17,6 +17,7 @@ mod copies;
 #[doc(hidden)]
 pub mod fuzzing;
 mod game_state;
+mod going_on;
 pub(crate) mod inspect;
 mod leaving;
 #[cfg(debug_assertions)]
@@ -68,6 +69,7 @@ pub use command_handlers::Committed;
 pub(crate) use command_handlers::add_event;
 pub use copies::{SharedEntities, SharedIn};
 pub use game_state::Parent;
+pub use going_on::{Carried, CopyKept, GoOn, NewIdentity};
 pub use peers::{Leader, LeaderChanged, Learner, LinkStats, Peer, PeerOf, Peers, Permitted, Voter};
 pub use phase::RoomPhase;
 pub(crate) use plugin::{BeforeExit, leave_at_exit};
@@ -92,7 +94,7 @@ pub(crate) use whisper::Whispers;
 
 pub use crate::{
     compat::{HasStart, IntoHandler},
-    room::Connection,
+    room::{Connection, RoomCopy},
 };
 // Where the first release had it. A hidden path would make `cargo-semver-checks` take the trait for sealed.
 #[doc(no_inline)]

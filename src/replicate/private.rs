@@ -83,6 +83,8 @@ pub enum MessageError {
 pub(super) struct Hiding {
     /// Follows from the node's key. `None` until the store is open.
     pub secret: Option<Secret>,
+    /// The ids and secrets that the node had before it met its twins.
+    pub former: Vec<(NodeId, Secret)>,
     /// Differs each time that the room is entered.
     pub seed: u64,
     count: AtomicU64,
@@ -158,12 +160,20 @@ impl Room {
 
     /// Returns a value that this player has hidden in this room, or `None` if it is somebody else's.
     pub fn peek<T: Serialize + DeserializeOwned>(&self, hidden: &Hidden<T>) -> Option<T> {
-        hidden.open(self.status().node?, &hidden.key(self.hiding().secret.as_ref()?)).ok()
+        self.open_hidden(hidden).map(|(value, _)| value)
     }
 
     /// Returns the key that opens such a value, or `None` if it is somebody else's. Put the key into a command to reveal
     /// the value to everybody, or [send](Self::send_to) it to one member.
     pub fn key_of<T: Serialize + DeserializeOwned>(&self, hidden: &Hidden<T>) -> Option<HiddenKey> {
-        self.peek(hidden).and(self.hiding().secret.as_ref()).map(|secret| hidden.key(secret))
+        self.open_hidden(hidden).map(|(_, key)| key)
+    }
+
+    fn open_hidden<T: Serialize + DeserializeOwned>(&self, hidden: &Hidden<T>) -> Option<(T, HiddenKey)> {
+        let former = self.hiding().former.iter().map(|(node, secret)| (*node, secret));
+        self.status().node.zip(self.hiding().secret.as_ref()).into_iter().chain(former).find_map(|(node, secret)| {
+            let key = hidden.key(secret);
+            Some((hidden.open(node, &key).ok()?, key))
+        })
     }
 }

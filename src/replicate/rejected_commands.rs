@@ -32,7 +32,10 @@ impl Rejections {
     /// Records the result of the author's next command.
     pub fn record(&mut self, author: NodeId, serial: Serial, index: LogIndex, result: &Result<(), Reject>) {
         if let Some(recent) = self.recent.get_mut(&author) {
-            while recent.front().is_some_and(|oldest| oldest.serial.0 + RECENT_MAX as u64 <= serial.0) {
+            // The serials of different runs can't be compared.
+            let is_old =
+                |old: &Rejection| old.serial.run() == serial.run() && old.serial.0 + RECENT_MAX as u64 <= serial.0;
+            while recent.front().is_some_and(is_old) || recent.len() >= RECENT_MAX {
                 recent.pop_front();
             }
             if recent.is_empty() {
@@ -59,8 +62,7 @@ impl Rejections {
     /// Returns whether [`record`](Self::record) could have produced this value.
     pub fn is_valid(&self) -> bool {
         let valid = |recent: &VecDeque<Rejection>| {
-            (1..=RECENT_MAX).contains(&recent.len())
-                && recent.iter().is_sorted_by(|a, b| a.serial < b.serial && a.index < b.index)
+            (1..=RECENT_MAX).contains(&recent.len()) && recent.iter().is_sorted_by(|a, b| a.index < b.index)
         };
         self.recent.len() <= AUTHORS_MAX && self.recent.values().all(valid)
     }

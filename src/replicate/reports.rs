@@ -38,6 +38,13 @@ pub(super) fn show(world: &mut World, room: Entity, report: Report) -> Step {
     match report {
         Report::Executed(executed) => _ = show_executed(world, room, executed),
         Report::Restored(restoration) => show_restored(world, room, restoration),
+        Report::StartedOver => {
+            for read in with_pending(world, room, |pending| pending.reads()).unwrap_or_default() {
+                finish_read(world, room, read, Err(Blocked::NoLeader.into()));
+            }
+            with(world, room, |room: &mut Room| room.forget_store());
+        }
+        Report::Repeated(commands) => restore_outbox(world, room, commands),
         Report::Rejoined(rejoin) => show_rejoined(world, room, rejoin),
         Report::Settled { serial, outcome } => {
             if let Some(proposal) = with_pending(world, room, |pending| pending.take(serial)).flatten() {
@@ -177,19 +184,15 @@ fn show_restored(world: &mut World, room: Entity, restoration: Restoration) {
 }
 
 fn show_rejoined(world: &mut World, room: Entity, rejoin: Rejoin) {
-    let Rejoin { repeated, expired, has_gap } = rejoin;
-    let rejoined = Rejoined { room, repeated: repeated.len(), expired, has_gap };
+    let Rejoin { repeated, carried, dropped, expired, has_gap } = rejoin;
+    let rejoined = Rejoined { room, repeated: repeated.len(), carried, dropped, expired, has_gap };
     if rejoined.repeated + expired > 0 || has_gap {
         tracing::warn!(
-            "the other player went on without this one; {} of its commands are decided again, and {expired} have expired{}",
+            "the room went on without this player; {} of its commands are decided again, and {expired} have expired{}",
             rejoined.repeated,
             if has_gap { "; earlier ones were no longer in the log, and may be lost" } else { "" },
         );
     }
-    for read in with_pending(world, room, |pending| pending.reads()).unwrap_or_default() {
-        finish_read(world, room, read, Err(Blocked::NoLeader.into()));
-    }
-    with(world, room, |room: &mut Room| room.forget_store());
     let state = world.get::<SharedState>(room).cloned();
     world.trigger(rejoined);
     world.flush();

@@ -63,6 +63,8 @@ pub struct Room {
     #[reflect(ignore)]
     pub(super) hiding: Hiding,
     #[reflect(ignore)]
+    pub(super) copies: Vec<super::RoomCopy>,
+    #[reflect(ignore)]
     pub(super) recorder: Option<Recorder>,
     /// The signaling server that runs with the room.
     #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]

@@ -22,6 +22,7 @@ impl Room {
             witness: false,
             is_watcher: false,
             hiding: Hiding::default(),
+            copies: Vec::new(),
             recorder: None,
             #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
             server: None,
@@ -132,6 +133,12 @@ impl Room {
         self.status.node = Some(node);
         self.invitation = Some(invitation);
         self.stored = stored;
+    }
+
+    /// Called when the node has got another key.
+    pub(super) fn renamed(&mut self, former: NodeId, node: NodeId, hiding: Secret) {
+        self.hiding.former.extend(self.hiding.secret.replace(hiding).map(|secret| (former, secret)));
+        self.status.node = Some(node);
     }
 
     /// Returns the store's commit index when it was opened.

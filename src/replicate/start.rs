@@ -88,8 +88,8 @@ fn fit_to_game(options: &mut NodeOptions, registry: &StateRegistry, is_witness: 
     options.config.witness |= is_witness;
     options.config.makes_snapshots = registry.has_types();
     options.rules_in_state = GameState::rules;
-    options.references =
-        is_witness.then_some(ReferenceReader { in_state: GameState::blobs, in_command: state::announced });
+    options.reader = Some(ReferenceReader { in_state: GameState::blobs, in_command: state::announced });
+    options.references = options.reader.filter(|_| is_witness);
     let interval = registry.tick_interval();
     if registry.plays() && !options.config.witness {
         options.reports =
@@ -112,7 +112,7 @@ fn launch(
     inheritance: Option<Inheritance>,
     state: &SharedState,
 ) -> Result<(), RoomError> {
-    let Entry { mut options, manual_start, recording, .. } = entry;
+    let Entry { mut options, manual_start, recording, copies, .. } = entry;
     let (seed, mut parent, mut pending, mut archive) = (options.node.seed, None, Pending::default(), None);
     if let (OpenMode::Open { rendezvous }, Some(inheritance)) = (&options.store.mode, inheritance) {
         options.store.mode = OpenMode::Continue { rendezvous: rendezvous.clone(), start: inheritance.start };
@@ -137,6 +137,9 @@ fn launch(
         }
     };
     state.lock().connect(handle.clone());
+    if let Some((old, copy)) = copies {
+        blobs::pass_on(copy.blobs(), &old, &handle);
+    }
     if let Some(sink) = recording {
         let recorder = Recorder::new(sink, handle.shared().clone(), world.resource::<StateRegistry>().build());
         state.lock().taps.recorder = Some(recorder.clone());

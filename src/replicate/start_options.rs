@@ -12,6 +12,8 @@ pub(super) struct Entry {
     pub options: RoomOptions,
     /// The room that the new one continues.
     pub continues: Option<Entity>,
+    /// The copy that the new room starts as, and the room that has its blobs.
+    pub copies: Option<(super::RoomHandle, crate::room::RoomCopy)>,
     /// The start time of a room that a test drives by hand. `None` if the room gets its own driver.
     pub manual_start: Option<Moment>,
     /// Where the room is recorded.
@@ -28,6 +30,7 @@ impl Entry {
         Self {
             options: RoomOptions::new(mode),
             continues: None,
+            copies: None,
             manual_start: None,
             recording: None,
             replay: None,

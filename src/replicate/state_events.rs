@@ -58,10 +58,10 @@ pub struct Diverged {
 }
 
 /// Triggered on the room's entity when this player returns to a room that has
-/// [gone on without it](super::Room::go_on_alone_after).
+/// gone on without it, [in any group](super::Room::go_on) or [as a pair](super::Room::go_on_alone_after).
 ///
-/// By then, the app shows the other player's state, in new copies of all entities. The commands that this player had
-/// committed alone are no longer part of it. They are proposed again: each gets a [`Restored`](super::Restored) event
+/// By then, the app shows the others' state, in new copies of all entities. The commands that this player had
+/// committed apart are no longer part of it. They are proposed again: each gets a [`Restored`](super::Restored) event
 /// after this one, and is then settled with its new outcome.
 ///
 /// ```
@@ -82,6 +82,12 @@ pub struct Rejoined {
     pub repeated: usize,
     /// The number of commands that aren't, because they were proposed [with a time limit](super::Room::propose_within).
     pub expired: usize,
-    /// Whether earlier commands may be lost, because this player was alone for so long that its log no longer had them.
+    /// The number of other players' commands that this one brings along.
+    pub carried: usize,
+    /// The number of its former group's latest commands that it doesn't, for example because the room
+    /// [drops them](super::GoOn::drop_commands).
+    pub dropped: usize,
+    /// Whether earlier commands may be lost, because this player no longer has them or their authors may no longer edit.
+    /// Outside of pairs, a [copy](super::CopyKept) is kept unless somebody else brings them.
     pub has_gap: bool,
 }

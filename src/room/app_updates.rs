@@ -1,6 +1,6 @@
 //! Updates from the consensus world: those for the app, and those for the state machine in log order.
 
-use super::{RoomError, StateError};
+use super::{RoomCopy, RoomError, StateError};
 use crate::blobs::{BlobId, BlobProblem};
 use crate::{
     raft::{
@@ -26,7 +26,24 @@ pub(crate) enum Update {
         stored: LogIndex,
         /// The secret of this node's hidden values.
         hiding: Secret,
+        /// The same for the ids that it had before.
+        former: Vec<(NodeId, Secret)>,
     },
+    /// The store has turned out to be a copy, and the node goes on with another key.
+    NewIdentity {
+        former: NodeId,
+        node: NodeId,
+        hiding: Secret,
+    },
+    /// Commands from another branch have been committed.
+    Carried {
+        author: NodeId,
+        commands: usize,
+    },
+    /// The copies in the store.
+    Copies(Vec<RoomCopy>),
+    /// The one with this number is new.
+    CopyKept(u32),
     /// A new invitation replaces the current one.
     Invited(Invitation),
     /// A proposal is in the outbox, under this serial.
@@ -77,7 +94,7 @@ pub(crate) enum LogUpdate {
     Command(Applied),
     /// One of this node's commands is settled without being applied here. The decision is `None` if the outcome is
     /// unknown.
-    Settled { serial: Serial, decision: Option<Decision> },
+    Settled { author: NodeId, serial: Serial, decision: Option<Decision> },
     /// The state has reached the index that a read was waiting for, or the read failed.
     Read { ticket: Ticket, outcome: Result<LogIndex, Blocked> },
     /// Serialize the state as it is at this position, and send it back when it is ready.
@@ -85,7 +102,11 @@ pub(crate) enum LogUpdate {
     /// Replace the state with this one.
     Restore(Arc<Snapshot>),
     /// Forget the state: the log starts over on another branch.
-    Rejoin(Rejoin),
+    StartOver,
+    /// This node has left a branch.
+    Rejoined(Rejoin),
+    /// These commands of this node are proposed again.
+    Repeated(Vec<(Serial, Bytes)>),
     /// Every command up to this index has been delivered.
     Delivered(LogIndex),
 }
@@ -97,6 +118,9 @@ pub(crate) struct Rejoin {
     pub repeated: Vec<(Serial, Bytes)>,
     /// The number of those that aren't, because they could expire.
     pub expired: usize,
+    /// The number of other authors' commands that this node hands over, and of all that it doesn't.
+    pub carried: usize,
+    pub dropped: usize,
     /// Whether some may be neither, because the log no longer had them.
     pub has_gap: bool,
 }
@@ -115,6 +139,22 @@ pub(crate) struct Horizon {
 }
 
 impl LogUpdate {
+    /// Settles a command whose outcome is unknown.
+    pub fn unknown((author, serial): (NodeId, Serial)) -> Self {
+        Self::Settled { author, serial, decision: None }
+    }
+
+    /// Settles a command with the outcome that the state has recorded.
+    pub fn settling(applied: &Applied) -> Self {
+        let decision = Some(Decision { index: applied.index, rejection: applied.rejection });
+        Self::Settled { author: applied.command.author, serial: applied.command.serial, decision }
+    }
+
+    /// Returns whether the app needs this even if a snapshot replaces the commands around it.
+    fn outlasts_commands(&self) -> bool {
+        matches!(self, Self::Read { .. } | Self::Settled { .. } | Self::Rejoined(_) | Self::Repeated(_))
+    }
+
     /// Returns the log index of a command or of a snapshot request.
     pub fn index(&self) -> Option<LogIndex> {
         match self {
@@ -130,8 +170,8 @@ impl LogUpdate {
 pub(super) struct Inbox {
     pub updates: VecDeque<Update>,
     pub horizon: Horizon,
-    /// Comes before everything in `log`.
-    rejoin: Option<Rejoin>,
+    /// These come before everything in `log`.
+    start: VecDeque<LogUpdate>,
     log: VecDeque<LogUpdate>,
     /// Every update up to this index is in `log` or has been taken. `None` once this index has been taken too.
     delivered: Option<LogIndex>,
@@ -145,7 +185,7 @@ impl Inbox {
         for update in updates.drain(..) {
             if matches!(update, LogUpdate::Restore(_)) {
                 // The restored state includes what the waiting commands would have done.
-                self.log.retain(|earlier| matches!(earlier, LogUpdate::Read { .. } | LogUpdate::Settled { .. }));
+                self.log.retain(LogUpdate::outlasts_commands);
                 self.log.push_front(update);
             } else {
                 self.log.push_back(update);
@@ -157,17 +197,18 @@ impl Inbox {
 
     /// Returns whether the state machine has taken everything that concerns the current branch.
     pub fn is_drained(&self) -> bool {
-        self.log.is_empty() && self.rejoin.is_none()
+        self.log.is_empty() && self.start.is_empty()
     }
 
     /// Starts the log over. The inbox must be drained.
-    pub fn rejoin(&mut self, rejoin: Rejoin, horizon: Horizon) {
-        (self.rejoin, self.horizon, self.delivered) = (Some(rejoin), horizon, None);
+    pub fn rejoin(&mut self, rejoin: Option<Rejoin>, horizon: Horizon) {
+        self.start = [LogUpdate::StartOver].into_iter().chain(rejoin.map(LogUpdate::Rejoined)).collect();
+        (self.horizon, self.delivered) = (horizon, None);
     }
 
     /// Takes the oldest update for the state machine.
     pub fn next_from_log(&mut self) -> Option<LogUpdate> {
-        let update = self.rejoin.take().map(LogUpdate::Rejoin).or_else(|| self.log.pop_front());
+        let update = self.start.pop_front().or_else(|| self.log.pop_front());
         let update = update.or_else(|| self.delivered.take().map(LogUpdate::Delivered));
         self.waiting_since = self.waiting_since.filter(|_| update.is_some());
         update
@@ -183,21 +224,18 @@ impl Inbox {
         }
         let count = self.log.iter().take_while(|update| update.index().is_none_or(|index| index <= end)).count();
         let skipped: Vec<_> = self.log.drain(..count).collect();
-        let own_serial = |update: &LogUpdate| match update {
-            LogUpdate::Command(Applied { command, .. }) if command.author == node => Some(command.serial),
-            _ => None,
-        };
-        let last = skipped.iter().filter_map(own_serial).max().unwrap_or_default();
+        let mut later = 0;
         for update in skipped.into_iter().rev() {
             match update {
                 LogUpdate::Command(applied) if applied.command.author == node => {
-                    let serial = applied.command.serial;
-                    let decision = Decision { index: applied.index, rejection: applied.rejection };
                     // A snapshot contains the outcomes of only the latest commands.
-                    let decision = (serial.0 + RECENT_MAX as u64 > last.0).then_some(decision);
-                    self.log.push_front(LogUpdate::Settled { serial, decision });
+                    later += 1;
+                    self.log.push_front(match later <= RECENT_MAX {
+                        true => LogUpdate::settling(&applied),
+                        false => LogUpdate::unknown((node, applied.command.serial)),
+                    });
                 }
-                LogUpdate::Settled { .. } | LogUpdate::Read { .. } => self.log.push_front(update),
+                _ if update.outlasts_commands() => self.log.push_front(update),
                 _ => {}
             }
         }

@@ -54,6 +54,9 @@ pub(crate) enum Request {
         ticket: Ticket,
     },
     ChangeMember(MemberChange),
+    /// Gives the room the rule to go on, whatever builds its members have.
+    ShutOutOlderBuilds,
+    DeleteCopy(u32),
     /// Replaces the addresses in the invitation.
     SetRendezvous(Vec<String>),
     /// Starts the broadcast at a server, or stops it.
@@ -189,7 +192,7 @@ impl Shared {
     }
 
     /// Tells the state machine that the log starts over. It must have taken all updates.
-    pub fn rejoin(&self, rejoin: Rejoin, horizon: Horizon) {
+    pub fn rejoin(&self, rejoin: Option<Rejoin>, horizon: Horizon) {
         lock(&self.inbox).rejoin(rejoin, horizon);
         *self.fingerprints() = Fingerprints::after(LogIndex(0));
         self.clock.start_over();
@@ -323,9 +326,9 @@ impl Shared {
         if status.node == Some(node) { status.permission } else { peers.get(&node)?.permission }
     }
 
-    /// Returns whether the room's rules let only owners remove members, by the latest published view.
-    pub fn only_owners_remove(&self) -> bool {
-        lock(&self.views).latest.only_owners_remove
+    /// Looks at the latest published view.
+    pub fn view<T>(&self, look: impl FnOnce(&RoomView) -> T) -> T {
+        look(&lock(&self.views).latest)
     }
 
     /// Returns the latest published status.

@@ -1,23 +1,25 @@
 //! One node's consensus world, which a driver steps.
 
 use super::{
-    Horizon, NodeOptions, Rejoin, RoomError, RoomOptions, RoomSide, Update, set_invitation,
+    Horizon, NetworkOptions, NodeOptions, RoomError, RoomOptions, RoomSide, Transport, Update, set_invitation,
     systems::{
         self, BLOBS_BYTES_MAX, Background, Blobs, Branches, Bridge, Clock, Comparison, ConsensusNode, Contact, Effects,
-        Expiry, FETCH_BYTES_MIN, History, Members, Messages, Notices, References, Reporter, RoomRules, Seats, Sessions,
-        Shutdown, Store, ViewState, WITNESS_BYTES_MAX, Whispers, withdraw_stored,
+        Expiry, FETCH_BYTES_MIN, History, Members, Messages, Notices, References, Replacement, Reporter, RoomRules,
+        Seats, Sessions, Shutdown, Store, ViewState, WITNESS_BYTES_MAX, Whispers, withdraw_stored,
     },
 };
 use crate::{
     link::{Credentials, PeerSessions},
-    raft::{Config, Durable, LogIndex, Moment, Node, WriteId},
-    storage::{Identity, Opened, StorageError},
+    raft::{Config, LogIndex, Moment, Node, NodeId, Serial, WriteId},
+    storage::{Damage, Identity, Opened, StorageError},
 };
 use bevy_ecs::{
     component::Mutable,
     prelude::*,
     schedule::{ScheduleBuildSettings, SingleThreadedExecutor},
 };
+use bytes::Bytes;
+use ed25519_dalek::SigningKey;
 use std::{task::Waker, time::Duration};
 
 /// The id of a write that replaces the store. It is higher than those of all writes that may still be in progress.
@@ -34,7 +36,9 @@ pub struct ConsensusWorld {
     node: Entity,
     seed: u64,
     /// What is being written in place of the store's contents. No system runs until that is durable.
-    replacement: Option<(Durable, Rejoin)>,
+    replacement: Option<Replacement>,
+    /// How to connect again with another key. `None` on a test's network.
+    network: Option<NetworkOptions>,
 }
 
 impl ConsensusWorld {
@@ -55,9 +59,9 @@ impl ConsensusWorld {
         let invitation = options.update_rendezvous(store.identity.invitation.clone())?;
         set_invitation(&mut store, invitation);
         let Opened { mut storage, identity, mut durable } = store;
+        let network = if let Transport::Network(network) = &options.transport { Some(network.clone()) } else { None };
         let link = options.wrappers.into_iter().fold(options.transport.open(&identity)?, |link, wrap| wrap(link));
         withdraw_stored(&mut durable.outbox);
-        let history = announce_store(&bridge, &identity, &durable);
         let is_new = durable.commit == LogIndex(1) && durable.snapshot.is_none();
         storage.wake(waker.clone());
         let (cluster, seed) = (identity.invitation.cluster, options.seed);
@@ -71,6 +75,16 @@ impl ConsensusWorld {
         let fetch_bytes_min = options.config.fetch_bytes_min.min(FETCH_BYTES_MIN);
         let config = Config { fetch_bytes_min, ..options.config };
         let mut node = Node::new(identity.node(), config, seed, durable, now);
+        #[cfg(feature = "playtest")]
+        node.set_branch_mutant(options.mutant);
+        let damaged = || StorageError::Damaged { path: "this store".into(), damage: Damage::Value { what: "shelf" } };
+        let branch_seed = public_seed("bevy_quorum 2026-12 seed of a room's branches", seed);
+        let mut branches = Branches::open(&mut *storage, &identity, options.reader, branch_seed).ok_or_else(damaged)?;
+        let (stored, outbox) = ((node.commit(), node.last()), branches.start(now, &mut node, options.go_on));
+        if branches.has_rule(&node) {
+            sessions.expect_branches();
+        }
+        let history = announce_store(&bridge, &identity, stored, outbox, &branches);
         let mut reporter = Reporter::new(options.reports);
         let mut rules = RoomRules::new(options.rules, options.rules_in_state);
         // The build comes before all other commands of a new room, so that every command can be checked against it.
@@ -83,14 +97,15 @@ impl ConsensusWorld {
         world.insert_resource(Clock { now, waker: waker.clone() });
         let core = (ConsensusNode(node), Store::new(storage), Sessions::new(sessions), blobs, Effects::default());
         let app = (Bridge(bridge), ViewState::default(), history, Background::new(options.runner), Expiry::default());
-        let members = (Members::default(), Seats::default(), rules, Branches::default(), reporter);
-        let direct = (Whispers::default(), Messages::new(message_run(seed)), Notices::default());
+        let members = (Members::default(), Seats::default(), rules, branches, reporter);
+        let run = public_seed("bevy_quorum 2026-12 run of a room's messages", seed);
+        let direct = (Whispers::default(), Messages::new(run), Notices::default());
         let checks = (Contact::new(now, options.join_timeout), Comparison::new(now, options.early_mark_entries));
         let rest = (References::new(options.references), Shutdown::default());
         let node = world.spawn((core, app, members, direct, checks, rest)).id();
         #[cfg(feature = "webrtc")]
         world.entity_mut(node).insert(systems::Broadcast::new(options.public_whispers));
-        Ok(Self { world, schedule: schedule(), node, seed, replacement: None })
+        Ok(Self { world, schedule: schedule(), node, seed, replacement: None, network })
     }
 
     /// Does everything that is due at `now`. Returns when the next step is due if nothing happens before then, or
@@ -104,24 +119,40 @@ impl ConsensusWorld {
         self.fail_on(finished);
         self.schedule.run(&mut self.world);
         self.world.clear_trackers();
-        if let Some((durable, rejoin)) = self.get::<Branches>().replacement.take() {
-            let submitted = self.get::<Store>().lock().replace(REPLACEMENT, &durable);
-            self.replacement = Some((durable, rejoin));
+        if let Some(replacement) = self.get::<Branches>().replacement.take() {
+            let submitted = self.submit_replacement(&replacement);
+            self.replacement = Some(replacement);
             self.fail_on(submitted);
             return Some(now);
         }
         systems::next_step(&self.world, self.node)
     }
 
+    fn submit_replacement(&mut self, Replacement { durable, key, .. }: &Replacement) -> Result<(), RoomError> {
+        let mut parts = self.world.query::<(&Store, &mut Branches)>();
+        let (store, mut branches) = parts.single_mut(&mut self.world).expect("the world has one node");
+        let mut storage = store.lock();
+        branches.submit(&mut **storage);
+        Ok(match key {
+            Some(key) => storage.replace_node(REPLACEMENT, key, durable),
+            None => storage.replace(REPLACEMENT, durable),
+        }?)
+    }
+
     /// Replaces the node once its new store is durable. Its links stay open.
-    fn finish_replacement(&mut self, now: Moment) -> Result<(), StorageError> {
+    fn finish_replacement(&mut self, now: Moment) -> Result<(), RoomError> {
         if self.replacement.is_none() || self.get::<Store>().lock().poll()? != Some(REPLACEMENT) {
             return Ok(());
         }
-        let Some((durable, rejoin)) = self.replacement.take() else { return Ok(()) };
-        let (id, config) = (self.node().id(), self.node().config().clone());
+        let Some(Replacement { durable, key, rejoin }) = self.replacement.take() else { return Ok(()) };
+        let id = match key {
+            Some(key) => self.change_key(key)?,
+            None => self.node().id(),
+        };
+        let (config, stored) = (self.node().config().clone(), durable.commit);
         let mut node = Node::new(id, config, self.seed ^ durable.ballot.term.0, durable, now);
         node.take_priority_of(self.node());
+        node.watch_for_twins();
         self.get::<Seats>().link_again(now, &mut node);
         self.get::<Members>().start_over();
         self.get::<RoomRules>().start_over();
@@ -130,15 +161,25 @@ impl ConsensusWorld {
         // The app keeps what it shows until the other branch has arrived.
         let horizon = Horizon { node: Some(id), catch_up: LogIndex(u64::MAX), ..Horizon::default() };
         self.get::<Bridge>().0.shared.rejoin(rejoin, horizon);
-        let fresh = (ConsensusNode(node), Effects::default(), History::new(horizon, LogIndex(0)));
-        self.world.entity_mut(self.node).insert(fresh);
+        self.get::<Effects>().delivered = LogIndex(0);
+        self.world.entity_mut(self.node).insert((ConsensusNode(node), History::new(horizon, stored)));
         Ok(())
     }
 
-    fn fail_on(&mut self, result: Result<(), StorageError>) {
+    /// Connects to the peers again with another key. Returns the node's new id.
+    fn change_key(&mut self, key: SigningKey) -> Result<NodeId, RoomError> {
+        let identity = Identity { key, invitation: self.get::<Sessions>().lock().invitation().clone() };
+        let link = self.network.clone().map(|network| Transport::Network(network).open(&identity)).transpose()?;
+        self.get::<Sessions>().lock().set_key(identity.key.clone(), link);
+        let (former, node, hiding) = (self.node().id(), identity.node(), identity.hiding_secret());
+        self.get::<Bridge>().0.shared.notify(Update::NewIdentity { former, node, hiding });
+        Ok(node)
+    }
+
+    fn fail_on(&mut self, result: Result<(), RoomError>) {
         if let Err(error) = result {
             self.replacement = None;
-            self.get::<Shutdown>().failure.get_or_insert(error.into());
+            self.get::<Shutdown>().failure.get_or_insert(error);
         }
     }
 
@@ -180,14 +221,21 @@ impl ConsensusWorld {
 }
 
 /// Tells the app what the store contains.
-fn announce_store(bridge: &RoomSide, identity: &Identity, durable: &Durable) -> History {
-    let (node, stored) = (identity.node(), durable.commit);
+fn announce_store(
+    bridge: &RoomSide,
+    identity: &Identity,
+    (stored, last): (LogIndex, LogIndex),
+    outbox: Vec<(Serial, Bytes)>,
+    branches: &Branches,
+) -> History {
+    let node = identity.node();
     let horizon = Horizon { node: Some(node), history: stored, is_known: false, catch_up: stored };
     bridge.shared.set_horizon(horizon);
-    let outbox = durable.outbox.iter().map(|(serial, body)| (*serial, body.clone())).collect();
+    let former = branches.former_keys().map(|key| Identity { key, ..identity.clone() });
+    let former = former.map(|identity| (identity.node(), identity.hiding_secret())).collect();
     let (invitation, hiding) = (identity.invitation.clone(), identity.hiding_secret());
-    bridge.shared.notify(Update::Opened { node, invitation, outbox, stored, hiding });
-    History::new(horizon, durable.log.last().map_or(durable.base.index, |entry| entry.index))
+    bridge.shared.notify(Update::Opened { node, invitation, outbox, stored, hiding, former });
+    History::new(horizon, last)
 }
 
 /// Creates a schedule that runs the stages of a step in order, on one thread. Ambiguous system orders are an error.
@@ -207,8 +255,8 @@ fn nonce_seed(seed: u64) -> [u8; 32] {
     blake3::derive_key("bevy_quorum 2026-11 nonces of a room", &seed.to_le_bytes())
 }
 
-/// Derives the number that tells this run's messages from those of earlier ones. Peers see it, unlike `seed`.
-fn message_run(seed: u64) -> u64 {
-    let hash = blake3::derive_key("bevy_quorum 2026-12 run of a room's messages", &seed.to_le_bytes());
+/// Derives a number that peers may see, unlike `seed`.
+fn public_seed(context: &str, seed: u64) -> u64 {
+    let hash = blake3::derive_key(context, &seed.to_le_bytes());
     u64::from_le_bytes(*hash.first_chunk().expect("a hash has 32 bytes"))
 }

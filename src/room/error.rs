@@ -71,6 +71,13 @@ pub enum RoomError {
         /// The timeout.
         after: Duration,
     },
+    /// The store is a copy or a backup, and has decided other things than the room. Only a room that
+    /// [goes on](crate::replicate::Room::go_on) can bring both together. The store keeps everything.
+    #[error(
+        "this is a copy or a backup of a room that has gone on elsewhere, and it keeps all that it has; \
+         use the other one, or open the link with an empty folder"
+    )]
+    Copied,
     /// A [replay](crate::replicate::Room::replay) can't be played.
     #[error(transparent)]
     Replay(super::ReplayError),

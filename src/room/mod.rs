@@ -43,8 +43,10 @@ pub use site::{Site, SiteError};
 pub(crate) use status::RoomView;
 pub use status::{PeerStatus, RendezvousState, RoomStatus};
 pub(crate) use store::*;
-pub(crate) use systems::{ABSENCE_MIN, BlobReply, BlobRequest, MISSED_MAX, OutgoingMessage, ReferenceReader, Runner};
-pub use systems::{LEAVE_TIMEOUT, RoomSystems};
+pub(crate) use systems::{
+    ABSENCE_MIN, BlobReply, BlobRequest, MISSED_MAX, OutgoingMessage, ReferenceReader, Runner, WantedRule,
+};
+pub use systems::{LEAVE_TIMEOUT, RoomCopy, RoomSystems};
 pub(crate) use time::*;
 pub(crate) use transport::{NetworkOptions, Transport};
 

@@ -1,6 +1,6 @@
 //! Everything that is decided before a room starts.
 
-use super::{OpenMode, ReferenceReader, RoomError, Runner, Transport, add_or_replace, in_memory};
+use super::{OpenMode, ReferenceReader, RoomError, Runner, Transport, WantedRule, add_or_replace, in_memory};
 use crate::{
     link::Link,
     raft::{Config, NodeId, Term},
@@ -54,13 +54,18 @@ pub(crate) struct NodeOptions {
     pub wrappers: Vec<Box<dyn FnOnce(Box<dyn Link>) -> Box<dyn Link> + Send + Sync>>,
     /// Where to keep blobs, or `None` to keep them only in memory.
     pub blobs: Option<BlobFolder>,
-    /// Finds out which blobs to keep. `None` if the app says so.
+    /// Finds out which blobs a witness or a former branch needs.
+    pub reader: Option<ReferenceReader>,
+    /// The same, unless the app says which blobs to keep.
     pub references: Option<ReferenceReader>,
     pub config: Config,
     pub seed: u64,
     pub reports: Reports,
     /// The rules to set if this node owns the room.
     pub rules: Rules,
+    pub go_on: Option<WantedRule>,
+    #[cfg(feature = "playtest")]
+    pub mutant: Option<crate::raft::BranchMutant>,
     /// Reads the rules in a snapshot's state.
     pub rules_in_state: fn(&[u8]) -> Option<Rules>,
     pub join_timeout: Option<Duration>,
@@ -115,6 +120,10 @@ impl RoomOptions {
                 seed: getrandom::u64().expect("the operating system provides randomness"),
                 reports: Reports::default(),
                 rules: Rules::default(),
+                reader: None,
+                go_on: None,
+                #[cfg(feature = "playtest")]
+                mutant: None,
                 rules_in_state: |_| None,
                 join_timeout: None,
                 early_mark_entries: None,

@@ -81,6 +81,7 @@ impl Site {
         }
         if let OpenMode::Open { rendezvous }
         | OpenMode::OpenOrResume { rendezvous }
+        | OpenMode::Copy { rendezvous, .. }
         | OpenMode::Continue { rendezvous, .. } = &mut options.store.mode
         {
             *rendezvous = self.first_server();

@@ -123,6 +123,9 @@ pub(crate) struct RoomView {
     pub peers: BTreeMap<NodeId, PeerStatus>,
     pub connection: Connection,
     pub only_owners_remove: bool,
+    pub goes_on: bool,
+    /// The members whose builds keep the room from getting that rule.
+    pub spared: Vec<NodeId>,
     pub routes: BTreeMap<NodeId, Route>,
     pub network: Option<Arc<NetworkReport>>,
     pub obstacle: Option<Obstacle>,

@@ -14,7 +14,7 @@ pub(crate) enum Transport {
 }
 
 /// How a room uses the real network. By default, it uses every route that its invitation and its servers offer.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct NetworkOptions {
     pub ice_servers: Vec<IceServer>,
     pub relay_only: bool,

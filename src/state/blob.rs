@@ -98,7 +98,7 @@ impl Blob {
 struct Announcement(BlobKey);
 
 impl Portable for Announcement {
-    const NAME: &'static str = "room:announce_blob";
+    const NAME: &'static str = crate::wire::BLOB_ANNOUNCEMENT;
 }
 
 /// Encodes the announcement of a blob.

@@ -1,6 +1,6 @@
 //! What the builds of a game know, so that different versions can play together where that is possible.
 
-use super::{Archived, Layout, Portable, StateRegistry, StreamCommand, inputs::UPGRADE};
+use super::{Age, Archived, Layout, Portable, StateRegistry, StreamCommand, inputs::UPGRADE};
 use crate::{
     raft::COMMAND_BYTES_MAX,
     room::StateError,
@@ -63,8 +63,9 @@ impl Build {
         let commands = commands.chain([Expiring::NAME, Rules::NAME].map(|name| (name, (0, 0))));
         let streams = registry.has_streams().then(|| registry.stream_layout());
         let commands = commands.chain(streams.map(|layout| (StreamCommand::NAME, (layout, layout))));
+        let values = registry.types().filter(|(_, kind)| kind.name != Age::NAME);
         let plain = Self {
-            values: registry.types().map(|(_, kind)| (kind.name.into(), kind.version)).collect(),
+            values: values.map(|(_, kind)| (kind.name.into(), kind.version)).collect(),
             commands: commands.map(|(name, versions)| (name.into(), versions)).collect(),
             ticks: registry.ticks().collect(),
             is_unlisted: false,
@@ -82,6 +83,11 @@ impl Build {
             return plain;
         }
         tracing::warn!("the game has too many types and commands to tell other builds about them; shorten their names");
+        Self::unlisted()
+    }
+
+    /// Returns a build about which nothing is known.
+    pub fn unlisted() -> Self {
         Self { is_unlisted: true, ..Self::default() }
     }
 

@@ -1,7 +1,7 @@
 //! Carries out commands and the room's own inputs in a room's world.
 
 use super::{
-    Archived, Build, Change, Conflict, Envelope, Joined, Left, OrReject, Portable, Presence, Reject, SharedId,
+    Age, Archived, Build, Change, Conflict, Envelope, Joined, Left, OrReject, Portable, Presence, Reject, SharedId,
     StateWorld, StreamCommand, Tick,
     handler::CommandValue,
     panics,
@@ -11,7 +11,7 @@ use super::{
     seal,
 };
 use crate::{
-    raft::{LogIndex, LogTime, NodeId, Serial, Term},
+    raft::{Dice, Founding, LogIndex, LogTime, NodeId, Serial, Term},
     room::StateError,
     wire::{Expiring, RESERVED, Rules},
 };
@@ -106,6 +106,10 @@ impl StateWorld {
                     present.insert(info.author);
                     self.update_presence(present, info, accepted);
                 }
+            }
+            Founding::NAME if info.author == Founding::AUTHOR => {
+                let is_first = Founding::open(body).is_some_and(|founding| !founding.fork.term.is_branching());
+                self.store.begin_branch(Dice::new(info.term.0).roll(), is_first);
             }
             Rules::NAME => self.store.set_rules(Rules::open(body).or_reject("the rules can't be decoded")?),
             StreamCommand::NAME => {
@@ -253,7 +257,12 @@ impl StateWorld {
     fn try_run(&mut self, handler: HandlerId, envelope: Envelope, info: CommandInfo) -> Result<Accepted, Reject> {
         let before = self.world.increment_change_tick();
         let last_id = self.world.get_resource::<Predicting>().map_or(self.store.last_id(), |it| it.last_id);
-        self.world.resource::<Recorder>().lock().last_id = last_id;
+        let is_lasting =
+            info.serial.is_lasting() && info.term.is_branching() && self.registry.by_name(Age::NAME).is_some();
+        let mut recording = self.world.resource::<Recorder>().lock();
+        recording.last_id = last_id;
+        recording.lasting_id = is_lasting.then(|| SharedId::first_lasting(info.author, info.serial));
+        drop(recording);
         let found = match handler {
             HandlerId::Command(name) => {
                 self.handlers.commands.get_mut(name).and_then(|handlers| handlers.get_mut(info.handler as usize))

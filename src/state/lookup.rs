@@ -1,6 +1,6 @@
 //! Finds shared entities by the value of a component.
 
-use super::SharedId;
+use super::{SharedId, lasting_ids::Ages};
 use crate::lifecycle::{OnDiscard, OnInsert};
 use bevy_ecs::{prelude::*, system::SystemParam};
 use std::collections::{BTreeMap, BTreeSet};
@@ -37,6 +37,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(SystemParam)]
 pub struct Lookup<'w, K: Component + Ord> {
     index: Res<'w, Index<K>>,
+    ages: Res<'w, Ages>,
 }
 
 impl<K: Component + Ord> Lookup<'_, K> {
@@ -47,7 +48,12 @@ impl<K: Component + Ord> Lookup<'_, K> {
 
     /// Returns all entities whose component has this value, in the order in which they were spawned.
     pub fn all(&self, key: &K) -> impl Iterator<Item = SharedId> {
-        self.index.all(key)
+        let (mut by_id, mut by_age) = (self.index.all(key), Vec::new());
+        if !self.ages.is_empty() {
+            by_age.extend(&mut by_id);
+            self.ages.sort(&mut by_age, |id| *id);
+        }
+        by_age.into_iter().chain(by_id)
     }
 
     /// Returns the number of different values.

@@ -87,6 +87,9 @@ impl StateWorld {
         let mut preview = Preview::default();
         for (id, operation) in operations {
             match operation {
+                Operation::Spawn if id.is_lasting() && self.store.contains(id) => {
+                    return Err(Reject::because("another entity has the same id"));
+                }
                 Operation::Spawn => {
                     preview.spawn(id);
                     changes.push(Change::Spawn(id));

@@ -29,6 +29,8 @@ pub(super) struct Recorder(Mutex<Recording>);
 pub(super) struct Recording {
     /// The last id given to an entity.
     pub last_id: u64,
+    /// The id of the next spawn, if the command outlasts its branch.
+    pub lasting_id: Option<SharedId>,
     /// The entities whose components the handler could change.
     pub lent: Vec<Lent>,
     pub operations: Vec<(SharedId, Operation)>,

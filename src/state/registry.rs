@@ -1,7 +1,7 @@
 //! The types and handlers that an app has registered.
 
 use super::{
-    Archived, Build, CommandHandler, HandlerParam, Joined, Layout, Left, Owner, Portable, Tick,
+    Age, Archived, Build, CommandHandler, HandlerParam, Joined, Layout, Left, Owner, Portable, Tick,
     build::Usage,
     generic_names,
     handler::{HandlerOf, RunHandler},
@@ -93,6 +93,14 @@ impl StateRegistry {
         types.push(Arc::new(new));
         self.by_name = types.iter().enumerate().map(|(number, kind)| (kind.name, number)).collect();
         self.streams = StreamedTypes::among(types);
+    }
+
+    /// Adds a game's component, and the library's own that its entities may need.
+    pub fn add_component(&mut self, new: ValueType) {
+        if self.by_name(Age::NAME).is_none() {
+            self.add_type(ValueType::component::<Age>());
+        }
+        self.add_type(new);
     }
 
     /// Adds a type that peers send each other outside of the log.

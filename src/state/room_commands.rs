@@ -1,7 +1,7 @@
 //! How handlers spawn, change and despawn shared entities.
 
 use super::{
-    SharedId,
+    Age, SharedId,
     recorder::{Operation, Recorder},
     registry::TypeUse,
 };
@@ -44,9 +44,14 @@ impl RoomCommands<'_> {
     pub fn spawn(&mut self, bundle: impl Bundle) -> SharedId {
         let mut recording = self.recorder.lock();
         recording.last_id += 1;
-        let id = SharedId(recording.last_id);
+        let (age, lasting) = (Age(recording.last_id), recording.lasting_id);
+        let id = lasting.unwrap_or(SharedId(age.0));
+        recording.lasting_id = lasting.map(SharedId::next_lasting);
         recording.operations.push((id, Operation::Spawn));
         drop(recording);
+        if lasting.is_some() {
+            self.insert(id, age);
+        }
         self.insert(id, bundle);
         id
     }

@@ -2,6 +2,7 @@
 
 use super::{
     Reject, SharedData, SharedFilter, SharedId,
+    lasting_ids::Ages,
     recorder::{Entities, Lending, Lent},
 };
 use bevy_ecs::{
@@ -41,6 +42,7 @@ use std::vec;
 pub struct Shared<'w, 's, D: SharedData + 'static, F: SharedFilter + 'static = ()> {
     query: Query<'w, 's, (Entity, &'static SharedId, D), F>,
     entities: Res<'w, Entities>,
+    ages: Res<'w, Ages>,
     lending: Deferred<'s, Lending>,
 }
 
@@ -147,7 +149,7 @@ impl<'w, 's, D: SharedData + 'static, F: SharedFilter + 'static> Shared<'w, 's, 
     /// ```
     pub fn iter_combinations_mut(&mut self) -> Combinations<'_, 'w, 's, D, F> {
         let mut entities: Vec<_> = self.query.iter().map(|(entity, id, _)| (*id, entity)).collect();
-        entities.sort_unstable();
+        self.ages.sort(&mut entities, |(id, _)| *id);
         self.lending.0.extend(entities.iter().map(|&(id, entity)| Lent { id, entity, types: D::lent }));
         Combinations { shared: self, entities, next: (0, 1) }
     }
@@ -164,7 +166,7 @@ impl<'a, 's, D: SharedData + 'static, F: SharedFilter + 'static> IntoIterator fo
 
     fn into_iter(self) -> Self::IntoIter {
         let mut items: Vec<_> = self.query.iter().map(|(_, id, item)| (*id, item)).collect();
-        items.sort_unstable_by_key(|(id, _)| *id);
+        self.ages.sort(&mut items, |(id, _)| *id);
         items.into_iter()
     }
 }
@@ -179,7 +181,7 @@ impl<'a, 's, D: SharedData + 'static, F: SharedFilter + 'static> IntoIterator fo
             self.lending.0.push(Lent { id: *id, entity, types: D::lent });
             items.push((*id, item));
         }
-        items.sort_unstable_by_key(|(id, _)| *id);
+        self.ages.sort(&mut items, |(id, _)| *id);
         items.into_iter()
     }
 }

@@ -1,7 +1,9 @@
 //! A room's own world, in which the handlers of commands run.
 
 use super::{
-    Change, SharedChildOf, SharedId, StateRegistry, Store, catch_decoding, lookup,
+    Change, SharedChildOf, SharedId, StateRegistry, Store, catch_decoding,
+    lasting_ids::Ages,
+    lookup,
     recorder::{Entities, EntitiesById, Recorder},
     registry::Handlers,
 };
@@ -34,6 +36,7 @@ impl StateWorld {
         let mut world = World::new();
         world.init_resource::<Entities>();
         world.init_resource::<Recorder>();
+        Ages::follow(&mut world);
         if registry.by_type(TypeId::of::<SharedChildOf>()).is_some() {
             lookup::add_index::<SharedChildOf>(&mut world);
         }

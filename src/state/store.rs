@@ -2,6 +2,7 @@
 
 use super::{
     Blob, Build, Change, Envelope, Portable, SharedId, Value, ValueRef, ValueType,
+    lasting_ids::LASTING_IDS,
     record::{Record, StoredType, number_of},
     registry::StateRegistry,
 };
@@ -30,6 +31,7 @@ const ENTITY_BYTES: usize = 12;
 const VALUE_BYTES: usize = 8;
 /// How many records to step over before looking up the next one. A step takes a fraction of the time.
 const STEPS_MAX: usize = 4;
+const ID_JUMP_MAX: u64 = 1 << 36;
 
 /// All shared entities and resources of a room. Equal states have equal bytes, and a clone shares its values.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -90,6 +92,15 @@ impl Store {
     pub fn set_rules(&mut self, rules: Rules) {
         let bytes = wire::encode(&rules).expect("rules contain only numbers").into();
         self.set(SharedId::ROOM, Rules::NAME, Some(&Value { version: 0, bytes }));
+    }
+
+    /// Skips a random number of ids, so that no id names different entities on two branches. A room's first branch shuts
+    /// out older builds, so they no longer hold back new commands.
+    pub fn begin_branch(&mut self, random: u64, is_first: bool) {
+        self.last_id += random % ID_JUMP_MAX;
+        if is_first {
+            self.builds.values_mut().for_each(|member| member.build = Build::unlisted());
+        }
     }
 
     /// Returns only the resources.
@@ -164,7 +175,7 @@ impl Store {
     pub fn apply(&mut self, change: &Change, registry: &StateRegistry) {
         match change {
             Change::Spawn(id) => {
-                self.last_id = self.last_id.max(id.0);
+                self.last_id = if id.is_lasting() { self.last_id + 1 } else { self.last_id.max(id.0) };
                 self.records.insert(*id, Record::default());
                 self.bytes += ENTITY_BYTES;
             }
@@ -326,7 +337,12 @@ impl Store {
     fn is_valid(&self) -> bool {
         let is_unique = |(index, kind): (usize, &StoredType)| !self.types[..index].contains(kind);
         self.types.iter().enumerate().all(is_unique)
-            && self.records.last_key_value().is_none_or(|(last, _)| last.0 <= self.last_id)
+            && self.records.last_key_value().is_none_or(|(last, _)| last.0 <= self.last_id || last.is_lasting())
+            && self
+                .records
+                .range(..SharedId(LASTING_IDS.start))
+                .next_back()
+                .is_none_or(|(last, _)| last.0 <= self.last_id)
             && self.records.values().all(|record| record.is_valid(self.types.len()))
     }
 }

@@ -19,8 +19,9 @@ pub(super) const HINT_DELAY: std::time::Duration = std::time::Duration::from_mil
 pub(super) enum Job {
     Write(WriteId, Write),
     Invitation(Invitation),
-    /// Empties the store except for its identity, then makes the write and sets the last serial.
-    Replace(WriteId, Write, Serial),
+    /// Empties the store except for its identity, then makes the write and sets the last serial, and the key if there is one.
+    Replace(WriteId, Write, Serial, Option<Box<ed25519_dalek::SigningKey>>),
+    Shelve(u32, Option<bytes::Bytes>),
 }
 
 #[cfg(feature = "disk")]
@@ -28,14 +29,17 @@ impl Job {
     pub fn id(&self) -> Option<WriteId> {
         match self {
             Self::Write(id, _) | Self::Replace(id, ..) => Some(*id),
-            Self::Invitation(_) => None,
+            Self::Invitation(_) | Self::Shelve(..) => None,
         }
     }
 
     /// Returns the write's approximate size, in bytes.
     #[cfg(target_arch = "wasm32")]
     pub fn bytes(&self) -> usize {
-        let (Self::Write(_, write) | Self::Replace(_, write, _)) = self else { return 0 };
+        if let Self::Shelve(_, Some(item)) = self {
+            return item.len();
+        }
+        let (Self::Write(_, write) | Self::Replace(_, write, ..)) = self else { return 0 };
         let snapshot = write.snapshot.as_ref().map_or(0, |snapshot| snapshot.state.len());
         let entries: usize = write.entries.iter().map(crate::raft::Entry::bytes).sum();
         let outbox: usize = write.outbox_put.iter().map(|(_, body)| body.len()).sum();

@@ -1,10 +1,10 @@
 //! Reads and checks a store's entire contents.
 
 use super::{
-    Damage, Identity,
+    Damage, Identity, Shelf,
     record::{
-        BALLOT, BASE, COMMIT, GROUPS, INVITATION, KEY, LAST_SERIAL, ROOM, SESSION, STATE_BYTES, STORE_VERSION, Table,
-        VERSION, unseal,
+        BALLOT, BASE, COMMIT, GROUPS, INVITATION, KEY, LAST_SERIAL, ROOM, SESSION, SHELF_START, SHELF_VERSION,
+        STATE_BYTES, STORE_VERSION, Table, VERSION, unseal,
     },
 };
 use crate::{
@@ -21,6 +21,7 @@ use std::{collections::BTreeMap, sync::Arc};
 pub(super) struct Contents {
     pub identity: Identity,
     pub durable: Durable,
+    pub shelf: Shelf,
     /// The number of transactions completed so far.
     pub groups: u64,
 }
@@ -59,10 +60,11 @@ pub(super) trait Records {
 /// Reads the whole store. Returns the first damage it finds.
 pub(super) fn read<R: Records>(records: &R) -> Result<Contents, Refusal<R::Error>> {
     let meta = Meta(records);
-    match meta.value(VERSION)? {
-        STORE_VERSION => {}
+    let shelf = match meta.value(VERSION)? {
+        STORE_VERSION => Shelf::new(),
+        SHELF_VERSION => read_shelf(records)?,
         found => return Err(Refusal::Version(found)),
-    }
+    };
     let identity = Identity { key: SigningKey::from_bytes(&meta.value(KEY)?), invitation: meta.value(INVITATION)? };
     let base: LogPosition = meta.value(BASE)?;
     let durable = Durable {
@@ -76,7 +78,7 @@ pub(super) fn read<R: Records>(records: &R) -> Result<Contents, Refusal<R::Error
         last_serial: meta.value(LAST_SERIAL)?,
     };
     check(&durable)?;
-    Ok(Contents { identity, durable, groups: meta.value(GROUPS)? })
+    Ok(Contents { identity, durable, shelf, groups: meta.value(GROUPS)? })
 }
 
 /// The table of named values.
@@ -103,6 +105,9 @@ pub(super) fn read_state<R: Records>(meta: &Meta<R>) -> Result<Option<(Bytes, By
     let size = size.ok_or_else(damage)?;
     let (mut state, mut next) = (Vec::with_capacity(size), 0_u64);
     meta.0.each(Table::State, &mut |number, sealed| {
+        if number >= SHELF_START {
+            return Ok(());
+        }
         let chunk = unseal(Table::State, &next.to_le_bytes(), sealed).filter(|_| number == next);
         let chunk = chunk.filter(|chunk| state.len() + chunk.len() <= size).ok_or_else(damage)?;
         state.extend_from_slice(chunk);
@@ -132,6 +137,19 @@ pub(super) fn read_log<R: Records, E: Serialize + DeserializeOwned>(
         Ok(())
     })?;
     Ok(log)
+}
+
+fn read_shelf<R: Records>(records: &R) -> Result<Shelf, Refusal<R::Error>> {
+    let mut shelf = Shelf::new();
+    records.each(Table::State, &mut |key, sealed| {
+        if let Some(number) = key.checked_sub(SHELF_START) {
+            let item = u32::try_from(number).ok().zip(unseal(Table::State, &key.to_le_bytes(), sealed));
+            let (number, item) = item.ok_or(Damage::Value { what: "shelf" })?;
+            shelf.insert(number, Bytes::copy_from_slice(item));
+        }
+        Ok(())
+    })?;
+    Ok(shelf)
 }
 
 pub(super) fn read_outbox<R: Records>(records: &R) -> Result<BTreeMap<Serial, Bytes>, Refusal<R::Error>> {

@@ -1,10 +1,12 @@
 //! A store in memory, for tests and simulations, and for programs without a disk.
 
-use super::{Identity, Opened, Storage, StorageError, job::Job, progress::Progress, write_checks::Extent};
+use super::{Identity, Opened, Shelf, Storage, StorageError, job::Job, progress::Progress, write_checks::Extent};
 use crate::{
     raft::{Durable, Serial, Write, WriteId},
     wire::Invitation,
 };
+use bytes::Bytes;
+use ed25519_dalek::SigningKey;
 use std::{
     collections::VecDeque,
     io,
@@ -35,6 +37,13 @@ impl MemoryDisk {
     #[must_use]
     pub fn new() -> Self {
         Self::default()
+    }
+
+    /// Returns another disk with the writes that this one has completed, like a backup.
+    #[must_use]
+    pub fn backup(&self) -> Self {
+        let Platter { store, shelf, .. } = &*self.platter();
+        Self(Arc::new(Mutex::new(Platter { store: store.clone(), shelf: shelf.clone(), ..Platter::default() })))
     }
 
     /// Returns whether the disk contains a store.
@@ -134,6 +143,7 @@ fn path() -> PathBuf {
 #[derive(Debug, Default)]
 struct Platter {
     store: Option<(Identity, Durable)>,
+    shelf: Shelf,
     queue: VecDeque<Job>,
     held: bool,
     in_use: bool,
@@ -154,7 +164,12 @@ impl Platter {
                     last = Some(id);
                 }
                 Job::Invitation(invitation) => identity.invitation = invitation,
-                Job::Replace(id, write, last_serial) => {
+                Job::Shelve(number, Some(item)) => _ = self.shelf.insert(number, item),
+                Job::Shelve(number, None) => _ = self.shelf.remove(&number),
+                Job::Replace(id, write, last_serial, key) => {
+                    if let Some(key) = key {
+                        identity.key = *key;
+                    }
                     *durable = Durable::default();
                     apply(durable, write);
                     (durable.last_serial, last) = (last_serial, Some(id));
@@ -221,9 +236,23 @@ impl Storage for MemoryStorage {
     }
 
     fn replace(&mut self, id: WriteId, durable: &Durable) -> Result<(), StorageError> {
-        let job = self.extent.replace(id, durable);
+        let job = self.extent.replace(id, None, durable);
         self.queue(job);
         Ok(())
+    }
+
+    fn replace_node(&mut self, id: WriteId, key: &SigningKey, durable: &Durable) -> Result<(), StorageError> {
+        let job = self.extent.replace(id, Some(key), durable);
+        self.queue(job);
+        Ok(())
+    }
+
+    fn shelve(&mut self, number: u32, item: Option<Bytes>) {
+        self.queue(Job::Shelve(number, item));
+    }
+
+    fn take_shelf(&mut self) -> Shelf {
+        self.disk.platter().shelf.clone()
     }
 
     fn poll(&mut self) -> Result<Option<WriteId>, StorageError> {

@@ -41,7 +41,12 @@ use crate::{
     raft::{Durable, Write, WriteId},
     wire::Invitation,
 };
+use bytes::Bytes;
+use ed25519_dalek::SigningKey;
 use std::{fmt, task::Waker};
+
+/// Numbered items that a store keeps beside its log, even if that is replaced.
+pub type Shelf = std::collections::BTreeMap<u32, Bytes>;
 
 /// A node's store.
 pub trait Storage: Send + 'static {
@@ -71,6 +76,23 @@ pub trait Storage: Send + 'static {
     /// Panics if `durable` is inconsistent.
     fn replace(&mut self, _id: WriteId, _durable: &Durable) -> Result<(), StorageError> {
         Err(StorageError::io("this store".as_ref(), std::io::ErrorKind::Unsupported.into()))
+    }
+
+    /// Queues a [replacement](Self::replace) that also gives the node another key.
+    ///
+    /// # Errors
+    /// Returns an error if the store can't do this. All of this crate's stores can.
+    fn replace_node(&mut self, _id: WriteId, _key: &SigningKey, _durable: &Durable) -> Result<(), StorageError> {
+        Err(StorageError::io("this store".as_ref(), std::io::ErrorKind::Unsupported.into()))
+    }
+
+    /// Queues a change to the [`Shelf`], in order with the writes: sets an item, or removes it. All of this crate's
+    /// stores have a shelf.
+    fn shelve(&mut self, _number: u32, _item: Option<Bytes>) {}
+
+    /// Returns what was on the shelf when the store was opened. Call it once.
+    fn take_shelf(&mut self) -> Shelf {
+        Shelf::new()
     }
 
     /// Returns the last completed write, if any have completed since the previous call.

@@ -3,7 +3,13 @@
 //! The database checks its own pages. These checksums also detect values that were moved or changed by another program.
 
 /// The version of the storage format that this program reads and writes.
+///
+/// A store gets the next version once something is put on its [shelf](super::Shelf). This program reads both.
 pub const STORE_VERSION: u16 = 5;
+pub(super) const SHELF_VERSION: u16 = 6;
+/// The shelf's items follow the chunks in the table of the state, from this number on. In a browser, a table of their
+/// own would need an upgrade of every database.
+pub(super) const SHELF_START: u64 = 1 << 32;
 
 /// The tables of a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,8 +4,8 @@ use super::{
     Identity,
     job::Job,
     record::{
-        BALLOT, BASE, CHUNK_BYTES, COMMIT, GROUPS, INVITATION, KEY, LAST_SERIAL, ROOM, SESSION, STATE_BYTES,
-        STORE_VERSION, Table, VERSION, seal,
+        BALLOT, BASE, CHUNK_BYTES, COMMIT, GROUPS, INVITATION, KEY, LAST_SERIAL, ROOM, SESSION, SHELF_START,
+        SHELF_VERSION, STATE_BYTES, STORE_VERSION, Table, VERSION, seal,
     },
     write_checks::Extent,
 };
@@ -55,7 +55,11 @@ impl<T: Tables> Writer<T> {
             match job {
                 Job::Write(_, write) => self.apply(write)?,
                 Job::Invitation(invitation) => self.invitation(invitation)?,
-                Job::Replace(_, write, last_serial) => self.replace(write, *last_serial)?,
+                Job::Replace(_, write, last_serial, key) => {
+                    key.iter().try_for_each(|key| self.put(KEY, key.as_bytes()))?;
+                    self.replace(write, *last_serial)?;
+                }
+                Job::Shelve(number, item) => self.shelve(SHELF_START + u64::from(*number), item.as_deref())?,
             }
         }
         self.groups(groups)
@@ -77,12 +81,21 @@ impl<T: Tables> Writer<T> {
     }
 
     fn replace(&mut self, write: &Write, last_serial: Serial) -> Result<(), T::Error> {
-        for table in [Table::Log, Table::State, Table::Outbox] {
+        self.0.remove(Table::State, 0..=SHELF_START - 1)?;
+        for table in [Table::Log, Table::Outbox] {
             self.0.remove(table, 0..=u64::MAX)?;
         }
         self.start_log()?;
         self.apply(write)?;
         self.last_serial(last_serial)
+    }
+
+    fn shelve(&mut self, number: u64, item: Option<&[u8]>) -> Result<(), T::Error> {
+        self.put(VERSION, &SHELF_VERSION)?;
+        match item {
+            Some(item) => self.insert(Table::State, number, item),
+            None => self.0.remove(Table::State, number..=number),
+        }
     }
 
     fn invitation(&mut self, invitation: &Invitation) -> Result<(), T::Error> {
@@ -136,7 +149,7 @@ impl<T: Tables> Writer<T> {
     fn snapshot(&mut self, snapshot: &Snapshot) -> Result<(), T::Error> {
         self.put(ROOM, &Some(&snapshot.room()[..]))?;
         self.put(STATE_BYTES, &(snapshot.state.len() as u64))?;
-        self.0.remove(Table::State, 0..=u64::MAX)?;
+        self.0.remove(Table::State, 0..=SHELF_START - 1)?;
         for (number, chunk) in (0_u64..).zip(snapshot.state.chunks(CHUNK_BYTES)) {
             self.insert(Table::State, number, chunk)?;
         }

@@ -75,7 +75,12 @@ pub(super) fn read<R: Records>(records: &R) -> Result<Contents, Refusal<R::Error
     }
     let (end, keys) = ((history.last.next(), history.time), identity.invitation.keys());
     let durable = Durable::continuing(identity.node(), identity.public_key(), keys, end, state);
-    Ok(Contents { identity, durable: Durable { last_serial, ..durable }, groups: meta.value(GROUPS)? })
+    Ok(Contents {
+        identity,
+        durable: Durable { last_serial, ..durable },
+        shelf: super::Shelf::new(),
+        groups: meta.value(GROUPS)?,
+    })
 }
 
 /// Collects the commands that take effect, by the same rules as the consensus core.

@@ -51,9 +51,9 @@ impl Extent {
     ///
     /// # Panics
     /// Panics if `durable` is inconsistent.
-    pub fn replace(&mut self, id: WriteId, durable: &Durable) -> Job {
+    pub fn replace(&mut self, id: WriteId, key: Option<&ed25519_dalek::SigningKey>, durable: &Durable) -> Job {
         *self = Self::in_room(self.cluster, durable);
-        Job::Replace(id, Self::first_write(self.cluster, durable), durable.last_serial)
+        Job::Replace(id, Self::first_write(self.cluster, durable), durable.last_serial, key.cloned().map(Box::new))
     }
 
     fn first_write(cluster: ClusterId, founding: &Durable) -> Write {
@@ -106,7 +106,8 @@ impl Extent {
         let is_covered = self.base <= self.snapshot && self.snapshot <= self.commit;
         assert!(is_covered, "the log begins after {}, the snapshot is at {}", self.base, self.snapshot);
         if let Some(session) = write.session {
-            assert!(self.session < Some(session), "session {session} replaces {:?}", self.session);
+            let may_move = write.ballot.is_some_and(|ballot| ballot.term.is_branching());
+            assert!(may_move || self.session < Some(session), "session {session} replaces {:?}", self.session);
             self.session = Some(session);
         }
         for (serial, _) in &write.outbox_put {

@@ -9,6 +9,7 @@ mod former_room;
 mod frame;
 mod ids;
 mod invitation;
+mod meeting;
 mod notice;
 mod online;
 mod outdated_link;
@@ -33,12 +34,13 @@ pub use ids::{ClusterId, node_id_of};
 pub use invitation::{INVITATION_BYTES_MAX, INVITATION_CHARS_MAX, Invitation};
 #[cfg(feature = "webrtc")]
 pub(crate) use invitation::{read_link, this_page, write_link};
+pub(crate) use meeting::{Ask, Rank, Stance, Welcome, Where};
 pub use notice::MESSAGE_BYTES_MAX;
 pub(crate) use notice::{Branch, Notice, NumberedMessage};
 pub use online::{PUBLIC_NOSTR_RELAYS, PUBLIC_STUN_SERVERS};
 pub(crate) use online::{nostr_address, nostr_relay};
 pub use outdated_link::OutdatedLink;
-pub(crate) use room_commands::{Expiring, RESERVED, Rules, is_from_room};
+pub(crate) use room_commands::{BLOB_ANNOUNCEMENT, Expiring, RESERVED, Rules, is_from_room, is_kept};
 pub use secret::Secret;
 #[cfg(feature = "playtest")]
 pub(crate) use secret::SeededSecrets;

@@ -1,8 +1,8 @@
 //! What rooms tell each other outside of consensus. A notice travels as a whisper of a reserved kind, which programs
 //! that don't know it ignore.
 
-use super::{Payload, WHISPER_BYTES_MAX, Whisper, decode, encode};
-use crate::raft::{LogIndex, Serial, Term};
+use super::{Ask, Payload, WHISPER_BYTES_MAX, Welcome, Where, Whisper, decode, encode};
+use crate::raft::{LogIndex, NodeId, Serial, Term};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
@@ -38,6 +38,18 @@ pub(crate) enum Notice {
     Branch(Branch),
     /// What the sender knows of the room's broadcast, in the encoding of `room::systems::broadcast`.
     Broadcast(Bytes),
+    Where(Where),
+    Ask(Ask),
+    Welcome(Welcome),
+    /// The receiver leads with entries that contradict committed ones, so its store is a copy.
+    Twin {
+        term: Term,
+    },
+    /// The sender's store is a copy of this member's, whose key has signed the sender's id.
+    Successor {
+        of: NodeId,
+        signature: [[u8; 32]; 2],
+    },
 }
 
 /// A reliable message from one member's app to another's.

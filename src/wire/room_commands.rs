@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 /// The names of commands that only the room itself can give begin with this.
 pub(crate) const RESERVED: &str = "room:";
+pub(crate) const BLOB_ANNOUNCEMENT: &str = "room:announce_blob";
 
 /// What the owner of a room has chosen for it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,6 +81,12 @@ impl<'a> Expiring<'a> {
 /// Returns whether the room itself has given a command, and not its game.
 pub(crate) fn is_from_room(command: &[u8]) -> bool {
     command.get(1..).is_some_and(|name| name.starts_with(RESERVED.as_bytes())) || open(Rules::NAME, command).is_some()
+}
+
+/// Returns whether a command means the same on another branch: it is the game's own and has no time limit, or it
+/// announces a blob.
+pub(crate) fn is_kept(command: &[u8]) -> bool {
+    (!is_from_room(command) && open(Expiring::NAME, command).is_none()) || open(BLOB_ANNOUNCEMENT, command).is_some()
 }
 
 fn seal(name: &str, body: &[u8]) -> Bytes {

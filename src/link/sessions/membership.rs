@@ -4,7 +4,7 @@ use super::PeerSessions;
 use crate::{
     link::{Lane, LinkId, Plane, RefusalReason, SessionEvent, UnlinkReason},
     raft::{Membership, Moment, NodeId, Permission},
-    wire::{FrameBody, Invitation, SessionTag},
+    wire::{ByeReason, FrameBody, Invitation, PROTOCOL_VERSION, SessionTag},
 };
 use std::time::Duration;
 
@@ -44,6 +44,24 @@ impl PeerSessions {
     pub fn refuse_node(&mut self, node: NodeId) {
         for link in self.peers.get(&node).map(|peer| peer.links()).unwrap_or_default() {
             self.refuse(link, RefusalReason::ViewOnly);
+        }
+    }
+
+    /// Allows for peers whose branch has renewed the invitations in another way.
+    pub(crate) fn expect_branches(&mut self) {
+        self.authority.has_branches = true;
+    }
+
+    /// Returns whether a node answers its pings.
+    pub(crate) fn is_answering(&self, node: NodeId) -> bool {
+        self.link_to(node, Plane::Consensus).is_some_and(|link| self.connections[&link].unanswered_since.is_none())
+    }
+
+    /// Closes all connections to a node whose build lacks something that the room needs. Naming a later protocol makes
+    /// such a build ask for an update.
+    pub(crate) fn refuse_outdated(&mut self, node: NodeId) {
+        for link in self.peers.get(&node).map(|peer| peer.links()).unwrap_or_default() {
+            self.close(link, ByeReason::Version(PROTOCOL_VERSION + 1), UnlinkReason::Refused);
         }
     }
 

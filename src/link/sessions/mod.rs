@@ -11,6 +11,7 @@ mod crowd;
 mod membership;
 mod receive;
 mod routes;
+mod twins;
 
 pub use membership::REFUSAL_PATIENCE;
 pub use routes::STALLED_AFTER;
@@ -69,6 +70,9 @@ pub struct PeerSessions {
     /// When a peer first refused the invitation of this newcomer.
     refused_at: Option<Moment>,
     waker: Option<Waker>,
+    /// The time of the first poll.
+    started_at: Option<Moment>,
+    has_older_twin: bool,
     is_crowd: bool,
     left: bool,
 }
@@ -91,6 +95,8 @@ impl PeerSessions {
             refusals: Refusals::default(),
             refused_at: None,
             waker: None,
+            started_at: None,
+            has_older_twin: false,
             is_crowd: false,
             left: false,
         }
@@ -99,6 +105,7 @@ impl PeerSessions {
     /// Returns the next event. Processes at most [`FRAMES_PER_POLL`] frames to find one, and wakes the waker if more
     /// are waiting.
     pub fn poll(&mut self, now: Moment) -> Option<SessionEvent> {
+        self.started_at.get_or_insert(now);
         for _ in 0..FRAMES_PER_POLL {
             if let Some(event) = self.events.pop_front() {
                 return Some(event);

@@ -121,11 +121,12 @@ impl PeerSessions {
 
     /// Answers a hello with a proof.
     fn handle_hello(&mut self, link: LinkId, lane: Lane, hello: Hello) {
-        let replayed = self.is_replayed(link, &hello.nonce);
+        let (nonce, replayed) = (hello.nonce, self.is_replayed(link, &hello.nonce));
         let Some(connection) = self.connections.get_mut(&link) else { return };
         let transcript = if replayed { Err(RefusalReason::ReplayedHello) } else { connection.receive_hello(hello) };
         match transcript.map(|transcript| self.credentials.prove(transcript)) {
             Ok(proof) => self.send_frame(link, lane, SessionTag::NONE, FrameBody::Proof(proof)),
+            Err(RefusalReason::OwnId) => self.greet_twin(link, nonce),
             Err(reason) => self.refuse(link, reason),
         }
     }
@@ -141,6 +142,9 @@ impl PeerSessions {
 
     fn handle_proof(&mut self, now: Moment, link: LinkId, proof: &Proof) {
         let Some(connection) = self.connections.get_mut(&link) else { return };
+        if let Some(nonce) = connection.twin {
+            return self.check_twin(link, nonce, proof);
+        }
         let was_proven = connection.proven.is_some();
         match connection.receive_proof(&self.authority, proof) {
             Ok(true) if connection.refused_invitation => self.end_uninvited(link),

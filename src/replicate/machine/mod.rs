@@ -16,7 +16,7 @@ use super::{Archive, ArchivedCommand, Outcome, Parent, RoomHandle, recording::Ev
 use crate::{
     compat::{self, HandlerKinds},
     raft::{Applied, Decision, LogIndex, LogTime, NodeId, Serial},
-    room::{Horizon, LogUpdate, Rejoin, Request, StateError},
+    room::{Horizon, LogUpdate, Request, StateError},
     state::{Change, CommandInfo, Envelope, Reject, StateRegistry, StateWorld, Store, fingerprint},
     wire::is_from_room,
 };
@@ -214,11 +214,13 @@ impl Machine {
         }
         match update {
             LogUpdate::Command(applied) => self.apply_command(&applied, app)?,
-            LogUpdate::Settled { serial, decision } => self.settle_unapplied(serial, decision),
+            LogUpdate::Settled { author, serial, decision } => self.settle_unapplied(author, serial, decision),
             LogUpdate::Read { ticket, outcome } => self.queue.push(Report::Read { ticket, outcome }),
             LogUpdate::Snapshot(position) => self.take_snapshot(position.index),
             LogUpdate::Restore(snapshot) => self.begin_restoring(snapshot),
-            LogUpdate::Rejoin(rejoin) => self.start_over(rejoin)?,
+            LogUpdate::StartOver => self.start_over()?,
+            LogUpdate::Rejoined(rejoin) => self.queue.push(Report::Rejoined(rejoin)),
+            LogUpdate::Repeated(commands) => self.queue.push(Report::Repeated(commands)),
             LogUpdate::Delivered(index) => {
                 self.applied = index;
                 self.queue.push(Report::Applied(index));
@@ -300,10 +302,10 @@ impl Machine {
     }
 
     /// Settles one of this node's commands that was never applied here because a snapshot already included it.
-    fn settle_unapplied(&mut self, serial: Serial, decision: Option<Decision>) {
-        let outcome = match (self.horizon.node, decision) {
-            (Some(node), Some(Decision { index, rejection: None })) => self.rejections.outcome(node, serial, index),
-            (_, Some(Decision { index, rejection: Some(rejection) })) => {
+    fn settle_unapplied(&mut self, author: NodeId, serial: Serial, decision: Option<Decision>) {
+        let outcome = match decision {
+            Some(Decision { index, rejection: None }) => self.rejections.outcome(author, serial, index),
+            Some(Decision { index, rejection: Some(rejection) }) => {
                 Outcome::of(index, Err(Reject::because(rejection.to_string())))
             }
             _ => Outcome::Unknown,
@@ -313,11 +315,11 @@ impl Machine {
 
     /// Forgets the state, because the log starts over on another branch. Ids mean other entities there, so the app gets
     /// new copies of all of them.
-    fn start_over(&mut self, rejoin: Rejoin) -> Result<(), StateError> {
+    fn start_over(&mut self) -> Result<(), StateError> {
         let fresh = Self::new(self.state.registry().clone(), self.handlers, self.start.clone())?;
         self.queue.skip(|| self.state.store().clone(), LogIndex(0));
         self.queue.forget_branch();
-        self.queue.push(Report::Rejoined(rejoin));
+        self.queue.push(Report::StartedOver);
         (self.state, self.rejections, self.archive) = (fresh.state, fresh.rejections, fresh.archive);
         (self.snapshots, self.entrance) = (fresh.snapshots, fresh.entrance);
         (self.applied, self.repeated, self.time) = (fresh.applied, fresh.repeated, fresh.time);

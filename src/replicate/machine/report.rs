@@ -23,7 +23,11 @@ pub(crate) enum Report {
     /// The commands up to here have no events.
     Restored(Restoration),
     /// This node has left its branch of the log.
+    StartedOver,
+    /// What becomes of that branch's commands.
     Rejoined(Rejoin),
+    /// These commands of this node are proposed again.
+    Repeated(Vec<(Serial, bytes::Bytes)>),
     Settled {
         serial: Serial,
         outcome: Outcome,

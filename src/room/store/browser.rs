@@ -24,7 +24,9 @@ pub(crate) async fn in_browser(name: &str, is_profile: bool, mode: OpenMode) -> 
         OpenMode::OpenOrResume { .. } | OpenMode::Found(_) | OpenMode::Resume { .. } => {
             resume(name, is_profile, mode).await?
         }
-        OpenMode::Open { .. } | OpenMode::Continue { .. } => create(name, is_profile, mode).await?,
+        OpenMode::Open { .. } | OpenMode::Continue { .. } | OpenMode::Copy { .. } => {
+            create(name, is_profile, mode).await?
+        }
     };
     if is_profile {
         browser_profile::enter(name, opened.identity.invitation.cluster);

@@ -12,12 +12,14 @@ use ed25519_dalek::SigningKey;
 /// How a node enters its room. This decides whether the store must be new.
 #[derive(Clone, Debug)]
 pub(crate) enum OpenMode {
-    /// Creates a room. Only this, `OpenOrResume` and `Continue` bootstrap a cluster.
+    /// Creates a room. Only this, `OpenOrResume`, `Continue` and `Copy` bootstrap a cluster.
     Open { rendezvous: String },
     /// Resumes the stored room or creates one if there is none.
     OpenOrResume { rendezvous: String },
     /// Creates a room that starts with another room's state.
     Continue { rendezvous: String, start: StartingPoint },
+    /// Creates a room that starts with the log of a copy.
+    Copy { rendezvous: String, copy: crate::room::RoomCopy },
     /// Joins a room or returns to it if it is stored.
     Join(Invitation),
     /// Opens the room of a new invitation, or resumes it.
@@ -44,7 +46,7 @@ impl OpenMode {
     #[cfg_attr(not(any(feature = "disk", feature = "playtest")), allow(dead_code))]
     pub fn resumes(&self, exists: bool) -> bool {
         match self {
-            Self::Open { .. } | Self::Continue { .. } => false,
+            Self::Open { .. } | Self::Continue { .. } | Self::Copy { .. } => false,
             Self::OpenOrResume { .. } | Self::Join(_) | Self::Found(_) | Self::Return(_) => exists,
             Self::Resume { .. } => true,
         }
@@ -65,6 +67,10 @@ impl OpenMode {
         let (invitation, start) = match self {
             Self::Open { rendezvous } | Self::OpenOrResume { rendezvous } => (invite(rendezvous)?, None),
             Self::Continue { rendezvous, start } => (invite(rendezvous)?, Some(start)),
+            Self::Copy { rendezvous, copy } => {
+                let opened = copy.open(identity(invite(rendezvous)?));
+                return opened.ok_or(RoomError::NothingToContinue("it has used up its branches"));
+            }
             Self::Found(invitation) => (invitation, None),
             Self::Join(invitation) => return Ok((identity(invitation), Durable::default())),
             Self::Return(link) => return Err(link.error().into()),

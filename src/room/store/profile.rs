@@ -13,7 +13,11 @@ pub(crate) fn in_profile(folder: &Path, mode: OpenMode) -> Result<Opened, RoomEr
     let known = match &mode {
         OpenMode::Join(invitation) => Some(invitation.cluster),
         OpenMode::Resume { .. } | OpenMode::OpenOrResume { .. } => profile.last_room()?,
-        OpenMode::Open { .. } | OpenMode::Continue { .. } | OpenMode::Found(_) | OpenMode::Return(_) => None,
+        OpenMode::Open { .. }
+        | OpenMode::Continue { .. }
+        | OpenMode::Copy { .. }
+        | OpenMode::Found(_)
+        | OpenMode::Return(_) => None,
     };
     let opened = match known.map(|room| profile.room(room)).filter(|room| DiskStorage::exists(room)) {
         Some(room) => on_disk(&room, mode)?,

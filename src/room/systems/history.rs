@@ -50,6 +50,11 @@ impl History {
         self.first_commit.unwrap_or_default()
     }
 
+    /// Returns whether the node has heard from a leader, and has applied what had been committed by then.
+    pub fn has_caught_up(&self, node: &Node) -> bool {
+        self.first_commit.is_some_and(|first| node.applied() >= first.min(self.leader_commit))
+    }
+
     /// Looks at a message from somebody who may edit, before the node handles it.
     pub fn hear(&mut self, now: Moment, body: &MessageBody, node: &Node) {
         let commit = match body {

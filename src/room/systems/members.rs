@@ -40,6 +40,10 @@ impl Members {
         self.known = LogIndex(0);
     }
 
+    pub fn is_idle(&self) -> bool {
+        self.wanted.is_empty()
+    }
+
     pub fn deadline(&self) -> Moment {
         let retry_at = if self.wanted.is_empty() { Moment::NEVER } else { self.retry_at };
         self.renew_at.map_or(retry_at, |renew_at| renew_at.min(retry_at))
@@ -71,13 +75,18 @@ pub fn request_changes(clock: Res<Clock>, mut nodes: Query<(&mut ConsensusNode, 
         let valid = node.0.committed_membership().1.invitations.epoch;
         let is_missing = node.0.role() == Role::Leader && sessions.lock().invitation().epoch < valid;
         members.replace_missing_invitation(clock.now, is_missing);
+        if node.0.term().is_branching() && !node.0.has_arrived() {
+            // The log may still show a configuration from long ago.
+            members.retry_at = clock.now + RETRY_INTERVAL;
+            continue;
+        }
         while let Some(change) = members.wanted.front().copied() {
             let (_, membership) = node.0.committed_membership();
             let epoch = membership.invitations.epoch;
             let invitation = members.invitation_after(epoch, sessions.lock().invitation());
             let request = invitation.map(|it| MembershipRequest { change, invitations: it.keys() });
             let is_possible =
-                membership.check_request(node.0.id(), change).is_ok() && rules.allow(membership, node.0.id(), change);
+                membership.check_request(node.0.id(), change).is_ok() && rules.allow(&node.0, node.0.id(), change);
             match request.filter(|request| is_possible && !membership.includes(request)) {
                 None => drop(members.wanted.pop_front()),
                 Some(_) if clock.now < members.retry_at => break,

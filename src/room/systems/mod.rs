@@ -2,6 +2,7 @@
 
 mod background;
 mod blobs;
+mod branches;
 #[cfg(feature = "webrtc")]
 mod broadcast;
 mod comparison;
@@ -20,7 +21,6 @@ mod seats;
 mod send;
 mod snapshots;
 mod step;
-mod survivor;
 mod whispers;
 
 use crate::raft::Moment;
@@ -29,6 +29,9 @@ pub(crate) use background::Runner;
 use bevy_ecs::prelude::*;
 pub(super) use blobs::{BLOBS_BYTES_MAX, Blobs};
 pub(crate) use blobs::{BlobReply, BlobRequest};
+pub use branches::RoomCopy;
+pub(crate) use branches::WantedRule;
+pub(super) use branches::{Branches, Replacement};
 pub(super) use comparison::Comparison;
 pub use components::LEAVE_TIMEOUT;
 pub(super) use components::*;
@@ -45,7 +48,6 @@ pub(super) use report::Reporter;
 pub(super) use rules::RoomRules;
 pub(super) use seats::Seats;
 pub(super) use snapshots::FETCH_BYTES_MIN;
-pub(super) use survivor::Branches;
 pub(super) use whispers::Whispers;
 #[cfg(feature = "webrtc")]
 pub(super) use {blobs::RoomBlobs, broadcast::Broadcast};
@@ -75,7 +77,6 @@ pub(super) fn add_to(schedule: &mut Schedule) {
             rules::follow,
             expiry::withdraw,
             step::check_timers,
-            survivor::go_on_alone,
             seats::review,
             whispers::release,
             comparison::compare,
@@ -86,6 +87,7 @@ pub(super) fn add_to(schedule: &mut Schedule) {
             members::request_changes,
             report::report,
             step::collect_effects,
+            branches::carry,
         )
             .chain()
             .in_set(Step),
@@ -102,7 +104,7 @@ pub(super) fn add_to(schedule: &mut Schedule) {
             publish::publish_view,
             publish::wake_app,
             publish::shut_down,
-            survivor::follow,
+            branches::meet,
         )
             .chain()
             .in_set(Publish),
@@ -121,6 +123,7 @@ pub(super) fn next_step(world: &World, entity: Entity) -> Option<Moment> {
         get::<Sessions>(node).lock().deadline(),
         blobs.deadline(),
         get::<Members>(node).deadline(),
+        get::<Branches>(node).deadline(),
         get::<Reporter>(node).deadline(),
         get::<Whispers>(node).deadline(),
         get::<Messages>(node).deadline(),

@@ -2,6 +2,7 @@
 
 use super::{
     blobs::Blobs,
+    branches::Branches,
     components::*,
     expiry::Expiry,
     history::History,
@@ -10,7 +11,6 @@ use super::{
     report::Reporter,
     rules::{self, RoomRules},
     seats::Seats,
-    survivor::Branches,
     whispers::Whispers,
 };
 use crate::{
@@ -40,6 +40,7 @@ pub struct Requested {
     blobs: &'static Blobs,
     history: &'static History,
     members: &'static mut Members,
+    branches: &'static mut Branches,
     reporter: &'static mut Reporter,
     whispers: &'static mut Whispers,
     messages: &'static mut Messages,
@@ -81,7 +82,7 @@ impl RequestedItem<'_, '_> {
                 rules::void_unless_allowed(node.membership(), node.id(), &mut body);
                 let proposed = match lifetime {
                     Some(lifetime) => self.propose_within(now, &body, lifetime),
-                    None => node.propose(now, body),
+                    None => self.branches.propose(now, node, body),
                 };
                 self.bridge.0.shared.notify(answer(ticket, proposed));
             }
@@ -111,9 +112,16 @@ impl RequestedItem<'_, '_> {
             }
             Request::Blob(request) => self.blobs.lock().handle(now, request),
             // A node that can't propose now, such as a viewer, has nothing to announce.
-            Request::Announce(body) => _ = node.propose(now, body),
+            Request::Announce(body) => _ = self.branches.propose(now, node, body),
             Request::AnnounceWithin(lifetime, body) => _ = self.propose_within(now, &body, lifetime),
-            Request::ChangeMember(change) => self.members.request(change),
+            Request::ChangeMember(change) => {
+                self.branches.remember(node, change);
+                self.members.request(change);
+            }
+            Request::ShutOutOlderBuilds => {
+                self.branches.wanted.iter_mut().for_each(|it| it.spares_older_builds = false)
+            }
+            Request::DeleteCopy(number) => self.branches.delete_copy(number),
             Request::SetRendezvous(addresses) => self.set_rendezvous(addresses),
             Request::CaughtUp => self.reporter.has_caught_up = true,
             Request::KnowsReferences => self.blobs.lock().transfers.set_knows_references(),
@@ -246,10 +254,10 @@ impl ReceivingItem<'_, '_> {
     fn receive_message(&mut self, now: Moment, from: NodeId, permission: Permission, mut message: Message) {
         let node = &mut self.node.0;
         let breaks_rules = matches!(&message.body, MessageBody::ChangeMembership(request)
-            if !self.rules.allow(node.membership(), from, request.change));
+            if !self.rules.allow(node, from, request.change));
         if breaks_rules
             || self.seats.keeps_out(from)
-            || !self.branches.admit(node, self.rules, from, permission, message.term)
+            || !self.branches.admit(now, node, self.rules, (from, permission), &message)
         {
             return;
         }

@@ -82,7 +82,7 @@ impl References {
         for entry in (first.0..=last.0).filter_map(|index| node.entry(LogIndex(index))) {
             // Leaders accept commands only from members who may edit.
             if let Payload::Command(command) = &entry.payload
-                && let Some(blob) = (reader.in_command)(&command.body)
+                && let Some(blob) = (reader.in_command)(&command.as_given(entry.term).body)
             {
                 self.announced.push_back((entry.index, blob));
                 has_news = true;

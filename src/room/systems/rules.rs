@@ -2,8 +2,8 @@
 
 use super::components::*;
 use crate::{
-    raft::{LogIndex, MemberChange, Membership, Moment, Node, NodeId, Permission},
-    wire::Rules,
+    raft::{Kept, LogIndex, MemberChange, Membership, Moment, Node, NodeId},
+    wire::{Rules, is_kept},
 };
 use bevy_ecs::prelude::*;
 use bytes::Bytes;
@@ -12,7 +12,8 @@ use bytes::Bytes;
 #[derive(Component)]
 pub struct RoomRules {
     pub current: Rules,
-    /// The rules that the app has asked for, until they are proposed.
+    /// The rules that the app has asked for, and the same until they are proposed on this branch.
+    chosen: Option<Rules>,
     wanted: Option<Rules>,
     /// Reads the rules in a snapshot's state.
     in_state: fn(&[u8]) -> Option<Rules>,
@@ -23,13 +24,13 @@ pub struct RoomRules {
 impl RoomRules {
     pub fn new(wanted: Rules, in_state: fn(&[u8]) -> Option<Rules>) -> Self {
         let wanted = Some(wanted).filter(|wanted| *wanted != Rules::default());
-        Self { current: Rules::default(), wanted, in_state, read: LogIndex(0) }
+        Self { current: Rules::default(), chosen: wanted, wanted, in_state, read: LogIndex(0) }
     }
 
     /// Sets the app's rules if this node owns the room. They hold at once, so that nobody gets in before them.
     pub fn propose(&mut self, now: Moment, node: &mut Node) {
         let Some(wanted) = self.wanted else { return };
-        if wanted == self.current || !is_owner(node.committed_membership().1, node.id()) {
+        if wanted == self.current || !node.committed_membership().1.is_owner(node.id()) {
             self.wanted = None;
         } else if node.propose(now, wanted.seal()).is_ok() {
             (self.current, self.wanted) = (wanted, None);
@@ -38,26 +39,27 @@ impl RoomRules {
 
     /// Reads the log from its start again.
     pub fn start_over(&mut self) {
-        self.read = LogIndex(0);
+        (self.read, self.wanted) = (LogIndex(0), self.chosen);
     }
 
     /// Returns whether the rules let `author` make a change that its permission allows.
-    pub fn allow(&self, membership: &Membership, author: NodeId, change: MemberChange) -> bool {
-        !self.current.only_owners_remove || !change.concerns_others(author) || is_owner(membership, author)
+    pub fn allow(&self, node: &Node, author: NodeId, change: MemberChange) -> bool {
+        // Renewed invitations outrank every other branch, so a removed editor could answer from an old store.
+        let needs_owner =
+            node.term().is_branching() || (self.current.only_owners_remove && change.concerns_others(author));
+        !needs_owner || node.membership().is_owner(author)
     }
 }
 
 /// Replaces a command that would set the rules, unless `author` owns the room. This has to happen before the command is
 /// appended, because every build obeys the rules that it finds in its log.
 pub fn void_unless_allowed(membership: &Membership, author: NodeId, command: &mut Bytes) {
-    if Rules::are_in(command) && !is_owner(membership, author) {
+    // The room's own commands are never carried, so nobody can give one in another member's name.
+    let is_smuggled = Kept::open(command).is_some_and(|kept| !is_kept(&kept.body));
+    if is_smuggled || (Rules::are_in(command) && !membership.is_owner(author)) {
         tracing::debug!(%author, "refused rules from a member that doesn't own the room");
         *command = Rules::refused();
     }
-}
-
-fn is_owner(membership: &Membership, node: NodeId) -> bool {
-    membership.members.get(&node).is_some_and(|member| member.permission == Permission::Owner)
 }
 
 pub fn follow(mut nodes: Query<(&ConsensusNode, &mut RoomRules)>) {

@@ -3,7 +3,7 @@
 //! The leader hides a player without a seat from its node. So that player isn't admitted, gets neither the log nor a
 //! vote, and can't propose anything. Voters and connected players hold seats. Viewers and witnesses need none.
 
-use super::{components::*, rules::RoomRules};
+use super::{branches::Branches, components::*, rules::RoomRules};
 use crate::{
     raft::{Input, Joiner, MEMBERS_MAX, Moment, Node, NodeId, Role},
     room::RoomError,
@@ -96,17 +96,15 @@ impl Seats {
 /// Seats players, and turns away those that have waited in vain. Pings wake the driver often enough for this.
 pub fn review(
     clock: Res<Clock>,
-    mut nodes: Query<(&mut ConsensusNode, &mut Seats, &RoomRules, &Notices, &Sessions, &mut Shutdown)>,
+    mut nodes: Query<(&mut ConsensusNode, &mut Seats, &RoomRules, &Branches, &Notices, &Sessions, &mut Shutdown)>,
 ) {
-    for (node, mut seats, rules, notices, sessions, mut shutdown) in &mut nodes {
+    for (node, mut seats, rules, branches, notices, sessions, mut shutdown) in &mut nodes {
         let (now, node) = (clock.now, &mut node.into_inner().0);
         for (from, _, notice) in notices.0.iter().filter(|(_, permission, _)| permission.may_edit()) {
             match *notice {
                 Notice::Witness => _ = seats.witnesses.insert(*from),
-                // A leader that was cut off hears only this from the survivor that has given its seat away.
                 Notice::Full { players, branch }
-                    if !node.config().witness
-                        && (node.leader().is_none_or(|it| it == *from) || branch > node.term().branch()) =>
+                    if !node.config().witness && branches.is_turned_away_by(node, *from, branch) =>
                 {
                     shutdown.failure.get_or_insert(RoomError::Full { players: players.into() });
                 }

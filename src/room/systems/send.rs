@@ -1,12 +1,13 @@
 //! Passes writes to the store and messages to the links.
 
-use super::{components::*, seats::Seats};
+use super::{branches::Branches, components::*, seats::Seats};
 use crate::wire::Payload;
 use bevy_ecs::prelude::*;
 
-pub fn submit_writes(mut nodes: Query<(&Store, &mut Effects, &Shutdown)>) {
-    for (store, mut effects, shutdown) in &mut nodes {
+pub fn submit_writes(mut nodes: Query<(&Store, &mut Branches, &mut Effects, &Shutdown)>) {
+    for (store, mut branches, mut effects, shutdown) in &mut nodes {
         let mut storage = store.lock();
+        branches.submit(&mut **storage);
         for (id, write) in effects.writes.drain(..) {
             if shutdown.failure.is_none() {
                 storage.submit(id, write);

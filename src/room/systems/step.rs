@@ -31,7 +31,9 @@ pub fn collect_effects(mut nodes: Query<(&mut ConsensusNode, &mut Effects)>) {
                 Effect::Send { to, message } => effects.messages.push((to, message)),
                 Effect::Unlink(node) => effects.unlinked.push(node),
                 Effect::Apply(batch) => effects.updates.extend(batch.applied().map(LogUpdate::Command)),
-                Effect::Settled { serial, decision } => effects.updates.push(LogUpdate::Settled { serial, decision }),
+                Effect::Settled { serial, decision } => {
+                    effects.updates.push(LogUpdate::Settled { author: node.0.id(), serial, decision })
+                }
                 Effect::Read { id, outcome } => effects.updates.push(LogUpdate::Read { ticket: id.0, outcome }),
                 Effect::Restore(snapshot) => effects.updates.push(LogUpdate::Restore(snapshot)),
                 Effect::Snapshot { position } => effects.updates.push(LogUpdate::Snapshot(position)),

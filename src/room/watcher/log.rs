@@ -71,7 +71,7 @@ impl Watcher<'_> {
                 Event::Restart => {
                     self.wait_for_app().await;
                     (self.horizon, self.delivered) = (fresh, LogIndex(0));
-                    self.app.rejoin(Rejoin::default(), fresh);
+                    self.app.rejoin(Some(Rejoin::default()), fresh);
                 }
             }
         }

@@ -12,12 +12,14 @@ mod quota;
 mod worker;
 mod write_ahead;
 
-use super::{Identity, Opened, Storage, StorageError, job::Job, progress::Progress, write_checks::Extent};
+use super::{Identity, Opened, Shelf, Storage, StorageError, job::Job, progress::Progress, write_checks::Extent};
 use crate::{
     raft::{Durable, Write, WriteId},
     wire::Invitation,
 };
+use bytes::Bytes;
 use database::{Database, Loaded};
+use ed25519_dalek::SigningKey;
 use lock::StoreLock;
 pub(crate) use quota::ask_to_keep;
 use std::{
@@ -99,7 +101,11 @@ impl BrowserPlace {
         let worker = Worker::new(self.database, self.lock, contents.groups, queue.clone(), progress.clone());
         spawn_local(worker.run(unfinished));
         let extent = Extent::of(&identity, &durable);
-        Ok(Opened { storage: Box::new(BrowserStorage { extent, queue, progress }), identity, durable })
+        Ok(Opened {
+            storage: Box::new(BrowserStorage { extent, shelf: contents.shelf, queue, progress }),
+            identity,
+            durable,
+        })
     }
 }
 
@@ -112,6 +118,7 @@ fn path(name: &str) -> PathBuf {
 #[derive(Debug)]
 pub struct BrowserStorage {
     extent: Extent,
+    shelf: Shelf,
     queue: Arc<Mutex<Queue>>,
     progress: Arc<Mutex<Progress>>,
 }
@@ -138,9 +145,23 @@ impl Storage for BrowserStorage {
     }
 
     fn replace(&mut self, id: WriteId, durable: &Durable) -> Result<(), StorageError> {
-        let job = self.extent.replace(id, durable);
+        let job = self.extent.replace(id, None, durable);
         self.queue().add(job);
         Ok(())
+    }
+
+    fn replace_node(&mut self, id: WriteId, key: &SigningKey, durable: &Durable) -> Result<(), StorageError> {
+        let job = self.extent.replace(id, Some(key), durable);
+        self.queue().add(job);
+        Ok(())
+    }
+
+    fn shelve(&mut self, number: u32, item: Option<Bytes>) {
+        self.queue().add(Job::Shelve(number, item));
+    }
+
+    fn take_shelf(&mut self) -> Shelf {
+        std::mem::take(&mut self.shelf)
     }
 
     fn poll(&mut self) -> Result<Option<WriteId>, StorageError> {

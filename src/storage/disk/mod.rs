@@ -21,13 +21,15 @@ mod upgrade;
 mod worker;
 
 use super::{
-    Identity, Opened, Storage, StorageError, job::Job, load, progress::Progress, upgrade::FORMER_VERSION,
+    Identity, Opened, Shelf, Storage, StorageError, job::Job, load, progress::Progress, upgrade::FORMER_VERSION,
     write_checks::Extent,
 };
 use crate::{
     raft::{Durable, Write, WriteId},
     wire::Invitation,
 };
+use bytes::Bytes;
+use ed25519_dalek::SigningKey;
 use lock::Lock;
 pub(crate) use profile::Profile;
 use std::{
@@ -60,6 +62,7 @@ use worker::Worker;
 #[derive(Debug)]
 pub struct DiskStorage {
     extent: Extent,
+    shelf: Shelf,
     jobs: Option<Sender<Job>>,
     worker: Option<JoinHandle<()>>,
     progress: Arc<Mutex<Progress>>,
@@ -122,7 +125,8 @@ impl DiskStorage {
             .spawn(|| worker.run())
             .map_err(|error| StorageError::io(&path, error))?;
         let extent = Extent::of(&identity, &durable);
-        let storage = Box::new(Self { extent, jobs: Some(jobs), worker: Some(worker), progress });
+        let storage =
+            Box::new(Self { extent, shelf: contents.shelf, jobs: Some(jobs), worker: Some(worker), progress });
         Ok(Opened { storage, identity, durable })
     }
 
@@ -149,9 +153,23 @@ impl Storage for DiskStorage {
     }
 
     fn replace(&mut self, id: WriteId, durable: &Durable) -> Result<(), StorageError> {
-        let job = self.extent.replace(id, durable);
+        let job = self.extent.replace(id, None, durable);
         self.queue(job);
         Ok(())
+    }
+
+    fn replace_node(&mut self, id: WriteId, key: &SigningKey, durable: &Durable) -> Result<(), StorageError> {
+        let job = self.extent.replace(id, Some(key), durable);
+        self.queue(job);
+        Ok(())
+    }
+
+    fn shelve(&mut self, number: u32, item: Option<Bytes>) {
+        self.queue(Job::Shelve(number, item));
+    }
+
+    fn take_shelf(&mut self) -> Shelf {
+        std::mem::take(&mut self.shelf)
     }
 
     fn poll(&mut self) -> Result<Option<WriteId>, StorageError> {

@@ -1,0 +1,147 @@
+//! Kept commands: those that a room carries from one branch of its log to another.
+//!
+//! A kept command travels as the body of an ordinary one, with a header that names its author and its serial. So any
+//! editor can propose it again, and the [ledger](super::ledger) lets it count only once.
+
+use super::{COMMAND_BYTES_MAX, Command, Entry, InvitationKeys, LogPosition, NodeId, Payload, Serial, Term};
+use bincode::{config::standard, serde as codec};
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+/// The first byte of a kept command. Other commands begin with the length of their name, which is lower.
+const MARK: u8 = 0xff;
+const HEADER_BYTES_MAX: usize = 64;
+
+/// The lowest bits of a serial count the commands of its run, and the next ones are random.
+const NUMBER_BITS: u32 = 20;
+/// Set if the room carries the commands of losing branches.
+const LASTING: u64 = 1 << 60;
+/// Set in all runs. Commands from before the rule keep the serials of their sessions, and form run zero.
+const IN_RUN: u64 = 1 << 61;
+
+/// Identifies a kept command on every branch.
+pub(crate) type KeptId = (NodeId, Serial);
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Kept {
+    /// Whether it comes from another branch.
+    pub is_carried: bool,
+    pub author: NodeId,
+    pub serial: Serial,
+    /// The author's previous kept command, unless that follows from the serial.
+    pub after: Option<Serial>,
+    /// The [fingerprint](InvitationKeys::fingerprint) of the invitations that were valid for the author.
+    pub invitations: u32,
+    /// Where a command from before the rule was committed.
+    pub origin: Option<LogPosition>,
+    #[serde(skip)]
+    pub body: Bytes,
+}
+
+impl Kept {
+    pub fn id(&self) -> KeptId {
+        (self.author, self.serial)
+    }
+
+    pub fn seal(&self) -> Bytes {
+        let mut header = [MARK; HEADER_BYTES_MAX];
+        let length = codec::encode_into_slice(self, &mut header[1..], standard()).expect("a header is small");
+        [&header[..=length], &self.body].concat().into()
+    }
+
+    /// Returns `None` if the bytes aren't a kept command.
+    pub fn open(bytes: &Bytes) -> Option<Self> {
+        let (header, length): (Self, _) = codec::decode_from_slice(bytes.strip_prefix(&[MARK])?, standard()).ok()?;
+        let kept = Self { body: bytes.slice(1 + length..), ..header };
+        (kept.serial < Serial::MAX && kept.body.len() <= COMMAND_BYTES_MAX).then_some(kept)
+    }
+
+    pub fn in_entry(entry: &Entry) -> Option<Self> {
+        match &entry.payload {
+            Payload::Command(command) if entry.term.is_branching() => Self::open(&command.body),
+            _ => None,
+        }
+    }
+
+    /// Returns an entry's command if it comes from another branch, without decoding any other.
+    pub fn carried_in(entry: &Entry) -> Option<Self> {
+        matches!(&entry.payload, Payload::Command(it) if it.body.starts_with(&[MARK, 1]))
+            .then(|| Self::in_entry(entry))?
+    }
+
+    /// Returns an upper bound on the encoded size.
+    pub fn bytes(&self) -> usize {
+        HEADER_BYTES_MAX + self.body.len()
+    }
+}
+
+impl Command {
+    /// Returns this command of an entry from `term` as its author gave it.
+    pub(crate) fn as_given(&self, term: Term) -> Self {
+        match term.is_branching().then(|| Kept::open(&self.body)).flatten() {
+            Some(Kept { author, serial, body, .. }) => Self { author, serial, body },
+            None => self.clone(),
+        }
+    }
+}
+
+impl Term {
+    /// Returns the largest body of an entry's command in this term.
+    pub(super) fn body_bytes_max(self) -> usize {
+        COMMAND_BYTES_MAX + if self.is_branching() { HEADER_BYTES_MAX } else { 0 }
+    }
+}
+
+impl Serial {
+    /// The number of serials in a run.
+    pub(crate) const RUN_LENGTH: u64 = 1 << NUMBER_BITS;
+
+    /// Returns the first serial of a new run. Runs are random, so that two copies of a store use different serials.
+    pub(crate) fn first_of_run(random: u64, is_lasting: bool) -> Self {
+        Self(IN_RUN | if is_lasting { LASTING } else { 0 } | ((random << NUMBER_BITS) % LASTING))
+    }
+
+    pub(crate) fn run(self) -> u64 {
+        if self.0 >= IN_RUN { self.0 >> NUMBER_BITS } else { 0 }
+    }
+
+    /// Returns the number of earlier commands in the run.
+    pub(crate) fn number(self) -> u64 {
+        self.0 % Self::RUN_LENGTH
+    }
+
+    /// Returns whether the command outlasts its branch.
+    pub(crate) fn is_lasting(self) -> bool {
+        self.0 >= IN_RUN | LASTING
+    }
+}
+
+impl InvitationKeys {
+    /// Tells invitations apart, even if two branches have renewed theirs equally often.
+    pub(crate) fn fingerprint(&self) -> u32 {
+        u32::from_le_bytes(*self.editor.first_chunk().expect("a key has 32 bytes"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::raft::LogIndex;
+
+    #[test]
+    fn the_largest_kept_command_fits_into_an_entry_and_a_cut_header_is_refused() {
+        let kept = Kept {
+            author: NodeId(u64::MAX),
+            serial: Serial::first_of_run(u64::MAX, true),
+            after: Some(Serial(u64::MAX)),
+            invitations: u32::MAX,
+            origin: Some(LogPosition { term: Term(u64::MAX), index: LogIndex(u64::MAX) }),
+            is_carried: true,
+            body: vec![7; COMMAND_BYTES_MAX].into(),
+        };
+        let sealed = kept.seal();
+        assert!(sealed.len() <= Term(1 << 63).body_bytes_max());
+        assert!((0..sealed.len() - COMMAND_BYTES_MAX).all(|end| Kept::open(&sealed.slice(..end)).is_none()));
+        assert_eq!(Kept::open(&sealed), Some(kept));
+    }
+}

@@ -1,0 +1,172 @@
+//! The ledger: which kept commands a branch has decided. Unlike sessions, it outlives memberships and never forgets.
+
+use super::{
+    ClientSessions, Command, Decision, Entry, Kept, KeptId, LogIndex, LogPosition, Membership, NodeId, Permission,
+    Serial,
+};
+use bincode::{config::standard, serde as codec};
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeMap, time::Duration};
+
+/// The maximum number of runs in a ledger.
+const RUNS_MAX: usize = 65_536;
+
+/// When and how a room goes on without a majority.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Rule {
+    pub patience_ms: u32,
+    pub even_offline: bool,
+    pub drops_commands: bool,
+}
+
+impl Rule {
+    pub fn patience(self) -> Duration {
+        Duration::from_millis(self.patience_ms.into())
+    }
+}
+
+/// The command that begins a branch. If an owner proposes it, it only changes the rule.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Founding {
+    pub rule: Rule,
+    /// Whether the founder replaces a lost majority, instead of only having restarted.
+    pub takes_over: bool,
+    /// The last entry that the branch shares with its parent.
+    pub fork: LogPosition,
+}
+
+impl Founding {
+    pub const NAME: &str = "room:branch";
+    /// No member has this id, so only a leader can append such a command.
+    pub const AUTHOR: NodeId = NodeId(0);
+    /// The envelope of a game's command with that name.
+    const ENVELOPE: &[u8] = b"\x0broom:branch\0\0";
+
+    pub fn seal(self) -> Bytes {
+        [Self::ENVELOPE, &codec::encode_to_vec(self, standard()).expect("numbers always encode")].concat().into()
+    }
+
+    pub fn open(body: &[u8]) -> Option<Self> {
+        codec::decode_from_slice(body.strip_prefix(Self::ENVELOPE)?, standard()).ok().map(|(founding, _)| founding)
+    }
+}
+
+/// A part of the room's state, identical on every replica of a branch.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Ledger {
+    pub rule: Rule,
+    /// The number of takeovers that have led to this branch.
+    pub generation: u32,
+    /// The last entry from before the rule.
+    pub start: LogPosition,
+    /// The last decided serial in each of an author's runs.
+    runs: BTreeMap<(NodeId, u64), Serial>,
+}
+
+impl Ledger {
+    /// Returns whether the branch has decided the command with this id, or a later one of its run.
+    pub fn has(&self, (author, serial): KeptId) -> bool {
+        self.runs.get(&(author, serial.run())).is_some_and(|last| *last >= serial)
+    }
+
+    /// Returns whether the branch has decided a command. Its author's session may have ended before the ledger began.
+    pub fn covers(&self, kept: &Kept) -> bool {
+        let is_shared = |origin: LogPosition| origin.term <= self.start.term && origin.index <= self.start.index;
+        self.has(kept.id()) || kept.origin.is_some_and(is_shared)
+    }
+
+    /// Returns whether this ledger has all commands of a branch whose log began after `base`.
+    pub fn includes(&self, other: Option<&Self>, base: LogIndex) -> bool {
+        // Run zero begins with the sessions, which also count commands that aren't kept.
+        let has_same_start = other.is_some_and(|other| other.start == self.start);
+        let unlogged = other.map_or(base, |other| other.start.index.min(base));
+        let mut runs = other.iter().flat_map(|other| &other.runs).filter(|((_, run), _)| has_same_start || *run > 0);
+        unlogged <= self.start.index && runs.all(|((author, _), last)| self.has((*author, *last)))
+    }
+
+    /// Decides whether a kept command counts. If so, remembers it.
+    pub fn decide(&mut self, kept: &Kept, membership: &Membership) -> bool {
+        let run = (kept.author, kept.serial.run());
+        // Removing an editor renews the invitations, so its commands name earlier ones.
+        let is_permitted = membership.may_edit(kept.author) || kept.invitations == membership.invitations.fingerprint();
+        let last = self.runs.get(&run);
+        if last.is_none() && self.is_full() {
+            return is_permitted && !kept.is_carried;
+        }
+        let is_next = !kept.serial.is_lasting() || kept.serial.number() == last.map_or(0, |last| last.number() + 1);
+        let counts = is_permitted && is_next && !self.covers(kept);
+        if counts {
+            self.runs.insert(run, kept.serial);
+        }
+        counts
+    }
+
+    /// Returns whether further runs go unrecorded. Their commands count, but can't be carried.
+    pub fn is_full(&self) -> bool {
+        self.runs.len() >= RUNS_MAX
+    }
+
+    pub(super) fn is_valid(&self) -> bool {
+        self.runs.len() <= RUNS_MAX
+            && self.runs.iter().all(|((_, run), last)| *last < Serial::MAX && last.run() == *run)
+    }
+
+    pub(super) fn forget_runs(&mut self) {
+        self.runs.clear();
+    }
+}
+
+impl ClientSessions {
+    /// Decides whether the command of an entry from a branching term counts.
+    pub(super) fn decide_on_branch(&mut self, entry: &Entry, command: &Command, membership: &Membership) -> bool {
+        let founding = Founding::open(&command.body);
+        if command.author == Founding::AUTHOR {
+            return founding.map(|founding| self.begin_branch(founding)).is_some();
+        }
+        let decision = Decision { index: entry.index, rejection: None };
+        let is_next = self.of_mut(command.author).is_some_and(|it| it.decide(command.serial, entry.time, decision));
+        let permission = membership.members.get(&command.author).map(|member| member.permission);
+        let Some(ledger) = self.ledger.as_mut().filter(|_| is_next && permission >= Some(Permission::Editor)) else {
+            return false;
+        };
+        if let Some(founding) = founding.filter(|_| permission == Some(Permission::Owner)) {
+            ledger.rule = founding.rule;
+        }
+        Kept::open(&command.body).is_none_or(|kept| ledger.decide(&kept, membership))
+    }
+
+    fn begin_branch(&mut self, Founding { rule, takes_over, fork }: Founding) {
+        let runs = self.last_serials().map(|(author, last)| ((author, last.run()), last)).collect();
+        let ledger = self.ledger.get_or_insert_with(|| Box::new(Ledger { rule, generation: 0, start: fork, runs }));
+        ledger.generation = ledger.generation.saturating_add(takes_over.into());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::raft::snapshot::ROOM_BYTES_MAX;
+
+    fn carried(run: u64, number: u64) -> Kept {
+        let (author, serial) = (NodeId(u64::MAX), Serial(Serial::first_of_run(run, true).0 + number));
+        Kept { author, serial, after: None, invitations: 0, origin: None, is_carried: true, body: Bytes::new() }
+    }
+
+    #[test]
+    fn the_commands_of_a_run_count_once_and_in_order() {
+        let mut ledger = Ledger::default();
+        let counts = [1, 0, 0, 2, 1, 2].map(|number| ledger.decide(&carried(7, number), &Membership::default()));
+        assert_eq!(counts, [false, true, false, false, true, true]);
+    }
+
+    #[test]
+    fn a_full_ledger_fits_into_a_snapshot_and_still_lets_new_commands_count() {
+        let (mut ledger, membership) = (Ledger::default(), Membership::default());
+        assert!((1..=RUNS_MAX as u64).all(|run| ledger.decide(&carried(run, 0), &membership)));
+        assert!(!ledger.decide(&carried(0, 0), &membership));
+        assert!(ledger.decide(&Kept { is_carried: false, ..carried(0, 5) }, &membership));
+        let bytes = codec::encode_to_vec(&ledger, standard()).expect("numbers always encode").len();
+        assert!(ledger.is_valid() && bytes + 512 * 1024 <= ROOM_BYTES_MAX);
+    }
+}

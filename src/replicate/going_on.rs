@@ -1,0 +1,158 @@
+//! The rule that lets any group of a room go on without the others, and what apps learn when groups meet again.
+
+use super::Room;
+use crate::{
+    raft::{NodeId, Rule},
+    room::{OpenMode, Request, RoomCopy, WantedRule},
+};
+use bevy_ecs::prelude::*;
+use std::time::Duration;
+
+/// The shortest patience. Ordinary elections need about this long.
+const PATIENCE_MIN: Duration = Duration::from_secs(1);
+/// The same unless the room goes on offline. A device needs this long to notice that its servers don't answer.
+const ONLINE_PATIENCE_MIN: Duration = Duration::from_secs(3);
+
+/// When and how a room [goes on](Room::go_on) without a majority.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[must_use]
+pub struct GoOn(WantedRule);
+
+impl GoOn {
+    /// Goes on after this long without a leader: at least three seconds, or one [even offline](Self::even_offline).
+    pub fn after(patience: Duration) -> Self {
+        let patience_ms = u32::try_from(patience.as_millis()).unwrap_or(u32::MAX);
+        Self(WantedRule { rule: Rule { patience_ms, ..Rule::default() }, spares_older_builds: false })
+    }
+
+    /// Also goes on right after a start, and without a connection to the room's servers. That suits documents.
+    /// Otherwise, such a player waits, because it is probably the one who is missing.
+    pub fn even_offline(mut self) -> Self {
+        self.0.rule.even_offline = true;
+        self
+    }
+
+    /// Drops what a losing group has committed, instead of deciding it again. That suits action games, in which an
+    /// old shot means nothing. Commands that are still waiting come along.
+    pub fn drop_commands(mut self) -> Self {
+        self.0.rule.drops_commands = true;
+        self
+    }
+
+    /// Gives a stored room the rule only once its owner has seen that every member's build supports it, or has
+    /// [decided](Room::shut_out_older_builds) not to wait for that.
+    pub fn sparing_older_builds(mut self) -> Self {
+        self.0.spares_older_builds = true;
+        self
+    }
+}
+
+/// Methods for going on without a majority.
+impl Room {
+    /// Sets a rule: any group of editors goes on without the others, under the same invitation, and admits newcomers.
+    ///
+    /// When groups meet again, the larger one usually keeps its state. The other's players get that state and a
+    /// [`Rejoined`](super::Rejoined) event. Their commands are decided again: once each, in their authors' order, and
+    /// even if those authors are gone. So a command that was accepted can be rejected later. Only owners may
+    /// [remove](Self::remove) members, change their permissions or renew the invitation.
+    ///
+    /// An owner can change this rule, but a room never loses it. Builds of this crate without it can't enter the room.
+    ///
+    /// ```
+    /// use bevy_quorum::{prelude::*, replicate::GoOn};
+    /// use std::time::Duration;
+    ///
+    /// let arena = Room::open("wss://signal.example").go_on(GoOn::after(Duration::from_secs(3)).drop_commands());
+    /// let board = Room::open("wss://signal.example").go_on(GoOn::after(Duration::from_secs(2)).even_offline());
+    /// ```
+    #[must_use]
+    pub fn go_on(self, GoOn(mut wanted): GoOn) -> Self {
+        let shortest = if wanted.rule.even_offline { PATIENCE_MIN } else { ONLINE_PATIENCE_MIN };
+        wanted.rule.patience_ms = wanted.rule.patience_ms.max(shortest.as_millis() as u32);
+        self.with_entry(|entry| entry.options.node.go_on = Some(wanted))
+    }
+
+    /// Returns whether the room has that rule, as far as this player knows.
+    pub fn goes_on(&self) -> bool {
+        self.shared().is_some_and(|shared| shared.view(|view| view.goes_on))
+    }
+
+    /// Returns the members that an owner is [sparing](GoOn::sparing_older_builds): those with older builds, and those
+    /// that it hasn't met since it entered the room.
+    pub fn spared_members(&self) -> Vec<NodeId> {
+        self.shared().map(|shared| shared.view(|view| view.spared.clone())).unwrap_or_default()
+    }
+
+    /// Stops sparing them. An older build then reports [another version](crate::room::RoomStatus::other_version) and
+    /// keeps its commands, which arrive after its update.
+    pub fn shut_out_older_builds(&self) {
+        self.request(Request::ShutOutOlderBuilds);
+    }
+
+    /// Returns the [copies](CopyKept) in this player's store, oldest first.
+    pub fn copies(&self) -> &[RoomCopy] {
+        &self.copies
+    }
+
+    /// Returns a new room that starts as one of these copies, with this player as its owner and only member.
+    ///
+    /// Spawn it beside this room, which hands over the blobs. It needs a store of its own.
+    ///
+    /// ```
+    /// use bevy_ecs::prelude::*;
+    /// use bevy_quorum::{prelude::*, replicate::CopyKept};
+    ///
+    /// fn open(kept: On<CopyKept>, room: Single<&Room>, mut commands: Commands) {
+    ///     commands.spawn(room.open_copy(&kept.copy, "wss://signal.example").store("another-folder"));
+    /// }
+    /// ```
+    pub fn open_copy(&self, copy: &RoomCopy, rendezvous: impl Into<String>) -> Self {
+        let room = Self::enter(OpenMode::Copy { rendezvous: rendezvous.into(), copy: copy.clone() });
+        room.with_entry(|entry| entry.copies = self.handle().map(|handle| (handle, copy.clone())))
+    }
+
+    /// Deletes one of these copies. Nothing else does.
+    pub fn delete_copy(&self, copy: &RoomCopy) {
+        self.request(Request::DeleteCopy(copy.number));
+    }
+}
+
+/// Triggered on the room's entity when commands are committed that were given apart from this group. Many commands
+/// come in several events.
+#[derive(EntityEvent, Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Carried {
+    /// The room.
+    #[event_target]
+    pub room: Entity,
+    /// Their author, who may be this player, or may have left.
+    pub author: NodeId,
+    /// Their number.
+    pub commands: usize,
+}
+
+/// Triggered on the room's entity if nobody could bring along all that this player's former group had done. That
+/// happens if the commands reached it only in a snapshot, or if their authors may no longer edit.
+#[derive(EntityEvent, Clone, Debug)]
+#[non_exhaustive]
+pub struct CopyKept {
+    /// The room.
+    #[event_target]
+    pub room: Entity,
+    /// The room as that group had it. It stays in the store.
+    pub copy: RoomCopy,
+}
+
+/// Triggered on the room's entity if its store has turned out to be a copy or a restored backup, in any kind of room.
+///
+/// This player goes on as a new member with the same permission, and its unsettled commands come along. It can still
+/// open its [hidden](Room::hide) values, but whatever the state assigns to its former id stays with that id.
+#[derive(EntityEvent, Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct NewIdentity {
+    /// The room.
+    #[event_target]
+    pub room: Entity,
+    /// The id that this player had.
+    pub former: NodeId,
+}

@@ -1,0 +1,258 @@
+//! Gives this node's kept commands their serials, and proposes those in its journal that its branch lacks.
+//!
+//! A kept command is always in the outbox, the log or the journal. So a crash at any moment loses none, and the ledger
+//! sees to it that none counts twice.
+
+use super::{
+    journal::{Journal, kept_in},
+    shelf::Shelf,
+};
+use crate::{
+    raft::{Dice, Kept, KeptId, Ledger, Moment, Node, NodeId, NotAccepted, Rule, Serial},
+    room::LogUpdate,
+    wire::{is_from_room, is_kept},
+};
+use bytes::Bytes;
+use std::collections::{BTreeSet, VecDeque};
+
+/// The maximum number of commands in the outbox while more are carried.
+const WINDOW: usize = 2_048;
+
+pub struct Carrier {
+    pub journal: Journal,
+    /// This node's id, and those that it had before.
+    selves: Vec<NodeId>,
+    /// The fingerprint of this node's invitation for editing.
+    pub invitations: u32,
+    dice: Dice,
+    /// The serial of this node's last kept command, and of its next one if the run goes on.
+    last: Option<Serial>,
+    next: Option<Serial>,
+    /// The kept commands in the outbox, by their serials there.
+    sent: VecDeque<(Serial, Kept)>,
+    /// The commands that follow them. `None` until the journal has been compared with this branch.
+    backlog: Option<VecDeque<Kept>>,
+    /// The commands that wait for earlier ones, or for their authors' permission.
+    stuck: Vec<Kept>,
+    /// The commands whose outcomes the app waits for.
+    awaited: BTreeSet<KeptId>,
+}
+
+impl Carrier {
+    pub fn new(journal: Journal, selves: Vec<NodeId>, seed: u64) -> Self {
+        let backlog = journal.commands().next().is_none().then(VecDeque::new);
+        let (invitations, last, next, sent, stuck, awaited) = Default::default();
+        Self { journal, selves, invitations, dice: Dice::new(seed), last, next, sent, backlog, stuck, awaited }
+    }
+
+    /// Finds this node's last kept command in its store, which its next one follows.
+    pub fn resume(&mut self, node: &mut Node) {
+        let logged = kept_in(node.entries(), node.commit(), 0);
+        let is_own = |kept: &&Kept| kept.author == node.id();
+        let own: Vec<_> = self.journal.commands().chain(&logged).filter(is_own).collect();
+        // After a move, the journal may be ahead of the log. The last command is one that no other follows.
+        let before = |kept: &&Kept| kept.after.unwrap_or(Serial(kept.serial.0.wrapping_sub(1)));
+        let followed: BTreeSet<_> = own.iter().map(before).collect();
+        self.last = own.iter().map(|kept| kept.serial).rfind(|serial| !followed.contains(serial));
+        self.adopt_outbox(node, &followed);
+    }
+
+    /// Looks after the kept commands in the outbox. Those from before the rule get their headers here.
+    fn adopt_outbox(&mut self, node: &mut Node, followed: &BTreeSet<Serial>) {
+        let waiting: Vec<_> = node.waiting_commands().1.map(|(serial, body)| (serial, body.clone())).collect();
+        for (serial, body) in waiting {
+            match Kept::open(&body) {
+                Some(kept) => {
+                    if kept.author == node.id() && !kept.is_carried && !followed.contains(&kept.serial) {
+                        self.last = Some(kept.serial);
+                    }
+                    self.awaited.extend(self.selves.contains(&kept.author).then(|| kept.id()));
+                    self.sent.push_back((serial, kept));
+                }
+                None if is_kept(&body) => self.adopt(node, serial, body),
+                None => {}
+            }
+        }
+    }
+
+    fn adopt(&mut self, node: &mut Node, serial: Serial, body: Bytes) {
+        let kept = self.own(node, serial, body);
+        node.withdraw(serial, kept.seal());
+        self.sent.push_back((serial, kept));
+    }
+
+    fn own(&mut self, node: &Node, serial: Serial, body: Bytes) -> Kept {
+        let is_first = serial.run() == 0 || serial.number() == 0;
+        let after = self.last.replace(serial).filter(|last| is_first && (*last < serial || serial.run() > 0));
+        let (author, invitations) = (node.id(), self.invitations);
+        self.awaited.insert((author, serial));
+        Kept { author, serial, after, invitations, origin: None, is_carried: false, body }
+    }
+
+    /// Returns this node's own commands in the outbox, as the app knows them.
+    pub fn own_outbox(&self) -> Vec<(Serial, Bytes)> {
+        let own = self.sent.iter().filter(|(_, kept)| self.selves.contains(&kept.author));
+        own.map(|(_, kept)| (kept.serial, kept.body.clone())).collect()
+    }
+
+    /// Proposes a kept command, behind everything that is still to be carried.
+    pub fn propose(
+        &mut self,
+        now: Moment,
+        node: &mut Node,
+        body: Bytes,
+        shelf: &mut Shelf,
+    ) -> Result<Serial, NotAccepted> {
+        let Some(rule) = shelf.record().rule else {
+            // A newcomer learns the rule from the log.
+            return node.propose(now, body.clone()).inspect(|serial| self.adopt(node, *serial, body));
+        };
+        node.check_proposal(&body)?;
+        if self.awaited.len() >= node.config().outbox_commands_max {
+            return Err(NotAccepted::OutboxFull { waiting: self.awaited.len(), blocked: node.blocked() });
+        }
+        let serial = self.next.unwrap_or_else(|| Serial::first_of_run(self.dice.roll(), !rule.drops_commands));
+        self.next = Some(serial.next()).filter(|next| next.number() > 0);
+        let kept = self.own(node, serial, body);
+        if self.backlog.as_ref().is_some_and(VecDeque::is_empty) {
+            self.sent.push_back((node.enqueue_at(now, kept.seal()), kept));
+        } else {
+            self.journal.add_new(std::slice::from_ref(&kept), shelf);
+            self.backlog.iter_mut().for_each(|backlog| backlog.push_back(kept.clone()));
+        }
+        Ok(serial)
+    }
+
+    /// Makes this node's next command begin a new run, which doesn't wait for gaps in the present one.
+    pub fn end_run(&mut self) {
+        self.next = None;
+    }
+
+    pub fn change_author(&mut self, author: NodeId) {
+        self.selves.push(author);
+        (self.last, self.next) = (None, None);
+    }
+
+    /// Puts `logged` and the outbox's kept commands into the journal, because the node leaves its branch. Returns the
+    /// outbox's other commands.
+    pub fn pack(&mut self, node: &mut Node, mut logged: Vec<Kept>, shelf: &mut Shelf) -> Vec<(Serial, Bytes)> {
+        logged.extend(self.sent.drain(..).map(|(_, kept)| kept).chain(self.backlog.take().into_iter().flatten()));
+        self.journal.add(logged, shelf);
+        self.end_run();
+        node.take_outbox().into_iter().filter(|(_, body)| Kept::open(body).is_none()).collect()
+    }
+
+    /// Settles kept commands under the serials that the app knows, and takes back those that didn't count.
+    pub fn follow(&mut self, node: &Node, updates: &mut Vec<LogUpdate>, shelf: &mut Shelf) {
+        updates.retain_mut(|update| self.translate(node, update));
+        let mut settled = Vec::new();
+        for update in updates.iter() {
+            // The state machine settles only the commands of this node's present id.
+            if let LogUpdate::Command(applied) = update
+                && self.awaited.remove(&(applied.command.author, applied.command.serial))
+                && applied.command.author != node.id()
+            {
+                settled.push(LogUpdate::settling(applied));
+            }
+        }
+        let Some(ledger) = node.ledger() else { return updates.append(&mut settled) };
+        if updates.iter().any(|update| matches!(update, LogUpdate::Restore(_))) {
+            settled.extend(self.awaited.extract_if(.., |id| ledger.has(*id)).map(LogUpdate::unknown));
+        }
+        updates.append(&mut settled);
+        let done = self.sent.partition_point(|(serial, _)| *serial <= node.waiting_commands().0);
+        let missed = self.sent.drain(..done).map(|(_, kept)| kept).filter(|kept| !ledger.covers(kept));
+        let missed: Vec<_> = missed.filter(|_| !ledger.is_full()).collect();
+        if !missed.is_empty() {
+            self.journal.add(missed.into_iter().filter(|kept| !kept.is_carried).collect(), shelf);
+            self.backlog = None;
+        }
+    }
+
+    /// Returns `false` if the app isn't waiting for the command that an update settles, or has to wait longer.
+    fn translate(&mut self, node: &Node, update: &mut LogUpdate) -> bool {
+        let LogUpdate::Settled { author, serial, decision } = update else { return true };
+        let Ok(position) = self.sent.binary_search_by_key(serial, |(serial, _)| *serial) else { return true };
+        let (id, is_carried) = (self.sent[position].1.id(), self.sent[position].1.is_carried);
+        (*author, *serial) = id;
+        if decision.is_some_and(|decision| decision.rejection.is_some()) && !is_carried {
+            self.sent.remove(position);
+            (self.last, self.next) = (None, None);
+        } else if !node.ledger().is_some_and(|ledger| ledger.has(id)) {
+            return false;
+        }
+        self.awaited.remove(&id)
+    }
+
+    pub fn needs_plan(&self) -> bool {
+        self.backlog.is_none()
+    }
+
+    pub fn has_stuck(&self) -> bool {
+        !self.stuck.is_empty()
+    }
+
+    /// Finds the commands that this branch lacks and would accept. Commands that the app waits for in vain are settled.
+    pub fn plan(&mut self, node: &Node, ledger: &Ledger, rule: Rule, updates: &mut Vec<LogUpdate>) -> Plan {
+        let (mut ledger, membership) = (ledger.clone(), node.committed_membership().1);
+        if self.backlog.is_none() {
+            let lacking = self.journal.commands().filter(|kept| !ledger.covers(kept));
+            self.stuck = lacking.map(|kept| Kept { is_carried: true, ..kept.clone() }).collect();
+        }
+        let backlog = self.backlog.get_or_insert_default();
+        self.sent.iter().map(|(_, kept)| kept).chain(&*backlog).for_each(|kept| _ = ledger.decide(kept, membership));
+        let (known, mut skips_gaps) = (backlog.len(), false);
+        while membership.may_edit(node.id()) {
+            let before = backlog.len();
+            backlog.extend(self.stuck.extract_if(.., |kept| {
+                let is_next = rule.drops_commands || kept.after.is_none_or(|after| ledger.has((kept.author, after)));
+                // Nobody is more likely to have an earlier command than its author.
+                (is_next || (skips_gaps && self.selves.contains(&kept.author))) && ledger.decide(kept, membership)
+            }));
+            if backlog.len() == before && std::mem::replace(&mut skips_gaps, true) {
+                break;
+            }
+        }
+        self.stuck.retain(|kept| !ledger.covers(kept));
+        let (mut repeated, mut carried) = (Vec::new(), 0);
+        for kept in backlog.range(known..).filter(|kept| !is_from_room(&kept.body)) {
+            if !self.selves.contains(&kept.author) {
+                carried += 1;
+            } else if self.awaited.insert(kept.id()) {
+                repeated.push((kept.serial, kept.body.clone()));
+            }
+        }
+        for kept in self.stuck.iter().filter(|kept| self.awaited.remove(&kept.id())) {
+            updates.push(LogUpdate::unknown(kept.id()));
+            (self.last, self.next) = (None, None);
+        }
+        Plan { ledger, repeated, carried }
+    }
+
+    /// Moves the next commands from the backlog to the outbox, unless it is another node's turn.
+    pub fn feed(&mut self, now: Moment, node: &mut Node, has_turn: bool) {
+        while let Some((backlog, ledger)) = self.backlog.as_mut().zip(node.ledger())
+            && let Some(kept) = backlog.pop_front_if(|it| (has_turn && node.waiting() < WINDOW) || ledger.covers(it))
+        {
+            if !ledger.covers(&kept) {
+                self.sent.push_back((node.enqueue_at(now, kept.seal()), kept));
+            }
+        }
+    }
+
+    /// Returns whether commands of another branch are on their way.
+    pub fn is_carrying(&self) -> bool {
+        self.backlog.as_ref().is_some_and(|backlog| !backlog.is_empty())
+            || self.sent.front().is_some_and(|(_, kept)| kept.is_carried)
+    }
+}
+
+/// What a node can carry.
+pub struct Plan {
+    /// The branch's ledger afterwards.
+    pub ledger: Ledger,
+    /// This node's own commands that the app isn't waiting for yet.
+    pub repeated: Vec<(Serial, Bytes)>,
+    /// The number of other authors' commands.
+    pub carried: usize,
+}

@@ -1,0 +1,225 @@
+//! Carries out what a meeting decides: founds a branch, or moves the node to another one.
+
+use super::{
+    Branching, BranchingItem, Replacement, arrival::Arrival, former::Former, journal::kept_in, meeting::is_disputed,
+};
+use crate::{
+    raft::{Ballot, Durable, LogIndex, MemberChange, Moment, Role, Rule, Serial},
+    room::{LogUpdate, systems::Clock},
+    wire::{Notice, Stance, Welcome, Where, is_from_room},
+};
+use bevy_ecs::prelude::*;
+use bytes::Bytes;
+use std::time::Duration;
+
+/// The time between two comparisons of branches, unless a notice arrives.
+const REVIEW_INTERVAL: Duration = Duration::from_millis(100);
+/// How long one of two owners with disputed invitations leaves it to the other to renew them.
+const DISPUTE_PATIENCE: Duration = Duration::from_secs(5);
+
+/// Runs last in a step, when the node has no effects left.
+pub fn meet(clock: Res<Clock>, mut rooms: Query<Branching>) {
+    for mut room in &mut rooms {
+        let progress = |room: &BranchingItem| (room.node.0.term(), room.node.0.last());
+        let before = progress(&room);
+        room.branches.meeting.observe(clock.now, &room.node.0);
+        // Others give up their logs for a leader's, so a node that is leaving invites nobody.
+        if room.shutdown.asked_at.is_some() || room.shutdown.leaving_since.is_some() || room.shutdown.done {
+            room.branches.review.1 = false;
+        } else if room.part_from_twin(clock.now) {
+            room.branches.review = (clock.now + REVIEW_INTERVAL, true);
+        } else {
+            room.follow_pair(clock.now);
+            room.review(clock.now);
+        }
+        if progress(&room) != before {
+            clock.waker.wake_by_ref();
+        }
+    }
+}
+
+impl BranchingItem<'_, '_> {
+    fn review(&mut self, now: Moment) {
+        let has_news = self.hear(now);
+        let (node, branches) = (&self.node.0, &mut *self.branches);
+        let is_due = now >= branches.review.0 && (branches.has_rule(node) || branches.wanted.is_some());
+        if !(has_news || is_due || branches.meeting.is_hosting()) {
+            branches.review.1 &= now < branches.review.0;
+            return;
+        }
+        // Heartbeats wake a node that has a leader.
+        branches.review = (now + REVIEW_INTERVAL, node.leader().is_none() && branches.has_rule(node));
+        branches.review.1 |= node.leader().is_none() && branches.rule_to_introduce(node).is_some();
+        if let Some(rule) = branches.rule().filter(|_| node.leader().is_none())
+            && self.sessions.lock().report().is_some_and(|report| report.is_offline())
+        {
+            branches.meeting.note_offline(now, rule);
+        }
+        let own = self.locate(now);
+        self.exchange(now, own);
+        self.settle_dispute(now, &own);
+        if let Some(rule) = self.rule_to_found_with(now, &own) {
+            return self.take_over(now, rule);
+        }
+        let may_move = self.believes_rule(now) && !self.branches.formers.is_full();
+        let (node, meeting) = (&mut self.node.0, &mut self.branches.meeting);
+        if may_move {
+            meeting.ask(now, node, &own, &mut self.sessions.lock());
+        }
+        meeting.host(now, node, &own, &mut self.sessions.lock());
+        if let Some((welcome, (_, rule))) = meeting.welcome.zip(meeting.asked) {
+            self.enter(now, welcome, rule, &own);
+        }
+    }
+
+    /// Returns whether there were any notices about branches.
+    fn hear(&mut self, now: Moment) -> bool {
+        let (node, meeting, mut has_news) = (&self.node.0, &mut self.branches.meeting, false);
+        for &(from, permission, ref notice) in &self.notices.0 {
+            match *notice {
+                Notice::Where(place) => meeting.neighbours.hear(now, from, permission, place),
+                Notice::Ask(ask) if !self.seats.keeps_out(from) => meeting.hear_ask(now, from, node, ask),
+                Notice::Welcome(welcome) => meeting.hear_welcome(from, node, welcome),
+                _ => continue,
+            }
+            has_news = true;
+        }
+        has_news
+    }
+
+    fn locate(&self, now: Moment) -> Where {
+        let (node, branches) = (&self.node.0, &*self.branches);
+        let (meeting, fallback) = (&branches.meeting, branches.formers.fallback(&branches.shelf));
+        let keys = node.committed_membership().1.invitations;
+        let keys = fallback.map(|it| it.invitations).filter(|it| it.epoch > keys.epoch).unwrap_or(keys);
+        let can_found = fallback.map_or(node.can_found(), |former| former.permission.may_edit());
+        // A player that has just started, has slept or is offline is more likely the one who is missing.
+        let was_left = || {
+            (fallback.is_some() || self.history.heard_at.is_some_and(|heard| heard >= meeting.awake_since))
+                && now >= meeting.reconnects_until
+        };
+        let is_ahead =
+            || meeting.neighbours.editors(now).any(|(_, it)| it.rank.has_leader && it.rank.epoch < keys.epoch);
+        let may_found = can_found
+            && !node.ledger().is_some_and(|ledger| ledger.is_full())
+            && branches.rule().is_some_and(|rule| rule.even_offline || was_left() || is_ahead());
+        let own = meeting.neighbours.locate(now, node, branches.rule(), keys, may_found);
+        Where { is_carrying: branches.carrier.is_carrying() && self.may_carry(), ..own }
+    }
+
+    fn exchange(&mut self, now: Moment, own: Where) {
+        let (node, branches) = (&self.node.0, &mut *self.branches);
+        let (waits_for_builds, meeting) = (!branches.spared(node).is_empty(), &mut branches.meeting);
+        let has_rival = meeting.neighbours.rivals(now, node).next().is_some();
+        let asks_all = own.is_carrying || own.rule.map_or(has_rival, |rule| meeting.searches(now, node, rule));
+        let asks = |peer, is_known: bool| match own.stance {
+            _ if asks_all => true,
+            _ if own.rule.is_none() => waits_for_builds && !is_known,
+            Stance::Leading => !node.is_proven(peer) || !is_known,
+            _ => has_rival && node.leader() == Some(peer),
+        };
+        meeting.neighbours.exchange(now, node, own, &mut self.sessions.lock(), asks);
+    }
+
+    fn settle_dispute(&mut self, now: Moment, own: &Where) {
+        let (node, branches) = (&self.node.0, &mut *self.branches);
+        let rival = branches.meeting.neighbours.rivals(now, node).find(|(_, it)| is_disputed(own, it));
+        branches.disputed_since = rival.map(|_| branches.disputed_since.unwrap_or(now));
+        if let Some(((_, rival), since)) = rival.zip(branches.disputed_since)
+            && node.membership().is_owner(node.id())
+            && (own.invitations > rival.invitations || now >= since + DISPUTE_PATIENCE)
+        {
+            self.members.request(MemberChange::RenewInvitations);
+        }
+    }
+
+    /// Returns whether an owner has said that the room has the rule.
+    fn has_owners_word(&self, now: Moment) -> bool {
+        let mut editors = self.branches.meeting.neighbours.editors(now);
+        editors.any(|(peer, it)| it.rule.is_some() && self.node.0.membership().is_owner(peer))
+    }
+
+    /// Returns whether the node may give up its branch. In a room without the rule, an editor's word isn't enough.
+    fn believes_rule(&self, now: Moment) -> bool {
+        self.branches.has_rule(&self.node.0) || self.branches.wanted.is_some() || self.has_owners_word(now)
+    }
+
+    /// Returns the rule if the node should found a branch now.
+    fn rule_to_found_with(&self, now: Moment, own: &Where) -> Option<Rule> {
+        let (node, meeting) = (&self.node.0, &self.branches.meeting);
+        if self.branches.has_rule(node) || !node.can_found() {
+            return own.rule.filter(|rule| meeting.should_found(now, node, own, *rule));
+        }
+        let Some((_, rival)) = meeting.neighbours.rivals(now, node).max_by_key(|(_, it)| it.rank) else {
+            let is_up_to_date = node.role() == Role::Leader || self.history.has_caught_up(node);
+            let is_ready =
+                |rule: &Rule| node.leader().map_or(meeting.waited(now) >= rule.patience(), |_| is_up_to_date);
+            return self.branches.rule_to_introduce(node).filter(is_ready);
+        };
+        // The rule was introduced on an old state of the room. A log that is far ahead competes instead of giving way.
+        let has_later_epoch = own.rank.epoch > rival.rank.epoch && self.has_owners_word(now);
+        let has_later_snapshot = own.rank.epoch == rival.rank.epoch
+            && node.snapshot().is_some_and(|snapshot| snapshot.position.index > rival.last.index)
+            && self.believes_rule(now);
+        rival.rule.filter(|rule| has_later_epoch || (has_later_snapshot && rule.even_offline))
+    }
+
+    /// Founds a branch from the node's log, or from its former one if the branch that it has moved to never arrived.
+    fn take_over(&mut self, now: Moment, rule: Rule) {
+        let branches = &mut *self.branches;
+        let Some(former) = branches.formers.fallback(&branches.shelf).cloned() else {
+            branches.review.0 = now;
+            return branches.found(now, &mut self.node.0, rule, true);
+        };
+        let founder = (self.node.0.id(), branches.key.verifying_key().to_bytes());
+        let term = former.term.branch_off(branches.dice.roll()).filter(|_| self.bridge.0.shared.is_log_drained());
+        if let Some(term) = term {
+            tracing::debug!(branch = term.branch(), "the new branch has vanished; going on from the former one");
+            let last_serial = self.give_up_log(now, rule);
+            let durable = former.founded_by(founder, (term, rule), last_serial, None);
+            self.branches.replacement = Some(Replacement { durable, key: None, rejoin: None });
+        }
+    }
+
+    /// Moves to the branch that has welcomed this node. If that continues its committed log, its state stays.
+    fn enter(&mut self, now: Moment, Welcome { term, index, shared, .. }: Welcome, rule: Rule, own: &Where) {
+        if shared == Some(own.commit) && self.history.first_commit() <= own.commit.index {
+            tracing::debug!(branch = term.branch(), "moving to a branch that continues this log");
+            let rooms_own = self.leave_branch(now, rule, own.commit.index);
+            self.node.0.move_with_log(now, term, index);
+            rooms_own.into_iter().for_each(|body| _ = self.node.0.propose(now, body));
+        } else if self.bridge.0.shared.is_log_drained() {
+            tracing::debug!(branch = term.branch(), "moving to a better branch");
+            let (ballot, last_serial) = (Ballot { term, vote: None }, self.give_up_log(now, rule));
+            let durable = Durable { ballot, session: Some(index), last_serial, ..Durable::default() };
+            self.branches.replacement = Some(Replacement { durable, key: None, rejoin: None });
+        }
+    }
+
+    /// Sets the node's log aside before its store is replaced. Returns the last serial of its outbox.
+    pub(super) fn give_up_log(&mut self, now: Moment, rule: Rule) -> Serial {
+        self.leave_branch(now, rule, LogIndex(0));
+        let (node, branches) = (&self.node.0, &mut *self.branches);
+        if branches.shelf.record().fallback.is_none() && node.last() > LogIndex(0) {
+            branches.formers.add_fallback(Former::of(node, branches.reader), &mut branches.shelf);
+        }
+        node.waiting_commands().0
+    }
+
+    /// Empties the outbox, and keeps what another branch may lack of it and of the entries after `shared`. Returns the
+    /// room's own commands that were waiting.
+    fn leave_branch(&mut self, now: Moment, rule: Rule, shared: LogIndex) -> Vec<Bytes> {
+        let (node, branches) = (&mut self.node.0, &mut *self.branches);
+        branches.adopt_rule(node, Some(rule));
+        // The app has seen nothing of a branch that never arrived.
+        let carries = !rule.drops_commands && node.can_found() && branches.shelf.record().fallback.is_none();
+        let lost = node.entries().filter(|entry| carries && entry.index > shared);
+        let logged = kept_in(lost, node.commit(), node.committed_membership().1.invitations.fingerprint());
+        let others = branches.carrier.pack(node, logged, &mut branches.shelf);
+        let (rooms_own, void): (Vec<_>, Vec<_>) = others.into_iter().partition(|(_, body)| is_from_room(body));
+        self.effects.updates.extend(void.into_iter().map(|(serial, _)| LogUpdate::unknown((node.id(), serial))));
+        branches.meeting.begin(now, branches.dice.roll(), true);
+        branches.arrival = Arrival::default();
+        rooms_own.into_iter().map(|(_, body)| body).collect()
+    }
+}

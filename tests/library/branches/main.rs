@@ -1,0 +1,13 @@
+//! Rooms that go on without a majority, and stores that were copied. Whole apps run in virtual time.
+
+#![allow(clippy::unwrap_used)]
+
+mod lab;
+mod referee;
+
+mod carrying;
+mod rights;
+mod schedules;
+mod seeded;
+mod twins;
+mod upgrades;

@@ -1,0 +1,109 @@
+//! Stores that were copied or restored, in rooms with and without the rule.
+
+use crate::lab::*;
+
+fn every_kind_of_room() -> impl Iterator<Item = Lab> {
+    [None, Some(board()), Some(arena())].into_iter().flat_map(|rule| {
+        let lab = move |config| Lab::with(1, config, move |room| rule.into_iter().fold(room, Room::go_on));
+        [Config::default(), compacting()].into_iter().map(lab)
+    })
+}
+
+#[test]
+fn twins_write_apart_and_meet() {
+    let mut lab = Lab::new(1, board());
+    let [ada] = lab.gather();
+    lab.write(ada, [1]);
+    lab.wait(1);
+    let (id, backup) = (lab.id(ada), lab.disk(ada).backup());
+    let twin = lab.resume(backup);
+    lab.split(&[twin]);
+    lab.write(ada, 2..=10);
+    lab.write(twin, 11..=20);
+    lab.wait(5);
+    assert_eq!(lab.meet(), Vec::from_iter(1..=20));
+    assert_eq!((lab.id(ada), lab.told(twin).former_ids), (id, vec![id]));
+    assert_eq!(lab.permission(ada, lab.id(twin)), Some(Permission::Owner));
+}
+
+#[test]
+fn a_copy_that_runs_beside_its_original_becomes_a_new_member() {
+    for mut lab in every_kind_of_room() {
+        let [_, _, cleo] = lab.gather();
+        let (id, backup) = (lab.id(cleo), lab.disk(cleo).backup());
+        let twin = lab.resume(backup);
+        lab.write(cleo, 1..=10);
+        lab.write(twin, 11..=20);
+        assert_eq!(sorted(lab.meet()), Vec::from_iter(1..=20));
+        assert_eq!((lab.id(cleo), lab.told(twin).former_ids), (id, vec![id]));
+    }
+}
+
+#[test]
+fn a_restored_backup_becomes_a_new_member_with_its_work_its_rights_and_its_secrets() {
+    for mut lab in every_kind_of_room() {
+        let [ada, bob, _] = lab.gather();
+        let (id, backup, secret) = (lab.id(ada), lab.disk(ada).backup(), lab.room(ada).hide(&7_u8).unwrap());
+        lab.write(ada, 1..=40);
+        lab.wait(2);
+        lab.leave(ada);
+        let restored = lab.resume(backup);
+        lab.write(restored, 41..=50);
+        assert_eq!(lab.meet(), Vec::from_iter(1..=50));
+        assert_eq!((lab.told(restored).former_ids, lab.told(restored).outcomes.len()), (vec![id], 10));
+        let new = lab.id(restored);
+        lab.kill(restored);
+        lab.restart(restored);
+        lab.wait(3);
+        assert_eq!((lab.id(restored), lab.permission(bob, new)), (new, Some(Permission::Owner)));
+        assert_eq!(lab.room(restored).peek(&secret), Some(7));
+    }
+}
+
+#[test]
+fn commands_that_were_waiting_in_a_backup_count_once() {
+    for mut lab in every_kind_of_room() {
+        let [_, _, cleo] = lab.gather();
+        lab.write(cleo, 1..=5);
+        lab.step();
+        let backup = lab.disk(cleo).backup();
+        lab.write(cleo, 6..=40);
+        lab.wait(2);
+        lab.kill(cleo);
+        let restored = lab.resume(backup);
+        lab.write(restored, [41]);
+        assert_eq!(lab.meet(), Vec::from_iter(1..=41));
+    }
+}
+
+#[test]
+fn without_the_rule_a_copy_of_a_sole_voter_says_so_and_keeps_what_it_has() {
+    let mut lab = Lab::with(2, Config::default(), |room| room);
+    let [ada] = lab.gather();
+    let backup = lab.disk(ada).backup();
+    let twin = lab.resume(backup);
+    lab.referee.looks_away = true;
+    lab.write(twin, [1]);
+    lab.wait(3);
+    assert!(matches!([ada, twin].map(|it| lab.failure(it)), [None, Some(RoomError::Copied)]));
+    [ada, twin].into_iter().for_each(|player| lab.kill(player));
+    lab.restart(twin);
+    assert_eq!(lab.meet(), [1]);
+}
+
+#[test]
+fn without_the_rule_a_restored_leader_that_contradicts_its_follower_says_so() {
+    let mut lab = Lab::with(3, Config::default(), |room| room);
+    let [ada, bob] = lab.gather();
+    lab.leave(bob);
+    let backup = lab.disk(ada).backup();
+    lab.restart(bob);
+    lab.write(ada, [1]);
+    lab.wait(3);
+    lab.kill(ada);
+    let restored = lab.resume(backup);
+    lab.referee.looks_away = true;
+    lab.wait(10);
+    assert!(matches!(lab.failure(restored), Some(RoomError::Copied)));
+    assert_eq!(lab.numbers(bob), [1]);
+}
