@@ -52,15 +52,16 @@ test("closing a page while typing asks for confirmation", async () => {
 });
 
 test("closing a page with pending strokes asks for confirmation", async () => {
-    const { board } = await alone();
-    const link = await board.link();
-    const peers = [];
-    for (let voters = 2; voters <= 3; voters++) {
-        peers.push(Native.start(["--headless", "--data", await folder(), link]));
-        await board.wait("another voter", (status) => status.voters.length === voters);
-    }
-    for (const peer of peers) await peer.kill();
-    await board.drawLine(200);
+    // Only a newcomer can't go on alone.
+    const host = await Host.start();
+    const owner = Native.start(["--headless", "--data", await folder(), "--signal", host.url.replace("http", "ws")]);
+    const link = await owner.link();
+    await owner.kill();
+    const board = await Board.open(await chromium(), link);
+    await board.wait("its store", (status) => status.node);
+    await board.draw(strokes(0, 1));
+    // A browser asks only on a page that was used.
+    await board.page.keyboard.press("v");
     await board.wait("a pending stroke", (status) => status.pending === 1);
     await close(board);
     assert.deepEqual(board.dialogs, ["beforeunload"]);

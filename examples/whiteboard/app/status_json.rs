@@ -103,6 +103,9 @@ pub struct StatusLine {
     routes: BTreeMap<String, &'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     audience: Option<AudienceLine>,
+    /// The same for everybody who is drawing together. A board that waits for a majority has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    branch: Option<u64>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -125,7 +128,7 @@ impl StatusLine {
             node: status.node.map(node_name),
             role: status.role.to_string(),
             leader: status.leader.map(node_name),
-            term: status.term.0,
+            term: status.term.in_branch(),
             commit: status.commit.0,
             applied: status.applied.0,
             voters: node_names(&status.voters),
@@ -141,6 +144,7 @@ impl StatusLine {
             elements,
             routes: BTreeMap::new(),
             audience: None,
+            branch: Some(status.term.branch()).filter(|branch| *branch > 0),
         }
     }
 

@@ -111,17 +111,17 @@ pub(super) fn keep_fields(keep: In<Decided<KeepFields>>, board: BoardParams) -> 
 }
 
 pub(super) fn undo(undo: In<Decided<Undo>>, board: BoardParams) -> Result<(), Reject> {
-    Editor::new(board, &undo).undo(Rule::Stored)
+    Editor::new(board, &undo).undo(&Rule::Stored)
 }
 
 pub(super) fn redo(redo: In<Decided<Redo>>, board: BoardParams) -> Result<(), Reject> {
-    Editor::new(board, &redo).redo(Rule::Stored)
+    Editor::new(board, &redo).redo(&Rule::Stored)
 }
 
 pub(super) fn revert(revert: In<Decided<Revert>>, board: BoardParams) -> Result<(), Reject> {
-    Editor::new(board, &revert).undo(Rule::Sparing)
+    Editor::new(board, &revert).undo(&Rule::Sparing)
 }
 
 pub(super) fn reapply(reapply: In<Decided<Reapply>>, board: BoardParams) -> Result<(), Reject> {
-    Editor::new(board, &reapply).redo(Rule::Sparing)
+    Editor::new(board, &reapply).redo(&Rule::Sparing)
 }

@@ -2,9 +2,10 @@
 //! committed, and survive a restart.
 
 use super::{
-    AddPicture, AddShape, AddStroke, Append, Assign, Board, Change, Drawn, ElementId, FileFields, Groups, KeepFields,
-    Kind, LookChange, MoreFields, Place, PlaceEnd, PutPicture, Reapply, Record, Redo, Restack, Revert, Revise, Rewrite,
-    Rgb, Undo,
+    AddPicture, AddShape, AddStroke, Append, Assign, Board, Change, Content, Drawn, ElementId, FileFields, Groups,
+    KeepFields, Kind, LookChange, MoreFields, Place, PlaceEnd, PutPicture, Reapply, Record, Redo, Restack, Revert,
+    Revise, Rewrite, Rgb, Undo,
+    apart::{SpareText, TakeBack},
     append::PIECE_BYTES,
     edits::{self, Edit},
     element::{Aspect, Property},
@@ -175,6 +176,25 @@ impl Drafts {
         Ok(())
     }
 
+    /// Proposes what [`Self::try_undo`] or [`Self::try_redo`] has returned.
+    pub fn take_back(&mut self, room: &Room, is_undo: bool, tried: Flipped) -> Result<(), ProposeError> {
+        if !room.goes_on() {
+            return if is_undo { self.undo(room) } else { self.redo(room) };
+        }
+        let take = TakeBack { is_undo, step: tried.step };
+        self.wait(propose(room, &take)?, Action::taking_back(&take));
+        self.undos += u64::from(is_undo);
+        Ok(())
+    }
+
+    /// Proposes a text in place of the one that this person has `seen`.
+    pub fn rewrite(&mut self, room: &Room, rewrite: Rewrite, seen: Option<&Content>) -> Result<(), ProposeError> {
+        if room.goes_on() {
+            propose(room, &SpareText::new(rewrite.id, [seen, rewrite.text.as_ref()]))?;
+        }
+        self.edit(room, [rewrite])
+    }
+
     pub fn is_empty(&self) -> bool {
         self.waiting.is_empty()
     }
@@ -209,14 +229,14 @@ impl Drafts {
     pub fn try_undo(&self, board: &Board, me: NodeId) -> (Flipped, bool) {
         let (mut overlay, mut timeline) = self.overlay(board, me);
         let actions = timeline.count_actions();
-        let flipped = timeline.undo(&mut overlay, LogIndex(u64::MAX / 2), Rule::Sparing);
+        let flipped = timeline.undo(&mut overlay, LogIndex(u64::MAX / 2), &Rule::Sparing);
         (flipped, timeline.count_actions() + 1 < actions)
     }
 
     /// Returns what redo would do now.
     pub fn try_redo(&self, board: &Board, me: NodeId) -> Flipped {
         let (mut overlay, mut timeline) = self.overlay(board, me);
-        timeline.redo(&mut overlay, LogIndex(u64::MAX / 2), Rule::Sparing)
+        timeline.redo(&mut overlay, LogIndex(u64::MAX / 2), &Rule::Sparing)
     }
 
     fn overlay<'a>(&self, board: &'a Board, me: NodeId) -> (Overlay<'a>, Timeline) {
@@ -239,6 +259,11 @@ impl Drafts {
 }
 
 impl Action {
+    fn taking_back(take: &TakeBack) -> Self {
+        let rule = Rule::Named(take.step.clone());
+        if take.is_undo { Self::Undo(rule) } else { Self::Redo(rule) }
+    }
+
     /// Returns `false` for a file's fields, which people neither edit nor undo.
     fn is_change(&self) -> bool {
         !matches!(self, Self::Keep(_) | Self::More(_))
@@ -260,11 +285,11 @@ impl Action {
                 return;
             }
             Self::Undo(rule) => {
-                timeline.undo(overlay, index, *rule);
+                timeline.undo(overlay, index, rule);
                 return;
             }
             Self::Redo(rule) => {
-                timeline.redo(overlay, index, *rule);
+                timeline.redo(overlay, index, rule);
                 return;
             }
         };
@@ -298,6 +323,7 @@ pub(super) fn follow_proposals(app: &mut App) {
     restore(app, Action::Shape);
     restore(app, Action::Picture);
     restore::<PutPicture>(app, |put| Action::Picture(Arc::new(put.0.clone())));
+    restore::<TakeBack>(app, |take| Action::taking_back(&take));
     restore(app, Action::Keep);
     restore(app, Action::More);
     restore::<Undo>(app, |_| Action::Undo(Rule::Stored));

@@ -7,7 +7,9 @@
 use super::{
     AddPicture, AddShape, AddStroke, Adopt, Align, Appearance, Background, Binding, Connection, Drawn, ElementId,
     FileFields, KeepFields, Layer, LookChange, Mark, MoreFields, Origin, Picture, Placement, Shape, ShapeKind, Stroke,
-    Style, Text, Typeface, codec,
+    Style, Text, Typeface,
+    apart::SpareText,
+    codec,
     connection::Remains,
     edits::{self, Edit},
     element::{Aspect, Elements, Property},
@@ -97,6 +99,8 @@ pub struct Editor<'w, 's> {
     timelines: Shared<'w, 's, &'static mut Timeline>,
     author: NodeId,
     index: LogIndex,
+    /// Whether the author can undo the command.
+    is_step: bool,
 }
 
 impl<'w, 's> Editor<'w, 's> {
@@ -133,7 +137,7 @@ impl<'w, 's> Editor<'w, 's> {
             totals,
             problem: None,
         };
-        Self { elements, people, timelines, author: command.author, index: command.index }
+        Self { elements, people, timelines, author: command.author, index: command.index, is_step: true }
     }
 
     /// Draws a stroke on top.
@@ -254,8 +258,23 @@ impl<'w, 's> Editor<'w, 's> {
         (totals.shown, totals.cost) = (totals.shown + 1, totals.cost + cost);
         self.elements.check()?;
         self.elements.room.spawn((id, original, Mark { shown: true, writer: self.index }));
-        self.record(vec![edits::added(id, self.index)], continued);
+        if self.is_step {
+            self.record(vec![edits::added(id, self.index)], continued);
+        }
         Ok(())
+    }
+
+    /// Keeps somebody else's version of a text. The author's undo leaves it there.
+    pub fn spare_text(mut self, spare: &SpareText) -> Result<(), Reject> {
+        let elements = &mut self.elements;
+        let shape = elements.ids.get(&spare.id).and_then(|entity| elements.originals.get(entity).ok()?.1);
+        let Some(kind) = shape.map(|shape| shape.kind) else { return Ok(()) };
+        if !elements.is_shown(spare.id) {
+            elements.set(spare.id, Property::Shown(true), self.index);
+            return elements.check();
+        }
+        self.is_step = false;
+        spare.copy(elements, kind).map_or(Ok(()), |copy| self.add_shape(&copy))
     }
 
     /// Changes the elements that are still shown.
@@ -274,18 +293,18 @@ impl<'w, 's> Editor<'w, 's> {
     }
 
     /// Undoes the author's latest action that can be undone.
-    pub fn undo(&mut self, rule: Rule) -> Result<(), Reject> {
+    pub fn undo(&mut self, rule: &Rule) -> Result<(), Reject> {
         self.step(Timeline::undo, rule).or_reject("there is nothing to undo")?;
         self.elements.check()
     }
 
     /// Redoes the author's latest undone action.
-    pub fn redo(&mut self, rule: Rule) -> Result<(), Reject> {
+    pub fn redo(&mut self, rule: &Rule) -> Result<(), Reject> {
         self.step(Timeline::redo, rule).or_reject("there is nothing to redo")?;
         self.elements.check()
     }
 
-    fn step(&mut self, step: fn(&mut Timeline, &mut dyn Pages, LogIndex, Rule) -> Flipped, rule: Rule) -> Option<()> {
+    fn step(&mut self, step: fn(&mut Timeline, &mut dyn Pages, LogIndex, &Rule) -> Flipped, rule: &Rule) -> Option<()> {
         let person = self.people.get(&Artist(self.author))?;
         let mut timeline = self.timelines.get_mut(person).ok()?;
         step(&mut timeline, &mut self.elements, self.index, rule).has_changed.then_some(())

@@ -114,7 +114,7 @@ pub enum Property {
 }
 
 /// The name of a [`Property`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Aspect {
     Shown,
     Area,

@@ -1,6 +1,9 @@
 //! The board's history: all commands since it was created, so that a time-lapse can show how it was drawn.
 
-use super::{Adopt, BoardPlugin, ElementId, Ink, KeepFields, Mark, MoreFields, editor::Totals, person::Introduce};
+use super::{
+    Adopt, BoardPlugin, ElementId, Ink, KeepFields, Mark, MoreFields, apart::SpareText, editor::Totals,
+    person::Introduce,
+};
 use bevy::prelude::*;
 use bevy_quorum::{prelude::*, replay::Rerun, replicate::ArchivedCommand, room::StateError, state::Archived};
 use serde::{Deserialize, Serialize};
@@ -49,10 +52,11 @@ fn add_prologue(
     Ok(())
 }
 
-/// Returns `false` for names, the fields of files and the binding of stored lines, which nobody sees happen.
+/// Returns `false` for names, the fields of files, spared texts and the binding of stored lines, which nobody sees happen.
 pub fn is_step(command: &ArchivedCommand) -> bool {
     command.open::<Introduce>().is_none()
         && command.open::<KeepFields>().is_none()
         && command.open::<MoreFields>().is_none()
         && command.open::<Adopt>().is_none()
+        && command.open::<SpareText>().is_none()
 }

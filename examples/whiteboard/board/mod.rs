@@ -2,6 +2,7 @@
 //! draws, so peers without a window run it too.
 
 mod aim;
+pub mod apart;
 mod append;
 mod area;
 mod changes;
@@ -54,7 +55,7 @@ pub use edits::{Assign, Change, End, Place, PlaceEnd, Restack, Revise, Rewrite, 
 pub use element::{Background, ElementId, Layer, Level, Mark, Placement, Property};
 pub use file_fields::{FIELDS_BYTES_MAX, FileFields, KeepFields, MoreFields};
 pub use look::{Align, FillStyle, Head, LineStyle, Look, LookChange, Style, Typeface};
-pub use permission::may_draw;
+pub use permission::{may_draw, may_manage};
 #[cfg(any(test, target_arch = "wasm32"))]
 pub use person::BrowserSecret;
 #[cfg(test)]
@@ -133,6 +134,8 @@ impl Plugin for BoardPlugin {
             .add_command(commands::adopt)
             .add_command(commands::revert)
             .add_command(commands::reapply)
+            .add_command(apart::take_back)
+            .add_command(apart::spare_text)
             .add_command(commands::undo)
             .add_command(commands::redo)
             .add_command(person::introduce)

@@ -7,6 +7,11 @@ pub fn may_draw(room: &Room) -> bool {
     allows_drawing(room.status().permission, room.invitation().map(Invitation::permission))
 }
 
+/// Returns whether this person may remove people, change what they may do, and renew the links.
+pub fn may_manage(room: &Room) -> bool {
+    if room.goes_on() { room.status().permission == Some(Permission::Owner) } else { may_draw(room) }
+}
+
 fn allows_drawing(own: Option<Permission>, link: Option<Permission>) -> bool {
     own.or(link).is_none_or(Permission::may_edit)
 }

@@ -170,7 +170,7 @@ pub fn recall_my_name(
 pub fn introduce_myself(
     rooms: Query<&Room>,
     (me, members): (MyPerson, Query<(&Member, &Person)>),
-    mut proposed: Local<Option<Person>>,
+    mut proposed: Local<Option<(Option<NodeId>, Person)>>,
     mut typed: Local<Option<Instant>>,
 ) {
     let Some(room) = rooms.iter().next() else { return };
@@ -180,12 +180,13 @@ pub fn introduce_myself(
     let is_typing = typed.is_some_and(|typed| typed.elapsed() < TYPING_PAUSE);
     let (status, person) = (room.status(), me.on(room));
     let is_ready = status.leader.is_some() && room.is_caught_up() && status.permission.is_some() && may_draw(room);
-    if is_typing || !is_ready || proposed.as_ref() == Some(&person) {
+    if is_typing || !is_ready || proposed.as_ref().is_some_and(|(node, known)| *node == status.node && *known == person)
+    {
         return;
     }
     let is_stored = members.iter().any(|(member, known)| Some(member.0) == status.node && *known == person);
     if is_stored || room.propose(&Introduce(person.clone())).is_ok() {
-        *proposed = Some(person);
+        *proposed = Some((status.node, person));
     }
 }
 

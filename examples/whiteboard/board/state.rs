@@ -247,6 +247,11 @@ fn update<C: Component>(changed: On<Insert, C>, elements: Query<Components>, mut
     }
 }
 
+/// Returns an entity's key, unless another entity has taken its place, because the whole board is being replaced.
+fn only_one<'a, C: Component + PartialEq>(keys: &'a Query<&C>, entity: Entity) -> Option<&'a C> {
+    keys.get(entity).ok().filter(|key| keys.iter().filter(|other| other == key).count() == 1)
+}
+
 /// Keeps the board up to date with the shared entities.
 pub(super) fn follow_entities(app: &mut App) {
     app.init_resource::<Board>()
@@ -269,7 +274,11 @@ pub(super) fn follow_entities(app: &mut App) {
         .add_observer(|set: On<Insert, Background>, backgrounds: Query<&Background>, mut board: ResMut<Board>| {
             board.background = backgrounds.get(set.entity).copied().unwrap_or_default();
         })
-        .add_observer(|_: On<Remove, Background>, mut board: ResMut<Board>| board.background = default())
+        .add_observer(|_: On<Remove, Background>, all: Query<&Background>, mut board: ResMut<Board>| {
+            if all.count() == 1 {
+                board.background = default();
+            }
+        })
         .add_observer(|removed: On<Remove, ElementId>, elements: Query<&ElementId>, mut board: ResMut<Board>| {
             // A restored element may have arrived in the same snapshot, as another entity with the same id.
             if let Some(id) =
@@ -285,7 +294,7 @@ pub(super) fn follow_entities(app: &mut App) {
             }
         })
         .add_observer(|removed: On<Remove, PageId>, pages: Query<&PageId>, mut board: ResMut<Board>| {
-            if let Ok(id) = pages.get(removed.entity) {
+            if let Some(id) = only_one(&pages, removed.entity) {
                 board.pages.remove(id);
             }
         })
@@ -295,7 +304,7 @@ pub(super) fn follow_entities(app: &mut App) {
             }
         })
         .add_observer(|removed: On<Remove, Artist>, people: Query<&Artist>, mut board: ResMut<Board>| {
-            if let Ok(person) = people.get(removed.entity) {
+            if let Some(person) = only_one(&people, removed.entity) {
                 board.timelines.remove(&person.0);
             }
         });

@@ -29,14 +29,32 @@ const TEXTS_MAX: usize = 64 * 1024;
 const TOUCHED_MAX: usize = 2 * ACTION_MAX;
 /// The maximum number of entries in all these actions.
 const ENTRIES_MAX: usize = 8_000;
+/// The maximum number of changes at each end of a step that name it.
+const NAMED_MAX: usize = 64;
 
 /// How a step is taken back.
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, PartialEq)]
 pub enum Rule {
     /// Spares the elements that others have worked on.
     Sparing,
     /// As the commands in stored boards did it.
     Stored,
+    /// Also spares them, and takes back no other step than this one.
+    Named(StepName),
+}
+
+/// The first and the last properties that a step has changed.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct StepName(BTreeSet<(ElementId, Aspect)>);
+
+impl StepName {
+    fn add<'a>(&mut self, touches: impl Iterator<Item = &'a Touch>) {
+        self.0.extend(touches.take(NAMED_MAX).map(|touch| (touch.id, touch.before.aspect())));
+    }
+
+    fn has(&self, touch: &Touch) -> bool {
+        self.0.contains(&(touch.id, touch.before.aspect()))
+    }
 }
 
 /// What an action changed about an element, and the command that did so.
@@ -272,13 +290,13 @@ impl Timeline {
     }
 
     /// Undoes the latest action that can be undone.
-    pub fn undo(&mut self, board: &mut dyn Pages, writer: LogIndex, rule: Rule) -> Flipped {
+    pub fn undo(&mut self, board: &mut dyn Pages, writer: LogIndex, rule: &Rule) -> Flipped {
         self.last = writer;
         flip_latest(&mut self.done, &mut self.undone, board, writer, rule)
     }
 
     /// Redoes the latest undone action.
-    pub fn redo(&mut self, board: &mut dyn Pages, writer: LogIndex, rule: Rule) -> Flipped {
+    pub fn redo(&mut self, board: &mut dyn Pages, writer: LogIndex, rule: &Rule) -> Flipped {
         self.last = writer;
         flip_latest(&mut self.undone, &mut self.done, board, writer, rule)
     }
@@ -311,22 +329,36 @@ impl Timeline {
 }
 
 /// What undo or redo has done.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Flipped {
     pub has_changed: bool,
     /// Whether an element stayed because somebody else has worked on it.
     pub has_spared: bool,
+    pub step: StepName,
 }
 
 /// Takes back the latest action of which something is left to restore. Its reverse can be taken back, too.
-fn flip_latest(from: &mut Actions, to: &mut Actions, board: &mut dyn Pages, writer: LogIndex, rule: Rule) -> Flipped {
+fn flip_latest(from: &mut Actions, to: &mut Actions, board: &mut dyn Pages, writer: LogIndex, rule: &Rule) -> Flipped {
     let mut has_spared = false;
     while let Some(action) = from.pop() {
         let (mut touches, mut flipped) = (unpack(&action, board), Vec::new());
-        if rule == Rule::Sparing {
+        if let Rule::Named(step) = rule
+            && let Some(start @ 1..) = touches.iter().position(|touch| step.has(touch))
+        {
+            // If a step's first command was rejected, the others have joined the step before it.
+            from.push(touches.drain(..start).map(Entry::Touch));
+        }
+        let mut step = StepName::default();
+        step.add(touches.iter());
+        if *rule != Rule::Stored {
             has_spared |= spare(&mut touches, board);
             touches.reverse();
         }
+        let mut left = touches.iter().filter(|touch| touch.reverse(board).is_some()).peekable();
+        if matches!(rule, Rule::Named(step) if left.peek().is_some() && !left.any(|touch| step.has(touch))) {
+            break;
+        }
+        step.add(touches.iter().filter(|touch| touch.reverse(board).is_some()));
         for touch in touches {
             let Some(reverse) = touch.reverse(board) else { continue };
             board.set(touch.id, touch.before, touch.before_writer);
@@ -335,10 +367,10 @@ fn flip_latest(from: &mut Actions, to: &mut Actions, board: &mut dyn Pages, writ
         if !flipped.is_empty() {
             to.push(flipped);
             to.fill_pages(board, writer);
-            return Flipped { has_changed: true, has_spared };
+            return Flipped { has_changed: true, has_spared, step };
         }
     }
-    Flipped { has_changed: false, has_spared }
+    Flipped { has_spared, ..Flipped::default() }
 }
 
 /// Drops the changes of elements that have to stay as they are. Returns whether there are any.

@@ -173,7 +173,7 @@ impl Draft {
         let (continued, Proposer { drafts, room }) = (self.is_continued(proposer), proposer);
         if self.is_placed() {
             let rewrite = Rewrite::new(self.id, drawn.text.clone(), drawn.area);
-            drafts.edit(room, [Rewrite { seen: self.placed, continued, ..rewrite }])?;
+            drafts.rewrite(room, Rewrite { seen: self.placed, continued, ..rewrite }, self.saved.as_ref())?;
         } else {
             drafts.add(room, self.id, &drawn, false)?;
         }

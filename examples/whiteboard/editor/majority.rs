@@ -1,16 +1,30 @@
 //! Detects when a majority has been missing for so long that people may want to continue without it.
 
+use crate::board::{Drafts, apart::PATIENCE};
 use bevy::prelude::*;
-use bevy_quorum::prelude::*;
+use bevy_quorum::{prelude::*, raft::NodeId, replicate::RoomCopy};
 use std::{collections::BTreeSet, time::Duration};
 use web_time::Instant;
 
 /// How long people wait before the whiteboard offers to continue.
 const WAIT: Duration = Duration::from_secs(20);
 
-/// A request to continue the board as a new one, without the people who are missing.
-#[derive(Message, Clone, Copy, Debug)]
-pub struct ContinueAsNew;
+/// A request to continue the board as a new one without the other people, or one of its copies.
+#[derive(Message, Clone, Debug, Default)]
+pub struct ContinueAsNew(pub Option<RoomCopy>);
+
+/// On a new board: the old one, if that has to be closed once the new one is open.
+#[derive(Component)]
+pub struct Replaces(Option<Entity>);
+
+impl ContinueAsNew {
+    pub fn successor(&self, (old, room): (Entity, &Room), server: &str) -> (Room, Replaces) {
+        match &self.0 {
+            Some(copy) => (room.open_copy(copy, server), Replaces(Some(old))),
+            None => (Room::continue_as_new(old, server), Replaces(None)),
+        }
+    }
+}
 
 /// Where this person's changes are stored until the others have them.
 #[derive(Resource, Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -31,6 +45,11 @@ impl MajorityLoss {
     pub fn is_long(&self) -> bool {
         self.0.is_some_and(|since| since.elapsed() >= WAIT)
     }
+
+    /// Returns the people whose older builds make this person's own board wait.
+    pub fn spared(&self, room: &Room) -> Vec<NodeId> {
+        if self.0.is_some_and(|since| since.elapsed() >= PATIENCE) { room.spared_members() } else { Vec::new() }
+    }
 }
 
 /// Updates [`MajorityLoss`].
@@ -41,7 +60,7 @@ impl Plugin for MajorityPlugin {
         app.init_resource::<MajorityLoss>()
             .init_resource::<StoredIn>()
             .add_message::<ContinueAsNew>()
-            .add_systems(Update, watch);
+            .add_systems(Update, (watch, close_replaced));
     }
 }
 
@@ -52,6 +71,16 @@ fn watch(rooms: Query<(&Room, &RoomState)>, mut loss: ResMut<MajorityLoss>) {
         (true, None) => loss.0 = Some(Instant::now()),
         (false, Some(_)) => loss.0 = None,
         _ => {}
+    }
+}
+
+fn close_replaced(mut rooms: Query<(&mut Replaces, &RoomState)>, mut drafts: ResMut<Drafts>, mut commands: Commands) {
+    for (mut replaces, state) in &mut rooms {
+        if let Some(old) = replaces.0.take_if(|_| matches!(state, RoomState::Open)) {
+            commands.entity(old).despawn();
+            // They stay in the old board's store.
+            *drafts = Drafts::default();
+        }
     }
 }
 

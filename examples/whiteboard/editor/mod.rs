@@ -4,6 +4,7 @@
 pub mod actions;
 pub mod adoption;
 pub mod align;
+pub mod arrivals;
 pub mod arrows;
 pub mod command;
 pub mod contents;

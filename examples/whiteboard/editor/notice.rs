@@ -12,7 +12,7 @@ pub struct NoticePlugin;
 
 impl Plugin for NoticePlugin {
     fn build(&self, app: &mut App) {
-        app.init_resource::<Notice>().add_observer(report_refusal);
+        app.init_resource::<Notice>().add_observer(report_refusal).add_plugins(super::arrivals::plugin);
     }
 }
 

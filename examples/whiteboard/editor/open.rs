@@ -31,6 +31,10 @@ pub enum Open {
     RenewLinks,
     /// Asks whether to continue without the people who are missing.
     Continue,
+    /// Asks whether to go on without the people who may have older builds.
+    GoOn,
+    /// Offers the latest copy with work that a meeting has left out.
+    Copy,
     /// Says that nobody, or too few people, have the board open.
     NotOpenYet,
 }

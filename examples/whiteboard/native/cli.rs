@@ -63,6 +63,10 @@ pub struct Arguments {
     /// stays as it is
     #[arg(long, value_name = "DIR")]
     pub continue_as_new: Option<PathBuf>,
+    /// Lets your stored board go on without the people who are away, even if they have an older whiteboard; they need
+    /// an update to come back
+    #[arg(long)]
+    pub go_on: bool,
     /// Takes part without a window, until SIGINT or SIGTERM
     #[arg(long)]
     pub headless: bool,

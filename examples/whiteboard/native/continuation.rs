@@ -45,6 +45,8 @@ pub struct Successor {
     folder: Folder,
     /// Started by `--continue-as-new`: the process ends on failure, because nobody is there to choose again.
     by_command_line: bool,
+    /// Whether it only shows a copy, so that the old board remains the one to return to.
+    is_copy: bool,
 }
 
 fn begin(
@@ -60,16 +62,15 @@ fn begin(
         return;
     };
     let by_command_line = continuation.wanted.is_some();
-    if requests.read().count() == 0 && !by_command_line {
-        return;
-    }
+    let Some(request) = requests.read().last().cloned().or(by_command_line.then(default)) else { return };
     let folder = continuation.wanted.take().map_or_else(|| continuation.folder.new_sibling(), Ok);
     let servers = servers(&continuation, room, &mut commands);
     match (folder, servers.split_first()) {
         (Ok(folder), Some((first, others))) => {
-            let room = Room::continue_as_new(old, first).store(folder.path());
+            let (room, replaces) = request.successor((old, room), first);
+            let room = room.store(folder.path()).go_on(crate::board::apart::rule());
             let room = others.iter().fold(room, Room::also_at);
-            commands.spawn((room, Successor { folder, by_command_line }));
+            commands.spawn((room, replaces, Successor { folder, by_command_line, is_copy: request.0.is_some() }));
         }
         (Err(error), _) => notice.show(format!("The board can't be continued: {error}")),
         (_, None) => {}
@@ -116,7 +117,9 @@ fn finish(
                 commands.entity(room).despawn();
             }
             _ => {
-                if let Err(error) = continuation.folder.point_to(&successor.folder) {
+                if !successor.is_copy
+                    && let Err(error) = continuation.folder.point_to(&successor.folder)
+                {
                     eprintln!("whiteboard: can't record in {} where the board continues: {error}", continuation.folder);
                 }
                 eprintln!("whiteboard: the board continues as a new one in {}; the old one stays", successor.folder);

@@ -79,12 +79,15 @@ fn begin(
     let is_open = matches!(state, RoomState::Open);
     let lacks_people =
         status.leader.is_none() || matches!(status.blocked, Some(Blocked::NoMajority | Blocked::NoAnswer));
-    if !lacks_people || status.applied < status.commit || !pictures.is_empty() {
+    // The others may have gone on without this device.
+    let is_apart = room.goes_on() && status.voters == [me] && !status.learners.is_empty();
+    if !(lacks_people || (is_apart && status.pending == 0)) || status.applied < status.commit || !pictures.is_empty() {
         target.last_hope = Instant::now();
     }
     // The status doesn't count what was proposed in this frame.
     let is_settled = status.pending == 0 && room.pending_commands().is_empty() && drafts.is_empty();
-    let has_arrived = is_open && room.is_caught_up() && is_settled && elements.is_empty() && pictures.is_empty();
+    let has_arrived =
+        is_open && !is_apart && room.is_caught_up() && is_settled && elements.is_empty() && pictures.is_empty();
     let has_copy = is_open || status.applied.0 > 0;
     if !has_arrived && target.last_hope.elapsed() < if has_copy { PATIENCE } else { JOIN_PATIENCE } {
         return;

@@ -56,7 +56,7 @@ impl Setup {
             [] => room.online(),
             relays => room.online_at(relays),
         };
-        let room = with_routes(room.store(folder.path()), args);
+        let room = with_routes(room.store(folder.path()).go_on(crate::board::apart::rule()), args);
         let continuation = Continuation { folder, wanted, rendezvous, may_listen: !args.relay_only };
         Ok(Self { room, signaling, continuation, required_server })
     }

@@ -23,10 +23,7 @@ pub fn show(
     let tokens = theme.tokens();
     let mut confirmed = false;
     let stays = widgets::dialog(contexts.ctx_mut()?, tokens, "Continue without them", 430.0, |ui| {
-        ui.label(
-            "Changes to this board can only be saved while more than half of the people who store it are here. If they \
-             don't come back, you can continue on a new board.",
-        );
+        ui.label("If the others don't come back, you can continue on a new board, where you decide who takes part.");
         ui.add_space(8.0);
         fact(ui, tokens, Icon::Check, "The new board starts with everything you see here.");
         fact(ui, tokens, Icon::Help, "It has a new link. Send it to everybody who should join.");
@@ -40,7 +37,7 @@ pub fn show(
         confirmed = widgets::primary_button(ui, tokens, Icon::Check, "Continue on a new board").clicked();
     });
     if confirmed {
-        requests.write(ContinueAsNew);
+        requests.write(ContinueAsNew::default());
     }
     if confirmed || !stays {
         commands.write(Command::Close);

@@ -35,7 +35,9 @@ impl MemberAction {
 pub fn report(requested: Result<(), MemberError>, room: &Room, notice: &mut Notice) {
     match requested {
         Err(error) => notice.show(format!("{}.", capitalised(&error.to_string()))),
-        Ok(()) if !has_majority(room.status()) => notice.show("This will happen once enough people are here."),
+        Ok(()) if !has_majority(room.status()) && !room.goes_on() => {
+            notice.show("This will happen once enough people are here.")
+        }
         Ok(()) => {}
     }
 }

@@ -16,6 +16,7 @@ mod export;
 #[cfg(not(target_arch = "wasm32"))]
 mod failure;
 mod fonts;
+mod going_on;
 mod help;
 mod icons;
 mod join_notice;
@@ -118,7 +119,14 @@ impl Plugin for PanelsPlugin {
                     // Closes its text field before another panel opens one.
                     (ask_name::show, writing::show).chain(),
                     (people::show, boards::show, share::show, help::show, export::show, menu::show),
-                    (confirm::show, continue_board::show, not_open_yet::show, failure::show),
+                    (
+                        confirm::show,
+                        continue_board::show,
+                        going_on::ask_owner,
+                        going_on::offer_copy,
+                        not_open_yet::show,
+                        failure::show,
+                    ),
                 )
                     .chain()
                     .in_set(PanelSystems),

@@ -40,7 +40,7 @@ const TOO_FEW_HERE: Explanation = Explanation {
     title: "The board isn't open yet",
     reason: "This board is stored on the devices of the people who draw on it. Too few of them have it open right now.",
     outlook: "It appears here as soon as enough of them open it.",
-    advice: "Ask the person who invited you to open the board.",
+    advice: "Ask the board's owner to open it in the latest whiteboard, which can go on without the others.",
 };
 
 const OTHER_VERSION: Explanation = Explanation {

@@ -50,7 +50,14 @@ pub fn show(
             ui.set_width(width);
             ui.spacing_mut().item_spacing.y = 0.0;
             match *open {
-                Open::Person(node) => card(ui, tokens, &people, node, &following),
+                Open::Person(node) => card(
+                    ui,
+                    tokens,
+                    &people,
+                    node,
+                    &following,
+                    participants.room().is_some_and(crate::board::may_manage),
+                ),
                 _ => widgets::scrolling(ui, height, |ui| list(ui, *theme, &people, &following)),
             }
         })
@@ -112,12 +119,13 @@ fn card<'a>(
     people: &'a [Participant],
     node: NodeId,
     following: &Following,
+    may_manage: bool,
 ) -> Option<Choice<'a>> {
     let Some(person) = people.iter().find(|person| person.opens == Open::Person(node)) else {
         return Some(Choice::Run(Command::Close));
     };
     row(ui, tokens, person, Sense::hover());
-    let own = people.first().and_then(|me| me.permission);
+    let own = people.first().and_then(|me| me.permission).filter(|_| may_manage);
     let mut choice = None;
     for action in MemberAction::offered(own, person.permission) {
         if widgets::menu_item(ui, tokens, action.label()).clicked() {

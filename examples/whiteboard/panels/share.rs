@@ -68,8 +68,13 @@ pub fn show(
             return link_row(ui, tokens, &sharing.audience_link(&audience.link), &mut notice);
         }
         match &links {
-            Some(links) => renews = links.show(ui, tokens, &mut notice),
+            Some(links) => links.show(ui, tokens, &mut notice),
             None => drop(ui.label(RichText::new("The link appears once the board is open.").color(tokens.weak_text))),
+        }
+        match room.filter(|_| links.as_ref().is_some_and(|links| links.to_draw.is_some())).map(board::may_manage) {
+            Some(true) => renews = widgets::quiet_button(ui, tokens, "Renew the links…").clicked(),
+            Some(false) => continues = widgets::quiet_button(ui, tokens, "Continue on a board of your own…").clicked(),
+            None => {}
         }
         ui.add_space(6.0);
         room.into_iter().for_each(|room| online_switch(ui, tokens, room, &sharing, &mut notice));
@@ -82,7 +87,7 @@ pub fn show(
         facts(ui, tokens, room, audience.is_some());
         if majority_loss.is_long() {
             fact(ui, tokens, Icon::Alert, TOO_FEW_HERE);
-            continues = widgets::secondary_button(ui, tokens, "Continue without them…").clicked();
+            continues |= widgets::secondary_button(ui, tokens, "Continue without them…").clicked();
         }
         #[cfg(target_arch = "wasm32")]
         if widgets::quiet_button(ui, tokens, "Join another board with a link…").clicked() {
@@ -169,8 +174,7 @@ impl Links {
         Some(Self { to_draw, to_watch })
     }
 
-    /// Returns whether the person wants to renew the links.
-    fn show(&self, ui: &mut Ui, tokens: &Tokens, notice: &mut Notice) -> bool {
+    fn show(&self, ui: &mut Ui, tokens: &Tokens, notice: &mut Notice) {
         if let Some(link) = &self.to_draw {
             ui.label("Anybody with this link can draw on the board:");
             link_row(ui, tokens, link, notice);
@@ -178,7 +182,6 @@ impl Links {
         }
         ui.label("Anybody with this link can only watch:");
         link_row(ui, tokens, &self.to_watch, notice);
-        self.to_draw.is_some() && widgets::quiet_button(ui, tokens, "Renew the links…").clicked()
     }
 }
 

@@ -8,13 +8,13 @@ use super::{
     widgets::{self, ButtonState, Face},
 };
 use crate::{
-    board::{Board, Drafts},
+    board::{Board, Drafts, may_draw},
     canvas::PENDING_GRACE,
     drawing::theme::{Theme, Tokens},
     editor::{
         Command, Notice, Open, People, Screen,
         loading::Loading,
-        majority::{MajorityLoss, StoredIn},
+        majority::{MajorityLoss, StoredIn, has_majority},
     },
 };
 use bevy::prelude::*;
@@ -51,8 +51,11 @@ pub struct Facts<'w, 's> {
 }
 
 impl Facts<'_, '_> {
-    /// Returns what the person can do about a board that doesn't open: a button, and the dialog it opens.
-    fn suggestion(&self) -> Option<(&'static str, Open)> {
+    /// Returns what the person can do about a board that doesn't open or has to wait: a button, and the dialog it opens.
+    fn suggestion(&self, room: &Room) -> Option<(&'static str, Open)> {
+        if !self.majority_loss.spared(room).is_empty() {
+            return Some(("Go on without them…", Open::GoOn));
+        }
         self.loading.is_search_long().then_some(("What can I do?", Open::NotOpenYet))
     }
 }
@@ -69,7 +72,12 @@ pub fn show(
     let context = contexts.ctx_mut()?;
     let changes = facts.drafts.waiting_longer_than(PENDING_GRACE);
     let waiting = Waiting { changes, stored_in: *facts.stored_in };
-    let line = status_text::describe(state, room.status(), &facts.loading, waiting);
+    let line = match state {
+        RoomState::Open if room.goes_on() && may_draw(room) && !has_majority(room.status()) => {
+            status_text::about_to_go_on(room.status(), waiting)
+        }
+        _ => status_text::describe(state, room.status(), &facts.loading, waiting),
+    };
     let (mood, text) = match (facts.audiences.iter().next(), state) {
         (Some(audience), RoomState::Open | RoomState::Joining) => status_text::with_audience(line, room, audience),
         _ => line,
@@ -81,7 +89,7 @@ pub fn show(
         Screen::Sideways => (Align2::LEFT_TOP, vec2(UNDO_BUTTONS_PX, 0.0)),
     };
     let height = widgets::panel_at(context, tokens, "status", edge, place, |ui| {
-        if let Some(clicked) = panel(ui, tokens, (mood, &text), facts.suggestion(), is_phone) {
+        if let Some(clicked) = panel(ui, tokens, (mood, &text), facts.suggestion(room), is_phone) {
             commands.write(Command::Toggle(clicked));
         }
         ui.min_rect().height()
@@ -92,6 +100,9 @@ pub fn show(
             widgets::frame(tokens).inner_margin(Margin::same(14)).show(ui, |ui| {
                 ui.set_width(270.0);
                 details(ui, tokens, room.status(), &facts, &mut notice);
+                if !room.copies().is_empty() && widgets::secondary_button(ui, tokens, "A copy was kept…").clicked() {
+                    commands.write(Command::Toggle(Open::Copy));
+                }
                 let can_continue = facts.majority_loss.is_long();
                 if can_continue && widgets::secondary_button(ui, tokens, "Continue without them…").clicked() {
                     commands.write(Command::Toggle(Open::Continue));
@@ -151,6 +162,7 @@ fn status_line(ui: &mut Ui, tokens: &Tokens, mood: Mood, text: &str, width: f32)
     let text = ui.painter().layout(text.to_owned(), font, tokens.text, width);
     let size = vec2(text.size().x + DOT_PX, (text.size().y + 14.0).max(widgets::button_px(ui.ctx())));
     let (rect, response) = ui.allocate_exact_size(size, Sense::click());
+    super::controls::name(&response, "Status");
     let fill = if response.hovered() { tokens.hover } else { Color32::TRANSPARENT };
     ui.painter().rect_filled(rect.shrink(1.0), 7.0, fill);
     let color = match mood {
@@ -183,7 +195,7 @@ fn details(ui: &mut Ui, tokens: &Tokens, status: &RoomStatus, facts: &Facts, not
     }
     ui.add_space(8.0);
     if widgets::secondary_button(ui, tokens, "Copy diagnostics").clicked() {
-        let rows = rows.iter().map(|(name, value)| format!("{name}: {value}"));
+        let rows = rows.into_iter().chain(for_developers(status)).map(|(name, value)| format!("{name}: {value}"));
         let lines: Vec<_> = rows.chain(reason.map(str::to_owned)).collect();
         notice.copy(&lines.join("\n"), "Diagnostics copied");
     }
@@ -194,14 +206,24 @@ fn diagnostics(status: &RoomStatus, facts: &Facts) -> Vec<(String, String)> {
     let name = |node: NodeId| if Some(node) == me { "you".to_owned() } else { display_name(&facts.people, node) };
     let mut rows = vec![
         ("Elements".to_owned(), facts.board.len().to_string()),
-        ("Your changes that others lack".to_owned(), status.pending.to_string()),
-        ("New people".to_owned(), can_join(&status.rendezvous).to_owned()),
+        ("Your changes on their way".to_owned(), status.pending.to_string()),
+        ("New people".to_owned(), can_join(status).to_owned()),
+        ("Board checksum".to_owned(), facts.board.digest().to_string()[..12].to_owned()),
+    ];
+    for (peer, link) in &facts.peers {
+        rows.push((name(peer.node), link.map_or_else(|| "away".into(), connection)));
+    }
+    rows
+}
+
+/// Returns what the copied diagnostics have in addition.
+fn for_developers(status: &RoomStatus) -> Vec<(String, String)> {
+    let mut rows = vec![
         ("Role".to_owned(), status.role.to_string()),
-        ("Leader".to_owned(), status.leader.map_or_else(|| "none".into(), name)),
-        ("Term".to_owned(), status.term.to_string()),
+        ("Leader".to_owned(), status.leader.map_or_else(|| "none".into(), |leader| leader.to_string())),
+        ("Branch, term".to_owned(), format!("{}, {}", status.term.branch(), status.term.in_branch())),
         ("Committed, applied".to_owned(), format!("{}, {}", status.commit, status.applied)),
         ("Voters, learners".to_owned(), format!("{}, {}", status.voters.len(), status.learners.len())),
-        ("Board checksum".to_owned(), facts.board.digest().to_string()[..12].to_owned()),
     ];
     if let Some(blocked) = status.blocked {
         rows.push(("Why changes are waiting".to_owned(), blocked.to_string()));
@@ -215,9 +237,6 @@ fn diagnostics(status: &RoomStatus, facts: &Facts) -> Vec<(String, String)> {
     if status.refused_frames > 0 {
         rows.push(("Refused frames".to_owned(), status.refused_frames.to_string()));
     }
-    for (peer, link) in &facts.peers {
-        rows.push((name(peer.node), link.map_or_else(|| "away".into(), connection)));
-    }
     rows
 }
 
@@ -230,8 +249,9 @@ fn connection((link, route): (&LinkStats, &Route)) -> String {
     format!("{time}, {route}")
 }
 
-fn can_join(rendezvous: &RendezvousState) -> &'static str {
-    match rendezvous {
+fn can_join(status: &RoomStatus) -> &'static str {
+    match status.rendezvous {
+        RendezvousState::Connected if status.leader.is_none() => "have to wait",
         RendezvousState::Connecting => "can't join yet",
         RendezvousState::Connected => "can join",
         RendezvousState::Lost(_) | RendezvousState::Full(_) | RendezvousState::Blocked(_) => "can't join right now",

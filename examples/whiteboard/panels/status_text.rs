@@ -43,6 +43,14 @@ pub fn describe(state: &RoomState, status: &RoomStatus, loading: &Loading, waiti
     }
 }
 
+/// Describes the moment in which a board waits for those who are missing, before it goes on without them.
+pub fn about_to_go_on(status: &RoomStatus, waiting: Waiting) -> (Mood, String) {
+    if status.peers.is_empty() {
+        return (Mood::Good, saved_here(waiting.stored_in).into());
+    }
+    (Mood::Busy, waiting.after("Reconnecting…"))
+}
+
 /// Adds a broadcast to what [`describe`] says. A watcher sees only how that is doing.
 pub fn with_audience(line: (Mood, String), room: &Room, audience: &Audience) -> (Mood, String) {
     match (audience.problem, room.is_watcher()) {

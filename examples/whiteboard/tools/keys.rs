@@ -188,9 +188,8 @@ fn undo_or_redo(is_undo: bool, board: &Board, room: &Room, drafts: &mut Drafts, 
         (false, true) => notice.show("What somebody else has worked on stays on the board. Delete it if it should go"),
         (false, false) => {}
     }
-    let step = if is_undo { Drafts::undo } else { Drafts::redo };
     if flipped.has_changed
-        && let Err(error) = step(drafts, room)
+        && let Err(error) = drafts.take_back(room, is_undo, flipped)
     {
         notice.show(format!("Can't undo or redo: {error}."));
     }

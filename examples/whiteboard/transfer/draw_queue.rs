@@ -98,7 +98,7 @@ impl DrawQueue {
     /// Warns once if the room takes no more elements. Closing the board would drop the rest.
     fn warn_if_stalled(&mut self, room: &Room, notice: &mut ResMut<Notice>) {
         let RoomStatus { pending, blocked, .. } = room.status();
-        let lacks_people = matches!(blocked, Some(Blocked::NoLeader | Blocked::NoMajority));
+        let lacks_people = matches!(blocked, Some(Blocked::NoLeader | Blocked::NoMajority)) && !room.goes_on();
         self.has_warned &= !self.waiting.is_empty();
         if *pending >= PENDING_MAX && lacks_people && !self.waiting.is_empty() && !self.has_warned {
             self.has_warned = true;

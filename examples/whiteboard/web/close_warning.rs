@@ -1,7 +1,7 @@
 //! Makes the browser ask before the page is closed if something would be lost, or wouldn't reach the others.
 
 use crate::{
-    board::Board,
+    board::{Board, may_draw},
     editor::{Writing, majority::StoredIn},
     platform::browser::{address::window, events::listen},
 };
@@ -27,7 +27,7 @@ impl Plugin for CloseWarningPlugin {
     }
 }
 
-/// Asks if there are unsaved changes, or if this tab has the only copy of the board.
+/// Asks if there are unsaved changes, or if this tab may have the only copy of the board.
 fn update(
     rooms: Query<&Room>,
     board: Res<Board>,
@@ -37,7 +37,8 @@ fn update(
 ) {
     let would_lose = |room: &Room| {
         let status = room.status();
-        let is_only_copy = status.voters.len() + status.learners.len() <= 1 && !board.is_empty();
+        // People who are away lack what was drawn without them.
+        let is_only_copy = status.peers.is_empty() && may_draw(room) && !board.is_empty();
         status.pending > 0 || is_only_copy && matches!(*stored, StoredIn::Tab)
     };
     let is_typing = writing.is_some_and(|writing| writing.0.as_ref().is_some_and(|draft| draft.is_unsaved()));

@@ -183,16 +183,16 @@ fn continue_as_new(
     (settings, join): (Res<Settings>, Res<Join>),
     rooms: Query<(Entity, &Room, &RoomState)>,
 ) {
-    let is_requested = requests.read().count() > 0;
+    let request = requests.read().last();
     for (entity, room, state) in &rooms {
         match state {
             RoomState::Failed(error) if rooms.iter().len() > 1 => {
                 notice.show(format!("the board can't be continued: {error}"));
                 commands.entity(entity).despawn();
             }
-            _ if is_requested && rooms.iter().len() == 1 && room.can_be_continued() => {
-                let room = Room::continue_as_new(entity, settings.site.first_server());
-                commands.spawn(settings.apply(join.stored(room)));
+            _ if let Some(request) = request.filter(|_| rooms.iter().len() == 1 && room.can_be_continued()) => {
+                let (room, replaces) = request.successor((entity, room), &settings.site.first_server());
+                commands.spawn((settings.apply(join.stored(room)), replaces));
             }
             _ => {}
         }

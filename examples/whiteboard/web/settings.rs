@@ -29,7 +29,7 @@ impl Settings {
     }
 
     pub fn apply(&self, room: Room) -> Room {
-        let room = room.on_site(&self.site);
+        let room = room.on_site(&self.site).go_on(crate::board::apart::rule());
         if self.relay_only { room.relay_only() } else { room }
     }
 }

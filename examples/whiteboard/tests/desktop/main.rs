@@ -15,6 +15,8 @@ mod requirement;
 mod support;
 
 #[cfg(unix)]
+mod apart;
+#[cfg(unix)]
 mod playtest;
 #[cfg(unix)]
 mod relayed;
@@ -78,6 +80,7 @@ fn trials() -> Vec<Trial> {
         tools::a_copied_picture_can_be_pasted_and_people_who_only_look_around_change_nothing,
         tools::a_shape_that_somebody_deletes_during_a_drag_stays_deleted_and_can_return,
         playtest::the_fight_goes_on_when_the_leader_is_killed_with_its_button,
+        apart::work_that_cannot_be_added_opens_as_a_copy,
         windows::three_windows_show_the_same_strokes,
     });
     trials.extend(tests! { input_method: tools::people_write_with_dead_keys_an_input_method_and_the_clipboard, });

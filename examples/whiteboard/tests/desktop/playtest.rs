@@ -71,6 +71,10 @@ pub fn the_fight_goes_on_when_the_leader_is_killed_with_its_button() {
     wait_for("(the leader) is killed");
     wait_for(" leads in term ");
     (0..4).for_each(|_| _ = wait_for(" hits "));
+    click("Split the players", &mut wait_for);
+    wait_for(" is on branch ");
+    click("Join the groups", &mut wait_for);
+    wait_for("The groups are joined");
     click("Compare states", &mut wait_for);
     wait_for("2 of 2 players have");
 }

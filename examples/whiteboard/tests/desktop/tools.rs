@@ -168,8 +168,7 @@ pub fn a_guest_sees_a_distant_drawing_goes_on_alone_and_finds_the_board_again() 
     ada.sees_pixel("only one avatar", (1064, 39), [255; 3]);
     ada.press("p");
     ada.drag((600, 300), (700, 300));
-    // The length of "Saved on this device. 1 change waits for the others" decides where its green dot is.
-    ada.sees_pixel("that the stroke is saved here", (886, 761), [43, 138, 62]);
+    ada.window.wait("that she goes on alone", |status| status.strokes == 1 && status.pending == 0);
     ada.sees_pixel("the stroke in full colour", (650, 300), [30; 3]);
     let bob = lab.whiteboard("bob", &["--name", "Bob"]);
     bob.wait("Ada's stroke", |status| status.strokes == 1);

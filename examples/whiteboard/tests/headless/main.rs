@@ -11,6 +11,7 @@ mod support;
 
 mod command_line;
 mod files;
+mod going_on;
 mod interrupted_upgrades;
 mod layers;
 mod processes;

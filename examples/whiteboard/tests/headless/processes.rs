@@ -122,7 +122,7 @@ fn the_leader_of_two_continues_alone_and_the_follower_catches_up() {
 }
 
 #[test]
-fn the_follower_of_two_can_draw_while_it_waits_for_its_leader() {
+fn the_follower_of_two_draws_without_its_leader() {
     let lab = Lab::new();
     let party = lab.party(["a", "b"]);
     let (leader, mut rest) = leader_and_rest(party);
@@ -130,26 +130,25 @@ fn the_follower_of_two_can_draw_while_it_waits_for_its_leader() {
     let [file] = files::<1>(&lab, STROKES);
 
     let follower = lab.whiteboard(&follower.name, &["--draw", file.as_ref()]);
-    let waiting = follower.wait("all strokes to be pending", |status| status.pending == STROKES);
-    assert_eq!((waiting.strokes, waiting.leader, waiting.voters.len()), (0, None, 2));
+    follower.wait("all strokes to be committed", |status| status.strokes == STROKES && status.leads());
 
     let leader = lab.whiteboard(&leader.name, &[]);
-    let saved = follower.wait("all strokes to be committed", |status| status.pending == 0);
-    assert_eq!(saved.strokes, STROKES);
+    leader.wait("all strokes", |status| status.strokes == STROKES);
     wait_for_agreement(&[&leader, &follower]);
 }
 
 #[test]
 fn the_outbox_survives_a_kill() {
     let lab = Lab::new();
-    let (leader, mut rest) = leader_and_rest(lab.party(["a", "b"]));
-    let (leader, follower) = (leader.kill(), rest.pop().unwrap().kill());
+    // A newcomer can't go on alone, so its strokes have to wait.
+    let leader = lab.open("a");
+    let (link, leader) = (leader.invitation(), leader.kill());
     let [file] = files::<1>(&lab, STROKES);
 
-    let drawing = lab.whiteboard(&follower.name, &["--draw", file.as_ref()]);
+    let drawing = lab.whiteboard("b", &[&link, "--draw", file.as_ref()]);
     drawing.wait("all strokes to be pending", |status| status.pending == STROKES);
     drawing.kill();
-    let follower = lab.whiteboard(&follower.name, &[]);
+    let follower = lab.whiteboard("b", &[]);
     let kept = follower.wait("the strokes in the outbox", |status| status.pending > 0).pending;
 
     let leader = lab.whiteboard(&leader.name, &[]);
@@ -188,10 +187,9 @@ fn the_last_member_can_continue_the_board_as_a_new_one() {
     let _gone = [a, b, d].map(Whiteboard::kill);
     let left = c.kill();
 
-    // It can't continue the old board alone.
     let stranded = lab.whiteboard(&left.name, &[]);
     let before = stranded.wait("the stored strokes", |status| status.strokes == 300);
-    assert_eq!((&before.leader, &before.digest), (&None, &drawn.digest));
+    assert_eq!(before.digest, drawn.digest);
     stranded.kill();
     let newer = lab.path("newer");
     let newer = ["--continue-as-new", newer.to_str().unwrap()];

@@ -191,6 +191,11 @@ fn the_third_release_and_this_build_share_a_board_a_host_and_a_broadcast() {
             Whiteboard::start_program(program, [], &[&["--headless", "--status-json", "--data", &data], more].concat())
         };
         let drawing = folder_of(THIRD).join("board.excalidraw");
+        // A board gets the rule for going on unless it has a member with an older build.
+        let ada = start(&old, "ada", &["--signal", &url]);
+        let bob = start(guest, "bob", &[&ada.invitation()]);
+        bob.wait("two voters", |status| status.voters.len() == 2);
+        [bob, ada].into_iter().for_each(|one| _ = one.leave());
         let ada = start(owner, "ada", &["--signal", &url, "--open", drawing.to_str().unwrap()]);
         let file = StrokeFile::write(lab.path("more.json"), &strokes(7, 20));
         let bob = start(guest, "bob", &[&ada.invitation(), "--draw", file.as_ref(), "--broadcast"]);

@@ -4,7 +4,7 @@ use super::{TIMEOUT, program};
 use serde::Deserialize;
 use std::{
     collections::BTreeMap,
-    io::{BufRead, BufReader, Read},
+    io::{BufRead, BufReader},
     path::Path,
     process::{Child, ChildStdout, Command, Stdio},
     sync::{Arc, Condvar, Mutex, MutexGuard},
@@ -36,6 +36,7 @@ pub struct Status {
     pub elements: BTreeMap<String, usize>,
     pub routes: BTreeMap<String, String>,
     pub audience: Option<serde_json::Value>,
+    pub branch: Option<u64>,
 }
 
 /// The number of pictures whose files are here, and of those that are still missing.
@@ -85,6 +86,7 @@ struct Latest {
     /// The text of that status.
     line: String,
     controls: Controls,
+    errors: String,
     ended: bool,
 }
 
@@ -116,13 +118,16 @@ impl Whiteboard {
         let mut child =
             command.args(arguments).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         let output = Arc::<Output>::default();
-        let (stdout, mut stderr) = (child.stdout.take().unwrap(), child.stderr.take().unwrap());
+        let (stdout, stderr) = (child.stdout.take().unwrap(), child.stderr.take().unwrap());
         let reader = output.clone();
         thread::spawn(move || reader.read(stdout));
+        let reader = output.clone();
         let errors = thread::spawn(move || {
-            let mut text = String::new();
-            stderr.read_to_string(&mut text).unwrap();
-            text
+            for line in BufReader::new(stderr).lines() {
+                reader.latest().errors += &(line.unwrap() + "\n");
+                reader.changed.notify_all();
+            }
+            reader.latest().errors.clone()
         });
         Self { name: name.unwrap_or_default(), child, output, errors: Some(errors) }
     }
@@ -150,6 +155,10 @@ impl Whiteboard {
     /// Waits until `find` returns something for the window's controls.
     pub fn controls<T>(&self, what: &str, find: impl Fn(&Controls) -> Option<T>) -> T {
         self.wait_for(what, |latest| find(&latest.controls))
+    }
+
+    pub fn wait_for_error(&self, text: &str) {
+        self.wait_for(text, |latest| latest.errors.contains(text).then_some(()));
     }
 
     /// Returns the latest status.

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod alone;
+mod apart;
 mod connections;
 mod diagrams;
 mod extremes;

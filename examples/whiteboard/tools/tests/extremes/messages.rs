@@ -7,6 +7,7 @@ use crate::board::{
     AddPicture, AddShape, AddStroke, Adopt, Append, Area, Assign, Change, Content, Cursor, DRAGGED_PART_MAX, Dragged,
     ElementId, End, Introduce, KeepFields, LivePiece, LiveText, Look, MoreFields, Person, Place, PlaceEnd, Property,
     PutPicture, Reapply, Redo, Restack, Revert, Revise, Rewrite, ShapeKind, StackPosition, Undo,
+    apart::{SpareText, TakeBack},
     together::{Outlook, SELECTED_MAX, Selected},
 };
 use bevy::prelude::*;
@@ -69,6 +70,12 @@ pub fn commands() -> Vec<MessageType> {
         }),
         command::<Revert, 0>(|_| bytes(Revert)),
         command::<Reapply, 0>(|_| bytes(Reapply)),
+        command::<TakeBack, 0>(|any| {
+            let aspects = (0..8).flat_map(|_| [0_u8, 1, 3, 4].map(|aspect| (any.id(), aspect)));
+            let step = Vec::from_iter(aspects);
+            bytes((any.flip(), step))
+        }),
+        command::<SpareText, 0>(|any| bytes(SpareText { id: any.id(), known: [any.long(), 0] })),
         command::<Undo, 0>(|_| bytes(Undo)),
         command::<Redo, 0>(|_| bytes(Redo)),
         command::<Introduce, 0>(person),

@@ -1,0 +1,27 @@
+//! A window after its person has drawn apart from the others.
+
+use crate::support::{Lab, Person, StrokeFile, VirtualScreen, strokes};
+
+/// So many that a newcomer gets them in a snapshot, from which nothing can be carried.
+const STROKES: usize = 20_000;
+
+pub fn work_that_cannot_be_added_opens_as_a_copy() {
+    let (screen, lab) = (VirtualScreen::start(), Lab::new());
+    let [ada, bob, author] = lab.party(["ada", "bob", "author"]);
+    let (link, file) = (ada.invitation(), StrokeFile::write(lab.path("many.json"), &strokes(0, STROKES)));
+    drop((ada, bob));
+    let [author] = lab.restart([author], [&["--draw", file.as_ref()]]);
+    author.wait("its strokes", |status| status.strokes == STROKES);
+    lab.whiteboard("late", &[&link]).wait("the board", |status| status.strokes == STROKES && status.voters.len() == 2);
+    drop(author);
+
+    let winners = ["ada", "bob"].map(|name| lab.whiteboard(name, &[]));
+    winners[0].wait("two voters", |status| status.voters.len() == 2);
+    let late = Person::start(&screen, &lab, &["--data", lab.path("late").to_str().unwrap(), "--name", "Late"]);
+    let old = late.window.wait("the winners' board", |status| status.strokes == 0 && status.voters.len() == 3);
+    ["Status", "A copy was kept…", "Open the copy"].into_iter().for_each(|control| late.choose(control));
+    late.window.wait("the copy", |status| status.strokes == STROKES && status.node != old.node);
+    late.press("p");
+    late.drag((300, 300), (400, 350));
+    late.sees(&[("stroke", STROKES + 1)]);
+}

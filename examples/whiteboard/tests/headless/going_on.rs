@@ -1,0 +1,106 @@
+//! Boards go on with whoever is there, in real processes.
+
+use crate::{
+    stores::released_program,
+    support::{Lab, Status, StrokeFile, Whiteboard, strokes, wait_for_agreement},
+};
+use std::process::Command;
+
+fn ten_strokes(lab: &Lab) -> StrokeFile {
+    StrokeFile::write(lab.path("ten.json"), &strokes(0, 10))
+}
+
+fn all_have(count: usize, party: &[&Whiteboard]) -> Status {
+    party.iter().for_each(|one| _ = one.wait("all strokes", |status| status.strokes == count && status.pending == 0));
+    wait_for_agreement(party)
+}
+
+#[test]
+fn an_owner_invites_a_newcomer_while_her_guest_is_away_and_all_strokes_arrive() {
+    let lab = Lab::new();
+    let (file, [owner, guest]) = (ten_strokes(&lab), lab.party(["owner", "guest"]));
+    let (link, draw) = (owner.invitation(), ["--draw", file.as_ref()]);
+    owner.leave();
+    let [guest] = lab.restart([guest], [&draw]);
+    all_have(10, &[&guest]);
+    guest.leave();
+
+    let owner = lab.whiteboard("owner", &draw);
+    assert_eq!(owner.invitation(), link);
+    let newcomer = lab.whiteboard("newcomer", &[&link, "--draw", file.as_ref()]);
+    all_have(20, &[&owner, &newcomer]);
+    newcomer.leave();
+    all_have(30, &[&owner, &lab.whiteboard("guest", &[])]);
+}
+
+#[test]
+fn three_of_twelve_go_on_and_admit_a_newcomer() {
+    let lab = Lab::new();
+    let (file, mut nine) = (ten_strokes(&lab), Vec::from(lab.party(["0", "1", "2", "3", "4"])));
+    let link = nine[0].invitation();
+    nine.extend((5..12).map(|number| lab.whiteboard(&number.to_string(), &[&link])));
+    nine.iter().for_each(|one| _ = one.wait("twelve members", |it| it.voters.len() + it.learners.len() == 12));
+    let mut here = nine.split_off(9);
+    drop(nine);
+    here.push(lab.whiteboard("newcomer", &[&link, "--draw", file.as_ref()]));
+    all_have(10, &Vec::from_iter(&here));
+    here.extend((0..9).map(|number| lab.whiteboard(&number.to_string(), &["--draw", file.as_ref()])));
+    all_have(100, &Vec::from_iter(&here));
+}
+
+#[test]
+fn a_copied_or_restored_folder_becomes_a_new_member_and_loses_nothing() {
+    let lab = Lab::new();
+    let (file, [ada, bob]) = (ten_strokes(&lab), lab.party(["ada", "bob"]));
+    let draw = ["--draw", file.as_ref()];
+    bob.leave();
+    for copy in ["copy", "backup"] {
+        assert!(Command::new("cp").arg("-R").args([lab.path("bob"), lab.path(copy)]).status().unwrap().success());
+    }
+    let twins = ["bob", "copy"].map(|name| lab.whiteboard(name, &draw));
+    all_have(20, &[&ada, &twins[0], &twins[1]]);
+    ada.wait("three members", |status| status.voters.len() == 3);
+    let errors = twins.map(|twin| twin.leave().1).concat();
+    assert!(errors.contains("copied or restored") && !errors.contains("full"), "{errors}");
+    all_have(30, &[&ada, &lab.whiteboard("backup", &draw)]);
+}
+
+#[test]
+#[ignore = "needs the release's own programs, which .ci/run builds"]
+fn a_guest_of_the_third_release_draws_while_the_owner_goes_on_and_loses_nothing_by_updating() {
+    // A guest who leaves last commits his strokes alone. Otherwise, they wait in his outbox.
+    for leaves_last in [true, false] {
+        let lab = Lab::new();
+        let old = |name: &str, more: &[&str]| {
+            let data = lab.path(name).display().to_string();
+            let arguments = [&["--headless", "--status-json", "--name", name, "--data", &data], more].concat();
+            Whiteboard::start_program(&released_program("whiteboard"), [], &arguments)
+        };
+        let (file, ada) = (ten_strokes(&lab), old("Ada", &["--signal", lab.url()]));
+        let (draw, bob) = (["--draw", file.as_ref()], old("Bob", &[&ada.invitation(), "--draw", file.as_ref()]));
+        all_have(10, &[&ada, &bob]);
+        [&ada, &bob].iter().for_each(|one| _ = one.wait("two voters", |status| status.voters.len() == 2));
+        if leaves_last {
+            _ = ada.leave()
+        } else {
+            _ = ada.kill()
+        }
+        bob.kill();
+
+        let ada = lab.whiteboard("Ada", &draw);
+        ada.wait_for_error("Bob may need an update");
+        assert_eq!(ada.status().branch, None);
+        ada.leave();
+        let ada = lab.whiteboard("Ada", &["--go-on"]);
+        all_have(20, &[&ada]);
+
+        let bob = old("Bob", &draw);
+        bob.wait("his strokes", |status| {
+            (status.strokes, status.pending) == if leaves_last { (20, 0) } else { (10, 10) }
+        });
+        ada.wait("a link to him", |status| status.peers.len() == 1);
+        ada.wait("that he is turned away", |status| status.peers.is_empty());
+        bob.leave();
+        all_have(30, &[&ada, &lab.whiteboard("Bob", &[])]);
+    }
+}
