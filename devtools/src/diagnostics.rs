@@ -17,7 +17,7 @@ use bevy::{
 pub struct QuorumDiagnosticsPlugin;
 
 impl QuorumDiagnosticsPlugin {
-    /// The current term. It grows with each election.
+    /// The current term. It grows with each election, and starts over on another branch.
     pub const TERM: DiagnosticPath = DiagnosticPath::const_new("quorum/term");
     /// 1 while this app leads, and 0 otherwise.
     pub const LEADS: DiagnosticPath = DiagnosticPath::const_new("quorum/leads");
@@ -45,7 +45,7 @@ impl QuorumDiagnosticsPlugin {
 
 /// Each diagnostic with its unit, and its value if there is one.
 const ALL: [(DiagnosticPath, &str, fn(&Figures) -> Option<f64>); 12] = [
-    (QuorumDiagnosticsPlugin::TERM, "", |it| Some(it.term as f64)),
+    (QuorumDiagnosticsPlugin::TERM, "", |it| Some(it.term.in_branch() as f64)),
     (QuorumDiagnosticsPlugin::LEADS, "", |it| Some(it.is_leader.into())),
     (QuorumDiagnosticsPlugin::COMMIT, "", |it| Some(it.commit as f64)),
     (QuorumDiagnosticsPlugin::APPLIED, "", |it| Some(it.applied as f64)),

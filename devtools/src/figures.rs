@@ -4,6 +4,7 @@ use bevy::prelude::*;
 use bevy_quorum::{
     inspect::{LogTail, LoggedCommand},
     prelude::*,
+    raft::Term,
     realtime::{Mine, Streams},
     replicate::Connection,
 };
@@ -26,7 +27,7 @@ pub struct Figures {
     /// What keeps it from playing, if anything does.
     pub problem: Option<String>,
     pub has_failed: bool,
-    pub term: u64,
+    pub term: Term,
     pub commit: u64,
     pub applied: u64,
     pub pending: usize,
@@ -128,6 +129,11 @@ fn measure(
 }
 
 impl Figures {
+    /// Names its branch of the log, if the room can go on without a majority.
+    pub fn branch(&self) -> Option<String> {
+        (self.term.branch() > 0).then(|| format!("branch {:x}", self.term.branch() as u16))
+    }
+
     fn of(room: &Room, state: &RoomState, connection: &Connection) -> Self {
         let status = room.status();
         let problem = match (state, connection) {
@@ -143,7 +149,7 @@ impl Figures {
             role: format!("{:?}", status.role).to_lowercase(),
             problem,
             has_failed: matches!(state, RoomState::Failed(_)),
-            term: status.term.0,
+            term: status.term,
             commit: status.commit.0,
             applied: status.applied.0,
             pending: status.pending,

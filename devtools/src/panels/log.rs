@@ -40,7 +40,7 @@ impl Log {
         area.show_rows(ui, height, list.len(), |ui, rows| {
             for command in list.values().rev().skip(rows.start).take(rows.len()) {
                 ui.horizontal(|ui| {
-                    ui.weak(format!("{} in term {}", command.index, command.term.0));
+                    ui.weak(format!("{} in term {}", command.index, command.term));
                     ui.label(name(command.author));
                     ui.label(&command.name);
                     let reason = command.rejection.as_ref().map(|reason| egui::RichText::new(reason.to_string()));

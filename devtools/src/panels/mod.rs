@@ -43,6 +43,10 @@ pub fn show_role(ui: &mut egui::Ui, figures: &Figures) {
 /// Shows one app's progress, its pending commands and its links.
 pub fn show_figures(ui: &mut egui::Ui, figures: &Figures, name: Names) {
     let Figures { term, commit, applied, pending, rejected, owned, frames_per_second, .. } = figures;
+    if let Some(branch) = figures.branch() {
+        ui.label(RichText::new(branch).color(color(1 + term.branch() as usize % 16)));
+    }
+    let term = term.in_branch();
     ui.label(format!("term {term} · commit {commit} · applied {applied} · owns {owned} · {frames_per_second:.0} fps"));
     let names = if *pending > 0 { format!(": {}", figures.pending_names.join(", ")) } else { String::new() };
     ui.add(egui::Label::new(format!("{rejected} rejected · {pending} pending{names}")).truncate());

@@ -1,11 +1,11 @@
-//! A link that delays and drops a player's frames, or cuts it off.
+//! A link that delays and drops a player's frames, or cuts it off from everybody or from other groups.
 //!
 //! It sits above WebRTC, whose congestion control doesn't see these losses. So a real network with the same figures is
 //! worse.
 
-use super::network::Network;
+use super::{groups::Groups, network::Network};
 use bevy_quorum::{
-    link::{Lane, Link, LinkEvent, LinkId, NetworkReport, Plane, Route},
+    link::{Lane, Link, LinkEvent, LinkId, NetworkReport, Plane, Rendezvous, Route},
     prelude::NodeId,
 };
 use bytes::Bytes;
@@ -30,14 +30,15 @@ pub struct Conditioner(Arc<(Mutex<State>, Condvar)>);
 struct State {
     network: Network,
     is_cut_off: bool,
+    groups: Groups,
     /// The real link, until the room drops it.
     link: Option<Box<dyn Link>>,
     waker: Option<Waker>,
     /// What waits to be sent, by when it is due. `None` closes the connection.
     outgoing: BTreeMap<(Instant, u64), (LinkId, Option<(Lane, Bytes)>)>,
     count: u64,
-    /// The reliable frames that have arrived while the player was cut off.
-    incoming: VecDeque<LinkEvent>,
+    /// The reliable frames that have arrived while the player was cut off from their senders.
+    incoming: VecDeque<(LinkId, LinkEvent)>,
     /// The connections that have lost their last frame.
     in_burst: BTreeSet<LinkId>,
     dice: u64,
@@ -53,6 +54,12 @@ impl Conditioner {
         state.is_cut_off = is_cut_off;
         state.waker.iter().for_each(Waker::wake_by_ref);
         self.0.1.notify_one();
+    }
+
+    pub fn set_group(&self, group: Option<u8>) {
+        let mut state = self.lock();
+        state.groups.own = group;
+        state.waker.iter().for_each(Waker::wake_by_ref);
     }
 
     /// Returns the link that the room uses in place of the real one.
@@ -117,6 +124,15 @@ impl State {
         is_reliable(lane).then_some(delay + RETRANSMISSION)
     }
 
+    fn hears(&self, link: LinkId) -> bool {
+        !self.is_cut_off && self.groups.hears(link)
+    }
+
+    fn forget(&mut self, link: LinkId) {
+        self.groups.forget(link);
+        self.incoming.retain(|(from, _)| *from != link);
+    }
+
     /// Returns a number from 0 to 1.
     fn roll(&mut self) -> f64 {
         self.dice = self.dice.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
@@ -135,20 +151,31 @@ impl Conditioned {
 impl Link for Conditioned {
     fn poll(&mut self) -> Option<LinkEvent> {
         let state = &mut *self.0.lock();
-        if !state.is_cut_off {
-            return state.incoming.pop_front().or_else(|| state.link.as_mut()?.poll());
-        }
         loop {
-            match state.link.as_mut()?.poll()? {
-                LinkEvent::Received { lane, .. } if !is_reliable(lane) || state.incoming.len() >= HELD_MAX => {}
-                frame @ LinkEvent::Received { .. } => state.incoming.push_back(frame),
-                event => return Some(event),
+            if let Some(held) = state.incoming.iter().position(|(link, _)| state.hears(*link)) {
+                return state.incoming.remove(held).map(|(_, frame)| frame);
+            }
+            let event = state.link.as_mut()?.poll()?;
+            match event {
+                LinkEvent::Received { link, ref frame, .. } if state.groups.take_badge(link, frame) => {}
+                LinkEvent::Received { link, lane, .. } if !state.hears(link) => {
+                    let is_held = is_reliable(lane) && state.incoming.len() < HELD_MAX;
+                    state.incoming.extend(is_held.then_some((link, event)));
+                }
+                LinkEvent::Closed(link) => {
+                    state.forget(link);
+                    return Some(event);
+                }
+                _ => return Some(event),
             }
         }
     }
 
     fn send(&mut self, link: LinkId, lane: Lane, frame: Bytes) {
         let mut state = self.0.lock();
+        if let Some((badge, real)) = state.groups.badge_for(link).zip(state.link.as_mut()) {
+            real.send(link, lane, badge);
+        }
         if let Some(delay) = state.fate(link, lane) {
             state.hold(delay, link, Some((lane, frame)));
             state.send_due(Some(Instant::now()));
@@ -163,6 +190,7 @@ impl Link for Conditioned {
         let mut state = self.0.lock();
         let conditions = state.network.conditions();
         state.in_burst.remove(&link);
+        state.forget(link);
         state.hold(conditions.delay + conditions.jitter, link, None);
         self.0.0.1.notify_one();
     }
@@ -196,7 +224,12 @@ impl Link for Conditioned {
     }
 
     fn report(&self) -> Option<Arc<NetworkReport>> {
-        self.0.lock().link.as_ref()?.report()
+        let state = self.0.lock();
+        let mut report = state.link.as_ref()?.report()?;
+        if state.is_cut_off {
+            Arc::make_mut(&mut report).servers.iter_mut().for_each(|server| server.state = Rendezvous::Connecting);
+        }
+        Some(report)
     }
 
     fn wake(&mut self, waker: Waker) {

@@ -1,6 +1,7 @@
 //! A playtest: one process supervises, and starts the game again for each player.
 
 mod conditioner;
+mod groups;
 mod network;
 mod player;
 mod protocol;

@@ -105,6 +105,7 @@ fn listen(socket: TcpStream, supervisor: &Supervisor, conditioner: &Conditioner,
         match order {
             Order::Network(network) => conditioner.set_network(network),
             Order::CutOff(is_cut_off) => conditioner.set_cut_off(is_cut_off),
+            Order::Group(group) => conditioner.set_group(group),
             Order::Freeze(is_frozen) => supervisor.0.is_frozen.store(is_frozen, Ordering::Relaxed),
             order => supervisor.0.orders.lock().unwrap_or_else(PoisonError::into_inner).push(order),
         }

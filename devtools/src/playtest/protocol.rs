@@ -38,6 +38,7 @@ pub enum Order {
     Tile(usize),
     Network(Network),
     CutOff(bool),
+    Group(Option<u8>),
     Freeze(bool),
     RequestDigest,
     /// With the index at which the states were compared.

@@ -4,8 +4,7 @@ use super::{PLAYERS_MAX, network::Network};
 use std::{collections::VecDeque, time::Duration};
 
 const TIME_MAX: Duration = Duration::from_secs(24 * 60 * 60);
-const ACTIONS: &str =
-    "network NAME, kill-leader, kill N, restart [N], cut-off N, reconnect [N], freeze N, thaw [N], add, end";
+const ACTIONS: &str = "network NAME, kill-leader, kill N, restart [N], cut-off N, reconnect [N], split N…, join, freeze N, thaw [N], add, end";
 
 /// Something that the supervisor does. Players count from one, and `None` means all that it applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,6 +15,9 @@ pub enum Action {
     Restart(Option<usize>),
     CutOff(usize),
     Reconnect(Option<usize>),
+    /// Makes some players a group of their own. Bit N stands for player N.
+    Split(u32),
+    Join,
     Freeze(usize),
     Thaw(Option<usize>),
     Add,
@@ -65,6 +67,10 @@ fn parse_step(step: &str, players: usize) -> Result<(Duration, Action), String> 
         ["kill-leader"] => Action::KillLeader,
         ["kill", number] => Action::Kill(player(number)?),
         ["cut-off", number] => Action::CutOff(player(number)?),
+        ["split", _, ..] => {
+            Action::Split(words[2..].iter().try_fold(0, |group, word| player(word).map(|it: usize| group | 1 << it))?)
+        }
+        ["join"] => Action::Join,
         ["freeze", number] => Action::Freeze(player(number)?),
         ["restart"] | ["restart", _] => Action::Restart(one_or_all(&words[2..])?),
         ["reconnect"] | ["reconnect", _] => Action::Reconnect(one_or_all(&words[2..])?),
@@ -105,6 +111,8 @@ mod tests {
             ("5s", "must be followed by one of: network NAME"),
             ("5s kill", "must be followed by one of"),
             ("5s kill 4", "\"4\" must be the number of a player, from 1 to 3"),
+            ("5s split", "must be followed by one of"),
+            ("5s split 1 4", "from 1 to 3"),
             ("5s thaw 0", "from 1 to 3"),
             ("5s network dial-up", "the networks are"),
             ("5s add, 4s end", "\"4s end\" is earlier"),

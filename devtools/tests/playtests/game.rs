@@ -7,7 +7,7 @@ use bevy::{
     prelude::*,
     time::common_conditions::on_timer,
 };
-use bevy_quorum::{LOG_FILTER, prelude::*};
+use bevy_quorum::{LOG_FILTER, prelude::*, replicate::GoOn};
 use bevy_quorum_devtools::{Playtest, PlaytestPlugin, QuorumDiagnosticsPlugin};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -47,8 +47,10 @@ pub fn run(kind: &str) -> AppExit {
             _ = (total.0 >= 5).then(|| exit.write(AppExit::Success))
         });
     }
+    let rule = (kind == "goes on").then(|| GoOn::after(Duration::from_secs(3)));
     // Nothing listens there, so players meet only if their room is redirected.
-    app.add_systems(Startup, |mut commands: Commands| _ = commands.spawn(Room::open("ws://127.0.0.1:9")));
+    let room = move || rule.into_iter().fold(Room::open("ws://127.0.0.1:9"), Room::go_on);
+    app.add_systems(Startup, move |mut commands: Commands| _ = commands.spawn(room()));
     app.add_systems(Update, count.run_if(on_timer(Duration::from_millis(200)))).run()
 }
 

@@ -34,6 +34,7 @@ fn main() -> ExitCode {
     let mut trials = tests! {
         a_script_kills_restarts_and_adds_players_and_all_agree,
         the_network_cuts_and_freezes_reach_the_players,
+        split_groups_go_on_apart_and_agree_once_they_are_joined,
         different_states_fail_the_script,
         a_panic_is_shown_under_its_players_name,
         a_handler_that_panics_and_a_player_that_quits_fail_the_script,
@@ -131,6 +132,20 @@ fn the_network_cuts_and_freezes_reach_the_players() {
     assert!(values(cut, "Player 1", "total").last() > values(cut, "Player 3", "total").last());
     let frozen = &printed[position("is frozen")..position("draws frames again")];
     assert!(values(frozen, "Player 2", "total").len() <= 2 && values(frozen, "Player 1", "total").len() > 5);
+}
+
+fn split_groups_go_on_apart_and_agree_once_they_are_joined() {
+    let script = [("QUORUM_PLAYERS", "4"), ("QUORUM_SCRIPT", "4s split 3 4, 18s join")];
+    let printed =
+        Run::start("goes on", &script).ends(0, &["are split: 1 2 | 3 4", "are joined", "4 of 4 players have"]);
+    let position = |text| printed.iter().position(|line| line.contains(text)).unwrap();
+    let (split, joined) = (position("are split"), position("are joined"));
+    let [one, two, three, four] = [1, 2, 3, 4].map(|number| {
+        let totals = values(&printed[split..joined], &format!("Player {number}"), "total");
+        assert!(totals[totals.len() - 1] > totals[0] + 40, "player {number} stands still: {printed:#?}");
+        printed[..joined].iter().rev().find_map(|line| Some(line.split_once(&format!("{number} is on branch"))?.1))
+    });
+    assert!(one == two && two != three && three == four, "{printed:#?}");
 }
 
 fn different_states_fail_the_script() {

@@ -46,7 +46,7 @@ pub fn plugin(app: &mut App) {
         .add_plugins((fighters::plugin, rounds::plugin, shots::plugin, pickups::plugin, ball::plugin, bots::plugin));
 }
 
-/// Limits the room to its seats, and keeps a duel going if its leader crashes.
+/// Limits the room to its seats, and lets whoever is left play on.
 pub fn with_rules(room: Room) -> Room {
-    room.max_players(FIGHTERS_MAX).go_on_alone_after(Duration::from_secs(3))
+    room.max_players(FIGHTERS_MAX).go_on(bevy_quorum::replicate::GoOn::after(Duration::from_secs(3)).drop_commands())
 }

@@ -94,7 +94,7 @@ fn play(seed: u64) -> u64 {
         doubled_permille: 5,
         ..round_trip
     };
-    // A pair that goes on alone takes commits back, so these rooms don't have the arena's rule for that.
+    // A group that goes on alone takes commits back, so these rooms don't have the arena's rule for that.
     let mut party = Party::new(seed, watched(seen.clone())).over(line).frame(Duration::from_millis(33));
     let [host, ..] = party.gather::<4>();
     party.room(host).propose(&AddBot).unwrap();

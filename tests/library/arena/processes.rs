@@ -24,6 +24,14 @@ fn four_players_print_the_same_digest_and_hits_after_their_leader_was_killed() {
 }
 
 #[test]
+fn two_of_four_drop_out_together_and_the_others_fight_on() {
+    let playtest = [("QUORUM_PLAYERS", "4"), ("QUORUM_SCRIPT", "3s kill 1, 3s kill 2")];
+    let results = results(&playtest, "--headless --bots --seconds 20");
+    assert!(results.len() == 2 && results[0]["digest"] == results[1]["digest"], "{results:?}");
+    assert!(results[0]["hits"].as_u64().unwrap() > 0);
+}
+
+#[test]
 fn a_script_needs_no_display() {
     assert_eq!(results(&[("QUORUM_PLAYERS", "2"), ("QUORUM_SCRIPT", "1s end")], "--seconds 1").len(), 2);
 }

@@ -77,3 +77,25 @@ fn no_two_players_have_one_colour_however_many_come_and_go() {
         assert_eq!(names.len(), count::<Fighter>(&mut arena));
     }
 }
+
+#[test]
+fn two_halves_fight_on_apart_and_then_together() {
+    let game = |app: &mut App| _ = app.add_plugins(game::plugin).insert_resource(Autopilot(true));
+    let mut party = Party::new(8, game).rooms(game::with_rules).frame(Duration::from_millis(33));
+    let players = party.gather::<4>();
+    party.run_for(Duration::from_secs(5));
+    party.network().partition(&[party.address(players[0]), party.address(players[1])]);
+    for balls in [2, 1] {
+        let [before, after] = [(); 2].map(|()| {
+            party.run_for(Duration::from_secs(10));
+            players.map(|player| party.app(player).world().resource::<Match>().hits)
+        });
+        assert!(before.iter().zip(after).all(|(before, after)| *before < after), "{before:?} {after:?}");
+        let owned = players.map(|player| {
+            let world = party.app(player).world_mut();
+            world.query::<&Mine>().iter(world).count()
+        });
+        assert_eq!(owned.iter().sum::<usize>(), 4 + balls, "{owned:?}");
+        party.network().heal();
+    }
+}

@@ -44,6 +44,11 @@ impl Comparison {
         if running.is_empty() {
             return bad("The states can't be compared, because no player is in the room.".into());
         }
+        // Branches have different states at one index.
+        let branch = |number: &usize| players.all[number - 1].figures.term.branch();
+        if running.iter().any(|number| branch(number) != branch(&running[0])) {
+            self.answers.clear();
+        }
         if let Some((index, digests)) =
             self.answers.iter().find(|(_, all)| running.iter().all(|it| all.contains_key(it)))
         {

@@ -190,9 +190,11 @@ impl Supervisor {
         }
     }
 
-    /// Everybody who runs has to answer, so nobody stays cut off or frozen.
+    /// Everybody who runs has to answer, so nobody stays apart, cut off or frozen.
     fn compare(&mut self) {
-        [Action::Reconnect(None), Action::Thaw(None)].into_iter().for_each(|action| self.players.carry_out(action));
+        [Action::Join, Action::Reconnect(None), Action::Thaw(None)]
+            .into_iter()
+            .for_each(|action| self.players.carry_out(action));
         (self.comparison, self.verdict) = (Some(Comparison::new()), None);
     }
 

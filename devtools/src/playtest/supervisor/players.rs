@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{figures::Figures, settings::StartError};
 use bevy_quorum::{prelude::*, signaling::SignalingServer};
-use std::{net::Ipv4Addr, process::ExitStatus};
+use std::{collections::BTreeMap, net::Ipv4Addr, process::ExitStatus};
 use tempfile::TempDir;
 
 /// All players, with their room's server and stores.
@@ -42,6 +42,8 @@ pub struct Player {
     pub figures: Figures,
     pub node: Option<NodeId>,
     pub is_cut_off: bool,
+    /// Zero unless it has been split off.
+    pub group: u8,
     pub is_frozen: bool,
     panic: Option<String>,
 }
@@ -112,10 +114,32 @@ impl Players {
             Action::Reconnect(number) => {
                 self.all.iter_mut().filter(chosen(number)).for_each(|it| it.set_cut_off(false))
             }
+            Action::Split(chosen) => {
+                let free = (1..=u8::MAX).find(|group| self.all.iter().all(|it| it.group != *group)).unwrap_or_default();
+                self.regroup(|player| if chosen >> player.number & 1 == 1 { free } else { player.group });
+            }
+            Action::Join if self.is_split() => self.regroup(|_| 0),
             Action::Freeze(number) => self.all[number - 1].set_frozen(true),
             Action::Thaw(number) => self.all.iter_mut().filter(chosen(number)).for_each(|it| it.set_frozen(false)),
             Action::Add => self.add(1),
-            Action::End => {}
+            Action::Join | Action::End => {}
+        }
+    }
+
+    pub fn is_split(&self) -> bool {
+        self.all.iter().any(|player| player.group > 0)
+    }
+
+    fn regroup(&mut self, group_of: impl Fn(&Player) -> u8) {
+        self.all.iter_mut().for_each(|player| player.group = group_of(player));
+        let (is_split, mut groups) = (self.is_split(), BTreeMap::<_, Vec<_>>::new());
+        for player in &mut self.all {
+            player.order(Order::Group(is_split.then_some(player.group)));
+            groups.entry(player.group).or_default().push(player.number.to_string());
+        }
+        match &Vec::from_iter(groups.into_values().map(|numbers| numbers.join(" ")))[..] {
+            [_] => say("The groups are joined."),
+            groups => say(&format!("The players are split: {}.", groups.join(" | "))),
         }
     }
 
@@ -144,13 +168,14 @@ impl Players {
             recording,
             network,
         };
-        let tiles = self.all.len();
+        let (tiles, is_split) = (self.all.len(), self.is_split());
         let player = &mut self.all[number - 1];
-        *player = Player { number, node: player.node, ..Player::default() };
+        *player = Player { number, node: player.node, group: player.group, ..Player::default() };
         match Process::start(seat) {
             Ok(process) => {
                 say(&format!("{} starts as process {}.", player.name(), process.id()));
                 player.process.insert(process).order(Order::Tile(tiles));
+                player.order(Order::Group(is_split.then_some(player.group)));
             }
             Err(error) => {
                 let failure = format!("{} can't start: {error}", player.name());
@@ -217,7 +242,10 @@ impl Player {
         match report {
             Report::Figures(figures) => {
                 if figures.is_leader && (!self.figures.is_leader || self.figures.term != figures.term) {
-                    say(&format!("{} leads in term {}.", self.name(), figures.term));
+                    say(&format!("{} leads in term {}.", self.name(), figures.term.in_branch()));
+                }
+                if let Some(branch) = figures.branch().filter(|branch| Some(branch) != self.figures.branch().as_ref()) {
+                    say(&format!("{} is on {branch}.", self.name()));
                 }
                 (self.figures, self.node) = ((**figures).clone(), figures.node.or(self.node));
                 let problem = figures.problem.as_ref().filter(|_| figures.has_failed)?;

@@ -3,7 +3,7 @@
 use super::{
     super::{PLAYERS_MAX, network::Network, script::Action, tiling},
     Supervisor,
-    players::{End, Player},
+    players::{End, Player, Players},
 };
 use crate::{
     figures::INTERVAL,
@@ -133,6 +133,7 @@ fn show_controls(ui: &mut egui::Ui, supervisor: &mut Supervisor, actions: &mut V
             supervisor.compare();
         }
     });
+    ui.horizontal(|ui| show_split(ui, &supervisor.players, actions));
     ui.horizontal(|ui| {
         ui.label("Network");
         for network in Network::ALL {
@@ -154,6 +155,16 @@ fn show_controls(ui: &mut egui::Ui, supervisor: &mut Supervisor, actions: &mut V
         Some(verdict) => _ = ui.colored_label(Color32::LIGHT_RED, &verdict.text),
         None if supervisor.comparison.is_some() => _ = ui.label("Comparing the states…"),
         None => {}
+    }
+}
+
+fn show_split(ui: &mut egui::Ui, players: &Players, actions: &mut Vec<Action>) {
+    let rest = Vec::from_iter(players.running().filter(|player| player.group == 0).map(|player| 1 << player.number));
+    if is_clicked(ui, "Split the players", Button::new, rest.len() > 1) {
+        actions.push(Action::Split(rest[rest.len().div_ceil(2)..].iter().sum()));
+    }
+    if is_clicked(ui, "Join the groups", Button::new, players.is_split()) {
+        actions.push(Action::Join);
     }
 }
 
@@ -188,6 +199,9 @@ fn show_player(ui: &mut egui::Ui, player: &Player, name: Names, actions: &mut Ve
             }
         });
     });
+    if player.group > 0 {
+        ui.colored_label(Color32::YELLOW, format!("Split off, in group {}", player.group + 1));
+    }
     match &player.end {
         None => panels::show_figures(ui, &player.figures, name),
         Some(End::Crashed(reason)) => _ = ui.colored_label(Color32::LIGHT_RED, format!("It {reason}")),
