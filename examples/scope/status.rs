@@ -13,7 +13,7 @@ pub fn report(session: Res<Session>, view: Res<View>, mut last: Local<String>) {
     let node = |node: &NodeView| {
         let log: Vec<String> = node.log.iter().map(|cell| format!("{}:{}", cell.term, cell.label)).collect();
         let NodeView { term, commit, snapshot, voters, .. } = node;
-        json!({ "role": node.title(), "term": term, "commit": commit, "snapshot": snapshot, "voters": voters, "log": log })
+        json!({ "role": node.title(), "term": term.in_branch(), "commit": commit, "snapshot": snapshot, "voters": voters, "log": log })
     };
     let status = json!({
         "step": session.step,

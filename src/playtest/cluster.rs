@@ -138,7 +138,7 @@ impl Cluster {
         self
     }
 
-    fn restart_all(mut self) -> Self {
+    pub(super) fn restart_all(mut self) -> Self {
         assert_eq!(self.now, Moment::ZERO, "settings can't change once time has passed");
         self.dice = Dice::new(self.seed);
         self.queue.clear();
@@ -244,6 +244,11 @@ impl Cluster {
         let id = machine.id;
         machine.disk.latency = self.machines.values().next().map_or(Duration::ZERO, |other| other.disk.latency);
         machine.start(&self.config, self.seed, self.now);
+        if let Some((first, node)) =
+            self.committed().first().filter(|it| it.term.is_branching()).zip(machine.node.as_mut())
+        {
+            node.enter_branch(self.now, first.term);
+        }
         self.machines.insert(id, machine);
         for other in self.numbers() {
             if other != id && self.is_running(other) {

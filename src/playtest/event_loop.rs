@@ -228,7 +228,7 @@ impl Cluster {
                 let is_own = std::mem::take(&mut self.machine_mut(at).restores_own_snapshot);
                 self.installs += u64::from(!is_own);
                 let state = State::restore(&snapshot.state);
-                let applied = self.referee.inspect_restored(at, &state).to_vec();
+                let applied = self.referee.inspect_restored(&self.machines[&at], &state).to_vec();
                 let machine = self.machine_mut(at);
                 machine.registers = Registers::of(&applied);
                 (machine.state, machine.applied) = (state, applied);

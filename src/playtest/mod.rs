@@ -19,6 +19,7 @@
 //! assert_eq!(cluster.texts(leader), ["hello", "world"]);
 //! ```
 
+mod branches;
 mod clock;
 mod cluster;
 mod disk;

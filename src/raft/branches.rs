@@ -98,14 +98,6 @@ impl Node {
         self.append(Payload::Command(Command { author: Founding::AUTHOR, serial: Serial(0), body: founding.seal() }));
     }
 
-    /// Founds a branch as a room does after it has lost its majority.
-    #[cfg(feature = "playtest")]
-    #[doc(hidden)]
-    pub fn found_branch(&mut self, now: Moment, random: u64) {
-        let term = self.term().branch_off(random).expect("the room has branches left");
-        self.found(now, term, self.membership().clone(), Rule::default(), true);
-    }
-
     fn lead_branch(&mut self, now: Moment, term: Term, mut membership: Membership) {
         self.advance_clock(now);
         self.set_ballot(Ballot { term, vote: Some(self.id) });

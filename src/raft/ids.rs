@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 macro_rules! number {
-    ($(#[$doc:meta])* $name:ident) => {
+    ($(#[$doc:meta])* $name:ident $(, shown by $special:ident)?) => {
         $(#[$doc])*
         #[derive(
             Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
@@ -21,6 +21,9 @@ macro_rules! number {
 
         impl fmt::Display for $name {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                $(if let Some(text) = self.$special() {
+                    return f.pad(&text);
+                })?
                 self.0.fmt(f)
             }
         }
@@ -29,7 +32,9 @@ macro_rules! number {
 
 number! {
     /// A period with at most one leader (§3.3 of Ongaro's dissertation). Zero is before the first election.
-    Term
+    ///
+    /// In a room that goes on without a majority, it is shown with the end of its [branch](Self::branch): `2@9f3a`.
+    Term, shown by with_branch
 }
 number! {
     /// An index in the log. The first entry has index 1.
@@ -57,6 +62,10 @@ const NUMBER_MAX: u64 = 1 << 62;
 
 impl Term {
     pub(super) const MAX: Self = Self(NUMBER_MAX);
+
+    fn with_branch(self) -> Option<String> {
+        self.is_branching().then(|| format!("{}@{:x}", self.in_branch(), self.branch() as u16))
+    }
 }
 
 impl LogIndex {

@@ -90,6 +90,10 @@ const STORIES = {
     "From two to one": [/commits A alone/, ([crashed, end]) => [
         [[committed(crashed)[0], committed(end)[0], end.nodes[0].voters], ["", "A", [1]]],
     ]],
+    "Going on apart": [/decided again, after B/, ([apart, , end]) => [
+        [[leaders(apart), committed(apart)], [[1, 2], ["A", "B", "B"]]],
+        [[leaders(end), committed(end)], [[2], ["BA", "BA", "BA"]]],
+    ]],
 };
 
 for (const [where, open] of [["a window", Scope.inWindow], ["a page", Scope.inPage]]) {

@@ -3,7 +3,7 @@
 use super::sentence;
 use bevy_quorum::{
     playtest::{Cluster, Observation},
-    raft::{Entry, LogIndex, Message, NodeId, Payload, Role},
+    raft::{Entry, LogIndex, Message, NodeId, Payload, Role, Term},
 };
 use std::{sync::Arc, time::Duration};
 
@@ -34,7 +34,7 @@ pub struct NodeView {
     pub number: u64,
     /// `None` while it is down.
     pub role: Option<Role>,
-    pub term: u64,
+    pub term: Term,
     pub vote: Option<u64>,
     /// The voters in its configuration.
     pub voters: Vec<u64>,
@@ -50,7 +50,7 @@ pub struct NodeView {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Cell {
     pub index: u64,
-    pub term: u64,
+    pub term: Term,
     pub label: &'static str,
 }
 
@@ -121,11 +121,11 @@ impl NodeView {
                 .collect(),
             None => disk.log.iter().rev().take(CELLS_MAX as usize).rev().collect(),
         };
-        let cell = |entry: &Entry| Cell { index: entry.index.0, term: entry.term.0, label: label(entry) };
+        let cell = |entry: &Entry| Cell { index: entry.index.0, term: entry.term, label: label(entry) };
         Self {
             number,
             role: node.map(|node| node.role()),
-            term: ballot.term.0,
+            term: ballot.term,
             vote: ballot.vote.map(|NodeId(number)| number),
             voters: node.iter().flat_map(|node| node.membership().voters()).map(|voter| voter.0).collect(),
             timer: cluster.election_timer(number).zip(node.map(|node| node.election_timeout() * 3 / 2)),
@@ -158,6 +158,7 @@ pub fn label(entry: &Entry) -> &'static str {
         Payload::Membership(_) => "cfg",
         Payload::Mark => "mark",
         Payload::Agreed { .. } => "ok",
+        Payload::Command(command) if command.author == NodeId(0) => "new",
         Payload::Command(command) => match command.body[..] {
             [letter @ b'A'..=b'Z'] => &"ABCDEFGHIJKLMNOPQRSTUVWXYZ"[usize::from(letter - b'A')..][..1],
             _ => "cmd",

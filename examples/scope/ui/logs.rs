@@ -8,7 +8,7 @@ const CELL_PX: Vec2 = vec2(50.0, 28.0);
 /// The space for the nodes' names, and for the indexes.
 const HEADERS_PX: Vec2 = vec2(32.0, 16.0);
 const LEGEND: &str = "Each entry shows its term and its content. Filled ones are committed, up to the bar.   \
-    · a new leader's empty entry   cfg members   mark, ok a snapshot";
+    · a new leader's empty entry   cfg members   mark, ok a snapshot   new a branch";
 
 /// Returns the height of a panel for the logs.
 pub fn height(frame: &Frame) -> f32 {

@@ -108,7 +108,7 @@ impl Ring {
         let caption = if middle.y < self.area.center().y - 1.0 { -radius - 31.0 } else { radius + 17.0 };
         write(caption, node.title(), 13.0, ink);
         // Nobody was elected in the first term.
-        if let Some(vote) = node.vote.filter(|_| node.term > 1) {
+        if let Some(vote) = node.vote.filter(|_| node.term.in_branch() > 1) {
             write(caption + 14.0, &format!("voted for S{vote}"), 11.0, theme::FAINT);
         }
     }

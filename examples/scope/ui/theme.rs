@@ -17,10 +17,10 @@ pub const GOOD: Color32 = Color32::from_rgb(35, 130, 70);
 pub const BAD: Color32 = Color32::from_rgb(201, 42, 42);
 pub const VOTE: Color32 = Color32::from_rgb(226, 125, 0);
 
-pub fn term_color(term: u64) -> Color32 {
+pub fn term_color(term: bevy_quorum::raft::Term) -> Color32 {
     const COLORS: [[u8; 3]; 6] =
         [[252, 194, 215], [208, 212, 226], [165, 216, 255], [255, 216, 140], [178, 236, 187], [208, 191, 255]];
-    let [red, green, blue] = COLORS[(term % 6) as usize];
+    let [red, green, blue] = COLORS[((term.in_branch() + 3 * term.branch().saturating_sub(1)) % 6) as usize];
     Color32::from_rgb(red, green, blue)
 }
 

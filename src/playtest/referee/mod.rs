@@ -26,6 +26,8 @@ use std::collections::BTreeMap;
 
 #[derive(Default)]
 pub(super) struct Referee {
+    /// The branch of the log that it watches, if there can be several.
+    branch: Option<u64>,
     elections: Elections,
     logs: Logs,
     configurations: Configurations,
@@ -36,6 +38,15 @@ pub(super) struct Referee {
 }
 
 impl Referee {
+    pub fn of_branch(branch: u64) -> Self {
+        Self { branch: Some(branch), ..Self::default() }
+    }
+
+    pub fn watches(&self, machine: &Machine) -> bool {
+        let term = || machine.node.as_ref().map_or(machine.disk.image.ballot.term, |node| node.term());
+        self.branch.is_none_or(|branch| branch == term().branch())
+    }
+
     /// Returns every entry that any node has known to be committed.
     pub fn committed(&self) -> &[Entry] {
         self.logs.committed()
@@ -78,7 +89,7 @@ impl Referee {
 
     /// Checks a node after an event.
     pub fn inspect(&mut self, now: Moment, machine: &Machine, machines: &BTreeMap<u64, Machine>) {
-        let Some(node) = &machine.node else { return };
+        let Some(node) = machine.node.as_ref().filter(|_| self.watches(machine)) else { return };
         self.elections.inspect(node);
         if self.elections.has_new_leader() {
             self.promises.check_election(node, machines);
@@ -89,7 +100,8 @@ impl Referee {
         limits::inspect(machine, node);
         self.leadership.inspect(machine, now, node);
         if has_new_commits || self.elections.has_new_leader() {
-            let leaders = machines.values().filter_map(|machine| machine.node.as_ref());
+            let leaders =
+                machines.values().filter(|machine| self.watches(machine)).filter_map(|machine| machine.node.as_ref());
             leaders.filter(|node| node.role() == Role::Leader).for_each(|leader| self.logs.check_completeness(leader));
         }
     }
@@ -101,7 +113,7 @@ impl Referee {
 
     /// Checks a write before it is submitted to the disk.
     pub fn inspect_write(&mut self, machine: &Machine, write: &Write) {
-        let node = machine.node.as_ref().expect("the node is running");
+        let Some(node) = machine.node.as_ref().filter(|_| self.watches(machine)) else { return };
         self.logs.inspect_write(machine, node, write);
         self.configurations.inspect_write(node, write);
         self.snapshots.inspect_write(node, write, self.logs.committed());
@@ -115,23 +127,30 @@ impl Referee {
         message: &Message,
         machines: &BTreeMap<u64, Machine>,
     ) {
+        if !self.watches(from) {
+            return;
+        }
         let receiver = machines.get(&to.0).and_then(|machine| machine.node.as_ref());
         self.promises.inspect_message(from, to, receiver, message);
         self.logs.inspect_message(NodeId(from.id), message);
     }
 
     /// Checks a state that a node restores, and returns the commands it includes.
-    pub fn inspect_restored(&self, node: u64, state: &State) -> &[Applied] {
-        self.commands.inspect_restored(node, state)
+    pub fn inspect_restored(&self, machine: &Machine, state: &State) -> &[Applied] {
+        if self.watches(machine) { self.commands.inspect_restored(machine.id, state) } else { &[] }
     }
 
     /// Checks the last command that a node applied.
     pub fn inspect_applied(&mut self, machine: &Machine) {
-        self.commands.inspect(machine);
+        if self.watches(machine) {
+            self.commands.inspect(machine);
+        }
     }
 
     /// Checks the outcome of a command that its author settled without applying it.
     pub fn inspect_settled(&self, machine: &Machine, serial: Serial) {
-        self.commands.inspect_settled(machine, serial);
+        if self.watches(machine) {
+            self.commands.inspect_settled(machine, serial);
+        }
     }
 }

@@ -5,7 +5,7 @@ mod director;
 pub use director::Chapter;
 
 use super::{Act::*, Flight, Frame, Setup, run::Run};
-use bevy_quorum::raft::{Config, MessageBody, Mutant};
+use bevy_quorum::raft::{Config, MessageBody, Mutant, Role};
 use director::{Director, all, has, has_committed, has_voters, leads};
 
 pub struct Story {
@@ -16,7 +16,7 @@ pub struct Story {
     script: fn(&mut Director) -> Option<()>,
 }
 
-pub const STORIES: [Story; 7] = [
+pub const STORIES: [Story; 8] = [
     Story { title: "An election", bug: Mutant::VoteBeforeDurable, setup: nodes(3), script: election },
     Story { title: "A split vote", bug: Mutant::VoteBeforeDurable, setup: nodes(4), script: split_vote },
     Story { title: "A partition", bug: Mutant::LeadWithoutQuorum, setup: nodes(5), script: partition },
@@ -29,6 +29,12 @@ pub const STORIES: [Story; 7] = [
     Story { title: "A snapshot", bug: Mutant::CutUnagreed, setup: nodes(3), script: snapshot },
     Story { title: "New members", bug: Mutant::AcknowledgeUnsynced, setup: nodes(3), script: members },
     Story { title: "From two to one", bug: Mutant::HalfIsMajority, setup: nodes(2), script: pair },
+    Story {
+        title: "Going on apart",
+        bug: Mutant::VoteBeforeDurable,
+        setup: Setup { is_textbook: true, ..nodes(3) },
+        script: branches,
+    },
 ];
 
 const fn nodes(nodes: u64) -> Setup {
@@ -52,7 +58,7 @@ impl Story {
 fn election(story: &mut Director) -> Option<()> {
     story.say("Three nodes have no leader. The ring around each is its election timer, which has a random length.")?;
     story.act([TimeOut(1)])?;
-    story.until(all([1], |node| node.term == 2))?;
+    story.until(all([1], |node| node.term.0 == 2))?;
     story.say("S1 times out first. It asks whether it could win, in a pre-vote. Only then does it begin term 2 and vote for itself.")?;
     story.until(all([1], leads))?;
     story.say("Each node has one vote in a term. With two of three, S1 leads.")?;
@@ -70,12 +76,12 @@ fn split_vote(story: &mut Director) -> Option<()> {
             (1, 3, MessageBody::Vote { .. }) | (4, 2, MessageBody::Vote { .. })
         )
     };
-    story.losing(is_lost, all([1, 4], |node| node.term == 2))?;
+    story.losing(is_lost, all([1, 4], |node| node.term.0 == 2))?;
     story.say("S1 and S4 can't hear each other, and time out together. Both pass the pre-vote and campaign in term 2. One request of each is lost.")?;
-    story.losing(is_lost, |frame| frame.flights.is_empty() && all([2, 3], |node| node.term == 2)(frame))?;
+    story.losing(is_lost, |frame| frame.flights.is_empty() && all([2, 3], |node| node.term.0 == 2)(frame))?;
     story.say("S2 votes for S1, and S3 for S4. All votes of term 2 are given, so it will never have a leader.")?;
     story.act([Mend(1, 4)])?;
-    story.until(all([1, 2, 3, 4], |node| node.term == 3 && node.commit == 2))?;
+    story.until(all([1, 2, 3, 4], |node| node.term.0 == 3 && node.commit == 2))?;
     story.say("The timers are random, so next time one node is ahead of the others. It wins term 3.")
 }
 
@@ -177,4 +183,21 @@ fn pair(story: &mut Director) -> Option<()> {
     story.say("S1 leads, and S2 crashes. A is proposed, and can't be committed without S2.")?;
     story.until(all([1], |node| has_voters(&[1])(node) && has_committed("A")(node)))?;
     story.say("S1 hears nothing, so it appends a configuration in which only it votes, and commits A alone. That is safe, because S2 can't be elected without the vote of S1.")
+}
+
+fn branches(story: &mut Director) -> Option<()> {
+    story.say("In Raft, a minority has to wait. A room can let it go on instead, on a branch of the log. Term 2@1 is then term 2 of branch 1.")?;
+    story.act([AllowBranches, TimeOut(2)])?;
+    story.until(all([1, 2, 3], |node| node.commit == 3))?;
+    story.act([Cut(1, 2), Cut(1, 3)])?;
+    story.until(all([1], |node| node.role == Some(Role::Candidate)))?;
+    story.act([Found(1), Propose(1), Propose(2)])?;
+    story.until(|frame| all([1], has_committed("A"))(frame) && all([2, 3], has_committed("B"))(frame))?;
+    story.say("S1 is cut off. It founds branch 2, in which only it votes, and commits A. The others commit B. Each branch is ordinary Raft.")?;
+    story.act([Mend(1, 2), Mend(1, 3), Welcome(2, 1)])?;
+    story.until(all([2, 3], has_voters(&[2, 3])))?;
+    story.say("They meet, and the branch with more players wins. S1 is about to forget its log and its votes, so S2 first commits a welcome that makes it a learner.")?;
+    story.act([MoveBack(1)])?;
+    story.until(all([1, 2, 3], |node| has_committed("A")(node) && has_committed("B")(node)))?;
+    story.say("S1 takes the winner's log and brings A along, which is decided again, after B. In a room, any member of its group could bring it, and a ledger lets it count once.")
 }
