@@ -2,6 +2,7 @@
 //! leader is killed. Uses the default settings, WebRTC, and stores in `$TMPDIR`.
 //!
 //! Run: `cargo bench --all-features --bench processes`. Add `-- recovery` or `-- commits` to run only one half.
+//! With `GO_ON=1`, the room has the rule for going on without a majority.
 
 mod party;
 mod peer;

@@ -2,7 +2,7 @@
 
 use bevy_app::prelude::*;
 use bevy_ecs::prelude::*;
-use bevy_quorum::prelude::*;
+use bevy_quorum::{prelude::*, replicate::GoOn};
 use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeMap,
@@ -90,7 +90,8 @@ pub fn run(arguments: &[String]) {
     app.finish();
     app.cleanup();
     let room = if target.starts_with("ws") { Room::open(target) } else { Room::join(target) };
-    app.world_mut().spawn(room.store(folder));
+    let rule = std::env::var_os("GO_ON").map(|_| GoOn::after(Duration::from_secs(3)));
+    app.world_mut().spawn(rule.into_iter().fold(room, Room::go_on).store(folder));
     loop {
         app.update();
         thread::park_timeout(SLEEP_MAX);

@@ -34,7 +34,7 @@ impl Node {
     /// Answers a heartbeat that is ahead of this log, if the leader sends no entries: a twin has acknowledged them.
     pub(super) fn remind_leader(&mut self, leader: NodeId, commit: LogPosition, sent: Moment) {
         let is_left_out = self.holds_commands()
-            && matches!(&self.role, RoleState::Follower(following) if following.verified == LogIndex(0))
+            && matches!(&self.role, RoleState::Follower(following) if following.acknowledged == LogIndex(0) && following.unanswered.is_none())
             && self.last() > LogIndex(0)
             && commit.index > self.commit
             && self.incoming.is_none();

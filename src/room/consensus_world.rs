@@ -159,7 +159,8 @@ impl ConsensusWorld {
         self.get::<Reporter>().start_over();
         self.get::<References>().start_over();
         // The app keeps what it shows until the other branch has arrived.
-        let horizon = Horizon { node: Some(id), catch_up: LogIndex(u64::MAX), ..Horizon::default() };
+        let catch_up = if stored == LogIndex(0) { LogIndex(u64::MAX) } else { stored };
+        let horizon = Horizon { node: Some(id), history: stored, catch_up, is_known: false };
         self.get::<Bridge>().0.shared.rejoin(rejoin, horizon);
         self.get::<Effects>().delivered = LogIndex(0);
         self.world.entity_mut(self.node).insert((ConsensusNode(node), History::new(horizon, stored)));

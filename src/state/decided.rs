@@ -21,7 +21,8 @@ pub struct Decided<T> {
     pub index: LogIndex,
     /// The node that proposed it.
     pub author: NodeId,
-    /// The command's number among its author's commands.
+    /// The command's number among its author's commands. In a room that [goes on](crate::replicate::Room::go_on), it
+    /// starts at a random one after each start and move.
     pub serial: Serial,
     /// The log time at which the leader appended it.
     pub time: LogTime,

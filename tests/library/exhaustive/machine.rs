@@ -4,8 +4,9 @@ use super::{hashed::Hashed, network::Envelope};
 use bevy_quorum::{
     playtest::absorb,
     raft::{
-        Command, Config, Durable, Effect, Input, Joiner, LogIndex, Marked, Message, MessageBody, Moment, Node, NodeId,
-        PRIORITY_DEFAULT, Permission, ReadId, Serial, Snapshot, Standing, Write, WriteId,
+        Ballot, BranchMutant, Command, Config, Durable, Effect, Input, Joiner, LogIndex, LogPosition, Marked, Message,
+        MessageBody, Moment, Node, NodeId, PRIORITY_DEFAULT, Permission, ReadId, Serial, Snapshot, Standing, Write,
+        WriteId,
     },
 };
 use bytes::Bytes;
@@ -28,6 +29,8 @@ pub struct Machine {
     pub reading: Option<LogIndex>,
     /// If a read ended in the last step, whether it saw everything that was known to be committed when it started.
     pub read: Option<bool>,
+    /// Whether it is on another branch, where nothing concerns this one.
+    pub is_away: bool,
     clock: Moment,
     /// Each author's last applied command.
     applied: BTreeMap<NodeId, Serial>,
@@ -59,6 +62,11 @@ pub enum Action {
     Transfer(NodeId),
     /// The node is linked to a node that may join.
     Link(NodeId),
+    /// The node leaves for another branch.
+    Depart,
+    Welcome(NodeId),
+    /// The node comes back with the welcome at this position. It has forgotten its log, its term and its vote.
+    Return(LogPosition, Option<BranchMutant>),
 }
 
 impl Machine {
@@ -70,6 +78,7 @@ impl Machine {
             writing: None,
             reading: None,
             read: None,
+            is_away: false,
             clock: Moment::ZERO,
             applied: BTreeMap::new(),
         };
@@ -80,6 +89,20 @@ impl Machine {
     /// Performs an action and returns what the machine sends, or `None` if the action isn't possible.
     pub fn perform(&mut self, action: &Action, config: &Config) -> Option<Sent> {
         match action {
+            Action::Return(LogPosition { term, index }, mutant) => {
+                let (ballot, last_serial) = (Ballot { term: *term, vote: None }, self.disk.last_serial);
+                self.disk = Durable { ballot, session: Some(*index), last_serial, ..Durable::default() };
+                self.is_away = false;
+                let sent = self.crash(config);
+                self.node.set_branch_mutant(*mutant);
+                Some(sent)
+            }
+            _ if self.is_away => None,
+            Action::Depart => {
+                self.is_away = true;
+                Some(self.crash(config))
+            }
+            Action::Welcome(member) => self.node.welcome(self.clock, *member).map(|_| self.drain()),
             Action::Receive(envelope) => Some(self.receive(envelope.value.from, envelope.value.message.clone())),
             Action::Wake => Some(self.input(Input::Wake)),
             Action::WinPreVote => {

@@ -15,3 +15,4 @@ mod rooms;
 mod scopes;
 mod state;
 mod teeth;
+mod welcome;

@@ -16,7 +16,7 @@ use super::{
     properties,
     state::{Milestone, State},
 };
-use bevy_quorum::raft::{Config, Durable, Message, MessageBody, NodeId, Role};
+use bevy_quorum::raft::{BranchMutant, Config, Durable, Message, MessageBody, NodeId, Role};
 use stateright::{Model, Property};
 use std::{
     collections::HashMap,
@@ -61,6 +61,9 @@ pub struct Bounds {
     /// The number of configuration changes, not counting those that leaders make on their own.
     pub changes: u8,
     pub transfers: u8,
+    /// The number of times that a node leaves for another branch.
+    pub departures: u8,
+    pub branch_mutant: Option<BranchMutant>,
 }
 
 /// An event. Machines are identified by their index.
@@ -142,14 +145,14 @@ impl Scope {
         let (bounds, used, machine) = (&self.bounds, &state.used, &state.machines[at].value);
         let node = &machine.node;
         let (role, has_room) = (node.role(), node.last().0 < bounds.entries);
-        let mut actions = Vec::new();
+        let mut actions = super::welcome::actions_at(state, bounds, at);
         actions.extend(machine.writing.is_some().then_some(Action::Sync));
         actions.extend(bounds.crashes.then_some(Action::Crash));
         actions.extend((used.commands < bounds.commands && has_room).then_some(Action::Propose));
         if role == Role::Candidate {
             actions.push(Action::LoseVote);
         }
-        if role != Role::Leader && node.term().0 < bounds.terms {
+        if role != Role::Leader && node.term().in_branch() < bounds.terms {
             actions.extend([Action::Wake, Action::WinPreVote]);
         }
         let later = others(state, at).filter(|other| other.disk.ballot.term > node.term());
@@ -192,6 +195,7 @@ impl Scope {
                     Action::Read(_) => used.reads += 1,
                     Action::ToggleVote(_) => used.changes += 1,
                     Action::Transfer(_) => used.transfers += 1,
+                    Action::Depart => used.departures += 1,
                     _ => {}
                 }
                 self.step(state, *at, action)

@@ -61,6 +61,11 @@ pub fn is_carried(message: &Message) -> bool {
 /// Returns whether a message can no longer have an effect, given what is durable at its receiver.
 fn is_spent(message: &Message, receiver: &Machine, scope: &Scope) -> bool {
     let Machine { node, disk, .. } = receiver;
+    // A node that returns from another branch has forgotten what is on its disk now.
+    let is_request = matches!(message.body, MessageBody::Vote { .. } | MessageBody::Append { .. });
+    if scope.bounds.departures > 0 && is_request && super::welcome::may_return(receiver) {
+        return false;
+    }
     let is_past = message.term < disk.ballot.term;
     let is_current = message.term == disk.ballot.term;
     // The commit index that would survive a crash.

@@ -30,6 +30,7 @@ pub const APPLIED: &str = "all nodes apply a command";
 pub const EARLY_COMMIT: &str = "a follower commits before its leader";
 pub const INSTALLED: &str = "a snapshot is installed";
 pub const CAUGHT_UP: &str = "a candidate catches up with a voter";
+pub const RETURNED: &str = "a node returns from another branch, and gets its welcome";
 pub const TAKEN_OVER: &str = "a leadership transfer succeeds";
 
 pub fn all() -> Vec<Property<Scope>> {
@@ -87,6 +88,12 @@ fn reachable() -> Vec<Property<Scope>> {
         }),
         Property::sometimes(INSTALLED, |_, state: &State| state.milestone == Some(Milestone::InstallSnapshot)),
         Property::sometimes(CAUGHT_UP, |_, state: &State| state.milestone == Some(Milestone::CatchUp)),
+        Property::sometimes(RETURNED, |_, state: &State| {
+            let mut disks = state.machines.iter().map(|machine| &machine.value.disk);
+            disks.any(|disk| {
+                disk.session > Some(LogIndex(1)) && disk.log.iter().any(|it| Some(it.index) == disk.session)
+            })
+        }),
         Property::sometimes(TAKEN_OVER, |_, state: &State| state.milestone == Some(Milestone::TakeOver)),
     ]
 }

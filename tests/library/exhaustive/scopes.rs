@@ -25,13 +25,15 @@ pub const FREE: Bounds = Bounds {
     reads: 0,
     changes: 0,
     transfers: 0,
+    departures: 0,
+    branch_mutant: None,
 };
 /// Every write is durable immediately, no node crashes, and leaders send only what the last event calls for.
 pub const CALM: Bounds = Bounds { crashes: false, slow_disks: false, heartbeats: false, ..FREE };
 
 /// Follows every path through a scope. Asserts that all invariants hold, that the properties in `reached` are reached,
 /// and that there are at least `states_min` states: far fewer would mean that the scope had lost some of its events.
-fn explore(name: &str, scope: Scope, states_min: usize, reached: &[&str]) {
+pub fn explore(name: &str, scope: Scope, states_min: usize, reached: &[&str]) {
     let (bounds, start) = (scope.bounds, Instant::now());
     let checker = scope.checker().threads(2).spawn_dfs().join();
     let seconds = start.elapsed().as_secs_f64();

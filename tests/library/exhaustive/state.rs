@@ -28,6 +28,7 @@ pub struct Used {
     pub reads: u8,
     pub changes: u8,
     pub transfers: u8,
+    pub departures: u8,
 }
 
 /// An event that a scope should reach but that leaves no trace in the state.

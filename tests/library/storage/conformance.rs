@@ -277,3 +277,23 @@ fn a_store_keeps_failing_after_a_failed_write() {
     drop(storage);
     assert_eq!(disk.open().unwrap().durable, Durable::default());
 }
+
+#[test]
+fn the_shelf_outlasts_a_snapshot_and_a_replacement_with_another_key() {
+    everywhere(|location| {
+        let (mut storage, large) = (create(location), Bytes::from(vec![7; 3_000_000]));
+        for (number, item) in [(0, Some("old".into())), (1, Some("gone".into())), (u32::MAX, Some(large.clone()))] {
+            storage.shelve(number, item);
+        }
+        let (key, snapshot) = (ed25519_dalek::SigningKey::from_bytes(&[9; 32]), Arc::new(snapshot(1, 8)));
+        let (ballot, base) = (Ballot { term: Term(1), vote: None }, snapshot.position);
+        let durable = Durable { ballot, snapshot: Some(snapshot), base, commit: base.index, ..Durable::default() };
+        storage.replace_node(WriteId(1), &key, &durable).unwrap();
+        storage.shelve(0, Some("new".into()));
+        storage.shelve(1, None);
+        drop(storage);
+        let mut opened = location.open().unwrap();
+        assert!(opened.storage.take_shelf() == [(0, "new".into()), (u32::MAX, large)].into());
+        assert_eq!((&opened.identity.key, &opened.durable), (&key, &durable));
+    });
+}

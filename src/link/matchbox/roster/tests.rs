@@ -198,7 +198,7 @@ fn a_later_call_gets_an_id_of_its_own_and_an_earlier_one_is_ignored() {
 #[test]
 fn signals_with_a_forged_sender_are_ignored() {
     let mut roster = roster();
-    roster.receive(Moment::ZERO, at(0), here(OWN));
+    roster.receive(Moment::ZERO, at(0), Signal { incarnation: roster.incarnation, ..here(OWN) });
     roster.receive(Moment::ZERO, SignalPath::Members(LESSER), offer(GREATER, 1));
     assert_eq!((roster.known(), roster.poll()), (0, None));
 }
