@@ -1,6 +1,6 @@
 //! Refused frames and connections, and their counts.
 
-use crate::wire::{ByeReason, FrameError};
+use crate::wire::{ByeReason, FrameError, PROTOCOL_VERSION};
 
 /// Why a frame or a whole connection was refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -51,6 +51,9 @@ pub enum RefusalReason {
     /// The peer refused us.
     #[error("the peer ended the link: {0}")]
     ByPeer(ByeReason),
+    /// The room goes on without a majority, which the peer's build doesn't know.
+    #[error("the peer needs an update, because this room goes on without a majority")]
+    Outdated,
 }
 
 /// A kind of refusal. Each kind has its own count.
@@ -76,7 +79,7 @@ impl RefusalReason {
     /// Returns the kind under which this reason is counted.
     pub fn kind(self) -> RefusalKind {
         match self {
-            Self::Frame(FrameError::Version { .. }) => RefusalKind::Version,
+            Self::Frame(FrameError::Version { .. }) | Self::Outdated => RefusalKind::Version,
             Self::Frame(_) | Self::OutOfPlace => RefusalKind::Malformed,
             Self::OtherSession | Self::OtherCluster => RefusalKind::Foreign,
             Self::ForgedId | Self::OwnId | Self::WrongPlane | Self::ReplayedHello | Self::Unproven | Self::TimedOut => {
@@ -92,6 +95,7 @@ impl RefusalReason {
     pub fn other_version(self) -> Option<u16> {
         match self {
             Self::Frame(FrameError::Version { theirs, .. }) | Self::ByPeer(ByeReason::Version(theirs)) => Some(theirs),
+            Self::Outdated => Some(PROTOCOL_VERSION),
             _ => None,
         }
     }
@@ -100,6 +104,8 @@ impl RefusalReason {
     pub(super) fn bye(self) -> ByeReason {
         match self {
             Self::Frame(FrameError::Version { ours, .. }) => ByeReason::Version(ours),
+            // A later protocol makes such a build ask for an update.
+            Self::Outdated => ByeReason::Version(PROTOCOL_VERSION + 1),
             Self::OtherCluster => ByeReason::Cluster,
             Self::Uninvited => ByeReason::Uninvited,
             Self::ViewOnly => ByeReason::ViewOnly,

@@ -48,6 +48,8 @@ pub struct RoomStatus {
     pub refused_frames: u64,
     /// The protocol version of a node that tried to join in the last few minutes and doesn't speak this program's
     /// [`PROTOCOL_VERSION`](crate::wire::PROTOCOL_VERSION). The older of the two programs must be updated.
+    ///
+    /// It is this node's own version if that peer's build can't [go on](crate::replicate::Room::go_on) as the room does.
     pub other_version: Option<u16>,
     /// The last index that the newest snapshot includes, or zero if there is no snapshot.
     pub snapshot: LogIndex,

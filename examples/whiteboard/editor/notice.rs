@@ -2,7 +2,10 @@
 
 use crate::platform::Clip;
 use bevy::prelude::*;
-use bevy_quorum::prelude::{Outcome, Settled};
+use bevy_quorum::{
+    prelude::{Outcome, Room, Settled},
+    wire::PROTOCOL_VERSION,
+};
 use web_time::Instant;
 
 const RESCUED: &str = "Your text couldn't stay on the board. It is in your clipboard";
@@ -12,7 +15,10 @@ pub struct NoticePlugin;
 
 impl Plugin for NoticePlugin {
     fn build(&self, app: &mut App) {
-        app.init_resource::<Notice>().add_observer(report_refusal).add_plugins(super::arrivals::plugin);
+        app.init_resource::<Notice>()
+            .add_observer(report_refusal)
+            .add_systems(Update, report_older_build)
+            .add_plugins(super::arrivals::plugin);
     }
 }
 
@@ -22,6 +28,12 @@ fn report_refusal(settled: On<Settled>, mut notice: ResMut<Notice>) {
         Outcome::NotAccepted(reason) => notice.show(reason.to_string()),
         Outcome::Unknown => notice.show("you were away for a long time, and some of your changes may be lost"),
         _ => {}
+    }
+}
+
+fn report_older_build(room: Single<&Room>, mut notice: ResMut<Notice>, mut has_told: Local<bool>) {
+    if room.status().other_version == Some(PROTOCOL_VERSION) && !std::mem::replace(&mut *has_told, true) {
+        notice.show("Somebody can't join until they update their whiteboard");
     }
 }
 

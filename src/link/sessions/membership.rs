@@ -4,9 +4,12 @@ use super::PeerSessions;
 use crate::{
     link::{Lane, LinkId, Plane, RefusalReason, SessionEvent, UnlinkReason},
     raft::{Membership, Moment, NodeId, Permission},
-    wire::{ByeReason, FrameBody, Invitation, PROTOCOL_VERSION, SessionTag},
+    wire::{FrameBody, Invitation, SessionTag},
 };
 use std::time::Duration;
+
+/// The end of every nonce from a build that can go on without a majority. Older builds accept no other field in a hello.
+pub(super) const KNOWS_BRANCHES: &[u8] = b"qb\x01";
 
 /// How long a node waits for the proof of a peer that has refused its invitation.
 const PROOF_GRACE: Duration = Duration::from_secs(2);
@@ -47,22 +50,22 @@ impl PeerSessions {
         }
     }
 
-    /// Allows for peers whose branch has renewed the invitations in another way.
+    /// Allows for peers whose branch has renewed the invitations in another way, and turns away builds without branches.
     pub(crate) fn expect_branches(&mut self) {
-        self.authority.has_branches = true;
-    }
-
-    /// Returns whether a node answers its pings.
-    pub(crate) fn is_answering(&self, node: NodeId) -> bool {
-        self.link_to(node, Plane::Consensus).is_some_and(|link| self.connections[&link].unanswered_since.is_none())
-    }
-
-    /// Closes all connections to a node whose build lacks something that the room needs. Naming a later protocol makes
-    /// such a build ask for an update.
-    pub(crate) fn refuse_outdated(&mut self, node: NodeId) {
-        for link in self.peers.get(&node).map(|peer| peer.links()).unwrap_or_default() {
-            self.close(link, ByeReason::Version(PROTOCOL_VERSION + 1), UnlinkReason::Refused);
+        if !std::mem::replace(&mut self.authority.has_branches, true) {
+            self.links().into_iter().for_each(|link| _ = self.refuse_if_outdated(link));
         }
+    }
+
+    /// Closes a connection to a build that the room has left behind.
+    pub(super) fn refuse_if_outdated(&mut self, link: LinkId) -> bool {
+        let theirs = self.connections.get(&link).and_then(|connection| connection.theirs.as_ref());
+        let is_outdated =
+            self.authority.has_branches && theirs.is_some_and(|it| !it.hello.nonce.ends_with(KNOWS_BRANCHES));
+        if is_outdated {
+            self.refuse(link, RefusalReason::Outdated);
+        }
+        is_outdated
     }
 
     fn links(&self) -> Vec<LinkId> {

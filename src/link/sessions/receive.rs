@@ -1,6 +1,6 @@
 //! How sessions handle the events and frames of their link.
 
-use super::{FOREIGN_FRAMES_SHOWN, LINKS_MAX, PeerSessions, UNPROVEN_LINKS_MAX};
+use super::{FOREIGN_FRAMES_SHOWN, LINKS_MAX, PeerSessions, UNPROVEN_LINKS_MAX, membership::KNOWS_BRANCHES};
 use crate::{
     link::{
         ChannelBinding, Lane, LinkEvent, LinkId, Plane, RefusalReason, Route, SessionEvent, UnlinkReason,
@@ -38,6 +38,7 @@ impl PeerSessions {
         self.make_room();
         let mut nonce = [0; 16];
         self.nonces.fill(&mut nonce);
+        nonce[16 - KNOWS_BRANCHES.len()..].copy_from_slice(KNOWS_BRANCHES);
         let connection = Connection::new(now, self.credentials.hello(nonce, plane), binding, self.link.route(link));
         self.connections.insert(link, connection);
         if self.connections.len() > LINKS_MAX {
@@ -125,6 +126,7 @@ impl PeerSessions {
         let Some(connection) = self.connections.get_mut(&link) else { return };
         let transcript = if replayed { Err(RefusalReason::ReplayedHello) } else { connection.receive_hello(hello) };
         match transcript.map(|transcript| self.credentials.prove(transcript)) {
+            Ok(_) if self.refuse_if_outdated(link) => {}
             Ok(proof) => self.send_frame(link, lane, SessionTag::NONE, FrameBody::Proof(proof)),
             Err(RefusalReason::OwnId) => self.greet_twin(link, nonce),
             Err(reason) => self.refuse(link, reason),

@@ -141,8 +141,10 @@ impl Run {
         lab.network().heal();
         lab.wait(15);
         for player in lab.players() {
-            // A removal also shuts out those who have joined another branch with the old link.
-            if self.removed.is_some() && lab.permission(self.guests[0], lab.id(player)).is_none() {
+            // A removal also shuts out those who have joined another branch with the old link, and
+            // newcomers who have never stored whom they can trust.
+            let is_blank = lab.node(player, |node| node.last() == LogIndex(0)) && !self.crashed.contains(&player);
+            if self.removed.is_some() && (is_blank || lab.permission(self.guests[0], lab.id(player)).is_none()) {
                 lab.kill(player);
             }
         }

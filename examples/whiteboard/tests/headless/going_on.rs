@@ -1,6 +1,7 @@
 //! Boards go on with whoever is there, in real processes.
 
 use crate::{
+    released_boards::{host_program, serve},
     stores::released_program,
     support::{Lab, Status, StrokeFile, Whiteboard, strokes, wait_for_agreement},
 };
@@ -66,6 +67,23 @@ fn a_copied_or_restored_folder_becomes_a_new_member_and_loses_nothing() {
 }
 
 #[test]
+fn a_watcher_follows_a_broadcast_through_a_meeting() {
+    let (lab, (_host, url)) = (Lab::new(), serve(&host_program()));
+    let (file, ada) = (ten_strokes(&lab), lab.whiteboard("ada", &["--signal", &url]));
+    let guests = ["bob", "cleo"].map(|name| lab.whiteboard(name, &[&ada.invitation()]));
+    guests.iter().for_each(|one| _ = one.wait("three voters", |status| status.voters.len() == 3));
+    drop(guests);
+    let [ada] = lab.restart([ada], [&["--draw", file.as_ref(), "--broadcast"]]);
+    let (watcher, mut guests) = (lab.whiteboard("watcher", &[&ada.watch_link()]), Vec::new());
+    all_have(10, &[&ada, &watcher]);
+    ada.stall(|| {
+        guests.extend(["bob", "cleo"].map(|name| lab.whiteboard(name, &["--draw", file.as_ref()])));
+        all_have(20, &[&guests[0], &guests[1]]);
+    });
+    all_have(30, &[&ada, &guests[0], &guests[1], &watcher]);
+}
+
+#[test]
 #[ignore = "needs the release's own programs, which .ci/run builds"]
 fn a_guest_of_the_third_release_draws_while_the_owner_goes_on_and_loses_nothing_by_updating() {
     // A guest who leaves last commits his strokes alone. Otherwise, they wait in his outbox.
@@ -98,8 +116,8 @@ fn a_guest_of_the_third_release_draws_while_the_owner_goes_on_and_loses_nothing_
         bob.wait("his strokes", |status| {
             (status.strokes, status.pending) == if leaves_last { (20, 0) } else { (10, 10) }
         });
-        ada.wait("a link to him", |status| status.peers.len() == 1);
-        ada.wait("that he is turned away", |status| status.peers.is_empty());
+        ada.wait_for_error("until they update");
+        assert_eq!(bob.status().peers, [""; 0]);
         bob.leave();
         all_have(30, &[&ada, &lab.whiteboard("Bob", &[])]);
     }

@@ -25,7 +25,7 @@ fn has_pictures(whiteboard: &Whiteboard, stored: &Stored) {
 }
 
 /// A host that keeps a room. Dropping it kills the process.
-struct Host(Child);
+pub struct Host(Child);
 
 impl Host {
     fn keep(data: &Path, link: &str) -> Self {
@@ -46,14 +46,14 @@ impl Host {
 }
 
 /// Starts a host that carries broadcasts. Returns its address, too.
-fn serve(program: &Path) -> (Host, String) {
+pub fn serve(program: &Path) -> (Host, String) {
     let flags = ["--listen", "127.0.0.1:0", "--feeds", "1"];
     let mut host = Host(Command::new(program).args(flags).stdout(Stdio::piped()).spawn().unwrap());
     let line = BufReader::new(host.0.stdout.as_mut().unwrap()).lines().next().unwrap().unwrap();
     (host, line.replace("serving: http", "ws"))
 }
 
-fn host_program() -> PathBuf {
+pub fn host_program() -> PathBuf {
     program("whiteboard").parent().unwrap().with_file_name("host")
 }
 

@@ -115,7 +115,7 @@ impl BranchingItem<'_, '_> {
         let asks = |peer, is_known: bool| match own.stance {
             _ if asks_all => true,
             _ if own.rule.is_none() => waits_for_builds && !is_known,
-            Stance::Leading => !node.is_proven(peer) || !is_known,
+            Stance::Leading => !node.is_proven(peer),
             _ => has_rival && node.leader() == Some(peer),
         };
         meeting.neighbours.exchange(now, node, own, &mut self.sessions.lock(), asks);

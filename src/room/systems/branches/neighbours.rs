@@ -10,8 +10,6 @@ use std::{collections::BTreeMap, time::Duration};
 const ASK_INTERVAL: Duration = Duration::from_millis(400);
 /// How long a peer's word counts.
 const FRESH: Duration = Duration::from_millis(1_500);
-/// The number of questions without any answer after which a peer that answers its pings has an older build.
-const UNANSWERED_MAX: u8 = 15;
 
 #[derive(Default)]
 pub struct Neighbours(BTreeMap<NodeId, Neighbour>);
@@ -22,7 +20,6 @@ struct Neighbour {
     heard: Option<(Where, Moment)>,
     waits_for_answer: bool,
     next_notice: Moment,
-    unanswered: u8,
 }
 
 impl Neighbours {
@@ -65,8 +62,7 @@ impl Neighbours {
         self.0.values_mut().for_each(|neighbour| neighbour.next_notice = Moment::ZERO);
     }
 
-    /// Answers the peers that have asked, and asks those for which `asks` returns `true`. A leader tells peers with
-    /// older builds that they need an update.
+    /// Answers the peers that have asked, and asks those for which `asks` returns `true`.
     pub fn exchange(
         &mut self,
         now: Moment,
@@ -84,13 +80,6 @@ impl Neighbours {
             }
             neighbour.next_notice = now + if wants_answer { ASK_INTERVAL } else { ASK_INTERVAL / 4 };
             let _ = sessions.send(peer, Notice::Where(Where { wants_answer, ..own }).payload());
-            let leads = own.rule.is_some() && own.stance == Stance::Leading;
-            neighbour.unanswered += u8::from(leads && neighbour.heard.is_none() && sessions.is_answering(peer));
-            if neighbour.unanswered >= UNANSWERED_MAX {
-                tracing::warn!("{peer} has a build that can't go on without a majority; it needs an update");
-                sessions.refuse_outdated(peer);
-                self.0.remove(&peer);
-            }
         }
     }
 
