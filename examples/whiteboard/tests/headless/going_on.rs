@@ -62,7 +62,7 @@ fn a_copied_or_restored_folder_becomes_a_new_member_and_loses_nothing() {
     all_have(20, &[&ada, &twins[0], &twins[1]]);
     ada.wait("three members", |status| status.voters.len() == 3);
     let errors = twins.map(|twin| twin.leave().1).concat();
-    assert!(errors.contains("copied or restored") && !errors.contains("full"), "{errors}");
+    assert!(errors.contains("copied or restored") && !errors.contains("is full"), "{errors}");
     all_have(30, &[&ada, &lab.whiteboard("backup", &draw)]);
 }
 
