@@ -40,8 +40,7 @@ test("a person goes on alone while five visitors are away, and is the same perso
     await showsAvatars(ada, 1);
     await ada.page.focus("#board");
     await does("key p", "drag 150 300 250 300");
-    // The panel is as wide as "Saved on this device. 1 change waits for the others".
-    await showsPixel(ada, "that the stroke is saved here", [335, 106], isBorder);
+    await ada.wait("that she goes on alone", ({ strokes, pending }) => strokes === 1 && pending === 0);
     await showsPixel(ada, "a green dot", [37, 106], isNear([43, 138, 62]));
     await showsPixel(ada, "the stroke in full colour", [200, 300], isNear([30, 30, 30]));
     await does("choose People");
