@@ -214,7 +214,10 @@ impl Board {
         self.unlink(id);
         let Some(record) = self.records.remove(&id) else { return };
         self.unstack(id, &record);
-        self.changes.delete(record.changed);
+        // After a meeting, elements vanish without having been erased.
+        let last =
+            if record.is_shown() { self.changes.record(record.changed, (record.level, id)) } else { record.changed };
+        self.changes.delete(last);
         self.aim_followers(id);
     }
 
