@@ -100,7 +100,7 @@ fn a_damaged_or_foreign_link_says_what_is_wrong() {
     assert!(["", "#q6.AAAA", "#é", &"s1.A".repeat(9_000)].iter().all(|text| notice(text).contains("isn't a link")));
     let setup = |nodes| Setup { nodes, seed: 0, is_textbook: false };
     for (source, bug, step) in [
-        (Source::Story(99), None, 0),
+        (Source::Story(8), None, 0),
         (Source::Story(0), Some("Unheard".into()), 0),
         (Source::Story(0), None, 9),
         (Source::Free(setup(u64::MAX), vec![]), None, 0),

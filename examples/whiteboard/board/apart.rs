@@ -3,7 +3,7 @@
 //! Only boards with the [`rule`] use these commands, because older builds don't know them.
 
 use super::{
-    AddShape, Area, Content, ElementId, ShapeKind,
+    AddShape, Area, Content, ElementId, ShapeKind, append,
     editor::{BoardParams, Editor},
     element::{Aspect, Elements, Property},
     shared_elements::SharedElements,
@@ -75,9 +75,7 @@ impl SpareText {
 
 /// A text from a file may end with spaces that its field drops.
 fn hash_of_text(text: &Content) -> u64 {
-    u64::from_le_bytes(
-        *blake3::hash(text.as_str().trim_end().as_bytes()).as_bytes().first_chunk().expect("a hash has 32 bytes"),
-    )
+    u64::from_le_bytes(append::hash(text.as_str().trim_end()))
 }
 
 pub(super) fn take_back(take: In<Decided<TakeBack>>, board: BoardParams) -> Result<(), Reject> {

@@ -43,7 +43,7 @@ pub(super) fn pieces(whole: &str, mut sent: usize, piece_bytes: usize) -> impl I
     })
 }
 
-fn hash(text: &str) -> [u8; 8] {
+pub(super) fn hash(text: &str) -> [u8; 8] {
     *blake3::hash(text.as_bytes()).as_bytes().first_chunk().expect("a hash has 32 bytes")
 }
 
