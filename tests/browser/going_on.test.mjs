@@ -1,4 +1,4 @@
-// Boards in pages go on with whoever is there.
+// Boards in pages go on without their missing members.
 
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";

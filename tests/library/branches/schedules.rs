@@ -1,4 +1,4 @@
-//! Who goes on, and whose branch wins.
+//! Tests of which players go on, and which branch wins.
 
 use crate::lab::*;
 

@@ -1,4 +1,4 @@
-//! Boards go on with whoever is there, in real processes.
+//! Boards go on without their missing members, in real processes.
 
 use crate::{
     released_boards::{host_program, serve},
