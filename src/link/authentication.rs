@@ -188,6 +188,21 @@ mod tests {
     }
 
     #[test]
+    fn only_a_node_with_the_same_key_can_pose_as_a_twin() {
+        let [ada, twin, eve] = [1, 1, 2].map({
+            let invitation = invitation();
+            move |key| credentials(key, &invitation)
+        });
+        let (channel, theirs, ours) = (ChannelBinding([1; 32]), [1; 16], [2; 16]);
+        let believes = |proof| ada.is_from_twin(channel, [theirs, ours], &proof);
+        assert!(believes(twin.prove_to_twin(channel, [theirs, ours], 7)));
+        assert!(!believes(eve.prove_to_twin(channel, [theirs, ours], 7)));
+        assert!(!believes(ada.prove_to_twin(channel, [ours, theirs], 7)), "her own proof comes back");
+        assert!(!believes(ada.prove_to_twin(ChannelBinding([2; 32]), [theirs, ours], 7)), "on another connection");
+        assert!(!believes(Proof { epoch: 8, ..twin.prove_to_twin(channel, [theirs, ours], 7) }), "with another age");
+    }
+
+    #[test]
     fn a_proof_is_valid_only_for_its_key_its_hellos_and_its_channel() {
         let invitation = invitation();
         let keys = invitation.keys();

@@ -28,8 +28,8 @@ pub(crate) struct Kept {
     pub is_carried: bool,
     pub author: NodeId,
     pub serial: Serial,
-    /// The author's previous kept command, unless that follows from the serial.
-    pub after: Option<Serial>,
+    /// The author's previous kept command, unless that follows from the serial. A twin gave it under its former id.
+    pub after: Option<KeptId>,
     /// The [fingerprint](InvitationKeys::fingerprint) of the invitations that were valid for the author.
     pub invitations: u32,
     /// Where a command from before the rule was committed.
@@ -133,7 +133,7 @@ mod tests {
         let kept = Kept {
             author: NodeId(u64::MAX),
             serial: Serial::first_of_run(u64::MAX, true),
-            after: Some(Serial(u64::MAX)),
+            after: Some((NodeId(u64::MAX), Serial(u64::MAX))),
             invitations: u32::MAX,
             origin: Some(LogPosition { term: Term(u64::MAX), index: LogIndex(u64::MAX) }),
             is_carried: true,

@@ -146,7 +146,7 @@ impl ClientSessions {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::raft::snapshot::ROOM_BYTES_MAX;
+    use crate::raft::{Dice, snapshot::ROOM_BYTES_MAX};
 
     fn carried(run: u64, number: u64) -> Kept {
         let (author, serial) = (NodeId(u64::MAX), Serial(Serial::first_of_run(run, true).0 + number));
@@ -158,6 +158,22 @@ mod tests {
         let mut ledger = Ledger::default();
         let counts = [1, 0, 0, 2, 1, 2].map(|number| ledger.decide(&carried(7, number), &Membership::default()));
         assert_eq!(counts, [false, true, false, false, true, true]);
+    }
+
+    #[test]
+    fn a_forged_header_counts_at_most_once_and_leaves_a_ledger_that_peers_accept() {
+        let (mut ledger, membership, mut dice) = (Ledger::default(), Membership::default(), Dice::new(1));
+        let serials = [0, carried(7, 0).serial.0, Serial::MAX.0 - 1, Serial::MAX.0, u64::MAX].map(Serial);
+        let mut counted = 0;
+        for serial in serials.repeat(2_000) {
+            let mut bytes = Kept { serial, ..carried(0, 0) }.seal().to_vec();
+            let position = dice.roll() as usize % bytes.len();
+            bytes[position] = dice.roll() as u8;
+            let Some(kept) = Kept::open(&bytes.into()) else { continue };
+            counted += usize::from(ledger.decide(&kept, &membership));
+            assert!(!ledger.decide(&kept, &membership), "{kept:?}");
+        }
+        assert!(counted > 1_000 && ledger.is_valid());
     }
 
     #[test]

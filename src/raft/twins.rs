@@ -12,6 +12,7 @@ pub(super) struct Twins {
     is_watching: bool,
     /// Commands after this one haven't been sent, and stay here until they are released.
     pub held_after: Option<Serial>,
+    abstains: bool,
     is_found: bool,
     next_reminder: Option<Moment>,
 }
@@ -27,7 +28,20 @@ impl Node {
         self.twins.held_after.is_some()
     }
 
+    /// Keeps the node out of elections while it holds its commands. If its store is a copy or a backup, it may lack
+    /// votes and entries on which the others count.
+    pub(crate) fn abstain(&mut self, abstains: bool) {
+        if std::mem::replace(&mut self.twins.abstains, abstains) && self.holds_commands() {
+            self.reset_election_timer();
+        }
+    }
+
+    pub(super) fn abstains(&self) -> bool {
+        self.twins.abstains && self.holds_commands()
+    }
+
     pub(crate) fn release_commands(&mut self) {
+        self.abstain(false);
         (self.twins.held_after, self.dirty) = (None, true);
     }
 

@@ -45,8 +45,8 @@ impl Node {
         !self.term().is_branching() || self.outbox.session() <= Some(self.last())
     }
 
-    pub(super) fn may_vote(&self) -> bool {
-        self.has_welcome() || self.errs(BranchMutant::VoteBeforeWelcome)
+    pub(crate) fn may_vote(&self) -> bool {
+        (self.has_welcome() || self.errs(BranchMutant::VoteBeforeWelcome)) && !self.abstains()
     }
 
     /// Returns whether this node has applied and stored its branch up to the start of its own session.

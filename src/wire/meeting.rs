@@ -30,6 +30,7 @@ pub(crate) struct Where {
     pub commit: LogPosition,
     pub last: LogPosition,
     pub may_found: bool,
+    pub may_vote: bool,
     /// Whether it is handing over the commands of another branch.
     pub is_carrying: bool,
     pub wants_answer: bool,

@@ -13,6 +13,9 @@ mod lab;
 mod program;
 #[cfg(feature = "disk")]
 mod rooms;
+#[cfg(all(feature = "playtest", feature = "transform"))]
+#[path = "../support/seeds.rs"]
+mod seeds;
 #[path = "../support/sources.rs"]
 mod sources;
 #[cfg(feature = "playtest")]

@@ -1,6 +1,6 @@
 //! Applies committed changes of the membership to the sessions, and requests the changes that the app wants.
 
-use super::{components::*, rules::RoomRules};
+use super::{branches::Branches, components::*, rules::RoomRules};
 use crate::{
     raft::{LogIndex, MemberChange, MembershipRequest, Moment, Role},
     room::Update,
@@ -70,8 +70,11 @@ impl Members {
 }
 
 /// Asks the leader for the next change, and again until it is committed.
-pub fn request_changes(clock: Res<Clock>, mut nodes: Query<(&mut ConsensusNode, &Sessions, &RoomRules, &mut Members)>) {
-    for (mut node, sessions, rules, mut members) in &mut nodes {
+pub fn request_changes(
+    clock: Res<Clock>,
+    mut nodes: Query<(&mut ConsensusNode, &Sessions, &RoomRules, &Branches, &mut Members)>,
+) {
+    for (mut node, sessions, rules, branches, mut members) in &mut nodes {
         let valid = node.0.committed_membership().1.invitations.epoch;
         let is_missing = node.0.role() == Role::Leader && sessions.lock().invitation().epoch < valid;
         members.replace_missing_invitation(clock.now, is_missing);
@@ -82,7 +85,7 @@ pub fn request_changes(clock: Res<Clock>, mut nodes: Query<(&mut ConsensusNode, 
         }
         while let Some(change) = members.wanted.front().copied() {
             let (_, membership) = node.0.committed_membership();
-            let epoch = membership.invitations.epoch;
+            let (epoch, change) = (membership.invitations.epoch, branches.next_step_of(change, membership));
             let invitation = members.invitation_after(epoch, sessions.lock().invitation());
             let request = invitation.map(|it| MembershipRequest { change, invitations: it.keys() });
             let is_possible =

@@ -7,6 +7,8 @@ mod coins;
 mod log;
 mod lossy_line;
 mod number_board;
+#[path = "../../support/seeds.rs"]
+mod seeds;
 #[cfg(feature = "transform")]
 mod ships;
 

@@ -3,6 +3,7 @@
 //! `PARTY_SEEDS=1000` runs more of them, and `PARTY_SEEDS=41..42` a single one.
 
 use crate::coins::*;
+use crate::seeds::seeds;
 use bevy::{prelude::*, time::common_conditions::on_timer};
 use bevy_quorum::{
     playtest::{Guest, Party},
@@ -12,7 +13,6 @@ use bevy_quorum::{
 };
 use std::{
     hash::{DefaultHasher, Hasher},
-    ops::Range,
     panic::catch_unwind,
 };
 
@@ -139,12 +139,6 @@ impl Drop for Run {
     }
 }
 
-fn seeds() -> Range<u64> {
-    let seeds = std::env::var("PARTY_SEEDS").unwrap_or("10".into());
-    let (first, end) = seeds.split_once("..").unwrap_or(("0", &seeds));
-    first.parse().unwrap()..end.parse().unwrap()
-}
-
 #[test]
 fn disturbed_parties_end_equal_and_repeat_themselves() {
     let play_twice = |seed| {
@@ -153,7 +147,7 @@ fn disturbed_parties_end_equal_and_repeat_themselves() {
         assert_eq!(trace.len(), again.len(), "seed {seed}");
         trace
     };
-    let traces: Vec<_> = seeds().map(|seed| (seed, catch_unwind(|| play_twice(seed)).ok())).collect();
+    let traces: Vec<_> = seeds("PARTY_SEEDS", 10).map(|seed| (seed, catch_unwind(|| play_twice(seed)).ok())).collect();
     let failed: Vec<_> = traces.iter().filter(|(_, trace)| trace.is_none()).map(|(seed, _)| *seed).collect();
     assert_eq!(failed, [0; 0], "these seeds have failed");
     assert!(traces.windows(2).all(|pair| pair[0].1 != pair[1].1), "each seed gives another run");

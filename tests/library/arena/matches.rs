@@ -3,6 +3,7 @@
 //! `ARENA_SEEDS=1000` plays more matches, and `ARENA_SEEDS=41..42` a single one.
 
 use super::game::{self, AddBot, Autopilot, Ball, Fighter, Hit, Match, Pickup};
+use crate::seeds::seeds;
 use bevy::prelude::*;
 use bevy_quorum::{
     playtest::{Conditions, Party},
@@ -13,7 +14,6 @@ use bevy_quorum::{
 use std::{
     collections::{BTreeMap, BTreeSet},
     hash::{DefaultHasher, Hasher},
-    ops::Range,
     panic::catch_unwind,
     sync::{Arc, Mutex},
     time::Duration,
@@ -148,15 +148,9 @@ fn check_owners(party: &mut Party) {
     }
 }
 
-fn seeds() -> Range<u64> {
-    let seeds = std::env::var("ARENA_SEEDS").unwrap_or("10".into());
-    let (first, end) = seeds.split_once("..").unwrap_or(("0", &seeds));
-    first.parse().unwrap()..end.parse().unwrap()
-}
-
 #[test]
 fn disturbed_matches_agree_and_count_each_hit_once() {
-    let results: Vec<_> = seeds().map(|seed| (seed, catch_unwind(|| play(seed)).ok())).collect();
+    let results: Vec<_> = seeds("ARENA_SEEDS", 10).map(|seed| (seed, catch_unwind(|| play(seed)).ok())).collect();
     let failed: Vec<_> = results.iter().filter(|(_, hits)| hits.is_none()).map(|(seed, _)| *seed).collect();
     let hits = || results.iter().filter_map(|(_, hits)| *hits);
     println!("{} matches have had {} hits, and each at least {:?}", results.len(), hits().sum::<u64>(), hits().min());

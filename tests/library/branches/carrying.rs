@@ -100,6 +100,45 @@ fn what_cannot_be_carried_is_kept_as_a_copy_that_opens_with_its_blobs() {
 }
 
 #[test]
+fn a_part_of_a_branch_that_vanishes_while_it_arrives_is_kept() {
+    for is_newcomer in [false, true] {
+        let mut lab = Lab::new(6, board());
+        let [ada, bob, cleo] = lab.gather();
+        lab.split(&[cleo]);
+        for number in 0..200 {
+            lab.write(ada, [number]);
+            lab.room(ada).propose(&Do::Pad(vec![0; 500])).unwrap();
+        }
+        lab.wait(8);
+        [ada, bob].into_iter().for_each(|it| lab.network().limit_uplink(lab.address(it), 20_000));
+        let arriving = if is_newcomer { lab.invite(ada) } else { cleo };
+        lab.split(&[ada, bob, arriving]);
+        lab.until(20, |lab| lab.node(arriving, |node| node.commit() > LogIndex(100)));
+        [ada, bob].into_iter().for_each(|player| lab.kill(player));
+        assert!((30..200).contains(&lab.meet().len()), "newcomer: {is_newcomer}");
+    }
+}
+
+#[test]
+fn an_author_carries_a_command_whose_outcome_it_has_learnt_from_a_snapshot() {
+    let mut lab = Lab::with(7, compacting(), |room| room.go_on(board()));
+    let [ada, bob, author, dan, eve] = lab.gather();
+    lab.split(&[dan, eve]);
+    lab.wait(15);
+    lab.write(author, [1]);
+    let last = lab.node(ada, |node| node.last());
+    lab.until(1, |lab| lab.node(ada, |node| node.last() > last));
+    lab.kill(author);
+    lab.write(ada, 100..200);
+    lab.wait(3);
+    lab.restart(author);
+    lab.split(&[dan, eve]);
+    lab.wait(3);
+    [ada, bob].into_iter().for_each(|player| lab.kill(player));
+    assert_eq!(lab.meet(), [1]);
+}
+
+#[test]
 fn the_ledger_decides_although_the_winner_has_removed_the_idle_author() {
     let forgetful = Config { session_idle: ms(5_000), ..compacting() };
     let mut lab = Lab::with(4, forgetful, |room| room.go_on(board()));

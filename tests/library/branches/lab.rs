@@ -232,7 +232,11 @@ impl DerefMut for Lab {
 
 impl Drop for Lab {
     fn drop(&mut self) {
-        for player in self.players().into_iter().filter(|_| std::thread::panicking()) {
+        if !std::thread::panicking() {
+            return;
+        }
+        println!("{}", self.referee.history.join("\n"));
+        for player in self.players() {
             let RoomStatus { role, commit, last, pending, blocked, voters, peers, .. } =
                 self.room(player).status().clone();
             let (id, branch, failure) = (self.id(player), self.branch(player), self.failure(player));

@@ -4,8 +4,11 @@
 
 mod lab;
 mod referee;
+#[path = "../../support/seeds.rs"]
+mod seeds;
 
 mod carrying;
+mod limits;
 mod rights;
 mod schedules;
 mod seeded;

@@ -2,7 +2,7 @@
 
 use bevy_quorum::{
     link::in_process::Address,
-    playtest::Party,
+    playtest::{Guest, Party},
     raft::{Entry, LogIndex, LogPosition, Node, NodeId, Role, Term},
 };
 use std::collections::BTreeMap;
@@ -16,6 +16,9 @@ pub struct Referee {
     committed: BTreeMap<(u64, LogIndex), (LogPosition, Term)>,
     /// What each process had reached when it was last inspected.
     reached: BTreeMap<Address, (NodeId, Term, LogIndex)>,
+    /// Each change of a player's id, term or role, for the report of a failure.
+    pub history: Vec<String>,
+    places: BTreeMap<Guest, (NodeId, Term, Role)>,
     /// How often a node has given up committed entries for another branch.
     pub meetings: usize,
     /// Set for stories in which twins lead a room without the rule.
@@ -25,6 +28,7 @@ pub struct Referee {
 impl Referee {
     pub fn inspect(&mut self, party: &Party) {
         for player in party.players() {
+            party.node(player, |node| self.record(party, player, node));
             if self.looks_away || !party.node(player, |node| self.inspect_node(party.address(player), node)) {
                 continue;
             }
@@ -35,6 +39,14 @@ impl Referee {
             let has_twin = others.iter().any(|other| party.node(*other, Node::id) == id);
             let has_vote = others.iter().any(|other| party.node(*other, counts_on_it));
             assert!(has_twin || !has_vote, "{player:?} has a vote on a branch whose log it lacks");
+        }
+    }
+
+    fn record(&mut self, party: &Party, player: Guest, node: &Node) {
+        let place @ (id, term, role) = (node.id(), node.term(), node.role());
+        if self.places.insert(player, place) != Some(place) {
+            let (now, commit, last) = (party.now(), node.commit(), node.last());
+            self.history.push(format!("{now:?}: {player:?} {id} is {role} in {term} at {commit}/{last}"));
         }
     }
 

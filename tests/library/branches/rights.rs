@@ -77,6 +77,41 @@ fn an_editor_that_was_made_a_viewer_brings_nothing_along_and_keeps_a_copy() {
 }
 
 #[test]
+fn a_removal_that_waits_during_a_move_holds_although_the_winner_lacks_the_member() {
+    let mut lab = Lab::with(6, Config::default(), |room| room.go_on(GoOn::after(ms(10_000)).even_offline()));
+    let [owner, friend, bob, cleo, dan] = lab.gather();
+    lab.split(&[owner, friend]);
+    lab.wait(15);
+    let eve = lab.invite(owner);
+    lab.split(&[bob, cleo, dan]);
+    lab.wait(5);
+    let id = lab.id(eve);
+    [friend, eve].into_iter().for_each(|player| lab.kill(player));
+    lab.wait(2);
+    lab.room(owner).remove(id).unwrap();
+    lab.meet();
+    lab.restart(eve);
+    lab.wait(20);
+    assert_eq!(lab.permission(bob, id), None);
+}
+
+#[test]
+fn a_viewer_that_sends_anything_splits_no_room() {
+    let mut lab = Lab::new(7, board());
+    let editors = lab.gather::<3>();
+    let link = lab.room(editors[0]).invitation().unwrap().clone().with_permission(Permission::Viewer).unwrap();
+    let (viewer, branch) = (lab.join_with(&link), lab.branch(editors[0]));
+    lab.wait(3);
+    for (number, editor) in (0..).zip(editors.repeat(100)) {
+        lab.forge(viewer, editor);
+        lab.write(editor, [number]);
+        lab.step();
+    }
+    lab.kill(viewer);
+    assert_eq!((sorted(lab.meet()), lab.branch(editors[0])), (Vec::from_iter(0..300), branch));
+}
+
+#[test]
 fn two_owners_remove_somebody_each_and_both_removals_hold() {
     for seed in 0..4 {
         let mut lab = Lab::new(seed, board());

@@ -2,7 +2,7 @@
 //!
 //! `BRANCH_SEEDS=3000` runs more of them, and `BRANCH_SEEDS=41..42` a single one.
 
-use crate::lab::*;
+use crate::{lab::*, seeds::seeds};
 use std::{
     collections::{BTreeMap, BTreeSet},
     hash::{DefaultHasher, Hasher},
@@ -22,8 +22,9 @@ struct Run {
     known: BTreeMap<Guest, BTreeSet<u32>>,
     removed: Option<NodeId>,
     twins: Vec<Guest>,
+    /// The id that the twins had in common.
+    copied: Option<NodeId>,
     crashed: Vec<Guest>,
-    trace: Vec<String>,
 }
 
 impl Run {
@@ -37,8 +38,8 @@ impl Run {
             loss_permille: seed % 4 * 10,
             ..Conditions::round_trip(ms(60))
         });
-        let (count, known, removed, twins, crashed, trace) = Default::default();
-        let mut run = Self { lab, dice, guests, count, known, removed, twins, crashed, trace };
+        let (count, known, removed, twins, copied, crashed) = Default::default();
+        let mut run = Self { lab, dice, guests, count, known, removed, twins, copied, crashed };
         run.split();
         run.write_for(6_000);
         run.lab.network().heal();
@@ -73,7 +74,7 @@ impl Run {
         let players = self.lab.players();
         let choice = 1 + self.below(((1 << players.len()) - 2).max(1));
         let group = Vec::from_iter((0..players.len()).filter(|bit| choice >> bit & 1 == 1).map(|bit| players[bit]));
-        self.trace.push(format!("cut off {group:?}"));
+        self.lab.referee.history.push(format!("cut off {group:?}"));
         self.lab.cut(&group);
     }
 
@@ -82,7 +83,8 @@ impl Run {
         let (player, action) = (players[self.below(players.len())], self.below(12));
         let absent = self.guests.iter().copied().find(|guest| !players.contains(guest));
         let (has_space, owner) = (self.guests.len() < GUESTS_MAX, self.guests[0]);
-        self.trace.push(format!("{:?}: action {action} for {player:?}", self.lab.now()));
+        let event = format!("{:?}: action {action} for {player:?}", self.lab.now());
+        self.lab.referee.history.push(event);
         match (action, absent) {
             (0..=2, _) => self.split(),
             (3, _) if players.len() > 2 => self.lab.kill(player),
@@ -92,6 +94,7 @@ impl Run {
             (7, _) if has_space && self.twins.is_empty() => {
                 let backup = self.lab.disk(player).backup();
                 self.guests.push(self.lab.resume(backup));
+                self.copied = Some(self.lab.id(player));
                 self.twins = vec![player, self.guests[self.guests.len() - 1]];
                 if self.below(2) == 0 {
                     self.lab.cut(&self.guests[self.guests.len() - 1..]);
@@ -127,7 +130,7 @@ impl Run {
         self.lab.disk(mover).release();
         self.lab.restart(mover);
         self.crashed.push(mover);
-        self.trace.push(format!("{mover:?} crashes"));
+        self.lab.referee.history.push(format!("{mover:?} crashes"));
         if self.below(2) == 0 {
             self.lab.cut(&[mover]);
         }
@@ -172,18 +175,13 @@ impl Run {
         }
         let (players, branch) = (lab.players(), lab.branch(self.guests[0]));
         // What a removed member's twin wrote under that member's id is refused.
-        let may_be_refused = |number: &&u32| self.removed.is_some() && self.twins.contains(&writer_of(**number));
-        let has_copy = |lab: &Lab, player: &Guest| !lab.room(*player).copies().is_empty();
+        let has_removed_twin = self.removed.is_some() && self.removed == self.copied;
+        let may_be_refused = |number: &&u32| has_removed_twin && self.twins.contains(&writer_of(**number));
         for &player in &players {
             let lost = self.known.entry(player).or_default().difference(&decided);
             let lost = Vec::from_iter(lost.filter(|number| !may_be_refused(number)));
             assert!(!lost.iter().any(|number| players.contains(&writer_of(**number))), "{player:?} misses {lost:?}");
-            // After a crash, a mover may have shown a part of a branch that it then left to that branch's members.
-            let keepers = if self.crashed.contains(&player) { &players[..] } else { &[player] };
-            assert!(
-                lost.is_empty() || keepers.iter().any(|it| has_copy(lab, it)),
-                "{player:?} has no copy of {lost:?}"
-            );
+            assert!(lost.is_empty() || !lab.room(player).copies().is_empty(), "{player:?} has no copy of {lost:?}");
             assert!(self.twins.contains(&player) || lab.told(player).former_ids.is_empty(), "{player:?} has no twin");
             assert!(lab.failure(player).is_none() && !lab.told(player).has_diverged, "{player:?} is broken");
         }
@@ -199,16 +197,14 @@ fn writer_of(number: u32) -> Guest {
 impl Drop for Run {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            println!("BRANCH_SEEDS={}..{}: {}", self.lab.seed(), self.lab.seed() + 1, self.trace.join("; "));
+            println!("BRANCH_SEEDS={}..{}", self.lab.seed(), self.lab.seed() + 1);
         }
     }
 }
 
 #[test]
 fn split_rooms_come_together_and_decide_each_command_once() {
-    let seeds = std::env::var("BRANCH_SEEDS").unwrap_or("20".into());
-    let (first, end) = seeds.split_once("..").unwrap_or(("0", &seeds));
-    let seeds = first.parse().unwrap()..end.parse().unwrap();
+    let seeds = seeds("BRANCH_SEEDS", 20);
     let failed = Vec::from_iter(seeds.filter(|seed| catch_unwind(|| Run::play(*seed, None)).is_err()));
     assert_eq!(failed, [0; 0], "these seeds have failed");
 }

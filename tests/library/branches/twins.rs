@@ -61,6 +61,46 @@ fn a_restored_backup_becomes_a_new_member_with_its_work_its_rights_and_its_secre
 }
 
 #[test]
+fn a_restored_backup_elects_no_leader_that_lacks_what_its_original_has_committed() {
+    let mut lab = Lab::new(4, board());
+    let [ada, bob, cleo] = lab.gather();
+    let backup = lab.disk(bob).backup();
+    lab.split(&[cleo]);
+    lab.write(ada, [1]);
+    lab.until(1, |lab| lab.numbers(ada) == [1]);
+    [ada, bob].into_iter().for_each(|player| lab.kill(player));
+    let restored = lab.resume(backup);
+    lab.write(restored, [2]);
+    lab.until(4, |lab| lab.numbers(cleo) == [2]);
+    lab.restart(ada);
+    assert_eq!(sorted(lab.meet()), [1, 2]);
+}
+
+#[test]
+fn a_twins_commands_under_its_new_id_wait_for_those_under_its_former_one() {
+    let mut lab = Lab::with(5, compacting(), |room| room.go_on(board()));
+    let [ada, bob, cleo, dan, eve] = lab.gather();
+    let backup = lab.disk(eve).backup();
+    let twin = lab.resume(backup);
+    lab.split(&[twin]);
+    lab.write(twin, 1..=40);
+    lab.wait(5);
+    lab.split(&[eve, twin]);
+    lab.wait(15);
+    lab.kill(eve);
+    // It gets the first commands only in a snapshot.
+    let late = lab.invite(twin);
+    lab.split(&[ada, bob, cleo, dan]);
+    lab.wait(8);
+    lab.write(twin, [41]);
+    lab.until(2, |lab| lab.numbers(late).contains(&41));
+    lab.kill(twin);
+    lab.meet();
+    lab.restart(twin);
+    assert_eq!(lab.meet(), Vec::from_iter(1..=41));
+}
+
+#[test]
 fn commands_that_were_waiting_in_a_backup_count_once() {
     for mut lab in every_kind_of_room() {
         let [_, _, cleo] = lab.gather();

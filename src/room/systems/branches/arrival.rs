@@ -2,7 +2,7 @@
 
 use super::{Branching, BranchingItem, carrier::Plan, journal::kept_in};
 use crate::{
-    raft::{Founding, Kept, MemberChange, MembershipRequest, Moment, NodeId, Rule},
+    raft::{Founding, Kept, Ledger, MemberChange, MembershipRequest, Moment, NodeId, Rule},
     room::{LogUpdate, Rejoin, Update, systems::Clock},
     wire::is_from_room,
 };
@@ -18,6 +18,8 @@ const CHECKS_BEFORE_COPY: u32 = 10;
 #[derive(Default)]
 pub struct Arrival {
     has_arrived: bool,
+    /// An owner's twin becomes an owner only after it has arrived.
+    has_repeated_changes: bool,
     next_check: Moment,
     /// The number of checks since anybody was carrying.
     quiet_checks: u32,
@@ -50,8 +52,11 @@ impl BranchingItem<'_, '_> {
         }
         if !has_arrived {
             self.branches.arrival.has_arrived = true;
-            self.repeat_owners_will(now, rule);
+            if self.node.0.ledger().is_some_and(Ledger::is_full) {
+                tracing::warn!("this room has split too often to go on without a majority; continue it as a new one");
+            }
         }
+        self.repeat_owners_will(now, rule);
         if self.branches.carrier.is_carrying() {
             // Most of a group have the same commands, so its members take turns.
             let has_turn = self.may_carry() && self.carriers(now).all(|other| other > self.node.0.id());
@@ -84,10 +89,7 @@ impl BranchingItem<'_, '_> {
             branches.carrier.end_run();
         }
         let retired = node.take_retired();
-        if !retired.is_empty()
-            && node.membership().may_edit(node.id())
-            && branches.rule().is_some_and(|it| !it.drops_commands)
-        {
+        if !retired.is_empty() && branches.is_keeper(node) && branches.rule().is_some_and(|it| !it.drops_commands) {
             let invitations = node.committed_membership().1.invitations.fingerprint();
             branches.carrier.journal.add(kept_in(&retired, node.commit(), invitations), &mut branches.shelf);
         }
@@ -117,7 +119,7 @@ impl BranchingItem<'_, '_> {
         };
         let is_dropped = |kept: &&Kept| !ledger.covers(kept) && !is_from_room(&kept.body);
         let dropped = former.commands().iter().filter(is_dropped).count();
-        let has_gap = !rule.drops_commands && former.permission.may_edit() && !former.is_part_of(&ledger);
+        let has_gap = former.is_needed_beside(&ledger);
         let expired = former.count_expired(node);
         updates.push(LogUpdate::Rejoined(Rejoin { repeated, carried, dropped, expired, has_gap }));
         branches.shelf.update(|record| record.fallback = None);
@@ -126,9 +128,10 @@ impl BranchingItem<'_, '_> {
     /// Sets the app's rule, and makes the changes to members that this branch lacks.
     fn repeat_owners_will(&mut self, now: Moment, rule: Rule) {
         let node = &mut self.node.0;
-        if !node.committed_membership().1.is_owner(node.id()) {
+        if self.branches.arrival.has_repeated_changes || !node.committed_membership().1.is_owner(node.id()) {
             return;
         }
+        self.branches.arrival.has_repeated_changes = true;
         self.branches.shelf.record().changes.iter().rev().for_each(|change| self.members.request(*change));
         if let Some(wanted) = self.branches.wanted.filter(|wanted| wanted.rule != rule) {
             let _ = node.propose(now, Founding { rule: wanted.rule, ..Founding::default() }.seal());
@@ -144,12 +147,9 @@ impl BranchingItem<'_, '_> {
         };
         branches.arrival.quiet_checks = branches.arrival.quiet_checks.saturating_add(1);
         for (number, former) in branches.formers.undecided(&branches.shelf) {
-            if rule.drops_commands || !former.permission.may_edit() || former.is_part_of(ledger) {
+            if !former.is_needed_beside(ledger) {
                 branches.formers.remove(number, &mut branches.shelf);
             } else if branches.arrival.quiet_checks >= CHECKS_BEFORE_COPY {
-                tracing::warn!(
-                    "some of what was done apart from the others can't be brought along; it is kept as a copy"
-                );
                 branches.formers.keep(number, &mut branches.shelf);
                 self.bridge.0.shared.notify(Update::Copies(branches.formers.copies(&branches.shelf)));
                 self.bridge.0.shared.notify(Update::CopyKept(number));
@@ -160,7 +160,8 @@ impl BranchingItem<'_, '_> {
         let membership = node.committed_membership().1;
         let invitations = membership.invitations;
         let holds = |&change: &MemberChange| membership.includes(&MembershipRequest { change, invitations });
-        if self.members.is_idle() && !branches.shelf.record().changes.iter().all(holds) {
+        let is_settled = branches.arrival.has_repeated_changes && self.members.is_idle();
+        if is_settled && !branches.shelf.record().changes.iter().all(holds) {
             branches.shelf.update(|record| record.changes.retain(holds));
         }
     }

@@ -25,8 +25,8 @@ pub struct Carrier {
     /// The fingerprint of this node's invitation for editing.
     pub invitations: u32,
     dice: Dice,
-    /// The serial of this node's last kept command, and of its next one if the run goes on.
-    last: Option<Serial>,
+    /// This node's last kept command, and the serial of its next one if the run goes on.
+    pub last: Option<KeptId>,
     next: Option<Serial>,
     /// The kept commands in the outbox, by their serials there.
     sent: VecDeque<(Serial, Kept)>,
@@ -39,9 +39,9 @@ pub struct Carrier {
 }
 
 impl Carrier {
-    pub fn new(journal: Journal, selves: Vec<NodeId>, seed: u64) -> Self {
+    pub fn new(journal: Journal, selves: Vec<NodeId>, last: Option<KeptId>, seed: u64) -> Self {
         let backlog = journal.commands().next().is_none().then(VecDeque::new);
-        let (invitations, last, next, sent, stuck, awaited) = Default::default();
+        let (invitations, next, sent, stuck, awaited) = Default::default();
         Self { journal, selves, invitations, dice: Dice::new(seed), last, next, sent, backlog, stuck, awaited }
     }
 
@@ -51,20 +51,20 @@ impl Carrier {
         let is_own = |kept: &&Kept| kept.author == node.id();
         let own: Vec<_> = self.journal.commands().chain(&logged).filter(is_own).collect();
         // After a move, the journal may be ahead of the log. The last command is one that no other follows.
-        let before = |kept: &&Kept| kept.after.unwrap_or(Serial(kept.serial.0.wrapping_sub(1)));
+        let before = |kept: &&Kept| kept.after.unwrap_or((kept.author, Serial(kept.serial.0.wrapping_sub(1))));
         let followed: BTreeSet<_> = own.iter().map(before).collect();
-        self.last = own.iter().map(|kept| kept.serial).rfind(|serial| !followed.contains(serial));
+        self.last = own.iter().map(|kept| kept.id()).rfind(|id| !followed.contains(id)).or(self.last);
         self.adopt_outbox(node, &followed);
     }
 
     /// Looks after the kept commands in the outbox. Those from before the rule get their headers here.
-    fn adopt_outbox(&mut self, node: &mut Node, followed: &BTreeSet<Serial>) {
+    fn adopt_outbox(&mut self, node: &mut Node, followed: &BTreeSet<KeptId>) {
         let waiting: Vec<_> = node.waiting_commands().1.map(|(serial, body)| (serial, body.clone())).collect();
         for (serial, body) in waiting {
             match Kept::open(&body) {
                 Some(kept) => {
-                    if kept.author == node.id() && !kept.is_carried && !followed.contains(&kept.serial) {
-                        self.last = Some(kept.serial);
+                    if kept.author == node.id() && !kept.is_carried && !followed.contains(&kept.id()) {
+                        self.last = Some(kept.id());
                     }
                     self.awaited.extend(self.selves.contains(&kept.author).then(|| kept.id()));
                     self.sent.push_back((serial, kept));
@@ -83,8 +83,9 @@ impl Carrier {
 
     fn own(&mut self, node: &Node, serial: Serial, body: Bytes) -> Kept {
         let is_first = serial.run() == 0 || serial.number() == 0;
-        let after = self.last.replace(serial).filter(|last| is_first && (*last < serial || serial.run() > 0));
         let (author, invitations) = (node.id(), self.invitations);
+        let after =
+            self.last.replace((author, serial)).filter(|last| is_first && (last.1 < serial || serial.run() > 0));
         self.awaited.insert((author, serial));
         Kept { author, serial, after, invitations, origin: None, is_carried: false, body }
     }
@@ -130,7 +131,7 @@ impl Carrier {
 
     pub fn change_author(&mut self, author: NodeId) {
         self.selves.push(author);
-        (self.last, self.next) = (None, None);
+        self.end_run();
     }
 
     /// Puts `logged` and the outbox's kept commands into the journal, because the node leaves its branch. Returns the
@@ -156,11 +157,14 @@ impl Carrier {
             }
         }
         let Some(ledger) = node.ledger() else { return updates.append(&mut settled) };
+        let done = self.sent.partition_point(|(serial, _)| *serial <= node.waiting_commands().0);
         if updates.iter().any(|update| matches!(update, LogUpdate::Restore(_))) {
+            // What a snapshot settles has never been in this node's log.
+            let unlogged = self.sent.range(..done).filter(|_| !ledger.rule.drops_commands);
+            self.journal.add(unlogged.map(|(_, kept)| kept.clone()).collect(), shelf);
             settled.extend(self.awaited.extract_if(.., |id| ledger.has(*id)).map(LogUpdate::unknown));
         }
         updates.append(&mut settled);
-        let done = self.sent.partition_point(|(serial, _)| *serial <= node.waiting_commands().0);
         let missed = self.sent.drain(..done).map(|(_, kept)| kept).filter(|kept| !ledger.covers(kept));
         let missed: Vec<_> = missed.filter(|_| !ledger.is_full()).collect();
         if !missed.is_empty() {
@@ -205,7 +209,7 @@ impl Carrier {
         while membership.may_edit(node.id()) {
             let before = backlog.len();
             backlog.extend(self.stuck.extract_if(.., |kept| {
-                let is_next = rule.drops_commands || kept.after.is_none_or(|after| ledger.has((kept.author, after)));
+                let is_next = rule.drops_commands || kept.after.is_none_or(|after| ledger.has(after));
                 // Nobody is more likely to have an earlier command than its author.
                 (is_next || (skips_gaps && self.selves.contains(&kept.author))) && ledger.decide(kept, membership)
             }));

@@ -23,9 +23,7 @@ use std::{
     sync::Arc,
 };
 
-/// The maximum number of branches and copies in a store. A node with that many stays on its branch.
-const FORMERS_MAX: usize = 16;
-/// The maximum number of blobs in such a branch's snapshot that are kept.
+/// The maximum number of blobs in a former branch's snapshot that are kept.
 const BLOBS_MAX: usize = 4_096;
 
 /// A node's log and snapshot at the moment when it left their branch.
@@ -40,11 +38,13 @@ pub struct Former {
     ledger: Option<Ledger>,
     pub invitations: InvitationKeys,
     pub permission: Permission,
+    /// Whether the node has to keep what the winner lacks.
+    is_kept: bool,
     blobs: BTreeSet<BlobKey>,
 }
 
 impl Former {
-    pub fn of(node: &Node, reader: Option<ReferenceReader>) -> Self {
+    pub fn of(node: &Node, is_kept: bool, reader: Option<ReferenceReader>) -> Self {
         let mut former = Self {
             term: node.term(),
             snapshot: node.snapshot().map(|snapshot| (snapshot.room(), snapshot.state.clone())),
@@ -54,6 +54,7 @@ impl Former {
             ledger: node.ledger().cloned(),
             invitations: node.committed_membership().1.invitations,
             permission: node.membership().members.get(&node.id()).map_or(Permission::Viewer, |it| it.permission),
+            is_kept,
             blobs: BTreeSet::new(),
         };
         if let Some(ReferenceReader { in_state, in_command }) = reader {
@@ -77,9 +78,10 @@ impl Former {
         self.log.iter().take_while(|entry| entry.index <= self.commit).filter(is_lost).filter(is_own).count()
     }
 
-    /// Returns whether a branch with this ledger has all kept commands of this one.
-    pub fn is_part_of(&self, ledger: &Ledger) -> bool {
-        ledger.includes(self.ledger.as_ref(), self.base.index) && self.commands().iter().all(|it| ledger.covers(it))
+    /// Returns whether a branch with this ledger lacks commands that the node has to keep.
+    pub fn is_needed_beside(&self, ledger: &Ledger) -> bool {
+        let has_runs = ledger.includes(self.ledger.as_ref(), self.base.index);
+        self.is_kept && !(has_runs && self.commands().iter().all(|it| ledger.covers(it)))
     }
 
     /// Returns the store of a node that founds a branch from this one. It never resumes this one, because it has
@@ -120,6 +122,9 @@ pub struct RoomCopy {
 }
 
 impl RoomCopy {
+    /// The maximum number of copies in a store. A player with that many stays on its branch until it deletes one.
+    pub const COUNT_MAX: usize = 16;
+
     /// Returns the last entry of the log that the copy includes.
     #[must_use]
     pub fn index(&self) -> LogIndex {
@@ -161,13 +166,23 @@ impl Formers {
     }
 
     pub fn is_full(&self) -> bool {
-        self.all.len() >= FORMERS_MAX
+        self.all.len() >= RoomCopy::COUNT_MAX
     }
 
-    pub fn add_fallback(&mut self, former: Former, shelf: &mut Shelf) {
-        let former = Arc::new(former);
+    /// Adds a branch. If the node has a fallback already, only a part of this branch has arrived, but the app may have
+    /// shown that part.
+    pub fn add(&mut self, former: Former, shelf: &mut Shelf) {
+        let (former, earlier) = (Arc::new(former), self.undecided(shelf));
         let number = shelf.add(&Item::Former(former.clone()));
-        shelf.update(|record| record.fallback = Some(number));
+        shelf.update(|record| record.fallback = record.fallback.or(Some(number)));
+        // Otherwise, a connection that keeps breaking would fill the store with parts of one branch.
+        for (number, earlier) in earlier {
+            let ledger = former.ledger.as_ref().filter(|_| former.is_kept);
+            let is_needed = ledger.map_or(earlier.is_kept, |ledger| earlier.is_needed_beside(ledger));
+            if !is_needed && shelf.record().fallback != Some(number) {
+                self.remove(number, shelf);
+            }
+        }
         self.load(number, former);
     }
 
@@ -183,6 +198,10 @@ impl Formers {
 
     pub fn keep(&mut self, number: u32, shelf: &mut Shelf) {
         shelf.update(|record| _ = record.copies.insert(number));
+        tracing::warn!("some of what was done apart from the others can't be brought along; it is kept as a copy");
+        if self.is_full() {
+            tracing::warn!("this store has no space for more copies; delete one, or this player can't rejoin others");
+        }
         self.has_news = true;
     }
 

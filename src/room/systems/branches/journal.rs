@@ -88,7 +88,7 @@ pub fn kept_in<'a>(entries: impl IntoIterator<Item = &'a Entry>, commit: LogInde
         Payload::Command(command) if !entry.term.is_branching() && is_kept(&command.body) => Some(Kept {
             author: command.author,
             serial: command.serial,
-            after: previous.insert(command.author, command.serial),
+            after: previous.insert(command.author, (command.author, command.serial)),
             invitations,
             origin: (entry.index <= commit).then(|| entry.position()),
             is_carried: false,

@@ -115,7 +115,7 @@ impl Meeting {
         better.max_by_key(|(_, it)| it.rank).and_then(|(leader, it)| Some((leader, it.rule?)))
     }
 
-    /// Asks the leader of a better branch to take this node. A follower goes by its own leader's count.
+    /// Asks the leader of a better branch to take this node. A follower uses its own leader's count.
     pub fn ask(&mut self, now: Moment, node: &Node, own: &Where, sessions: &mut PeerSessions) {
         let rank = match own.stance {
             _ if own.rule.is_none() => Some(own.rank),

@@ -20,8 +20,8 @@ use super::{
 };
 use crate::{
     raft::{
-        Dice, Durable, MEMBERS_MAX, MemberChange, Message, Moment, Node, NodeId, NotAccepted, Permission, Rule, Serial,
-        Term,
+        Dice, Durable, MEMBERS_MAX, MemberChange, Membership, Message, Moment, Node, NodeId, NotAccepted, Permission,
+        Rule, Serial, Term,
     },
     room::{ReferenceReader, Rejoin},
     storage::{Identity, Storage},
@@ -113,7 +113,8 @@ impl Branches {
         let keys = shelf.record().keys.iter().map(SigningKey::from_bytes);
         let selves = keys.map(|key| id_of(&key)).chain([identity.node()]).collect();
         let mut dice = Dice::new(seed);
-        let (carrier, key) = (Carrier::new(journal, selves, dice.roll()), identity.key.clone());
+        let (carrier, key) =
+            (Carrier::new(journal, selves, shelf.record().predecessor, dice.roll()), identity.key.clone());
         let (wanted, replacement, meeting, arrival, pair, twins, invitation, disputed_since, review) =
             Default::default();
         let mut branches = Self {
@@ -153,6 +154,8 @@ impl Branches {
         if let Some(rule) = self.rule().or_else(|| self.rule_to_introduce(node)).filter(|_| is_sole) {
             self.found(now, node, rule, false);
         }
+        // If the others need its vote, they found a branch instead.
+        node.abstain(self.rule().is_some_and(|rule| rule.even_offline));
         if self.has_rule(node) {
             return self.carrier.own_outbox();
         }
@@ -196,6 +199,12 @@ impl Branches {
             self.carrier.resume(node);
         }
         self.shelf.update(|record| record.rule = rule.or(record.rule));
+    }
+
+    /// Returns whether the node looks after the commands in its log. A newcomer's log may not list it yet.
+    fn is_keeper(&self, node: &Node) -> bool {
+        let listed = node.membership().members.get(&node.id()).map(|member| member.permission);
+        listed.or(self.invitation.map(|(_, permission)| permission)).is_some_and(Permission::may_edit)
     }
 
     fn follow_invitation(&mut self, invitation: &Invitation) {
@@ -248,12 +257,23 @@ impl Branches {
     /// Remembers an owner's change, to repeat it on a branch that lacks it.
     pub fn remember(&mut self, node: &Node, change: MemberChange) {
         if let Some(member) = change.member().filter(|_| self.has_rule(node)) {
+            let revokes = !matches!(change, MemberChange::Permit(_, permission) if permission.may_edit());
+            let revoked_epoch = self.invitation.filter(|_| revokes).map(|(epoch, _)| epoch);
             self.shelf.update(|record| {
+                record.revoked_epoch = record.revoked_epoch.max(revoked_epoch);
                 record.changes.retain(|earlier| earlier.member() != Some(member));
                 record.changes.insert(0, change);
                 record.changes.truncate(MEMBERS_MAX);
             });
         }
+    }
+
+    /// Returns what to request for a change now. A branch that lacks a removed member would still admit it, so its
+    /// invitations are renewed first.
+    pub fn next_step_of(&self, change: MemberChange, membership: &Membership) -> MemberChange {
+        let is_absent = change.member().is_some_and(|member| !membership.members.contains_key(&member));
+        let can_enter = Some(membership.invitations.epoch) <= self.shelf.record().revoked_epoch;
+        if is_absent && can_enter { MemberChange::RenewInvitations } else { change }
     }
 
     pub fn delete_copy(&mut self, number: u32) {

@@ -56,6 +56,9 @@ impl BranchingItem<'_, '_> {
             branches.meeting.note_offline(now, rule);
         }
         let own = self.locate(now);
+        if !own.may_found {
+            self.node.0.abstain(false);
+        }
         self.exchange(now, own);
         self.settle_dispute(now, &own);
         if let Some(rule) = self.rule_to_found_with(now, &own) {
@@ -101,6 +104,7 @@ impl BranchingItem<'_, '_> {
         let is_ahead =
             || meeting.neighbours.editors(now).any(|(_, it)| it.rank.has_leader && it.rank.epoch < keys.epoch);
         let may_found = can_found
+            && node.term().branch_off(u64::MAX).is_some()
             && !node.ledger().is_some_and(|ledger| ledger.is_full())
             && branches.rule().is_some_and(|rule| rule.even_offline || was_left() || is_ahead());
         let own = meeting.neighbours.locate(now, node, branches.rule(), keys, may_found);
@@ -200,8 +204,9 @@ impl BranchingItem<'_, '_> {
     pub(super) fn give_up_log(&mut self, now: Moment, rule: Rule) -> Serial {
         self.leave_branch(now, rule, LogIndex(0));
         let (node, branches) = (&self.node.0, &mut *self.branches);
-        if branches.shelf.record().fallback.is_none() && node.last() > LogIndex(0) {
-            branches.formers.add_fallback(Former::of(node, branches.reader), &mut branches.shelf);
+        if node.last() > LogIndex(0) {
+            let former = Former::of(node, branches.is_keeper(node) && !rule.drops_commands, branches.reader);
+            branches.formers.add(former, &mut branches.shelf);
         }
         node.waiting_commands().0
     }
@@ -211,8 +216,7 @@ impl BranchingItem<'_, '_> {
     fn leave_branch(&mut self, now: Moment, rule: Rule, shared: LogIndex) -> Vec<Bytes> {
         let (node, branches) = (&mut self.node.0, &mut *self.branches);
         branches.adopt_rule(node, Some(rule));
-        // The app has seen nothing of a branch that never arrived.
-        let carries = !rule.drops_commands && node.can_found() && branches.shelf.record().fallback.is_none();
+        let carries = !rule.drops_commands && branches.is_keeper(node);
         let lost = node.entries().filter(|entry| carries && entry.index > shared);
         let logged = kept_in(lost, node.commit(), node.committed_membership().1.invitations.fingerprint());
         let others = branches.carrier.pack(node, logged, &mut branches.shelf);

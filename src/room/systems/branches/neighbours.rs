@@ -99,13 +99,24 @@ impl Neighbours {
             rank.epoch = 0;
         }
         let [commit, last] = [node.commit(), node.last()].map(|index| node.position_at(index).unwrap_or_default());
-        let invitations = keys.fingerprint();
-        Where { rule, rank, invitations, stance, commit, last, may_found, is_carrying: false, wants_answer: false }
+        let (invitations, may_vote) = (keys.fingerprint(), node.may_vote());
+        Where {
+            rule,
+            rank,
+            invitations,
+            stance,
+            commit,
+            last,
+            may_found,
+            may_vote,
+            is_carrying: false,
+            wants_answer: false,
+        }
     }
 
     fn stance(&self, now: Moment, node: &Node) -> Stance {
-        let heard = self.fellows(now, node).map(|(peer, _)| peer).chain([node.id()]);
-        let voters = heard.filter(|peer| node.membership().is_voter(*peer));
+        let heard = self.fellows(now, node).map(|(peer, it)| (peer, it.may_vote)).chain([(node.id(), node.may_vote())]);
+        let voters = heard.filter(|(peer, may_vote)| *may_vote && node.membership().is_voter(*peer));
         match node.leader() {
             Some(leader) if leader == node.id() => Stance::Leading,
             Some(_) => Stance::Following,

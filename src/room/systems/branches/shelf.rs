@@ -2,7 +2,7 @@
 
 use super::former::Former;
 use crate::{
-    raft::{MemberChange, Rule, Serial},
+    raft::{KeptId, MemberChange, Rule, Serial},
     storage::{self, Storage},
 };
 use bincode::{config::standard, serde as codec};
@@ -33,10 +33,14 @@ pub struct Record {
     pub copies: BTreeSet<u32>,
     /// What this node has changed as an owner, to repeat it on other branches.
     pub changes: Vec<MemberChange>,
+    /// The latest epoch whose invitations a member knows that this node has removed or made a viewer.
+    pub revoked_epoch: Option<u32>,
     /// The keys that this node had before it met its twins, the latest first.
     pub keys: Vec<[u8; 32]>,
     /// Commands up to here may have been decided under the latest of those.
     pub doubtful: Serial,
+    /// The last kept command under those keys, which the first one under the present key follows.
+    pub predecessor: Option<KeptId>,
 }
 
 impl Drop for Record {

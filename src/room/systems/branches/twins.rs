@@ -69,7 +69,7 @@ impl BranchingItem<'_, '_> {
         branches.shelf.update(|record| {
             record.keys.insert(0, former.to_bytes());
             record.keys.truncate(KEYS_MAX);
-            record.doubtful = doubtful;
+            (record.doubtful, record.predecessor) = (doubtful, branches.carrier.last);
         });
         branches.carrier.change_author(id_of(&key));
         branches.replacement = Some(Replacement { durable, key: Some(key), rejoin: None });
