@@ -3,14 +3,15 @@
 //! Only boards with the [`rule`] use these commands, because older builds don't know them.
 
 use super::{
-    AddShape, Area, Content, ElementId, ShapeKind, append,
+    AddShape, Area, Content, ElementId, Look, ShapeKind, append,
     editor::{BoardParams, Editor},
+    edits::{EDITED_MAX, Edit},
     element::{Aspect, Elements, Property},
     shared_elements::SharedElements,
     undo::{Rule, StepName},
 };
 use bevy::prelude::*;
-use bevy_quorum::{prelude::*, replicate::GoOn};
+use bevy_quorum::{prelude::*, raft::LogIndex, replicate::GoOn};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, time::Duration};
 
@@ -40,11 +41,21 @@ pub struct SpareText {
     pub id: ElementId,
     /// The hashes of the text that the author replaces, and of the new one.
     pub known: [u64; 2],
+    /// The element as the author has it, in case the board has deleted it for good.
+    pub shape: (ShapeKind, Area, Look),
 }
 
 impl SpareText {
-    pub fn new(id: ElementId, known: [Option<&Content>; 2]) -> Self {
-        Self { id, known: known.map(|text| text.map_or(0, hash_of_text)) }
+    pub fn new(id: ElementId, known: [Option<&Content>; 2], shape: (ShapeKind, Area, Look)) -> Self {
+        Self { id, known: known.map(|text| text.map_or(0, hash_of_text)), shape }
+    }
+
+    /// Returns an element for the new text, in place of a deleted one.
+    pub(super) fn substitute(&self) -> AddShape {
+        let (kind, area, look) = self.shape;
+        // A text can't be empty.
+        let text = Content::tidied("…").filter(|_| kind == ShapeKind::Text);
+        standing_alone(self.id, (kind, area, look), text)
     }
 
     /// Returns the copy to add for an element of this kind, unless its text is known or has a copy already.
@@ -56,11 +67,10 @@ impl SpareText {
             return None;
         }
         let look = elements.style(elements.ids.get(&self.id)?)?.look;
-        let (mut area, mut kind) = (elements.area(self.id)?, kind);
+        let area = elements.area(self.id)?;
         let mut top = area.y.min(area.y + area.height);
-        if kind.is_line() || matches!(kind, ShapeKind::Frame | ShapeKind::Polygon) {
-            (area, kind) = (Area { width: NOTE, height: NOTE, turn: 0, ..area }, ShapeKind::Rectangle);
-        }
+        let copy = standing_alone(id, (kind, area, look), Some(text));
+        let area = copy.area;
         // Earlier versions may be there already.
         let column = elements.placements.iter().map(|(_, it)| it.area).filter(|other| other.x == area.x);
         let mut column: BTreeMap<_, _> = column.map(|it| (it.y + it.height.max(0), it.y + it.height.min(0))).collect();
@@ -68,8 +78,51 @@ impl SpareText {
             top = higher;
         }
         let above = Area { y: top - GAP - area.height.max(0), ..area };
-        let area = if above.is_valid() { above } else { area };
-        Some(AddShape { id, continued: false, kind, area, look, text: Some(text), route: None, holds: None })
+        Some(AddShape { area: if above.is_valid() { above } else { area }, ..copy })
+    }
+}
+
+/// Returns a shape for a text. The label of a line or the name of a frame becomes a note.
+fn standing_alone(
+    id: ElementId,
+    (mut kind, mut area, look): (ShapeKind, Area, Look),
+    text: Option<Content>,
+) -> AddShape {
+    if kind.is_line() || matches!(kind, ShapeKind::Frame | ShapeKind::Polygon) {
+        (area, kind) = (Area { width: NOTE, height: NOTE, turn: 0, ..area }, ShapeKind::Rectangle);
+    }
+    AddShape { id, continued: false, kind, area, look, text, route: None, holds: None }
+}
+
+/// Erases elements, except those that say something that the author hasn't seen.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
+pub struct EraseSeen {
+    /// Each element with the hash of its text.
+    elements: Vec<(ElementId, u64)>,
+    continued: bool,
+}
+
+impl EraseSeen {
+    /// Returns the commands that erase any number of elements as one action.
+    pub fn all<'a>(seen: impl IntoIterator<Item = (ElementId, Option<&'a Content>)>) -> Vec<Self> {
+        let seen: Vec<_> = seen.into_iter().map(|(id, text)| (id, text.map_or(0, hash_of_text))).collect();
+        let lists = seen.chunks(EDITED_MAX / 2).enumerate();
+        lists.map(|(index, list)| Self { elements: list.to_vec(), continued: index > 0 }).collect()
+    }
+}
+
+impl Edit for EraseSeen {
+    fn changes(&self, elements: &dyn Elements, _: LogIndex) -> Vec<(ElementId, Property)> {
+        let change = |&(id, seen): &(ElementId, u64)| match elements.property(id, Aspect::Text) {
+            // A change without effect keeps the command from being rejected.
+            Some((Property::Text(Some(text)), _)) if hash_of_text(&text) != seen => (id, Property::Text(Some(text))),
+            _ => (id, Property::Shown(false)),
+        };
+        self.elements.iter().take(EDITED_MAX).map(change).collect()
+    }
+
+    fn is_continued(&self) -> bool {
+        self.continued
     }
 }
 

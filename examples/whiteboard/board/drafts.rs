@@ -5,7 +5,7 @@ use super::{
     AddPicture, AddShape, AddStroke, Append, Assign, Board, Change, Content, Drawn, ElementId, FileFields, Groups,
     KeepFields, Kind, LookChange, MoreFields, Place, PlaceEnd, PutPicture, Reapply, Record, Redo, Restack, Revert,
     Revise, Rewrite, Rgb, Undo,
-    apart::{SpareText, TakeBack},
+    apart::{EraseSeen, SpareText, TakeBack},
     append::PIECE_BYTES,
     edits::{self, Edit},
     element::{Aspect, Property},
@@ -118,6 +118,7 @@ impl Drafts {
         // One property at a time, because a command sees a new component only after it has ended.
         for mut property in differing.filter_map(|aspect| value(then, aspect)) {
             let rest = if let Property::Text(text) = &mut property {
+                Self::spare_text(room, id, present.drawn.text.as_ref(), &then.drawn)?;
                 Append::split_off(id, text, PIECE_BYTES)
             } else {
                 Vec::new()
@@ -187,12 +188,26 @@ impl Drafts {
         Ok(())
     }
 
-    /// Proposes a text in place of the one that this person has `seen`.
-    pub fn rewrite(&mut self, room: &Room, rewrite: Rewrite, seen: Option<&Content>) -> Result<(), ProposeError> {
-        if room.goes_on() {
-            propose(room, &SpareText::new(rewrite.id, [seen, rewrite.text.as_ref()]))?;
+    /// Call this before replacing the text that this person has `seen`, to keep any other version.
+    pub fn spare_text(room: &Room, id: ElementId, seen: Option<&Content>, new: &Drawn) -> Result<(), ProposeError> {
+        if let Kind::Shape(kind) = new.kind
+            && room.goes_on()
+        {
+            propose(room, &SpareText::new(id, [seen, new.text.as_ref()], (kind, new.area, new.look)))?;
         }
-        self.edit(room, [rewrite])
+        Ok(())
+    }
+
+    /// Proposes to erase elements, each with the text that this person sees there.
+    pub fn erase<'a>(
+        &mut self,
+        room: &Room,
+        seen: impl IntoIterator<Item = (ElementId, Option<&'a Content>)>,
+    ) -> Result<(), ProposeError> {
+        if room.goes_on() {
+            return self.edit(room, EraseSeen::all(seen));
+        }
+        self.edit(room, Revise::all(seen.into_iter().map(|(id, _)| id), Change::Erase))
     }
 
     pub fn is_empty(&self) -> bool {
@@ -332,6 +347,7 @@ pub(super) fn follow_proposals(app: &mut App) {
     restore::<Reapply>(app, |_| Action::Redo(Rule::Sparing));
     for add in [
         edit::<Revise>,
+        edit::<EraseSeen>,
         edit::<Place>,
         edit::<PlaceEnd>,
         edit::<Restack>,

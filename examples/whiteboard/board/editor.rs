@@ -266,14 +266,15 @@ impl<'w, 's> Editor<'w, 's> {
 
     /// Keeps somebody else's version of a text. The author's undo leaves it there.
     pub fn spare_text(mut self, spare: &SpareText) -> Result<(), Reject> {
+        self.is_step = false;
         let elements = &mut self.elements;
-        let shape = elements.ids.get(&spare.id).and_then(|entity| elements.originals.get(entity).ok()?.1);
-        let Some(kind) = shape.map(|shape| shape.kind) else { return Ok(()) };
+        let Some(entity) = elements.ids.get(&spare.id) else { return self.add_shape(&spare.substitute()) };
+        let Some(kind) = elements.originals.get(entity)?.1.map(|shape| shape.kind) else { return Ok(()) };
         if !elements.is_shown(spare.id) {
+            // Its text needs no copy, because somebody has seen and erased it.
             elements.set(spare.id, Property::Shown(true), self.index);
             return elements.check();
         }
-        self.is_step = false;
         spare.copy(elements, kind).map_or(Ok(()), |copy| self.add_shape(&copy))
     }
 

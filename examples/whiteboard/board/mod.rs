@@ -58,7 +58,6 @@ pub use look::{Align, FillStyle, Head, LineStyle, Look, LookChange, Style, Typef
 pub use permission::{may_draw, may_manage};
 #[cfg(any(test, target_arch = "wasm32"))]
 pub use person::BrowserSecret;
-#[cfg(test)]
 pub use person::Introduce;
 #[cfg(not(target_arch = "wasm32"))]
 pub use person::recall_my_name;
@@ -136,6 +135,7 @@ impl Plugin for BoardPlugin {
             .add_command(commands::reapply)
             .add_command(apart::take_back)
             .add_command(apart::spare_text)
+            .add_command(commands::edit::<apart::EraseSeen>)
             .add_command(commands::undo)
             .add_command(commands::redo)
             .add_command(person::introduce)

@@ -1,14 +1,17 @@
 //! Tells this person whose work has arrived after people have drawn apart.
 
 use super::Notice;
-use crate::board::{ElementId, Ink, Member, Person, Picture, Shape};
+use crate::board::{ElementId, Ink, Introduce, Member, Person, Picture, Shape};
 use bevy::{ecs::system::SystemParam, prelude::*};
 use bevy_quorum::{
     prelude::*,
     raft::NodeId,
-    replicate::{Carried, CopyKept, NewIdentity, Rejoined},
+    replicate::{Carried, CopyKept, NewIdentity, Rejoined, RoomCopy},
 };
-use std::{collections::BTreeSet, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 /// The work of several people comes in parts. The notice waits until none has come for this long.
 const QUIET: Duration = Duration::from_millis(700);
@@ -17,30 +20,56 @@ const KNOWN_MAX: usize = 400_000;
 const NAMES_MAX: usize = 3;
 const COPY_KEPT: &str =
     "Some of what was drawn apart couldn't be added. A copy of the board has it: click the status to open that";
+const TOO_MANY_COPIES: &str =
+    "This board has too many kept copies to meet the others again. Click the status, and delete one";
 const NEW_IDENTITY: &str =
     "This board was copied or restored, so you go on as a new person. Your work stays, but undo starts over";
 
 #[derive(Resource, Default)]
 struct Arrivals {
-    authors: BTreeSet<NodeId>,
+    /// How much has arrived from each author. Names don't count.
+    authors: BTreeMap<NodeId, isize>,
     latest: Duration,
     /// The elements that have vanished since the last move, which replaces all of them.
     known: BTreeSet<ElementId>,
 }
 
+impl Arrivals {
+    fn count(&mut self, now: Duration, author: NodeId, commands: isize) {
+        if now > self.latest + QUIET {
+            self.authors.retain(|_, count| *count > 0);
+        }
+        *self.authors.entry(author).or_default() += commands;
+        self.latest = now;
+    }
+
+    fn workers(&self) -> impl Iterator<Item = NodeId> {
+        self.authors.iter().filter(|(_, count)| **count > 0).map(|(author, _)| *author)
+    }
+}
+
 pub(super) fn plugin(app: &mut App) {
     app.init_resource::<Arrivals>()
-        .add_observer(|_: On<CopyKept>, mut notice: ResMut<Notice>| notice.show(COPY_KEPT))
+        .add_observer(announce_copy)
         .add_observer(|_: On<NewIdentity>, mut notice: ResMut<Notice>| notice.show(NEW_IDENTITY))
         .add_observer(note_carried)
+        .add_observer(note_name)
         .add_observer(note_vanished)
         .add_observer(note_rejoined)
-        .add_systems(Update, announce.run_if(|arrivals: Res<Arrivals>| !arrivals.authors.is_empty()));
+        .add_systems(Update, announce.run_if(|arrivals: Res<Arrivals>| arrivals.workers().next().is_some()));
 }
 
 fn note_carried(carried: On<Carried>, time: Res<Time<Real>>, mut arrivals: ResMut<Arrivals>) {
-    arrivals.authors.insert(carried.author);
-    arrivals.latest = time.elapsed();
+    arrivals.count(time.elapsed(), carried.author, carried.commands.cast_signed());
+}
+
+fn note_name(name: On<Committed<Introduce>>, time: Res<Time<Real>>, mut arrivals: ResMut<Arrivals>) {
+    arrivals.count(time.elapsed(), name.author, -1);
+}
+
+fn announce_copy(kept: On<CopyKept>, rooms: Query<&Room>, mut notice: ResMut<Notice>) {
+    let is_last = rooms.get(kept.room).is_ok_and(|room| room.copies().len() >= RoomCopy::COUNT_MAX);
+    notice.show(if is_last { TOO_MANY_COPIES } else { COPY_KEPT });
 }
 
 fn note_vanished(removed: On<Remove, ElementId>, elements: Query<&ElementId>, mut arrivals: ResMut<Arrivals>) {
@@ -59,7 +88,8 @@ fn note_rejoined(
 ) {
     let known = std::mem::take(&mut arrivals.known);
     for (_, (ink, shape, picture)) in elements.iter().filter(|(id, _)| !known.contains(id)) {
-        arrivals.authors.extend(ink.map(|it| it.author).or(shape.map(|it| it.author)).or(picture.map(|it| it.author)));
+        let author = ink.map(|it| it.author).or(shape.map(|it| it.author)).or(picture.map(|it| it.author));
+        arrivals.authors.extend(author.map(|author| (author, 1)));
     }
     arrivals.latest = time.elapsed();
 }
@@ -73,11 +103,12 @@ fn announce(
     if time.elapsed() < arrivals.latest + QUIET {
         return waker.into_iter().for_each(|waker| waker.wake());
     }
-    let others = std::mem::take(&mut arrivals.authors).into_iter().filter(|it| Some(*it) != room.status().node);
+    let others = arrivals.workers().filter(|it| Some(*it) != room.status().node);
     notice.show(match names.list(others) {
         Some(names) => format!("The work of {names} has arrived"),
         None => "Your work has reached the others".to_owned(),
     });
+    arrivals.authors.clear();
 }
 
 /// The names that the board stores.

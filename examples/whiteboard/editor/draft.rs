@@ -164,7 +164,7 @@ impl Draft {
     /// Proposes the final text. An empty text is erased.
     pub fn finish(&mut self, proposer: &mut Proposer) -> Result<(), ProposeError> {
         match self.drawn() {
-            None if self.is_placed() => proposer.drafts.edit(proposer.room, Revise::all([self.id], Change::Erase)),
+            None if self.is_placed() => proposer.drafts.erase(proposer.room, [(self.id, self.saved.as_ref())]),
             _ => self.save(proposer),
         }
     }
@@ -173,7 +173,8 @@ impl Draft {
         let (continued, Proposer { drafts, room }) = (self.is_continued(proposer), proposer);
         if self.is_placed() {
             let rewrite = Rewrite::new(self.id, drawn.text.clone(), drawn.area);
-            drafts.rewrite(room, Rewrite { seen: self.placed, continued, ..rewrite }, self.saved.as_ref())?;
+            Drafts::spare_text(room, self.id, self.saved.as_ref(), &drawn)?;
+            drafts.edit(room, [Rewrite { seen: self.placed, continued, ..rewrite }])?;
         } else {
             drafts.add(room, self.id, &drawn, false)?;
         }

@@ -64,6 +64,11 @@ impl Shown {
         draft.or_else(|| board.get(id).filter(is_visible))
     }
 
+    /// Returns what an element says.
+    pub fn text<'a>(&'a self, board: &'a Board, id: ElementId) -> Option<&'a Content> {
+        self.settled(board, id)?.drawn.text.as_ref()
+    }
+
     /// Returns the colour behind the drawing, if somebody has chosen one.
     pub fn background(&self, board: &Board) -> Option<Rgb> {
         self.preview.background.unwrap_or(board.background())

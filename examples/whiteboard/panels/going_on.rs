@@ -10,7 +10,7 @@ use crate::{
 };
 use bevy::prelude::*;
 use bevy_egui::EguiContexts;
-use bevy_quorum::prelude::*;
+use bevy_quorum::{prelude::*, replicate::RoomCopy};
 
 pub fn ask_owner(
     mut contexts: EguiContexts,
@@ -49,7 +49,9 @@ pub fn offer_copy(
     (theme, open): (Res<Theme>, Res<Open>),
     room: Single<&Room>,
     (mut commands, mut requests): (MessageWriter<Command>, MessageWriter<ContinueAsNew>),
+    mut asks: Local<bool>,
 ) -> Result {
+    *asks &= *open == Open::Copy;
     let Some(copy) = room.copies().last().filter(|_| *open == Open::Copy) else { return Ok(()) };
     let (tokens, mut opens, mut deletes) = (theme.tokens(), false, false);
     let stays = widgets::dialog(contexts.ctx_mut()?, tokens, "A copy was kept", 430.0, |ui| {
@@ -57,9 +59,16 @@ pub fn offer_copy(
         ui.add_space(8.0);
         fact(ui, tokens, Icon::Check, "The copy shows the board as your group had it. Only this device has it.");
         fact(ui, tokens, Icon::Help, "It opens as a new board. Copy from there what you miss, and paste it here.");
+        if room.copies().len() >= RoomCopy::COUNT_MAX {
+            fact(ui, tokens, Icon::Alert, "There is no space for more copies. Delete one to meet the others again.");
+        }
         ui.add_space(10.0);
         opens = widgets::primary_button(ui, tokens, Icon::Check, "Open the copy").clicked();
-        deletes = widgets::quiet_button(ui, tokens, "Delete the copy for good").clicked();
+        *asks ^= widgets::quiet_button(ui, tokens, if *asks { "Keep the copy" } else { "Delete the copy…" }).clicked();
+        if *asks {
+            fact(ui, tokens, Icon::Alert, "Work that only this copy has will be lost. You can't undo that.");
+            deletes = widgets::secondary_button(ui, tokens, "Delete it for good").clicked();
+        }
     });
     if opens {
         requests.write(ContinueAsNew(Some(copy.clone())));

@@ -2,7 +2,7 @@
 
 use super::TimeLapse;
 use crate::{
-    board::{Board, Change, Drafts, ElementId, Picture, Record, Revise},
+    board::{Board, Drafts, ElementId, Picture, Record},
     editor::{Notice, Past},
     transfer::draw_queue::is_backed_up,
 };
@@ -35,9 +35,9 @@ impl Restoring {
         let is_later = |id: &ElementId| {
             !then.get(*id).is_some_and(Record::is_shown) && unexplained.is_none_or(|it| !it.contains(id))
         };
-        let later: Vec<_> = now.shown().chain(now.pictures()).map(|(id, _)| id).filter(is_later).collect();
+        let later: Vec<_> = now.shown().chain(now.pictures()).filter(|(id, _)| is_later(id)).collect();
         self.has_begun = !later.is_empty();
-        drafts.edit(room, Revise::all(later, Change::Erase))?;
+        drafts.erase(room, later.into_iter().map(|(id, record)| (id, record.drawn.text.as_ref())))?;
         if then.background() != now.background() {
             drafts.set_background(room, then.background(), std::mem::replace(&mut self.has_begun, true))?;
         }

@@ -120,7 +120,7 @@ impl Edit<'_> {
         let unlocked: BTreeSet<_> = self.unlocked().map(|(id, _)| id).collect();
         let inside = contents(self.selection.ids(), Locked::Excluded, self.board, self.shown).into_keys();
         let left: Vec<_> = self.selection.ids().difference(&unlocked).copied().chain(inside).collect();
-        self.drafts.edit(self.room, Revise::all(unlocked, Change::Erase))?;
+        self.drafts.erase(self.room, unlocked.into_iter().map(|id| (id, self.shown.text(self.board, id))))?;
         self.selection.replace(left);
         Ok(())
     }

@@ -2,7 +2,7 @@
 //! a filled shape counts only if nothing else is touched, so that people can erase what they drew on it.
 
 use crate::{
-    board::{Board, Change, Drafts, ElementId, Revise},
+    board::{Board, Drafts, ElementId},
     drawing::hit,
     editor::{Motion, Notice, Pointer, Shown, Tool, View},
 };
@@ -39,7 +39,7 @@ pub fn erase(
         }
         eraser.mark(&mut shown, &board, to, RADIUS_PX / view.zoom);
         if matches!(motion, Motion::Release(_)) {
-            erase_marked(&mut shown, &mut drafts, &mut notice, &rooms);
+            erase_marked(&mut shown, &board, &mut drafts, &mut notice, &rooms);
         }
     }
 }
@@ -58,10 +58,10 @@ impl Eraser {
     }
 }
 
-fn erase_marked(shown: &mut Shown, drafts: &mut Drafts, notice: &mut Notice, rooms: &Query<&Room>) {
+fn erase_marked(shown: &mut Shown, board: &Board, drafts: &mut Drafts, notice: &mut Notice, rooms: &Query<&Room>) {
     let marked = std::mem::take(&mut shown.erasing);
     if let (false, Some(room)) = (marked.is_empty(), rooms.iter().next())
-        && let Err(error) = drafts.edit(room, Revise::all(marked, Change::Erase))
+        && let Err(error) = drafts.erase(room, marked.into_iter().map(|id| (id, shown.text(board, id))))
     {
         notice.show(format!("Can't erase this: {error}."));
     }

@@ -43,6 +43,10 @@ impl Lab {
         self.select(&[id]).run(Command::Write).write(text).stop_writing()
     }
 
+    fn erase(&mut self, id: ElementId) -> &mut Self {
+        self.run(Command::Take(Tool::Select)).select(&[id]).run(Command::Delete).wait()
+    }
+
     fn work(&mut self) -> BTreeSet<Work> {
         let (board, mut work) = (self.get::<Board>(), BTreeSet::new());
         for (id, Record { drawn, .. }) in board.shown().chain(board.pictures()) {
@@ -66,14 +70,16 @@ impl Lab {
     /// Does something. Anybody may erase `scrap`, so that the board rejects other people's steps.
     fn act(&mut self, roll: u64, [text, scrap]: [ElementId; 2]) {
         let (x, has_scrap) = (400 + (roll >> 8) as i32 % 150, self.work().contains(&Work::Element(scrap)));
-        match roll % 12 {
+        let has_text = self.get::<Board>().get(text).is_some_and(Record::is_shown);
+        match roll % 13 {
             0 | 1 => _ = self.run(Command::Take(Tool::Pen)).drag((x, 400), (x + 40, 430)),
             2 => _ = self.add(ShapeKind::Arrow, [300, 150, x + 200, 150]),
-            3 | 4 => _ = self.run(Command::Take(Tool::Select)).rewrite(text, &format!("Idea {roll}")),
+            3 | 4 if has_text => _ = self.run(Command::Take(Tool::Select)).rewrite(text, &format!("Idea {roll}")),
             5 => self.paste_picture(roll),
-            6 if has_scrap => _ = self.revise(scrap, Change::Erase),
+            6 if has_scrap => _ = self.erase(scrap),
             7 | 8 if has_scrap => _ = self.place(scrap, area([x, 600, x + 50, 650])).run(Command::Undo),
             9 => _ = self.run(Command::Redo),
+            10 if has_text => _ = self.erase(text),
             _ => _ = self.run(Command::Undo),
         }
         self.wait();
@@ -164,9 +170,33 @@ fn three_versions_of_a_text_survive_above_each_other() {
 }
 
 #[test]
-fn a_text_that_was_written_apart_brings_back_its_erased_shape() {
-    let mut lab = Lab::going_on(4);
-    let id = lab.add(ShapeKind::Rectangle, BOX);
-    lab.isolate(&[BOB]).ada().revise(id, Change::Erase).bob().rewrite(id, "An idea");
-    assert_eq!(lab.isolate(&[]).ada().work(), [Work::Text("An idea".to_owned())].into());
+fn a_text_that_was_written_apart_survives_the_erasure_of_its_shape_whoever_wins() {
+    for loser in [ADA, BOB] {
+        let mut lab = Lab::going_on(4);
+        let id = lab.add(ShapeKind::Rectangle, BOX);
+        lab.isolate(&[loser]).ada().erase(id).bob().rewrite(id, "An idea");
+        assert_eq!(lab.isolate(&[]).ada().work(), [Work::Text("An idea".to_owned())].into());
+        assert_eq!(lab.erase(id).work(), [].into());
+    }
+}
+
+#[test]
+fn a_text_arrives_although_its_element_was_deleted_for_good() {
+    for kind in [ShapeKind::Text, ShapeKind::Rectangle, ShapeKind::Arrow] {
+        let mut lab = Lab::going_on(5);
+        let id = lab.add(kind, BOX);
+        // A new action ends the chance to redo the first one.
+        let other = lab.isolate(&[BOB]).ada().run(Command::Undo).add(ShapeKind::Ellipse, BOX);
+        assert!(lab.get::<Board>().get(id).is_none());
+        let work = lab.bob().rewrite(id, "An idea").isolate(&[]).ada().work();
+        assert_eq!(work, [Work::Element(other), Work::Text("An idea".to_owned())].into(), "{kind:?}");
+    }
+}
+
+#[test]
+fn a_new_name_is_not_announced_as_work() {
+    let mut lab = Lab::going_on(6);
+    let person = Person { name: PersonName::tidied("Robert").unwrap(), browser: None };
+    lab.isolate(&[BOB]).party.room(BOB).propose(&Introduce(person)).unwrap();
+    assert_eq!(lab.wait().isolate(&[]).ada().get::<Notice>().text(), None);
 }

@@ -7,7 +7,7 @@ use crate::board::{
     AddPicture, AddShape, AddStroke, Adopt, Append, Area, Assign, Change, Content, Cursor, DRAGGED_PART_MAX, Dragged,
     ElementId, End, Introduce, KeepFields, LivePiece, LiveText, Look, MoreFields, Person, Place, PlaceEnd, Property,
     PutPicture, Reapply, Redo, Restack, Revert, Revise, Rewrite, ShapeKind, StackPosition, Undo,
-    apart::{SpareText, TakeBack},
+    apart::{EraseSeen, SpareText, TakeBack},
     together::{Outlook, SELECTED_MAX, Selected},
 };
 use bevy::prelude::*;
@@ -75,7 +75,11 @@ pub fn commands() -> Vec<MessageType> {
             let step = Vec::from_iter(aspects);
             bytes((any.flip(), step))
         }),
-        command::<SpareText, 0>(|any| bytes(SpareText { id: any.id(), known: [any.long(), 0] })),
+        command::<SpareText, 0>(|any| {
+            let id = if any.rarely() { any.new_id() } else { any.id() };
+            bytes((id, [any.long(), 0], any.variant::<ShapeKind>(), any.area(), any.look()))
+        }),
+        command::<EraseSeen, 0>(|any| bytes((any.by_id(&[0], Extremes::long), any.flip()))),
         command::<Undo, 0>(|_| bytes(Undo)),
         command::<Redo, 0>(|_| bytes(Redo)),
         command::<Introduce, 0>(person),
