@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
-import { Board, Host, chromium, cleanUp, strokes } from "./lab.mjs";
+import { click, locate } from "./controls.mjs";
+import { Board, Host, chromium, cleanUp, settle, strokes, until } from "./lab.mjs";
 
 afterEach(cleanUp);
 
@@ -41,4 +42,42 @@ test("an owner invites a newcomer while her guest is away, and the strokes of al
         await board.go(link);
         assert.equal((await has(board, 12)).digest, digest);
     }
+});
+
+test("work that can't be added opens as a copy, which can be deleted", async () => {
+    const [host, browser] = [await Host.start(), await chromium()];
+    const viewport = { width: 900, height: 700 };
+    const open = async (url, name) => Board.open(await browser.createBrowserContext(), url, { query: `&name=${name}`, viewport });
+    const close = (board) => board.page.goto(`${host.url}/health`);
+    const owner = await open(host.url, "Ada");
+    const link = await owner.link();
+    const guest = await open(link, "Bob");
+    const { node } = await guest.wait("two voters", (status) => status.voters.length === 2);
+    await close(owner);
+    const stranger = await open(link, "Eve");
+    await stranger.wait("the board", (status) => status.commit > 0);
+    await stranger.draw(strokes(0, 3));
+    await has(guest, 3);
+    await close(stranger);
+    await close(guest);
+
+    await owner.go(link);
+    for (const control of ["Share", "Renew the links…", "Renew the links"]) await click(owner.page, control);
+    await until("a new link", async () => (await owner.link()) !== link);
+    await guest.go(link);
+    for (const control of ["Status", "A copy was kept…", "Open the copy"]) await click(guest.page, control);
+    await guest.wait("the copy", (status) => status.strokes === 3 && status.node !== node);
+    await guest.draw(strokes(1, 1));
+    await has(guest, 4);
+    await guest.page.reload();
+    await has(guest, 4);
+
+    await close(guest);
+    await guest.go(await owner.link());
+    for (const control of ["Status", "A copy was kept…", "Delete the copy…"]) await click(guest.page, control);
+    await locate(guest.page, "Delete it for good");
+    await guest.picture("deleting a copy");
+    for (const control of ["Delete it for good", "Status"]) await click(guest.page, control);
+    await settle(guest.page, 8);
+    assert.doesNotMatch(await guest.page.evaluate(() => document.documentElement.dataset.controls), /A copy was kept/);
 });
