@@ -107,7 +107,7 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
             (
                 remember_address,
                 (print_invitation, print_audience),
-                (draw_next, pictures::add_next).after(DroppedFilesSystems),
+                (draw_next, pictures::adding()).after(DroppedFilesSystems),
                 exit_if_failed,
                 exit_if_unreachable,
                 print_obstacle.run_if(not(resource_exists::<RequiredServer>)),

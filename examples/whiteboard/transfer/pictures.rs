@@ -2,14 +2,18 @@
 
 use crate::{
     board::{AddPicture, Area, Drafts, Drawn, ElementId, Look},
-    editor::{Notice, Selection, Tool, Toolbox, View},
+    editor::{Notice, Selection, Tool, ToolSystems, Toolbox, View},
     formats::{
         Item, Scene,
         picture_file::{PictureError, PictureFile, extension, is_ready},
     },
     platform::job::Job,
 };
-use bevy::{prelude::*, window::PrimaryWindow};
+use bevy::{
+    ecs::{schedule::ScheduleConfigs, system::ScheduleSystem},
+    prelude::*,
+    window::PrimaryWindow,
+};
 use bevy_quorum::prelude::*;
 use bytes::Bytes;
 use std::collections::{HashMap, VecDeque};
@@ -166,8 +170,13 @@ fn pasted() -> Result<Vec<u8>, String> {
     Ok(file.into_inner())
 }
 
+/// Returns the system that adds pictures. It runs after the tools, which would deselect a picture that isn't shown yet.
+pub fn adding() -> ScheduleConfigs<ScheduleSystem> {
+    add_next.after(ToolSystems::Act)
+}
+
 /// Prepares the waiting pictures one after another, adds them in the middle of the window, and selects them.
-pub fn add_next(
+fn add_next(
     mut queue: ResMut<PictureQueue>,
     rooms: Query<&Room>,
     (view, window): (Option<Res<View>>, Query<&Window, With<PrimaryWindow>>),

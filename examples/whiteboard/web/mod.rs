@@ -109,7 +109,7 @@ fn app(address: &Address, join: Join, settings: Settings, strokes: Vec<board::St
         ))
         .add_systems(Startup, enter)
         .add_systems(PostStartup, (browser_defaults::prevent, pen::listen_to_pens))
-        .add_systems(Update, (draw_next, pictures::add_next).after(DroppedFilesSystems))
+        .add_systems(Update, (draw_next, pictures::adding()).after(DroppedFilesSystems))
         .add_systems(Update, (show_link, document::uncover, name::store, start_own_board, open_board))
         .add_systems(Update, ((join::retry_without_store, continue_as_new).chain(), join::tell_what_is_stored));
     if let Some(secret) = name::browser_secret() {
