@@ -188,7 +188,8 @@ impl Drafts {
         Ok(())
     }
 
-    /// Call this before replacing the text that this person has `seen`, to keep any other version.
+    /// Call this before replacing the text that this person has `seen`, to keep any other version. A deleted element
+    /// returns with the area of `new`, from which a following `Rewrite` resizes it.
     pub fn spare_text(room: &Room, id: ElementId, seen: Option<&Content>, new: &Drawn) -> Result<(), ProposeError> {
         if let Kind::Shape(kind) = new.kind
             && room.goes_on()

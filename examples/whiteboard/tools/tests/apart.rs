@@ -188,7 +188,10 @@ fn a_text_arrives_although_its_element_was_deleted_for_good() {
         // A new action ends the chance to redo the first one.
         let other = lab.isolate(&[BOB]).ada().run(Command::Undo).add(ShapeKind::Ellipse, BOX);
         assert!(lab.get::<Board>().get(id).is_none());
-        let work = lab.bob().rewrite(id, "An idea").isolate(&[]).ada().work();
+        let area = |lab: &mut Lab| lab.get::<Board>().get(id).unwrap().drawn.area;
+        let written = area(lab.bob().rewrite(id, "An idea").wait());
+        let work = lab.isolate(&[]).ada().work();
+        assert!(kind.is_line() || area(&mut lab) == written, "{kind:?}");
         assert_eq!(work, [Work::Element(other), Work::Text("An idea".to_owned())].into(), "{kind:?}");
     }
 }
