@@ -1,4 +1,4 @@
-//! The dialogs that ask before somebody is removed or the board's links are replaced.
+//! The dialogs that ask before somebody is removed, the board's links are replaced, or a kept copy is deleted.
 
 use super::{
     icons::Icon,
@@ -34,6 +34,7 @@ pub fn show(
     let question = match *open {
         Open::Remove(node) => removal(&participants, node),
         Open::RenewLinks => renewal(),
+        Open::DeleteCopy => deletion(),
         _ => return Ok(()),
     };
     let tokens = theme.tokens();
@@ -52,6 +53,10 @@ pub fn show(
     if let (true, Some(room)) = (confirmed, participants.room()) {
         let requested = match *open {
             Open::Remove(node) => participants.nodes_of(node).into_iter().try_for_each(|node| room.remove(node)),
+            Open::DeleteCopy => {
+                room.copies().last().into_iter().for_each(|copy| room.delete_copy(copy));
+                Ok(())
+            }
             _ => room.renew_invitation(),
         };
         report(requested, room, &mut notice);
@@ -82,5 +87,15 @@ fn renewal() -> Question {
         consequence: "The old links stop working. Send the new ones to people who should join.",
         button: "Renew the links",
         next: Command::Toggle(Open::Share),
+    }
+}
+
+fn deletion() -> Question {
+    Question {
+        title: "Delete the copy",
+        text: "Only this device has the copy. The board itself stays as it is.".to_owned(),
+        consequence: "Work that only the copy has will be lost. You can't undo that.",
+        button: "Delete it for good",
+        next: Command::Close,
     }
 }

@@ -49,9 +49,7 @@ pub fn offer_copy(
     (theme, open): (Res<Theme>, Res<Open>),
     room: Single<&Room>,
     (mut commands, mut requests): (MessageWriter<Command>, MessageWriter<ContinueAsNew>),
-    mut asks: Local<bool>,
 ) -> Result {
-    *asks &= *open == Open::Copy;
     let Some(copy) = room.copies().last().filter(|_| *open == Open::Copy) else { return Ok(()) };
     let (tokens, mut opens, mut deletes) = (theme.tokens(), false, false);
     let stays = widgets::dialog(contexts.ctx_mut()?, tokens, "A copy was kept", 430.0, |ui| {
@@ -64,18 +62,14 @@ pub fn offer_copy(
         }
         ui.add_space(10.0);
         opens = widgets::primary_button(ui, tokens, Icon::Check, "Open the copy").clicked();
-        *asks ^= widgets::quiet_button(ui, tokens, if *asks { "Keep the copy" } else { "Delete the copy…" }).clicked();
-        if *asks {
-            fact(ui, tokens, Icon::Alert, "Work that only this copy has will be lost. You can't undo that.");
-            deletes = widgets::secondary_button(ui, tokens, "Delete it for good").clicked();
-        }
+        deletes = widgets::quiet_button(ui, tokens, "Delete the copy…").clicked();
     });
     if opens {
         requests.write(ContinueAsNew(Some(copy.clone())));
     } else if deletes {
-        room.delete_copy(copy);
+        commands.write(Command::Toggle(Open::DeleteCopy));
     }
-    if opens || deletes || !stays {
+    if opens || !stays {
         commands.write(Command::Close);
     }
     Ok(())

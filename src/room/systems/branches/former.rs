@@ -80,8 +80,8 @@ impl Former {
 
     /// Returns whether a branch with this ledger lacks commands that the node has to keep.
     pub fn is_needed_beside(&self, ledger: &Ledger) -> bool {
-        let has_runs = ledger.includes(self.ledger.as_ref(), self.base.index);
-        self.is_kept && !(has_runs && self.commands().iter().all(|it| ledger.covers(it)))
+        let has_runs = || ledger.includes(self.ledger.as_ref(), self.base.index);
+        self.is_kept && !(has_runs() && self.commands().iter().all(|it| ledger.covers(it)))
     }
 
     /// Returns the store of a node that founds a branch from this one. It never resumes this one, because it has
