@@ -11,6 +11,9 @@ use serde::{Deserialize, Serialize};
 /// The first byte of a kept command. Other commands begin with the length of their name, which is lower.
 const MARK: u8 = 0xff;
 const HEADER_BYTES_MAX: usize = 64;
+/// What bincode writes before numbers of these sizes.
+const U32_TAG: u8 = 252;
+const U64_TAG: u8 = 253;
 
 /// The lowest bits of a serial count the commands of its run, and the next ones are random.
 const NUMBER_BITS: u32 = 20;
@@ -50,10 +53,30 @@ impl Kept {
     }
 
     /// Returns `None` if the bytes aren't a kept command.
+    #[inline]
     pub fn open(bytes: &Bytes) -> Option<Self> {
-        let (header, length): (Self, _) = codec::decode_from_slice(bytes.strip_prefix(&[MARK])?, standard()).ok()?;
-        let kept = Self { body: bytes.slice(1 + length..), ..header };
-        (kept.serial < Serial::MAX && kept.body.len() <= COMMAND_BYTES_MAX).then_some(kept)
+        Self::header(bytes).map(|(header, length)| Self { body: bytes.slice(length..), ..header })
+    }
+
+    /// Returns a kept command without its body, and where that begins.
+    #[inline(always)]
+    pub(super) fn header(bytes: &[u8]) -> Option<(Self, usize)> {
+        let rest = bytes.strip_prefix(&[MARK])?;
+        let (header, length) = Self::usual_header(rest).or_else(|| codec::decode_from_slice(rest, standard()).ok())?;
+        (header.serial < Serial::MAX && rest.len() - length <= COMMAND_BYTES_MAX).then_some((header, 1 + length))
+    }
+
+    /// Reads the header of a new command in the middle of a run, whose fields are always in the same places. Every peer
+    /// reads each header twice, and the general decoder takes twice as long.
+    #[inline]
+    fn usual_header(bytes: &[u8]) -> Option<(Self, usize)> {
+        let (author, rest) = bytes.strip_prefix(&[0, U64_TAG])?.split_first_chunk()?;
+        let (serial, rest) = rest.strip_prefix(&[U64_TAG])?.split_first_chunk()?;
+        let (invitations, rest) = rest.strip_prefix(&[0, U32_TAG])?.split_first_chunk()?;
+        let length = bytes.len() - rest.strip_prefix(&[0])?.len();
+        let (author, serial) = (NodeId(u64::from_le_bytes(*author)), Serial(u64::from_le_bytes(*serial)));
+        let (invitations, body) = (u32::from_le_bytes(*invitations), Bytes::new());
+        Some((Self { is_carried: false, author, serial, after: None, invitations, origin: None, body }, length))
     }
 
     pub fn in_entry(entry: &Entry) -> Option<Self> {
@@ -127,6 +150,20 @@ impl InvitationKeys {
 mod tests {
     use super::*;
     use crate::raft::LogIndex;
+
+    #[test]
+    fn the_usual_header_has_27_bytes_and_both_decoders_agree_on_any_change_to_it() {
+        let (author, serial, body) = (NodeId(u64::MAX / 7), Serial::first_of_run(9, true), Bytes::new());
+        let kept = Kept { author, serial, after: None, invitations: 1 << 20, origin: None, is_carried: false, body };
+        let sealed = kept.seal();
+        assert_eq!((sealed.len(), Kept::usual_header(&sealed[1..])), (27, Some((kept, 26))));
+        for (position, byte) in (0..26).flat_map(|position| (0..=255).map(move |byte| (position, byte))) {
+            let mut bytes = sealed[1..].to_vec();
+            bytes[position] = byte;
+            let usual = Kept::usual_header(&bytes);
+            assert!(usual.is_none() || usual == codec::decode_from_slice(&bytes, standard()).ok(), "{bytes:?}");
+        }
+    }
 
     #[test]
     fn the_largest_kept_command_fits_into_an_entry_and_a_cut_header_is_refused() {

@@ -72,8 +72,11 @@ impl Ledger {
 
     /// Returns whether the branch has decided a command. Its author's session may have ended before the ledger began.
     pub fn covers(&self, kept: &Kept) -> bool {
-        let is_shared = |origin: LogPosition| origin.term <= self.start.term && origin.index <= self.start.index;
-        self.has(kept.id()) || kept.origin.is_some_and(is_shared)
+        self.has(kept.id()) || self.starts_after(kept)
+    }
+
+    fn starts_after(&self, kept: &Kept) -> bool {
+        kept.origin.is_some_and(|origin| origin.term <= self.start.term && origin.index <= self.start.index)
     }
 
     /// Returns whether this ledger has all commands of a branch whose log began after `base`.
@@ -89,15 +92,19 @@ impl Ledger {
     pub fn decide(&mut self, kept: &Kept, membership: &Membership) -> bool {
         let run = (kept.author, kept.serial.run());
         // Removing an editor renews the invitations, so its commands name earlier ones.
-        let is_permitted = membership.may_edit(kept.author) || kept.invitations == membership.invitations.fingerprint();
-        let last = self.runs.get(&run);
-        if last.is_none() && self.is_full() {
+        let is_permitted = kept.invitations == membership.invitations.fingerprint() || membership.may_edit(kept.author);
+        let (is_full, is_shared) = (self.is_full(), self.starts_after(kept));
+        let slot = self.runs.get_mut(&run);
+        let last = slot.as_deref().copied();
+        if last.is_none() && is_full {
             return is_permitted && !kept.is_carried;
         }
         let is_next = !kept.serial.is_lasting() || kept.serial.number() == last.map_or(0, |last| last.number() + 1);
-        let counts = is_permitted && is_next && !self.covers(kept);
-        if counts {
-            self.runs.insert(run, kept.serial);
+        let counts = is_permitted && is_next && !is_shared && last < Some(kept.serial);
+        match slot {
+            Some(last) if counts => *last = kept.serial,
+            None if counts => _ = self.runs.insert(run, kept.serial),
+            _ => {}
         }
         counts
     }
@@ -133,7 +140,7 @@ impl ClientSessions {
         if let Some(founding) = founding.filter(|_| permission == Some(Permission::Owner)) {
             ledger.rule = founding.rule;
         }
-        Kept::open(&command.body).is_none_or(|kept| ledger.decide(&kept, membership))
+        Kept::header(&command.body).is_none_or(|(kept, _)| ledger.decide(&kept, membership))
     }
 
     fn begin_branch(&mut self, Founding { rule, takes_over, fork }: Founding) {

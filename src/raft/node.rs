@@ -354,6 +354,11 @@ impl Node {
         self.log.get(index)
     }
 
+    /// Returns whether any entry from `first` to `last` has a command from another branch.
+    pub(crate) fn has_carried(&self, first: LogIndex, last: LogIndex) -> bool {
+        self.log.entries_between(first, last).any(|entry| super::Kept::carried_in(entry).is_some())
+    }
+
     /// Returns the configuration in force.
     pub fn membership(&self) -> &Membership {
         self.log.membership()

@@ -100,8 +100,12 @@ impl BranchingItem<'_, '_> {
     }
 
     fn report_carried(&self) {
+        let indexes = || self.effects.updates.iter().filter_map(LogUpdate::index);
+        if !indexes().min().is_some_and(|first| self.node.0.has_carried(first, self.node.0.commit())) {
+            return;
+        }
         let mut counts = BTreeMap::new();
-        let entries = self.effects.updates.iter().filter_map(|update| self.node.0.entry(update.index()?));
+        let entries = indexes().filter_map(|index| self.node.0.entry(index));
         for kept in entries.filter(|entry| entry.index > self.history.first_commit()).filter_map(Kept::carried_in) {
             *counts.entry(kept.author).or_default() += usize::from(!is_from_room(&kept.body));
         }

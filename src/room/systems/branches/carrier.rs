@@ -157,7 +157,8 @@ impl Carrier {
             }
         }
         let Some(ledger) = node.ledger() else { return updates.append(&mut settled) };
-        let done = self.sent.partition_point(|(serial, _)| *serial <= node.waiting_commands().0);
+        let last_done = node.waiting_commands().0;
+        let done = self.sent.partition_point(|(serial, _)| *serial <= last_done);
         if updates.iter().any(|update| matches!(update, LogUpdate::Restore(_))) {
             // What a snapshot settles has never been in this node's log.
             let unlogged = self.sent.range(..done).filter(|_| !ledger.rule.drops_commands);
