@@ -65,10 +65,10 @@ test("a person who is left alone adds and enlarges a picture, which is still the
     await native.kill("SIGKILL");
     await choose(board.page, await written(Buffer.from(RED, "base64")));
     await showsPixel(board, "the picture", [500, 320], isNear([255, 0, 0]));
-    const added = await board.wait("the committed picture", (status) => status.blobs.held === 1 && status.voters.length === 1 && status.pending === 0);
+    const added = await board.wait("the committed picture", (status) => status.elements.picture === 1 && status.voters.length === 1 && status.pending === 0);
     for (const instruction of ["key v", "click 500 320", "drag 650 420 725 470"]) await follow(board.page, instruction);
     await showsPixel(board, "the larger picture", [700, 450], isNear([255, 0, 0]));
-    await board.wait("the committed size", (status) => status.digest !== added.digest && status.pending === 0);
+    await board.wait("the committed size", (status) => status.applied > added.applied && status.pending === 0);
     await board.page.reload();
     await until("the picture after the reload", () => showsRed(board.page));
 });
