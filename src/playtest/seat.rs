@@ -8,7 +8,7 @@ use crate::{
     room::ManualDriver,
     storage::MemoryDisk,
 };
-use bevy_app::App;
+use bevy_app::{App, AppLabel, PluginsState, SubApp};
 use bevy_ecs::{prelude::*, schedule::SingleThreadedExecutor};
 use bevy_time::{TimePlugin, TimeUpdateStrategy};
 use std::{sync::MutexGuard, time::Duration};
@@ -33,9 +33,7 @@ pub(super) struct Seat {
 impl Seat {
     /// Starts an app in a room, and runs its first frame.
     pub fn new(mut app: App, room: Room, disk: MemoryDisk, address: Address, now: Moment) -> Self {
-        if !app.is_plugin_added::<TimePlugin>() {
-            app.add_plugins(TimePlugin);
-        }
+        finish_plugins(&mut app);
         let mut strategy = app.world_mut().resource_mut::<TimeUpdateStrategy>();
         let clock = matches!(*strategy, TimeUpdateStrategy::Automatic).then(|| {
             *strategy = TimeUpdateStrategy::ManualDuration(Duration::ZERO);
@@ -117,5 +115,24 @@ impl Seat {
         app.update();
         // No time passes in frames that a test runs by itself.
         pass(app, Duration::ZERO);
+    }
+}
+
+/// An empty sub-app that is never finished. Bevy refuses new plugins once all are, but a test may add some at any time.
+#[derive(AppLabel, Clone, Debug, PartialEq, Eq, Hash)]
+struct Unfinished;
+
+/// Does what `App::run` does before the first frame, unless the game has.
+fn finish_plugins(app: &mut App) {
+    let state = app.plugins_state();
+    app.insert_sub_app(Unfinished, SubApp::new());
+    if !app.is_plugin_added::<TimePlugin>() {
+        app.add_plugins(TimePlugin);
+    }
+    // A plugin that isn't ready, such as the renderer, would panic.
+    if state == PluginsState::Ready {
+        app.finish();
+        app.cleanup();
+        app.insert_sub_app(Unfinished, SubApp::new());
     }
 }
