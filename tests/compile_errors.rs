@@ -65,6 +65,6 @@ fn game(app: &mut App) {
     app.add_command(with_own_parameter);
     // says: instead of `Time`, use the `time` of the command or the tick
     app.add_tick(Duration::from_millis(16), with_time);
-    // says: register a component of another crate with `replicate_as`
+    // says: register a component of another crate with `replicate_as` or `Stream::foreign`
     app.replicate::<Transform>();
 }

@@ -37,7 +37,7 @@ pub const NAME_BYTES_MAX: usize = 32;
 /// ```
 #[diagnostic::on_unimplemented(
     message = "`{Self}` isn't `Portable`",
-    note = "add `#[derive(Portable)]` to it, or register a component of another crate with `replicate_as`"
+    note = "add `#[derive(Portable)]` to it, or register a component of another crate with `replicate_as` or `Stream::foreign`"
 )]
 pub trait Portable: Serialize + DeserializeOwned + Send + Sync + 'static {
     /// The stable name: at most [`NAME_BYTES_MAX`] bytes. Keep it short, because it is sent with every value.
