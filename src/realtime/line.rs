@@ -27,6 +27,8 @@ const BUDGET_MIN: f64 = 3_000.0;
 pub(super) struct Line {
     pub run: u16,
     pub heard_at: f64,
+    /// How long this app has run frames since then. While it loads a level, the peer probably does too.
+    pub silence: f64,
     pub may_edit: bool,
     pub focus: Option<Focus>,
     pub clock: PeerClock,
@@ -39,7 +41,7 @@ pub(super) struct Line {
 impl Line {
     pub fn new(run: u16) -> Self {
         let (clock, lateness, budget, credits) = Default::default();
-        Self { run, heard_at: 0.0, may_edit: false, focus: None, clock, lateness, budget, credits }
+        Self { run, heard_at: 0.0, silence: 0.0, may_edit: false, focus: None, clock, lateness, budget, credits }
     }
 }
 

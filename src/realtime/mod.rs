@@ -37,6 +37,7 @@ mod outgoing;
 mod ownership;
 mod players;
 mod receive;
+mod sample;
 mod send;
 mod stream;
 mod streams;
@@ -72,7 +73,8 @@ pub trait RealtimeAppExt {
     /// The owner commits the value once a second while it changes, and when it has come to rest. Handlers, newcomers and
     /// restarted apps get that value. A handler that writes the component overrules the owner, even with the same value.
     ///
-    /// Copies get their values in `PreUpdate`, and the owner's are sampled in `Last`. Streams need continuous frames: an app
+    /// Copies get their values in `PreUpdate`. If something else writes one, it gets its value back there and after the
+    /// fixed loop. The owner's values are sent in `Last`. Streams need continuous frames: an app
     /// that sleeps between events counts as [silent](Stale).
     ///
     /// # Panics
@@ -128,6 +130,7 @@ impl RealtimeAppExt for App {
         }
         let kind = kind(self).expect("the type has just been registered");
         self.world_mut().resource_mut::<StateRegistry>().add_stream(kind, Arc::new(stream.clone()));
+        sample::add_systems(self, &stream);
         track::add_systems(self, stream);
         self
     }
@@ -172,6 +175,7 @@ impl Plugin for StreamsPlugin {
             .add_observer(checkpoints::note_committed)
             .add_observer(checkpoints::save_on_leaving)
             .add_observer(ownership::unmark)
+            .add_observer(ownership::note_left)
             .configure_sets(PreUpdate, stages.in_set(QuorumSystems::Apply).after(replicate::queue_updates))
             .add_systems(PreUpdate, (receive::receive, ownership::review).chain().in_set(StreamSystems::Receive))
             .add_systems(Last, send::send.after(StreamSystems::Sample))

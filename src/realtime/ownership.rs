@@ -1,12 +1,12 @@
 //! Marks the copies that this app owns and those whose owners are silent, and adopts what it may.
 
-use super::{Mine, Owner, Streams};
+use super::{Mine, Owner, Streams, line::Line};
 use crate::{
     lifecycle::OnRemove,
-    raft::{LogIndex, NodeId},
-    replicate::{Connection, LinkStats, PeerOf, Room, SharedIn},
+    raft::{Dice, LogIndex, NodeId},
+    replicate::{Committed, Connection, LinkStats, PeerOf, Room, SharedIn},
     room::Request,
-    state::{self, SharedId, StreamCommand},
+    state::{self, Left, SharedId, StreamCommand},
 };
 use bevy_ecs::prelude::*;
 use std::{collections::BTreeMap, time::Duration};
@@ -24,11 +24,15 @@ const ISOLATION: Duration = Duration::from_millis(600);
 const PAUSE_MAX: f64 = 30.0;
 /// An adoption that takes longer than this may be from an app that was cut off itself.
 const LIFETIME: Duration = Duration::from_secs(1);
+/// How long an app leaves the other editors their shares of the orphans, before it adopts what remains.
+const SHARING: f64 = 1.0;
+/// How much later than its [`Left`] a member's last packet may arrive.
+const LAST_PACKET: f64 = 0.25;
 /// The number of entities in one command.
 const ADOPTED_AT_ONCE: usize = 128;
 
-/// Marks the copies whose owner has been silent for a second and a half: it has crashed, is cut off, draws no frames,
-/// or has become a viewer.
+/// Marks the copies whose owner has left, or has been silent for a second and a half: it has crashed, is cut off, draws
+/// no frames, or has become a viewer.
 #[derive(Component, Clone, Copy, Debug, Default)]
 #[component(storage = "SparseSet")]
 pub struct Stale;
@@ -45,52 +49,73 @@ pub(super) struct Owners {
     settled_at: f64,
 }
 
+#[derive(Default)]
 struct Watched {
     /// When it counts as silent unless a packet arrives.
     silent_at: f64,
     /// When it was last needed.
     owned_at: f64,
-    /// Since when this app has watched it being silent.
-    silent_since: Option<f64>,
+    /// When the log last said that it had left.
+    left_at: Option<f64>,
+    /// While it is silent: when this app is sure of that, and when it could first adopt.
+    confirmed_at: Option<f64>,
+    shared_at: Option<f64>,
     /// When the next adoption may be proposed, and the pause after that. Only a packet from the owner resets these.
     not_before: f64,
     pause: f64,
-    orphans: Vec<(SharedId, LogIndex)>,
+    orphans: Vec<Orphan>,
+}
+
+struct Orphan {
+    id: SharedId,
+    since: LogIndex,
+    /// Its topmost shared ancestor, or itself. One editor adopts a whole family.
+    family: SharedId,
+}
+
+impl Orphan {
+    /// Returns the editor that should adopt it. Apps that hear different editors still agree on most entities.
+    fn heir(&self, editors: impl Iterator<Item = NodeId>) -> Option<NodeId> {
+        let family = Dice::new(self.family.0).roll();
+        editors.max_by_key(|editor| Dice::new(editor.0 ^ family).roll())
+    }
 }
 
 impl Owners {
     /// Notes that a checkpoint has been committed, which shows that its author runs even if there is no link to it.
     pub fn hear(&mut self, node: NodeId, now: f64) {
-        self.all
-            .get_mut(&node)
-            .into_iter()
-            .for_each(|watched| watched.silent_at = watched.silent_at.max(now + SILENCE));
+        if let Some(watched) = self.all.get_mut(&node) {
+            watched.silent_at = watched.silent_at.max(now + SILENCE);
+            watched.left_at.take_if(|left_at| now > *left_at + LAST_PACKET);
+        }
+    }
+}
+
+impl Line {
+    /// An owner that has become a viewer still reports, but moves nothing.
+    fn is_running_editor(&self) -> bool {
+        self.may_edit && self.silence < SILENCE
     }
 }
 
 impl Streams {
     /// Returns an owner's record if it is silent.
-    fn silent(&mut self, node: NodeId) -> Option<&mut Watched> {
+    fn silent(&mut self, node: NodeId, linked: &[NodeId]) -> Option<&mut Watched> {
         let (now, line) = (self.now, self.lines.get(&node));
         let silent_at = if line.is_some() { now } else { now + FIRST_SILENCE };
-        let new = || Watched {
-            silent_at,
-            owned_at: now,
-            silent_since: None,
-            not_before: now,
-            pause: SILENCE,
-            orphans: Vec::new(),
-        };
+        let new = || Watched { silent_at, not_before: now, pause: SILENCE, ..Watched::default() };
         let watched = self.owners.all.entry(node).or_insert_with(new);
         watched.owned_at = now;
-        // An owner that has become a viewer still reports, but moves nothing.
-        if line.is_some_and(|line| line.may_edit && now < line.heard_at + SILENCE) {
+        watched.left_at.take_if(|left_at| line.is_some_and(|line| line.heard_at > *left_at + LAST_PACKET));
+        // The leader may have lost a member that this app still hears.
+        let has_left = watched.left_at.is_some() && !linked.contains(&node);
+        if !has_left && line.is_some_and(Line::is_running_editor) {
             (watched.silent_at, watched.not_before, watched.pause) = (now, now, SILENCE);
-        } else if now >= watched.silent_at {
-            watched.silent_since.get_or_insert(now);
+        } else if has_left || now >= watched.silent_at {
+            watched.confirmed_at.get_or_insert(if has_left { now } else { now + CONFIRMATION });
             return Some(watched);
         }
-        watched.silent_since = None;
+        (watched.confirmed_at, watched.shared_at) = (None, None);
         None
     }
 
@@ -102,12 +127,22 @@ impl Streams {
             self.owners.settled_at = now + outage.min(FIRST_SILENCE);
         }
         let may_adopt = is_connected && now >= self.owners.settled_at;
+        let own = self.owners.own;
+        let is_running = |node: &&NodeId| self.lines.get(node).is_some_and(Line::is_running_editor);
+        let editors = || room.status().peers.iter().filter(is_running).copied().chain(own);
         for watched in self.owners.all.values_mut() {
-            let orphans = std::mem::take(&mut watched.orphans);
-            let is_due = watched.silent_since.is_some_and(|since| now >= watched.not_before.max(since + CONFIRMATION));
+            let mut orphans = std::mem::take(&mut watched.orphans);
+            let is_due = watched.confirmed_at.is_some_and(|confirmed| now >= watched.not_before.max(confirmed));
             if orphans.is_empty() || !may_adopt || !is_due {
                 continue;
             }
+            if now < *watched.shared_at.get_or_insert(now) + SHARING {
+                orphans.retain(|orphan| orphan.heir(editors()) == own);
+            }
+            if orphans.is_empty() {
+                continue;
+            }
+            let orphans: Vec<_> = orphans.iter().map(|orphan| (orphan.id, orphan.since)).collect();
             (watched.not_before, watched.pause) = (now + watched.pause, (2.0 * watched.pause).min(PAUSE_MAX));
             let commands =
                 orphans.chunks(ADOPTED_AT_ONCE).filter_map(|it| state::seal(&StreamCommand::Adopt(it.to_vec())).ok());
@@ -121,6 +156,7 @@ pub(super) fn review(
     mut rooms: Query<(Entity, &Room, &Connection, &mut Streams)>,
     changed: Query<(), Changed<Owner>>,
     copies: Query<(Entity, Option<&SharedId>, &Owner, &SharedIn, Has<Mine>, Has<Stale>)>,
+    parents: Query<&ChildOf>,
     links: Query<(&PeerOf, &LinkStats)>,
     mut commands: Commands,
 ) {
@@ -137,16 +173,26 @@ pub(super) fn review(
         for (copy, id, owner, _, was_mine, was_stale) in copies.iter().filter(|(_, _, _, room, ..)| room.0 == entity) {
             // An entity that this app gives away keeps moving until that is decided.
             let is_mine = own.is_some_and(|own| owner.node() == own || (was_mine && owner.is_predicted()));
-            let silent = (Some(owner.node()) != status.node).then(|| streams.silent(owner.node())).flatten();
+            let silent =
+                (Some(owner.node()) != status.node).then(|| streams.silent(owner.node(), &status.peers)).flatten();
             set_marker::<Mine>(&mut commands, copy, was_mine, is_mine);
             set_marker::<Stale>(&mut commands, copy, was_stale, silent.is_some());
             if let Some((watched, id)) = silent.zip(id).filter(|_| owner.is_adoptable() && !owner.is_predicted()) {
-                watched.orphans.push((*id, owner.since()));
+                let family = parents.iter_ancestors(copy).filter_map(|it| copies.get(it).ok()?.1).last().unwrap_or(id);
+                watched.orphans.push(Orphan { id: *id, since: owner.since(), family: *family });
             }
         }
         let hears = links.iter().any(|(of, link)| of.0 == entity && streams.moment - link.heard_at < ISOLATION);
         let decides_alone = status.voters.len() == 1 && status.leader == own;
         streams.adopt(room, own.is_some() && status.leader.is_some() && (hears || decides_alone));
+    }
+}
+
+pub(super) fn note_left(left: On<Committed<Left>>, mut rooms: Query<&mut Streams>) {
+    if let Ok(Streams { owners, now, .. }) = rooms.get_mut(left.room).map(Mut::into_inner)
+        && let Some(watched) = owners.all.get_mut(&left.node).filter(|_| !left.replayed)
+    {
+        (watched.left_at, owners.review_due) = (Some(*now), *now);
     }
 }
 

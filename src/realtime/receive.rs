@@ -15,6 +15,8 @@ use bytes::Bytes;
 
 /// A peer is forgotten after this many seconds of silence.
 const MEMORY: f64 = 60.0;
+/// One frame adds at most this much to a silence.
+const FRAME_MAX: f64 = 0.25;
 
 pub(super) fn receive(
     mut rooms: Query<(&Room, &mut Streams, Option<&mut Playback>)>,
@@ -43,7 +45,11 @@ pub(super) fn receive(
         if let Some(mut playback) = playback.filter(|_| room.is_caught_up()) {
             playback.take_samples(room.status().applied).for_each(|packet| streams.add_samples(None, packet, false));
         }
-        streams.lines.retain(|_, line| now < line.heard_at + MEMORY);
+        let frame = streams.delta.min(FRAME_MAX);
+        streams.lines.retain(|_, line| {
+            line.silence = (line.silence + frame).min(now - line.heard_at);
+            line.silence < MEMORY
+        });
     }
 }
 
@@ -71,7 +77,7 @@ impl Streams {
             *line = Line::new(header.run);
         }
         let arrived = self.now - (seconds(self.moment) - seconds(packet.arrived));
-        (line.heard_at, line.may_edit) = (arrived, may_edit);
+        (line.heard_at, line.silence, line.may_edit) = (arrived, 0.0, may_edit);
         line.lateness.observe(arrived, milliseconds(packet.arrived), header.sent);
         let source = Some(Source { node: packet.from, run: header.run });
         for section in sections {

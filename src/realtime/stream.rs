@@ -36,7 +36,7 @@ pub struct Stream<T> {
     register: fn(&mut App, &'static str),
     pub(super) blend: fn(&T, &T, f32) -> T,
     /// Gives a copy a blended value.
-    pub(super) show: fn(T, &mut T),
+    pub(super) show: Arc<dyn Fn(&T, &mut T) + Send + Sync>,
     pub(super) packing: Arc<dyn Packing<T>>,
     pub(super) interval: f64,
     pub(super) weigh: Option<Arc<dyn Fn(&T, &Focus) -> f32 + Send + Sync>>,
@@ -85,7 +85,7 @@ impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Stream<T> {
             name,
             register: |app, name| _ = app.replicate_as::<T>(name),
             blend,
-            show: |value, copy| *copy = value,
+            show: Arc::new(|value, copy| copy.clone_from(value)),
             packing: Arc::new(Encoded),
             interval: 1.0 / f64::from(RATE_DEFAULT),
             weigh: None,
@@ -119,7 +119,8 @@ impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Stream<T> {
         Self { weigh: Some(Arc::new(weigh)), ..self }
     }
 
-    /// Says that the owner writes the component in `FixedUpdate`. Otherwise, the others would see it judder.
+    /// Says that the owner writes the component in `FixedUpdate`. Otherwise, the others would see it judder. They
+    /// get the result of each step, even if a physics engine eases it afterwards.
     #[must_use]
     pub fn in_fixed_steps(self) -> Self {
         Self { is_in_fixed_steps: true, ..self }

@@ -1,21 +1,20 @@
-//! Connects one streamed component of the app's copies with its samples: shows those of others, and takes this app's.
+//! Connects one streamed component of the app's copies with its samples: shows those of others, and holds each
+//! copy at the value that it should show.
 
 use super::{
-    Mine, Owner, Stream, StreamSystems, Streams, Teleport,
+    Mine, Owner, Stream, StreamSystems, Streams,
     outgoing::Happenings,
-    receive::seconds,
-    streams::{Inbound, of_stream},
+    streams::Inbound,
     timeline::{Sample, Timeline},
 };
 use crate::{
     raft::{LogIndex, NodeId},
-    replicate::{Room, SharedEntities, SharedIn, recording::Recorder},
+    replicate::{Room, SharedEntities, SharedIn},
     state::{self, SharedId, SharedValue, StateRegistry},
     wire::streams::{self, Batch, Entry},
 };
 use bevy_app::prelude::*;
-use bevy_ecs::{component::Mutable, prelude::*, system::SystemParam};
-use bevy_time::{Fixed, Time};
+use bevy_ecs::{change_detection::Tick, component::Mutable, prelude::*, system::SystemParam};
 use std::any::TypeId;
 
 /// After this many seconds without a sample, a copy shows a new committed value.
@@ -31,14 +30,14 @@ struct Registered<T: Streamable>(Stream<T>);
 
 /// A type's stream.
 #[derive(SystemParam)]
-struct StreamOf<'w, T: Streamable> {
+pub(super) struct StreamOf<'w, T: Streamable> {
     registered: Res<'w, Registered<T>>,
     registry: Res<'w, StateRegistry>,
 }
 
 impl<T: Streamable> StreamOf<'_, T> {
     /// Returns the stream, its number in packets, and its key in owners.
-    fn get(&self) -> (&Stream<T>, usize, u32) {
+    pub fn get(&self) -> (&Stream<T>, usize, u32) {
         let kind = self.registry.by_type(TypeId::of::<T>());
         let found = kind.and_then(|kind| Some((self.registry.stream_of(kind)?, self.registry.get(kind).key())));
         let (number, key) = found.expect("a stream is registered with its systems");
@@ -53,7 +52,7 @@ pub(super) struct Track<T: Streamable> {
     committed: T,
     has_news: bool,
     /// The committed owner, and how much of the log it must have applied.
-    owner: Option<NodeId>,
+    pub owner: Option<NodeId>,
     valid_from: LogIndex,
     handed_over: LogIndex,
     overruled: LogIndex,
@@ -62,19 +61,22 @@ pub(super) struct Track<T: Streamable> {
     /// Whether the copy was this app's in the last frame, and whether the log said so too.
     was_mine: bool,
     has_sent: bool,
-    happenings: Happenings,
+    pub happenings: Happenings,
     /// The number of teleports in the samples, and whether there has been one that isn't recorded yet.
     jumps: u8,
-    has_unrecorded_jump: bool,
+    pub has_unrecorded_jump: bool,
+    /// What the copy should show, unless it is this app's.
+    shown: T,
+    /// The result of the last fixed step, if the copy is this app's.
+    pub stepped: Option<T>,
+    /// The component's last change that `shown` or `stepped` accounts for.
+    written: Tick,
 }
 
 pub(super) fn add_systems<T: Streamable>(app: &mut App, stream: Stream<T>) {
     app.insert_resource(Registered(stream))
         .add_systems(PreUpdate, (attach::<T>.in_set(StreamSystems::Receive), show::<T>.in_set(StreamSystems::Show)))
-        .add_systems(
-            Last,
-            (sample::<T>, record::<T>.run_if(any_with_component::<Recorder>)).chain().in_set(StreamSystems::Sample),
-        );
+        .add_systems(RunFixedMainLoop, restore::<T>.after(RunFixedMainLoopSystems::AfterFixedMainLoop));
 }
 
 impl<T: Streamable> Track<T> {
@@ -91,6 +93,7 @@ impl<T: Streamable> Track<T> {
                 && self.owner == decided.0
             {
                 (self.was_mine, self.heard_at, self.happenings.has_jumped) = (false, f64::MIN, true);
+                (self.shown, self.stepped) = (value.clone(), None);
             }
             ((self.owner, self.valid_from), self.happenings.is_renewed) = (decided, true);
         }
@@ -99,17 +102,18 @@ impl<T: Streamable> Track<T> {
             self.valid_from = self.valid_from.max(self.overruled);
             self.timeline.forget_before(self.overruled);
             (self.has_news, self.happenings.has_jumped, self.has_unrecorded_jump) = (false, true, true);
-            **value = self.committed.clone();
+            (**value, self.shown) = (self.committed.clone(), self.committed.clone());
         }
     }
 
     /// Adds a sample if it counts.
     #[inline]
-    fn receive(&mut self, stream: &Stream<T>, inbound: &Inbound, entry: Entry, shown: &T, now: f64) {
+    fn receive(&mut self, stream: &Stream<T>, inbound: &Inbound, entry: Entry, value: &T, now: f64) {
         let Inbound { source, batch: Batch { time, applied, .. }, is_checkpoint, .. } = *inbound;
         if source.is_some_and(|source| Some(source.node) != self.owner) || applied < self.valid_from {
             return;
         }
+        let shown = if self.was_mine { value } else { &self.shown };
         let Some(value) = stream.unpacked(entry.value, &self.committed) else { return };
         if source != self.timeline.source() {
             self.timeline.follow(source);
@@ -123,6 +127,12 @@ impl<T: Streamable> Track<T> {
     #[inline]
     fn show(&mut self, stream: &Stream<T>, (room, streams): (&Room, &Streams), is_mine: bool, value: &mut Mut<T>) {
         let was_mine = std::mem::replace(&mut self.was_mine, is_mine);
+        match (was_mine, is_mine) {
+            (true, false) => (self.shown, self.stepped) = (value.clone(), None),
+            (false, false) if self.is_overwritten(value) => self.restore(stream, value),
+            // A game may move an entity in the same frame in which it asks for it.
+            _ => {}
+        }
         // A prediction has been taken back, and the entity rests: no sample will come to put it in its place.
         let is_misplaced = was_mine && !is_mine && !self.has_sent && self.timeline.jumps().is_none();
         if is_misplaced || (self.has_news && !was_mine && streams.now >= self.heard_at + QUIET) {
@@ -149,8 +159,20 @@ impl<T: Streamable> Track<T> {
             self.timeline.jumps().is_some_and(|jumps| std::mem::replace(&mut self.jumps, jumps) != jumps);
         // While a prediction makes it this app's, the samples of its owner are kept in case that is taken back.
         if let Some(blended) = blended.filter(|_| !is_mine) {
-            (stream.show)(blended, value);
+            self.shown = blended;
+            self.restore(stream, value);
         }
+    }
+
+    /// Returns whether something else has written the component.
+    pub fn is_overwritten(&self, value: &impl DetectChanges) -> bool {
+        value.last_changed() != self.written
+    }
+
+    #[inline]
+    fn restore(&mut self, stream: &Stream<T>, value: &mut Mut<T>) {
+        (stream.show)(&self.shown, value);
+        self.written = value.last_changed();
     }
 
     fn rest_at_committed(&mut self, stream: &Stream<T>, value: &mut Mut<T>, fades: bool) {
@@ -166,28 +188,31 @@ impl<T: Streamable> Track<T> {
             });
             self.timeline.fade_from(value);
         } else {
-            (stream.show)(self.committed.clone(), value);
+            (self.shown, self.stepped) = (self.committed.clone(), None);
+            self.restore(stream, value);
         }
     }
 
-    /// Returns what has happened since the owner's last sample.
-    fn take_happenings(&mut self, stream: &Stream<T>, value: &T) -> Happenings {
+    /// Returns the entity's number, the value to send, and what has happened since the owner's last sample.
+    pub fn sample<'a>(&'a mut self, stream: &Stream<T>, id: SharedId, value: Ref<'a, T>) -> (u64, &'a T, Happenings) {
+        let stepped = self.stepped.as_ref().filter(|_| !self.is_overwritten(&value));
+        let value = stepped.unwrap_or(value.into_inner());
         let differs_from_log = std::mem::take(&mut self.has_news) && stream.differs(value, &self.committed);
-        Happenings { differs_from_log, ..std::mem::take(&mut self.happenings) }
+        (id.0, value, Happenings { differs_from_log, ..std::mem::take(&mut self.happenings) })
     }
 }
 
 /// Gives a track to exactly those copies that need one.
 fn attach<T: Streamable>(
     stream: StreamOf<T>,
-    new: Query<(Entity, &T, &Owner), (With<SharedIn>, Without<Track<T>>)>,
+    new: Query<(Entity, Ref<T>, &Owner), (With<SharedIn>, Without<Track<T>>)>,
     mut former: Query<(Entity, &Track<T>, Option<&mut T>), (With<Track<T>>, Or<(Without<T>, Without<Owner>)>)>,
     mut commands: Commands,
 ) {
     for (copy, value, owner) in &new {
         let (stream, _, key) = stream.get();
         commands.entity(copy).try_insert(Track {
-            committed: value.clone(),
+            committed: T::clone(&value),
             has_news: false,
             owner: Some(owner.node()).filter(|_| !owner.is_predicted()),
             valid_from: owner.valid_from(key),
@@ -200,10 +225,13 @@ fn attach<T: Streamable>(
             happenings: Happenings::default(),
             jumps: 0,
             has_unrecorded_jump: false,
+            shown: T::clone(&value),
+            stepped: None,
+            written: value.last_changed(),
         });
     }
     for (copy, track, value) in &mut former {
-        value.into_iter().for_each(|mut value| (stream.get().0.show)(track.committed.clone(), &mut value));
+        value.into_iter().for_each(|mut value| (stream.get().0.show)(&track.committed, &mut value));
         commands.entity(copy).try_remove::<Track<T>>();
     }
 }
@@ -240,79 +268,14 @@ fn show<T: Streamable>(
     }
 }
 
-/// Takes the samples of this app's entities, if they are due.
-fn sample<T: Streamable>(
-    stream: StreamOf<T>,
-    mut rooms: Query<(Entity, &Room, &mut Streams)>,
-    mut copies: ParamSet<(
-        Query<&mut Track<T>, (With<Mine>, With<Teleport>)>,
-        Query<(&SharedId, &SharedIn, &T, &mut Track<T>), With<Mine>>,
-    )>,
-    fixed: Option<Res<Time<Fixed>>>,
-    mut has_warned: Local<bool>,
-) {
-    let (stream, number, _) = stream.get();
-    copies
-        .p0()
-        .iter_mut()
-        .for_each(|mut track| (track.happenings.has_jumped, track.has_unrecorded_jump) = (true, true));
-    let age = fixed.filter(|_| stream.is_in_fixed_steps).map_or(0.0, |fixed| fixed.overstep().as_secs_f64());
-    for (entity, room, streams) in &mut rooms {
-        let Streams { now, delta, outgoing, lines, .. } = streams.into_inner();
-        let outgoing = of_stream(outgoing, number);
-        if !outgoing.is_due(*now, *delta, stream.interval) {
-            continue;
-        }
-        let mut copies = copies.p1();
-        let own = copies
-            .iter_mut()
-            .filter(|(_, shared_in, _, track)| shared_in.0 == entity && track.owner == room.status().node);
-        let mut own: Vec<_> =
-            own.map(|(id, _, value, mut track)| (id.0, value, track.take_happenings(stream, value))).collect();
-        own.sort_unstable_by_key(|(id, ..)| *id);
-        let batch = Batch { stream: number, time: *now - age, applied: room.status().applied };
-        outgoing.begin(batch, stream.packing.size().is_some());
-        own.retain(|&(id, value, happenings)| {
-            let is_valid = outgoing.add(id, happenings, |bytes| stream.packing.pack(value, bytes));
-            if !is_valid && !std::mem::replace(&mut *has_warned, true) {
-                tracing::warn!(
-                    "the others don't get {:?} of the entity #{id}: it has a number that isn't finite, is outside of the \
-                     stream's extent, or takes more than 255 bytes",
-                    stream.name()
-                );
+/// Undoes what physics has done to the copies of other owners, and notes where it has left this app's own.
+fn restore<T: Streamable>(stream: Res<Registered<T>>, mut copies: Query<(&mut T, &mut Track<T>, Has<Mine>)>) {
+    for (mut value, mut track, is_mine) in &mut copies {
+        if track.is_overwritten(&value) {
+            if !is_mine && !track.was_mine {
+                track.restore(&stream.0, &mut value);
             }
-            is_valid
-        });
-        if let Some(weigh) = &stream.weigh {
-            let focused = lines.iter().filter_map(|(peer, line)| Some((*peer, line.focus?)));
-            let weights = |focus| own.iter().map(|(_, value, _)| weigh(value, &focus)).collect();
-            outgoing.weights.extend(focused.map(|(peer, focus)| (peer, weights(focus))));
-        }
-    }
-}
-
-/// Takes samples of all entities for a recording. So a replay shows what this app has shown, including any stutter.
-fn record<T: Streamable>(
-    stream: StreamOf<T>,
-    mut rooms: Query<(Entity, &Room, &mut Streams), With<Recorder>>,
-    mut copies: Query<(&SharedId, &SharedIn, &T, &mut Track<T>)>,
-) {
-    let (stream, number, _) = stream.get();
-    for (entity, room, streams) in &mut rooms {
-        let Streams { now, delta, moment, recorded, .. } = streams.into_inner();
-        let recorded = of_stream(recorded, number);
-        if !recorded.is_due(*now, *delta, stream.interval) {
-            continue;
-        }
-        let mut shown: Vec<_> = copies.iter_mut().filter(|(_, shared_in, ..)| shared_in.0 == entity).collect();
-        shown.sort_unstable_by_key(|(id, ..)| **id);
-        let batch = Batch { stream: number, time: seconds(*moment), applied: room.status().applied };
-        recorded.begin(batch, stream.packing.size().is_some());
-        for (id, _, value, mut track) in shown {
-            let has_jumped = std::mem::take(&mut track.has_unrecorded_jump);
-            recorded.add(id.0, Happenings { has_jumped, ..Happenings::default() }, |bytes| {
-                stream.packing.pack(value, bytes)
-            });
+            track.written = value.last_changed();
         }
     }
 }

@@ -2,10 +2,15 @@
 //!
 //! Checkpoints are unpacked on every peer, so this uses no trigonometry, whose results differ between platforms.
 
-use super::stream::{Packing, Stream};
+use super::{
+    SAMPLE_BYTES_MAX,
+    stream::{Packing, Stream},
+};
 use bevy_math::{Quat, Vec3};
 use bevy_transform::components::Transform;
 use std::sync::Arc;
+
+const SCALE_BYTES: usize = 12;
 
 /// Which parts of a transform are packed.
 #[derive(Clone, Copy)]
@@ -17,7 +22,7 @@ struct Parts {
 }
 
 /// Each of these replicates `Transform` under the name `transform`, unless the game has done so before. The parts that
-/// aren't streamed, such as the scale, stay as each app has them until a handler writes the transform.
+/// aren't streamed stay as each app has them until a handler writes the transform.
 ///
 /// `extent` is how far the world reaches from the origin along each axis. A position outside of it isn't sent.
 impl Stream<Transform> {
@@ -42,6 +47,31 @@ impl Stream<Transform> {
         })
     }
 
+    /// Streams the scale too, exactly, in 12 more bytes. A sprite that its owner mirrors flips at once, without shrinking.
+    ///
+    /// This changes the packing, so a stored room skips the former build's checkpoints after its last snapshot.
+    ///
+    /// ```
+    /// # use bevy_quorum::realtime::Stream;
+    /// let stream = Stream::transform_2d(512.0).with_scale();
+    /// ```
+    ///
+    /// # Panics
+    /// Panics if a sample would have more than [`SAMPLE_BYTES_MAX`] bytes.
+    #[must_use]
+    pub fn with_scale(mut self) -> Self {
+        // The usual encoding has the scale already.
+        let Some(size) = self.packing.size() else { return self };
+        assert!(size + SCALE_BYTES <= SAMPLE_BYTES_MAX, "a packed value has at most 255 bytes");
+        let show = self.show;
+        self.show = Arc::new(move |value, copy| {
+            show(value, copy);
+            copy.scale = value.scale;
+        });
+        self.packing = Arc::new(Scaled(self.packing));
+        self
+    }
+
     /// Sends entities at the full rate up to `near` from a peer's [`Focus`](super::Focus), and less often from there to
     /// `far`. Beyond that, the peer gets only the committed values.
     #[must_use]
@@ -52,10 +82,10 @@ impl Stream<Transform> {
         })
     }
 
-    fn of(parts: Parts, show: fn(Transform, &mut Transform)) -> Self {
+    fn of(parts: Parts, show: impl Fn(&Transform, &mut Transform) + Send + Sync + 'static) -> Self {
         assert!(parts.extent > 0.0 && parts.extent.is_finite(), "a stream's extent is a positive number");
         let mut stream = Self::foreign("transform", if parts.has_rotation { blend } else { blend_position });
-        (stream.packing, stream.show) = (Arc::new(parts), show);
+        (stream.packing, stream.show) = (Arc::new(parts), Arc::new(show));
         stream
     }
 }
@@ -65,7 +95,8 @@ fn blend(from: &Transform, to: &Transform, part: f32) -> Transform {
 }
 
 fn blend_position(from: &Transform, to: &Transform, part: f32) -> Transform {
-    Transform { translation: from.translation.lerp(to.translation, part), ..*to }
+    let scale = from.scale.copysign(to.scale).lerp(to.scale, part);
+    Transform { translation: from.translation.lerp(to.translation, part), scale, ..*to }
 }
 
 impl Packing<Transform> for Parts {
@@ -108,6 +139,32 @@ impl Packing<Transform> for Parts {
             value.rotation = Quat::from_array(parts.map(|part| (part / (1.0 + square)) as f32));
         }
         true
+    }
+}
+
+/// Another packing, followed by the scale.
+struct Scaled(Arc<dyn Packing<Transform>>);
+
+impl Packing<Transform> for Scaled {
+    fn size(&self) -> Option<usize> {
+        Some(self.0.size()? + SCALE_BYTES)
+    }
+
+    fn layout(&self) -> u64 {
+        self.0.layout() + SCALE_BYTES as u64
+    }
+
+    fn pack(&self, value: &Transform, bytes: &mut Vec<u8>) -> bool {
+        let fits = self.0.pack(value, bytes);
+        bytes.extend_from_slice(value.scale.to_array().map(f32::to_le_bytes).as_flattened());
+        fits && value.scale.is_finite()
+    }
+
+    fn unpack(&self, bytes: &[u8], value: &mut Transform) -> bool {
+        let Some((rest, scale)) = bytes.split_last_chunk::<SCALE_BYTES>() else { return false };
+        let is_valid = self.0.unpack(rest, value);
+        value.scale = std::array::from_fn::<_, 3, _>(|axis| f32::from_le_bytes(scale.as_chunks().0[axis])).into();
+        is_valid && value.scale.is_finite()
     }
 }
 
@@ -172,6 +229,15 @@ mod tests {
             sent(&stream, Transform::from_xyz(-100.0, 100.0, 1e9)),
             Some(Transform::from_xyz(-100.0, 100.0, 0.0))
         );
+    }
+
+    #[test]
+    fn a_scale_arrives_exactly_unless_it_is_no_number() {
+        let stream = Stream::position_2d(1.0).with_scale();
+        let scaled = Transform::from_scale(Vec3::new(-1.0, 0.3, 7e9));
+        assert_eq!(sent(&stream, scaled), Some(scaled));
+        assert_eq!(sent(&stream, Transform::from_scale(Vec3::INFINITY)), None);
+        assert_eq!([&[0xff; 16][..], &[0; 15], &[]].map(|bytes| stream.unpacked(bytes, &scaled)), [None; 3]);
     }
 
     #[test]

@@ -42,8 +42,12 @@ mod mistakes;
 #[cfg(all(feature = "webrtc", feature = "disk", not(target_arch = "wasm32")))]
 mod on_disk;
 #[cfg(feature = "transform")]
+mod orphans;
+#[cfg(feature = "transform")]
 mod ownership;
 mod phase;
+#[cfg(feature = "transform")]
+mod physics;
 mod prediction;
 mod present;
 mod private;
