@@ -194,11 +194,13 @@ fn the_last_member_can_continue_the_board_as_a_new_one() {
     let newer = lab.path("newer");
     let newer = ["--continue-as-new", newer.to_str().unwrap()];
     let alone = lab.whiteboard(&left.name, &newer);
-    let after = alone.wait("its own board", |status| status.leads() && status.voters.len() == 1);
+    // The old board comes first, and may have gone on alone too.
+    let link = alone.invitation_after(&link);
+    let after =
+        alone.wait("its own board", |status| status.strokes == 300 && status.leads() && status.voters.len() == 1);
     assert_eq!((after.strokes, &after.digest), (before.strokes, &before.digest));
-    assert_ne!(alone.invitation(), link, "the old invitation isn't valid for the new board");
 
-    let friend = lab.whiteboard("friend", &[&alone.invitation(), "--draw", file.as_ref()]);
+    let friend = lab.whiteboard("friend", &[&link, "--draw", file.as_ref()]);
     let all = before.strokes + 300;
     friend.wait("the old strokes and its own", |status| status.strokes == all && status.pending == 0);
     let both = wait_for_agreement(&[&alone, &friend]);

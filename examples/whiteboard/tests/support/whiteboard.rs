@@ -137,6 +137,11 @@ impl Whiteboard {
         self.wait_for("an invitation", |latest| latest.invitation.clone())
     }
 
+    /// Waits for another invitation than this one.
+    pub fn invitation_after(&self, former: &str) -> String {
+        self.wait_for("a new invitation", |latest| latest.invitation.clone().filter(|link| link != former))
+    }
+
     /// Waits for the link of the board's broadcast.
     pub fn watch_link(&self) -> String {
         self.wait_for("a broadcast", |latest| latest.watch_link.clone())
