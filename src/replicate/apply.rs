@@ -179,7 +179,7 @@ fn apply_update(world: &mut World, room: Entity, update: Update) {
             with(world, room, |room: &mut Room| room.renamed(former, node, hiding));
             world.trigger(NewIdentity { room, former });
         }
-        Update::Carried { author, commands } => world.trigger(Carried { room, author, commands }),
+        Update::Carried { author, name, commands } => world.trigger(Carried { room, author, name, commands }),
         Update::Copies(copies) => with(world, room, |room: &mut Room| room.copies = copies),
         Update::CopyKept(number) => {
             let copy = world.get::<Room>(room).and_then(|room| room.copies.iter().find(|copy| copy.number == number));

@@ -119,7 +119,7 @@ impl Room {
 
 /// Triggered on the room's entity when commands are committed that were given apart from this group. Many commands
 /// come in several events.
-#[derive(EntityEvent, Clone, Copy, Debug)]
+#[derive(EntityEvent, Clone, Debug)]
 #[non_exhaustive]
 pub struct Carried {
     /// The room.
@@ -127,6 +127,8 @@ pub struct Carried {
     pub room: Entity,
     /// Their author, who may be this player, or may have left.
     pub author: NodeId,
+    /// The [name](crate::state::Portable::NAME) of their type.
+    pub name: String,
     /// Their number.
     pub commands: usize,
 }

@@ -38,6 +38,7 @@ pub(crate) enum Update {
     /// Commands from another branch have been committed.
     Carried {
         author: NodeId,
+        name: String,
         commands: usize,
     },
     /// The copies in the store.

@@ -40,7 +40,7 @@ pub(crate) use notice::{Branch, Notice, NumberedMessage};
 pub use online::{PUBLIC_NOSTR_RELAYS, PUBLIC_STUN_SERVERS};
 pub(crate) use online::{nostr_address, nostr_relay};
 pub use outdated_link::OutdatedLink;
-pub(crate) use room_commands::{BLOB_ANNOUNCEMENT, Expiring, RESERVED, Rules, is_from_room, is_kept};
+pub(crate) use room_commands::{BLOB_ANNOUNCEMENT, Expiring, RESERVED, Rules, is_from_room, is_kept, name_of};
 pub use secret::Secret;
 #[cfg(feature = "playtest")]
 pub(crate) use secret::SeededSecrets;

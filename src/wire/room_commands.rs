@@ -83,6 +83,12 @@ pub(crate) fn is_from_room(command: &[u8]) -> bool {
     command.get(1..).is_some_and(|name| name.starts_with(RESERVED.as_bytes())) || open(Rules::NAME, command).is_some()
 }
 
+/// Returns the name of a command's type, which is empty if the command is malformed.
+pub(crate) fn name_of(command: &[u8]) -> String {
+    let name = command.split_first().and_then(|(length, rest)| rest.get(..usize::from(*length)));
+    String::from_utf8_lossy(name.unwrap_or_default()).into_owned()
+}
+
 /// Returns whether a command means the same on another branch: it is the game's own and has no time limit, or it
 /// announces a blob.
 pub(crate) fn is_kept(command: &[u8]) -> bool {

@@ -3,7 +3,7 @@
 //! Only boards with the [`rule`] use these commands, because older builds don't know them.
 
 use super::{
-    AddShape, Area, Content, ElementId, Look, ShapeKind, append,
+    AddShape, Append, Area, Content, ElementId, Look, ShapeKind, append,
     editor::{BoardParams, Editor},
     edits::{EDITED_MAX, Edit},
     element::{Aspect, Elements, Property},
@@ -17,6 +17,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 /// How long people wait for those who are missing.
 pub const PATIENCE: Duration = Duration::from_secs(2);
+const SEEN_BYTES_MAX: usize = 500;
 /// The space between two versions.
 const GAP: i32 = 12 * super::STEPS_PER_PX as i32;
 /// The size of the note for another version of a line's label or a frame's name.
@@ -41,21 +42,22 @@ pub struct SpareText {
     pub id: ElementId,
     /// The hashes of the text that the author replaces, and of the new one.
     pub known: [u64; 2],
+    /// The beginning of the replaced text. An undo shows it if the board has deleted the element.
+    pub seen: Option<Content>,
     /// The element as the author has it, in case the board has deleted it for good.
     pub shape: (ShapeKind, Area, Look),
 }
 
 impl SpareText {
     pub fn new(id: ElementId, known: [Option<&Content>; 2], shape: (ShapeKind, Area, Look)) -> Self {
-        Self { id, known: known.map(|text| text.map_or(0, hash_of_text)), shape }
+        let mut seen = known[0].cloned();
+        Append::split_off(id, &mut seen, SEEN_BYTES_MAX);
+        Self { id, known: known.map(|text| text.map_or(0, hash_of_text)), seen, shape }
     }
 
     /// Returns an element for the new text, in place of a deleted one.
     pub(super) fn substitute(&self) -> AddShape {
-        let (kind, area, look) = self.shape;
-        // A text can't be empty.
-        let text = Content::tidied("…").filter(|_| kind == ShapeKind::Text);
-        standing_alone(self.id, (kind, area, look), text)
+        standing_alone(self.id, self.shape, self.seen.clone())
     }
 
     /// Returns the copy to add for an element of this kind, unless its text is known or has a copy already.

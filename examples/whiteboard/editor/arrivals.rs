@@ -8,10 +8,7 @@ use bevy_quorum::{
     raft::NodeId,
     replicate::{Carried, CopyKept, NewIdentity, Rejoined, RoomCopy},
 };
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    time::Duration,
-};
+use std::{collections::BTreeSet, time::Duration};
 
 /// The work of several people comes in parts. The notice waits until none has come for this long.
 const QUIET: Duration = Duration::from_millis(700);
@@ -27,25 +24,10 @@ const NEW_IDENTITY: &str =
 
 #[derive(Resource, Default)]
 struct Arrivals {
-    /// How much has arrived from each author. Names don't count.
-    authors: BTreeMap<NodeId, isize>,
+    authors: BTreeSet<NodeId>,
     latest: Duration,
     /// The elements that have vanished since the last move, which replaces all of them.
     known: BTreeSet<ElementId>,
-}
-
-impl Arrivals {
-    fn count(&mut self, now: Duration, author: NodeId, commands: isize) {
-        if now > self.latest + QUIET {
-            self.authors.retain(|_, count| *count > 0);
-        }
-        *self.authors.entry(author).or_default() += commands;
-        self.latest = now;
-    }
-
-    fn workers(&self) -> impl Iterator<Item = NodeId> {
-        self.authors.iter().filter(|(_, count)| **count > 0).map(|(author, _)| *author)
-    }
 }
 
 pub(super) fn plugin(app: &mut App) {
@@ -53,18 +35,16 @@ pub(super) fn plugin(app: &mut App) {
         .add_observer(announce_copy)
         .add_observer(|_: On<NewIdentity>, mut notice: ResMut<Notice>| notice.show(NEW_IDENTITY))
         .add_observer(note_carried)
-        .add_observer(note_name)
         .add_observer(note_vanished)
         .add_observer(note_rejoined)
-        .add_systems(Update, announce.run_if(|arrivals: Res<Arrivals>| arrivals.workers().next().is_some()));
+        .add_systems(Update, announce.run_if(|arrivals: Res<Arrivals>| !arrivals.authors.is_empty()));
 }
 
 fn note_carried(carried: On<Carried>, time: Res<Time<Real>>, mut arrivals: ResMut<Arrivals>) {
-    arrivals.count(time.elapsed(), carried.author, carried.commands.cast_signed());
-}
-
-fn note_name(name: On<Committed<Introduce>>, time: Res<Time<Real>>, mut arrivals: ResMut<Arrivals>) {
-    arrivals.count(time.elapsed(), name.author, -1);
+    if *carried.name != *Introduce::NAME {
+        arrivals.authors.insert(carried.author);
+        arrivals.latest = time.elapsed();
+    }
 }
 
 fn announce_copy(kept: On<CopyKept>, rooms: Query<&Room>, mut notice: ResMut<Notice>) {
@@ -89,7 +69,7 @@ fn note_rejoined(
     let known = std::mem::take(&mut arrivals.known);
     for (_, (ink, shape, picture)) in elements.iter().filter(|(id, _)| !known.contains(id)) {
         let author = ink.map(|it| it.author).or(shape.map(|it| it.author)).or(picture.map(|it| it.author));
-        arrivals.authors.extend(author.map(|author| (author, 1)));
+        arrivals.authors.extend(author);
     }
     arrivals.latest = time.elapsed();
 }
@@ -103,7 +83,7 @@ fn announce(
     if time.elapsed() < arrivals.latest + QUIET {
         return waker.into_iter().for_each(|waker| waker.wake());
     }
-    let others = arrivals.workers().filter(|it| Some(*it) != room.status().node);
+    let others = arrivals.authors.iter().copied().filter(|it| Some(*it) != room.status().node);
     notice.show(match names.list(others) {
         Some(names) => format!("The work of {names} has arrived"),
         None => "Your work has reached the others".to_owned(),

@@ -35,8 +35,8 @@ pub enum Open {
     GoOn,
     /// Offers the latest copy with work that a meeting has left out.
     Copy,
-    /// Asks whether to delete that copy.
-    DeleteCopy,
+    /// Asks whether to delete the copy with this number.
+    DeleteCopy(u32),
     /// Says that nobody, or too few people, have the board open.
     NotOpenYet,
 }

@@ -34,7 +34,7 @@ pub fn show(
     let question = match *open {
         Open::Remove(node) => removal(&participants, node),
         Open::RenewLinks => renewal(),
-        Open::DeleteCopy => deletion(),
+        Open::DeleteCopy(_) => deletion(),
         _ => return Ok(()),
     };
     let tokens = theme.tokens();
@@ -53,8 +53,8 @@ pub fn show(
     if let (true, Some(room)) = (confirmed, participants.room()) {
         let requested = match *open {
             Open::Remove(node) => participants.nodes_of(node).into_iter().try_for_each(|node| room.remove(node)),
-            Open::DeleteCopy => {
-                room.copies().last().into_iter().for_each(|copy| room.delete_copy(copy));
+            Open::DeleteCopy(number) => {
+                room.copies().iter().filter(|copy| copy.number() == number).for_each(|copy| room.delete_copy(copy));
                 Ok(())
             }
             _ => room.renew_invitation(),

@@ -67,7 +67,7 @@ pub fn offer_copy(
     if opens {
         requests.write(ContinueAsNew(Some(copy.clone())));
     } else if deletes {
-        commands.write(Command::Toggle(Open::DeleteCopy));
+        commands.write(Command::Toggle(Open::DeleteCopy(copy.number())));
     }
     if opens || !stays {
         commands.write(Command::Close);

@@ -189,10 +189,13 @@ fn a_text_arrives_although_its_element_was_deleted_for_good() {
         let other = lab.isolate(&[BOB]).ada().run(Command::Undo).add(ShapeKind::Ellipse, BOX);
         assert!(lab.get::<Board>().get(id).is_none());
         let area = |lab: &mut Lab| lab.get::<Board>().get(id).unwrap().drawn.area;
+        let text = |lab: &mut Lab| lab.get::<Board>().get(id).unwrap().drawn.text.clone();
+        let seen = text(lab.bob());
         let written = area(lab.bob().rewrite(id, "An idea").wait());
         let work = lab.isolate(&[]).ada().work();
         assert!(kind.is_line() || area(&mut lab) == written, "{kind:?}");
         assert_eq!(work, [Work::Element(other), Work::Text("An idea".to_owned())].into(), "{kind:?}");
+        assert_eq!(text(lab.bob().run(Command::Undo).wait()), seen, "{kind:?}");
     }
 }
 

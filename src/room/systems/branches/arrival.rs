@@ -4,7 +4,7 @@ use super::{Branching, BranchingItem, carrier::Plan, journal::kept_in};
 use crate::{
     raft::{Founding, Kept, Ledger, MemberChange, MembershipRequest, Moment, NodeId, Rule},
     room::{LogUpdate, Rejoin, Update, systems::Clock},
-    wire::is_from_room,
+    wire::{is_from_room, name_of},
 };
 use bevy_ecs::prelude::*;
 use std::{collections::BTreeMap, time::Duration};
@@ -107,10 +107,10 @@ impl BranchingItem<'_, '_> {
         let mut counts = BTreeMap::new();
         let entries = indexes().filter_map(|index| self.node.0.entry(index));
         for kept in entries.filter(|entry| entry.index > self.history.first_commit()).filter_map(Kept::carried_in) {
-            *counts.entry(kept.author).or_default() += usize::from(!is_from_room(&kept.body));
+            *counts.entry((kept.author, name_of(&kept.body))).or_default() += usize::from(!is_from_room(&kept.body));
         }
-        for (author, commands) in counts.into_iter().filter(|(_, commands)| *commands > 0) {
-            self.bridge.0.shared.notify(Update::Carried { author, commands });
+        for ((author, name), commands) in counts.into_iter().filter(|(_, commands)| *commands > 0) {
+            self.bridge.0.shared.notify(Update::Carried { author, name, commands });
         }
     }
 

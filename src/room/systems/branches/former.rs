@@ -125,6 +125,12 @@ impl RoomCopy {
     /// The maximum number of copies in a store. A player with that many stays on its branch until it deletes one.
     pub const COUNT_MAX: usize = 16;
 
+    /// Returns a number that no other copy in the store has.
+    #[must_use]
+    pub fn number(&self) -> u32 {
+        self.number
+    }
+
     /// Returns the last entry of the log that the copy includes.
     #[must_use]
     pub fn index(&self) -> LogIndex {

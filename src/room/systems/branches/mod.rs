@@ -257,7 +257,8 @@ impl Branches {
     /// Remembers an owner's change, to repeat it on a branch that lacks it.
     pub fn remember(&mut self, node: &Node, change: MemberChange) {
         if let Some(member) = change.member().filter(|_| self.has_rule(node)) {
-            let revokes = !matches!(change, MemberChange::Permit(_, permission) if permission.may_edit());
+            let was_viewer = node.membership().members.get(&member).is_some_and(|it| !it.permission.may_edit());
+            let revokes = !matches!(change, MemberChange::Permit(_, permission) if was_viewer || permission.may_edit());
             let revoked_epoch = self.invitation.filter(|_| revokes).map(|(epoch, _)| epoch);
             self.shelf.update(|record| {
                 record.revoked_epoch = record.revoked_epoch.max(revoked_epoch);

@@ -77,7 +77,14 @@ pub fn commands() -> Vec<MessageType> {
         }),
         command::<SpareText, 0>(|any| {
             let id = if any.rarely() { any.new_id() } else { any.id() };
-            bytes((id, [any.long(), 0], any.variant::<ShapeKind>(), any.area(), any.look()))
+            bytes((
+                id,
+                [any.long(), 0],
+                Content::tidied(SHORT_TEXT),
+                any.variant::<ShapeKind>(),
+                any.area(),
+                any.look(),
+            ))
         }),
         command::<EraseSeen, 0>(|any| bytes((any.by_id(&[0], Extremes::long), any.flip()))),
         command::<Undo, 0>(|_| bytes(Undo)),
