@@ -283,10 +283,10 @@ pub mod prelude {
         link::IceServer,
         raft::{LogIndex, LogTime, NodeId, Permission, Role, Serial, Term},
         replicate::{
-            AppWaker, ApplyBudget, BlobError, BlobLoaded, BlobUnavailable, CaughtUp, Committed, Leader, LeaderChanged,
-            Learner, LinkStats, Outcome, Peer, PeerOf, Peers, Permitted, Proposal, QuorumAppExt, QuorumPlugins,
-            QuorumSystems, Read, ReadDone, Restored, Room, RoomHandle, RoomPhase, RoomState, Settled, SharedEntities,
-            SharedIn, StateRestored, Voter, WhisperError, Whispered,
+            AppWaker, ApplyBudget, BlobError, BlobLoaded, BlobUnavailable, CaughtUp, Committed, Connection, Leader,
+            LeaderChanged, Learner, LinkStats, Outcome, Peer, PeerOf, Peers, Permitted, Proposal, QuorumAppExt,
+            QuorumPlugins, QuorumSystems, Read, ReadDone, Restored, Room, RoomHandle, RoomPhase, RoomState, Settled,
+            SharedEntities, SharedIn, StateRestored, Voter, WhisperError, Whispered,
         },
         room::{MemberError, ProposeError, ReadError, RendezvousState, RoomError, RoomStatus},
         state::{

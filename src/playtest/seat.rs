@@ -134,5 +134,9 @@ fn finish_plugins(app: &mut App) {
         app.finish();
         app.cleanup();
         app.insert_sub_app(Unfinished, SubApp::new());
+    } else if state == PluginsState::Adding {
+        tracing::warn!(
+            "no plugin of this game is finished, because one isn't ready; leave the renderer out of a party"
+        );
     }
 }

@@ -10,7 +10,7 @@ use crate::{
     replicate::{Committed, Room},
     room::Request,
     state::{self, StreamCommand},
-    wire::streams::{self, PacketWriter, StreamHeader},
+    wire::streams::{self, Batch, PacketWriter, StreamHeader},
 };
 use bevy_ecs::prelude::*;
 
@@ -42,8 +42,9 @@ impl Checkpoints {
             Some((sent, ..)) if now >= *sent + PATIENCE => self.finish(all, false),
             Some(_) => {}
             None => {
-                let is_due =
-                    |item: &Item| item.is_unsaved && (now >= item.changed_at + REST || now >= item.saved_at + INTERVAL);
+                let is_due = |item: &Item| {
+                    item.needs_checkpoint() && (now >= item.changed_at + REST || now >= item.saved_at + INTERVAL)
+                };
                 if now >= self.not_before
                     && all.iter().any(|outgoing| outgoing.is_fresh && outgoing.items.iter().any(is_due))
                 {
@@ -66,7 +67,8 @@ impl Checkpoints {
 
 /// Marks the unsaved values that have waited longest as in flight. Returns whether all of them fit.
 fn choose_oldest(now: f64, all: &mut [Outgoing]) -> bool {
-    let mut unsaved: Vec<_> = all.iter_mut().flat_map(|it| &mut it.items).filter(|item| item.is_unsaved).collect();
+    let mut unsaved: Vec<_> =
+        all.iter_mut().flat_map(|it| &mut it.items).filter(|item| item.needs_checkpoint()).collect();
     unsaved.sort_by(|one, other| one.saved_at.total_cmp(&other.saved_at));
     let mut bytes = 0;
     unsaved.into_iter().all(|item| {
@@ -88,7 +90,8 @@ fn propose(
     let mut writer = PacketWriter::new(header, BYTES_MAX);
     for outgoing in all {
         let chosen = outgoing.items.iter().filter(|item| is_chosen(item));
-        chosen.for_each(|item| writer.sample(&outgoing.batch, outgoing.is_sized, outgoing.entry(item)));
+        let batch = Batch { has_notes: false, ..outgoing.batch };
+        chosen.for_each(|item| writer.sample(&batch, outgoing.is_sized, outgoing.saved_entry(item)));
     }
     let commands = writer
         .finish()
@@ -127,5 +130,6 @@ pub(super) fn save_all(rooms: Query<(&Room, &Streams)>) {
 }
 
 fn save_rest((room, streams): (&Room, &Streams)) {
-    propose(room, (streams.header, &streams.layouts), &streams.outgoing, |item| item.is_unsaved);
+    propose(room, (streams.header, &streams.layouts), &streams.outgoing, Item::needs_checkpoint);
+    streams.bequeath(room);
 }

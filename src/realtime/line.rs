@@ -29,6 +29,7 @@ pub(super) struct Line {
     pub heard_at: f64,
     /// How long this app has run frames since then. While it loads a level, the peer probably does too.
     pub silence: f64,
+    pub round_trip: f64,
     pub may_edit: bool,
     pub focus: Option<Focus>,
     pub clock: PeerClock,
@@ -41,7 +42,18 @@ pub(super) struct Line {
 impl Line {
     pub fn new(run: u16) -> Self {
         let (clock, lateness, budget, credits) = Default::default();
-        Self { run, heard_at: 0.0, silence: 0.0, may_edit: false, focus: None, clock, lateness, budget, credits }
+        Self {
+            run,
+            heard_at: 0.0,
+            silence: 0.0,
+            round_trip: 0.0,
+            may_edit: false,
+            focus: None,
+            clock,
+            lateness,
+            budget,
+            credits,
+        }
     }
 }
 

@@ -22,7 +22,10 @@
 //! |---|---|
 //! | move something in every frame | [`stream`](RealtimeAppExt::stream), [`Stream`], [`Owner`], [`Mine`] |
 //! | give each player an entity | [`spawn_players`](RealtimeAppExt::spawn_players), [`Player`], [`Away`] |
-//! | hand an entity over | Insert another [`Owner`] in a handler. |
+//! | hand an entity over | [`Ownership`], or insert another [`Owner`] in a handler. |
+//! | ride a platform | [`RelativeTo`] |
+//! | run monsters | [`Director`], [`Directed`], [`is_director`] |
+//! | share what a level's file has | [`LoadLevel`], [`Placed`], [`Levels`], [`everybody_has_loaded`] |
 //! | keep a ball moving when its owner leaves | [`Owner::adoptable`], [`Stale`] |
 //! | jump to another place | Insert [`Teleport`] in the app, or write the component in a handler. |
 //! | send less | [`Stream::rate`], [`Stream::packed`], [`Stream::priority`], [`Focus`], [`StreamBudget`] |
@@ -31,39 +34,61 @@
 //! Streams go straight from the owner to each peer, so they go on during an election. Editors are trusted with their own
 //! entities. Viewers can't move anything.
 
+mod announce;
 mod checkpoints;
+mod director;
+mod equipment;
+mod fade;
+mod frames;
+mod level;
 mod line;
+mod loading;
 mod outgoing;
 mod ownership;
+mod pace;
+mod parking;
 mod players;
 mod receive;
 mod sample;
 mod send;
+mod show;
+mod shown;
 mod stream;
 mod streams;
+mod taking;
 mod timeline;
 mod track;
 #[cfg(feature = "transform")]
 mod transform;
 
+pub use director::{Directed, Directing, Director, is_director};
+pub use frames::RelativeTo;
+pub use level::{Levels, SharedLevel};
+pub use loading::{LOADING_PATIENCE, LevelDiffers, LoadLevel, Placed, Scenery, everybody_has_loaded};
 pub use ownership::Stale;
 pub use players::{Away, Player};
+pub use show::WAITING_SAMPLES_MAX;
+pub use shown::ShownValue;
 pub use stream::{Focus, Stream, Teleport};
 pub use streams::{StreamBudget, StreamStats, Streams};
+pub use taking::{Ownership, Takeable};
 
 pub use crate::{
-    replicate::prediction::{PREDICTIONS_MAX, Predicted},
-    state::{Mine, Owner},
+    replicate::{
+        moments::Departing,
+        prediction::{PREDICTIONS_MAX, Predicted, ProvisionalId},
+    },
+    state::{Held, Mine, Owner},
     wire::streams::{SAMPLE_BYTES_MAX, STREAMS_MAX},
 };
 
 use crate::{
     replicate::{self, BeforeExit, QuorumAppExt, QuorumSystems, prediction::PredictedCommands},
-    state::{Portable, SharedValue, StateRegistry, StreamCommand},
+    state::{Parked, Portable, SharedValue, StateRegistry, StreamCommand},
 };
 use bevy_app::prelude::*;
 use bevy_ecs::{component::Mutable, prelude::*};
-use std::{any::TypeId, sync::Arc};
+use std::{any::TypeId, borrow::BorrowMut, sync::Arc};
 
 /// Registers a game's streams and predictions.
 pub trait RealtimeAppExt {
@@ -99,8 +124,8 @@ pub trait RealtimeAppExt {
     /// - A predicted spawn keeps its `Entity` if the command then spawns the same types of components, unless the
     ///   app is catching up at that time.
     /// - A predicted despawn is real. If the command is rejected, the entity gets a new copy.
-    /// - A predicted [`Owner`] makes the entity [`Mine`] at once. Apart from spawns, predictions don't write the
-    ///   streamed components of entities with an owner.
+    /// - A predicted [`Owner`] makes the entity [`Mine`] at once. A prediction writes the streamed components of an
+    ///   entity with an owner only if it also spawns it, or gives it another parent or owner.
     /// - Events, including those of [`RoomCommands::trigger`](crate::state::RoomCommands::trigger), wait for the commit.
     /// - A command whose handler uses [random numbers](crate::state::Decided::random) isn't predicted.
     ///
@@ -119,11 +144,39 @@ pub trait RealtimeAppExt {
     /// App::new().add_plugins(QuorumPlugins).add_command(take).predict::<Take>();
     /// ```
     fn predict<C: Portable>(&mut self) -> &mut Self;
+
+    /// Lets one player at a time be the [`Director`]. The game needs at least one stream.
+    fn add_director(&mut self) -> &mut Self
+    where
+        Self: BorrowMut<App>,
+    {
+        add_once(self.borrow_mut(), director::DirectorPlugin);
+        self
+    }
+
+    /// Lets players use [`Ownership`]. This also adds a director.
+    fn allow_taking(&mut self) -> &mut Self
+    where
+        Self: BorrowMut<App>,
+    {
+        add_once(self.borrow_mut(), taking::TakingPlugin);
+        self
+    }
+
+    /// Lets the room play levels that each app [loads](LoadLevel) from its own files. This also allows taking. Like shared
+    /// resources, levels follow only one of an app's rooms.
+    fn share_levels(&mut self) -> &mut Self
+    where
+        Self: BorrowMut<App>,
+    {
+        add_once(self.borrow_mut(), loading::LevelsPlugin);
+        self
+    }
 }
 
 impl RealtimeAppExt for App {
     fn stream<T: Component<Mutability = Mutable> + SharedValue + Clone>(&mut self, stream: Stream<T>) -> &mut Self {
-        add_plugin(self);
+        add_once(self, StreamsPlugin);
         let kind = |app: &App| app.world().resource::<StateRegistry>().component(TypeId::of::<T>());
         if kind(self).is_none() {
             stream.replicate(self);
@@ -131,12 +184,12 @@ impl RealtimeAppExt for App {
         let kind = kind(self).expect("the type has just been registered");
         self.world_mut().resource_mut::<StateRegistry>().add_stream(kind, Arc::new(stream.clone()));
         sample::add_systems(self, &stream);
-        track::add_systems(self, stream);
+        show::add_systems(self, stream);
         self
     }
 
     fn spawn_players<B: Bundle>(&mut self, components: fn(&Player) -> B) -> &mut Self {
-        add_plugin(self);
+        add_once(self, StreamsPlugin);
         players::register(self, components);
         self
     }
@@ -152,26 +205,29 @@ impl RealtimeAppExt for App {
 enum StreamSystems {
     Receive,
     Show,
+    Place,
     Sample,
 }
 
 /// What all streams share. Games without any don't pay for it.
 struct StreamsPlugin;
 
-fn add_plugin(app: &mut App) {
-    if !app.is_plugin_added::<StreamsPlugin>() {
-        app.add_plugins(StreamsPlugin);
+fn add_once<P: Plugin>(app: &mut App, plugin: P) {
+    if !app.is_plugin_added::<P>() {
+        app.add_plugins(plugin);
     }
 }
 
 impl Plugin for StreamsPlugin {
     fn build(&self, app: &mut App) {
         replicate::add_event::<StreamCommand>(app);
-        let stages = (StreamSystems::Receive, StreamSystems::Show).chain();
+        let stages = (StreamSystems::Receive, StreamSystems::Show, StreamSystems::Place).chain();
         app.replicate::<Owner>()
+            .replicate::<Parked>()
             .init_resource::<StreamBudget>()
             .add_observer(streams::begin)
             .add_observer(streams::end)
+            .add_observer(streams::despawn_departing)
             .add_observer(checkpoints::note_committed)
             .add_observer(checkpoints::save_on_leaving)
             .add_observer(ownership::unmark)

@@ -2,7 +2,7 @@
 
 use crate::{
     raft::NodeId,
-    wire::streams::{Batch, Entry},
+    wire::streams::{Batch, Entry, Note},
 };
 use std::ops::Range;
 
@@ -32,7 +32,10 @@ pub(super) struct Outgoing {
 pub(super) struct Item {
     pub id: u64,
     jumps: u8,
+    pub note: Note,
+    /// The packed sample, and then the value for checkpoints if that is relative to something else.
     value: Range<usize>,
+    sample_end: usize,
     pub changed_at: f64,
     pub saved_at: f64,
     /// Whether it has changed since its last checkpoint, and whether that is still on its way.
@@ -56,9 +59,13 @@ impl Item {
         self.is_unsaved || self.is_in_flight
     }
 
+    pub fn needs_checkpoint(&self) -> bool {
+        self.is_unsaved && !self.note.is_early
+    }
+
     /// Returns about how many bytes it takes in a packet.
     pub fn cost(&self) -> usize {
-        self.value.len() + 1
+        self.sample_end - self.value.start + 1 + if self.note == Note::default() { 0 } else { self.note.size() }
     }
 }
 
@@ -85,24 +92,41 @@ impl Outgoing {
         self.count += 1;
     }
 
-    /// Adds a sample, unless `pack` returns `false`.
+    /// Adds a sample. `pack` returns where that ends, or `None` if it can't be sent.
     #[inline]
-    pub fn add(&mut self, id: u64, happenings: Happenings, pack: impl FnOnce(&mut Vec<u8>) -> bool) -> bool {
+    pub fn add(
+        &mut self,
+        id: u64,
+        note: Note,
+        happenings: Happenings,
+        pack: impl FnOnce(&mut Vec<u8>) -> Option<usize>,
+    ) -> bool {
         let (start, now) = (self.bytes.len(), self.batch.time);
-        if !pack(&mut self.bytes) {
+        let Some(sample_end) = pack(&mut self.bytes) else {
             self.bytes.truncate(start);
             return false;
-        }
+        };
+        self.batch.has_notes |= note != Note::default();
         let (value, (items, bytes, passed)) = (start..self.bytes.len(), &mut self.former);
         *passed += items[*passed..].iter().take_while(|item| item.id < id).count();
         let Some(former) = items.get(*passed).filter(|former| former.id == id) else {
             let (jumps, is_unsaved, is_in_flight) = (0, true, false);
-            self.items.push(Item { id, jumps, value, changed_at: now, saved_at: now, is_unsaved, is_in_flight });
+            self.items.push(Item {
+                id,
+                jumps,
+                note,
+                value,
+                sample_end,
+                changed_at: now,
+                saved_at: now,
+                is_unsaved,
+                is_in_flight,
+            });
             return true;
         };
         let Happenings { has_jumped, is_renewed, differs_from_log } = happenings;
-        let has_changed = bytes[former.value.clone()] != self.bytes[start..];
-        let mut item = Item { value, jumps: former.jumps.wrapping_add(has_jumped.into()), ..*former };
+        let has_changed = bytes[former.value.clone()] != self.bytes[start..] || note != former.note;
+        let mut item = Item { note, value, sample_end, jumps: former.jumps.wrapping_add(has_jumped.into()), ..*former };
         if has_changed || is_renewed || (differs_from_log && !former.is_active()) {
             // The next checkpoint is due a second after the movement has begun.
             item.saved_at = if former.is_active() { former.saved_at } else { now };
@@ -114,6 +138,12 @@ impl Outgoing {
 
     #[inline]
     pub fn entry(&self, item: &Item) -> Entry<'_> {
-        Entry { id: item.id, jumps: item.jumps, value: &self.bytes[item.value.clone()] }
+        Entry { id: item.id, jumps: item.jumps, note: item.note, value: &self.bytes[item.value.start..item.sample_end] }
+    }
+
+    /// Returns the entry for a checkpoint.
+    pub fn saved_entry(&self, item: &Item) -> Entry<'_> {
+        let (sample, value) = (self.entry(item), &self.bytes[item.sample_end..item.value.end]);
+        if value.is_empty() { sample } else { Entry { value, ..sample } }
     }
 }

@@ -1,14 +1,13 @@
 //! Marks the copies that this app owns and those whose owners are silent, and adopts what it may.
 
-use super::{Mine, Owner, Streams, line::Line};
+use super::{Directed, Director, Mine, Owner, Streams, announce, line::Line};
 use crate::{
     lifecycle::OnRemove,
     raft::{Dice, LogIndex, NodeId},
-    replicate::{Committed, Connection, LinkStats, PeerOf, Room, SharedIn},
-    room::Request,
-    state::{self, Left, SharedId, StreamCommand},
+    replicate::{Committed, Connection, LinkStats, Peer, PeerOf, Room, SharedIn, moments::Moments},
+    state::{Left, OwnerCommand, SharedId, StreamCommand},
 };
-use bevy_ecs::prelude::*;
+use bevy_ecs::{prelude::*, system::SystemParam};
 use std::{collections::BTreeMap, time::Duration};
 
 /// An owner is silent after this many seconds. `Left` would take five after a crash, and never comes for a hidden tab.
@@ -22,14 +21,10 @@ const CONFIRMATION: f64 = 0.25;
 const ISOLATION: Duration = Duration::from_millis(600);
 /// The pause between attempts doubles up to this. Two members that can't reach each other would adopt back and forth.
 const PAUSE_MAX: f64 = 30.0;
-/// An adoption that takes longer than this may be from an app that was cut off itself.
-const LIFETIME: Duration = Duration::from_secs(1);
 /// How long an app leaves the other editors their shares of the orphans, before it adopts what remains.
 const SHARING: f64 = 1.0;
 /// How much later than its [`Left`] a member's last packet may arrive.
 const LAST_PACKET: f64 = 0.25;
-/// The number of entities in one command.
-const ADOPTED_AT_ONCE: usize = 128;
 
 /// Marks the copies whose owner has left, or has been silent for a second and a half: it has crashed, is cut off, draws
 /// no frames, or has become a viewer.
@@ -42,7 +37,12 @@ pub struct Stale;
 pub(super) struct Owners {
     all: BTreeMap<NodeId, Watched>,
     /// This node, if it could own entities in the last review.
-    own: Option<NodeId>,
+    pub own: Option<NodeId>,
+    /// What it would leave to the others.
+    estate: Vec<Orphan>,
+    /// Whether this app lacks the current level, and whether anybody is still awaited there.
+    pub is_loading: bool,
+    pub awaits_loaders: bool,
     review_due: f64,
     /// When this app last had a leader and heard somebody, and when it may adopt again after it hasn't.
     connected_at: f64,
@@ -69,15 +69,15 @@ struct Watched {
 struct Orphan {
     id: SharedId,
     since: LogIndex,
-    /// Its topmost shared ancestor, or itself. One editor adopts a whole family.
+    /// One editor adopts a whole family.
     family: SharedId,
 }
 
 impl Orphan {
     /// Returns the editor that should adopt it. Apps that hear different editors still agree on most entities.
-    fn heir(&self, editors: impl Iterator<Item = NodeId>) -> Option<NodeId> {
+    fn heir(&self, editors: &[NodeId]) -> Option<NodeId> {
         let family = Dice::new(self.family.0).roll();
-        editors.max_by_key(|editor| Dice::new(editor.0 ^ family).roll())
+        editors.iter().copied().max_by_key(|editor| Dice::new(editor.0 ^ family).roll())
     }
 }
 
@@ -99,6 +99,18 @@ impl Line {
 }
 
 impl Streams {
+    fn running_editors(&self, room: &Room) -> Vec<NodeId> {
+        let peers = room.status().peers.iter().copied();
+        peers.filter(|node| self.lines.get(node).is_some_and(Line::is_running_editor)).collect()
+    }
+
+    /// Names heirs for this app's entities, so that these needn't wait until it is missed.
+    pub(super) fn bequeath(&self, room: &Room) {
+        let editors = self.running_editors(room);
+        let heirs: Vec<_> = self.owners.estate.iter().filter_map(|it| Some((it.id, it.heir(&editors)?))).collect();
+        announce::in_parts(room, &heirs, &|heirs| OwnerCommand::Bequeath(heirs.to_vec()));
+    }
+
     /// Returns an owner's record if it is silent.
     fn silent(&mut self, node: NodeId, linked: &[NodeId]) -> Option<&mut Watched> {
         let (now, line) = (self.now, self.lines.get(&node));
@@ -128,41 +140,58 @@ impl Streams {
         }
         let may_adopt = is_connected && now >= self.owners.settled_at;
         let own = self.owners.own;
-        let is_running = |node: &&NodeId| self.lines.get(node).is_some_and(Line::is_running_editor);
-        let editors = || room.status().peers.iter().filter(is_running).copied().chain(own);
-        for watched in self.owners.all.values_mut() {
+        let editors = [&self.running_editors(room), own.as_slice()].concat();
+        for (node, watched) in &mut self.owners.all {
+            let may_be_loading = self.owners.awaits_loaders && room.status().peers.contains(node);
             let mut orphans = std::mem::take(&mut watched.orphans);
             let is_due = watched.confirmed_at.is_some_and(|confirmed| now >= watched.not_before.max(confirmed));
-            if orphans.is_empty() || !may_adopt || !is_due {
+            if orphans.is_empty() || !may_adopt || !is_due || may_be_loading {
                 continue;
             }
             if now < *watched.shared_at.get_or_insert(now) + SHARING {
-                orphans.retain(|orphan| orphan.heir(editors()) == own);
+                orphans.retain(|orphan| orphan.heir(&editors) == own);
             }
             if orphans.is_empty() {
                 continue;
             }
             let orphans: Vec<_> = orphans.iter().map(|orphan| (orphan.id, orphan.since)).collect();
             (watched.not_before, watched.pause) = (now + watched.pause, (2.0 * watched.pause).min(PAUSE_MAX));
-            let commands =
-                orphans.chunks(ADOPTED_AT_ONCE).filter_map(|it| state::seal(&StreamCommand::Adopt(it.to_vec())).ok());
-            commands.for_each(|command| _ = room.request(Request::AnnounceWithin(LIFETIME, command)));
+            announce::in_parts(room, &orphans, &|orphans| StreamCommand::Adopt(orphans.to_vec()));
         }
         self.owners.all.retain(|_, watched| now < watched.owned_at + 2.0 * PAUSE_MAX);
     }
 }
 
+#[derive(SystemParam)]
+pub(super) struct Families<'w, 's> {
+    members: Query<'w, 's, (&'static SharedId, Option<&'static ChildOf>)>,
+    directed: Query<'w, 's, (), Or<(With<Directed>, With<Director>)>>,
+}
+
+impl Families<'_, '_> {
+    /// Returns the id of a copy's topmost shared ancestor. The director and its entities are one family.
+    fn of(&self, copy: Entity) -> Option<SharedId> {
+        let (id, parent) = self.members.get(copy).ok()?;
+        let ancestors = std::iter::successors(Some((copy, id, parent)), |(_, _, parent)| {
+            let copy = (*parent)?.0;
+            self.members.get(copy).ok().map(|(id, parent)| (copy, id, parent))
+        });
+        ancestors.last().map(|(top, id, _)| if self.directed.contains(top) { SharedId::ROOM } else { *id })
+    }
+}
+
 pub(super) fn review(
-    mut rooms: Query<(Entity, &Room, &Connection, &mut Streams)>,
+    mut rooms: Query<(Entity, &Room, &Connection, &Moments, &mut Streams)>,
     changed: Query<(), Changed<Owner>>,
     copies: Query<(Entity, Option<&SharedId>, &Owner, &SharedIn, Has<Mine>, Has<Stale>)>,
-    parents: Query<&ChildOf>,
-    links: Query<(&PeerOf, &LinkStats)>,
+    families: Families,
+    links: Query<(&PeerOf, &LinkStats, &Peer)>,
     mut commands: Commands,
 ) {
-    for (entity, room, connection, mut streams) in &mut rooms {
+    for (entity, room, connection, moments, mut streams) in &mut rooms {
         let status = room.status();
-        let may_own = room.is_caught_up() && status.permission.is_some_and(|it| it.may_edit());
+        let may_own =
+            room.is_caught_up() && !streams.owners.is_loading && status.permission.is_some_and(|it| it.may_edit());
         let own = status.node.filter(|_| may_own && *connection != Connection::Ended);
         if streams.is_replay
             || (streams.now < streams.owners.review_due && own == streams.owners.own && changed.is_empty())
@@ -170,6 +199,7 @@ pub(super) fn review(
             continue;
         }
         (streams.owners.own, streams.owners.review_due) = (own, streams.now + REVIEW_INTERVAL);
+        streams.owners.estate.clear();
         for (copy, id, owner, _, was_mine, was_stale) in copies.iter().filter(|(_, _, _, room, ..)| room.0 == entity) {
             // An entity that this app gives away keeps moving until that is decided.
             let is_mine = own.is_some_and(|own| owner.node() == own || (was_mine && owner.is_predicted()));
@@ -177,12 +207,19 @@ pub(super) fn review(
                 (Some(owner.node()) != status.node).then(|| streams.silent(owner.node(), &status.peers)).flatten();
             set_marker::<Mine>(&mut commands, copy, was_mine, is_mine);
             set_marker::<Stale>(&mut commands, copy, was_stale, silent.is_some());
-            if let Some((watched, id)) = silent.zip(id).filter(|_| owner.is_adoptable() && !owner.is_predicted()) {
-                let family = parents.iter_ancestors(copy).filter_map(|it| copies.get(it).ok()?.1).last().unwrap_or(id);
-                watched.orphans.push(Orphan { id: *id, since: owner.since(), family: *family });
+            let id = id.filter(|_| owner.is_adoptable());
+            let orphan = || Some(Orphan { id: *id?, since: owner.since(), family: families.of(copy)? });
+            match silent {
+                Some(watched) if !owner.is_predicted() => watched.orphans.extend(orphan()),
+                None if is_mine && moments.knows_owner_commands => streams.owners.estate.extend(orphan()),
+                _ => {}
             }
         }
-        let hears = links.iter().any(|(of, link)| of.0 == entity && streams.moment - link.heard_at < ISOLATION);
+        for (_, link, peer) in links.iter().filter(|(of, ..)| of.0 == entity) {
+            let round_trip = link.round_trip.unwrap_or_default().as_secs_f64();
+            streams.lines.entry(peer.node).and_modify(|line| line.round_trip = round_trip);
+        }
+        let hears = links.iter().any(|(of, link, _)| of.0 == entity && streams.moment - link.heard_at < ISOLATION);
         let decides_alone = status.voters.len() == 1 && status.leader == own;
         streams.adopt(room, own.is_some() && status.leader.is_some() && (hears || decides_alone));
     }

@@ -4,10 +4,10 @@ use super::Owner;
 use crate::{
     raft::NodeId,
     replicate::QuorumAppExt,
-    state::{Decided, Joined, Left, Portable, Reject, RoomCommands, Shared},
+    state::{Decided, HandlerParam, Joined, Left, Portable, Reject, RoomCommands, Seats, Shared, TypeUse},
 };
 use bevy_app::App;
-use bevy_ecs::prelude::*;
+use bevy_ecs::{prelude::*, system::SystemParam};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -19,6 +19,9 @@ pub struct Player {
     /// The member.
     pub node: NodeId,
     /// The lowest number, from zero, that no other `Player` had then. It suits colours and starting places.
+    ///
+    /// It stays below the [lobby's size](crate::replicate::Room::max_players): if all numbers are taken, a newcomer shares
+    /// that of a player who is [`Away`]. If that one returns, it gets another number.
     pub number: usize,
 }
 
@@ -34,20 +37,40 @@ impl Portable for Away {
     const NAME: &'static str = "room:away";
 }
 
+#[derive(SystemParam)]
+struct Lobby<'w>(Option<Res<'w, Seats>>);
+
+impl HandlerParam for Lobby<'_> {
+    fn uses(_: &mut Vec<TypeUse>) {}
+}
+
+fn lowest_free(taken: &BTreeSet<usize>) -> usize {
+    taken.iter().zip(0..).take_while(|(taken, number)| *taken == number).count()
+}
+
 pub(super) fn register<B: Bundle>(app: &mut App, components: fn(&Player) -> B) {
-    let joined =
-        move |joined: In<Decided<Joined>>, players: Shared<&Player>, mut room: RoomCommands| -> Result<(), Reject> {
-            if let Some((id, _)) = players.iter().find(|(_, player)| player.node == joined.node) {
-                room.remove::<Away>(id);
-                return Ok(());
+    let joined = move |joined: In<Decided<Joined>>,
+                       players: Shared<(&Player, Has<Away>)>,
+                       lobby: Lobby,
+                       mut room: RoomCommands| {
+        let seats = lobby.0.and_then(|seats| seats.0).map(usize::from);
+        let others = || players.iter().map(|(_, it)| it).filter(|(player, _)| player.node != joined.node);
+        let present = others().filter(|(_, is_away)| !is_away).map(|(player, _)| player.number).collect();
+        let unused = lowest_free(&others().map(|(player, _)| player.number).collect());
+        let number =
+            seats.filter(|seats| unused >= *seats).map_or(unused, |seats| lowest_free(&present) % seats.max(1));
+        let player = Player { node: joined.node, number };
+        if let Some((id, (former, _))) = players.iter().find(|(_, (former, _))| former.node == joined.node) {
+            room.remove::<Away>(id);
+            if seats.is_some() && present.contains(&former.number) {
+                room.insert(id, player);
             }
-            let taken: BTreeSet<_> = players.iter().map(|(_, player)| player.number).collect();
-            let number = taken.iter().zip(0..).take_while(|(taken, number)| *taken == number).count();
-            let player = Player { node: joined.node, number };
+        } else {
             let id = room.spawn((player, Owner::fixed(player.node)));
             room.insert(id, components(&player));
-            Ok(())
-        };
+        }
+        Ok(())
+    };
     app.replicate::<Player>().replicate::<Away>().add_command(joined).add_command(left);
 }
 

@@ -4,7 +4,7 @@ use super::{Focus, StreamBudget, Streams, line::Line, streams::Inbound, timeline
 use crate::{
     raft::{MEMBERS_MAX, Moment, NodeId},
     replay::Playback,
-    replicate::Room,
+    replicate::{Room, moments::Moments},
     room::ReceivedPacket,
     state::StateRegistry,
     wire::streams::{self, Section, StreamHeader},
@@ -19,13 +19,14 @@ const MEMORY: f64 = 60.0;
 const FRAME_MAX: f64 = 0.25;
 
 pub(super) fn receive(
-    mut rooms: Query<(&Room, &mut Streams, Option<&mut Playback>)>,
+    mut rooms: Query<(&Room, &mut Streams, &mut Moments, Option<&mut Playback>)>,
     registry: Res<StateRegistry>,
     budget: Res<StreamBudget>,
     time: Option<Res<Time<Real>>>,
     mut packets: Local<Vec<ReceivedPacket>>,
+    mut commands: Commands,
 ) {
-    for (room, mut streams, playback) in &mut rooms {
+    for (room, mut streams, mut moments, playback) in &mut rooms {
         let Some(shared) = room.shared() else { continue };
         streams.inbox.clear();
         if streams.header == StreamHeader::default() {
@@ -37,6 +38,8 @@ pub(super) fn receive(
         let now =
             time.as_ref().filter(|_| playback.is_none()).map_or(seconds(streams.moment), |it| it.elapsed_secs_f64());
         (streams.delta, streams.now) = ((now - streams.now).max(0.0), now);
+        moments.pass(streams.delta, &mut commands);
+        moments.ticked.take().into_iter().for_each(|time| streams.ticks.observe(now, time.0 as f64 / 1e3));
         shared.packets().take(&mut packets);
         packets.drain(..).for_each(|packet| streams.receive_packet(&packet));
         for (author, packet) in std::mem::take(&mut streams.committed) {

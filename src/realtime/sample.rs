@@ -1,19 +1,22 @@
 //! Takes the samples of one streamed component: of this app's entities for its peers, and of all for a recording.
 
 use super::{
-    Mine, Stream, StreamSystems, Streams, Teleport,
-    outgoing::Happenings,
+    Mine, Owner, ProvisionalId, RelativeTo, Stream, StreamSystems, Streams, Teleport, equipment,
+    frames::Poses,
+    outgoing::{Happenings, Outgoing},
     receive::seconds,
+    stream::{Registered, StreamOf},
     streams::of_stream,
-    track::{StreamOf, Streamable, Track},
+    track::{Streamable, Track},
 };
 use crate::{
-    replicate::{Room, SharedIn, recording::Recorder},
-    state::SharedId,
-    wire::streams::Batch,
+    lifecycle::OnRemove,
+    replicate::{Room, SharedIn, moments::Moments, recording::Recorder},
+    state::{SharedChildOf, SharedId},
+    wire::streams::{Batch, Frame, Note},
 };
 use bevy_app::prelude::*;
-use bevy_ecs::prelude::*;
+use bevy_ecs::{prelude::*, query::QueryData, system::SystemParam};
 use bevy_time::{Fixed, Time, Virtual};
 
 /// However slowly a game runs, the result of a fixed step counts as at most this many seconds old.
@@ -21,9 +24,87 @@ const STEP_AGE_MAX: f64 = 0.5;
 /// Two times that are closer than this belong to the same fixed step.
 const SAME_STEP: f64 = 0.001;
 
+/// A copy of this app's.
+#[derive(QueryData)]
+#[query_data(mutable)]
+struct Own<T: Streamable> {
+    entity: Entity,
+    id: AnyOf<(&'static SharedId, &'static ProvisionalId)>,
+    room: &'static SharedIn,
+    owner: &'static Owner,
+    value: Ref<'static, T>,
+    track: &'static mut Track<T>,
+    parent: Option<&'static SharedChildOf>,
+    platform: Option<&'static RelativeTo>,
+}
+
+/// A value to send.
+struct Taken<T> {
+    id: u64,
+    value: T,
+    on_platform: Option<T>,
+    note: Note,
+    happenings: Happenings,
+}
+
+/// The last values of this app's entities that were despawned since the last samples, with their rooms.
+#[derive(Resource)]
+struct Farewells<T: Streamable>(Vec<(Entity, Taken<T>)>);
+
+#[derive(SystemParam)]
+struct Sampler<'w, 's, T: Streamable> {
+    stream: Res<'w, Registered<T>>,
+    poses: Poses<'w, 's, T>,
+    ids: Query<'w, 's, &'static SharedId>,
+}
+
+impl<T: Streamable> Sampler<'_, '_, T> {
+    fn on_platform(&self, copy: Entity, platform: Option<&RelativeTo>) -> Option<T> {
+        let (platform, (value, parent)) = (platform?.0, self.poses.get(copy).ok()?);
+        self.stream.0.space?.convert(value, parent.map(ChildOf::parent), Some(platform), &self.poses)
+    }
+
+    /// Returns `None` if the others would have no use for a sample.
+    #[inline]
+    fn take(&self, mut own: OwnItem<T>, (room, moments): (&Room, &Moments)) -> Option<Taken<T>> {
+        let (stream, track) = (&self.stream.0, own.track.bypass_change_detection());
+        let (id, is_decided) = (own.id.0.copied().or_else(|| own.id.1?.alias)?.0, track.owner == room.status().node);
+        let stepped = track.stepped.clone().filter(|_| !track.is_overwritten(&own.value));
+        let (value, on_platform) =
+            stepped.unwrap_or_else(|| (T::clone(&own.value), self.on_platform(own.entity, own.platform)));
+        let platform = own.platform.filter(|_| on_platform.is_some()).and_then(|it| self.ids.get(it.0).ok());
+        let frame = match platform.or(own.parent.map(|parent| &parent.0)).filter(|_| stream.space.is_some()) {
+            Some(id) if id.is_provisional() => Frame::Parent,
+            Some(id) => Frame::Entity(id.0),
+            None => Frame::World,
+        };
+        let note = Some(Note { frame, is_early: !is_decided || own.owner.is_predicted() })
+            .filter(|_| moments.knows_owner_commands);
+        let on_platform = on_platform.filter(|_| platform.is_some() && note.is_some());
+        let note = note.or(is_decided.then(Note::default))?;
+        let differs_from_log =
+            !note.is_early && track.news.take().is_some() && stream.differs(&value, &track.committed);
+        let happenings = Happenings { differs_from_log, ..std::mem::take(&mut track.happenings) };
+        Some(Taken { id, value, on_platform, note, happenings })
+    }
+}
+
+impl<T> Taken<T> {
+    /// Returns `false` if the value can't be sent.
+    #[inline]
+    fn add_to(&self, outgoing: &mut Outgoing, stream: &Stream<T>) -> bool {
+        outgoing.add(self.id, self.note, self.happenings, |bytes| {
+            let end =
+                stream.packing.pack(self.on_platform.as_ref().unwrap_or(&self.value), bytes).then_some(bytes.len());
+            end.filter(|_| self.on_platform.is_none() || stream.packing.pack(&self.value, bytes))
+        })
+    }
+}
+
 pub(super) fn add_systems<T: Streamable>(app: &mut App, stream: &Stream<T>) {
-    let systems = (sample::<T>, record::<T>.run_if(any_with_component::<Recorder>));
+    let systems = (equipment::review::<T>, sample::<T>, record::<T>.run_if(any_with_component::<Recorder>));
     app.add_systems(Last, systems.chain().in_set(StreamSystems::Sample));
+    app.insert_resource(Farewells::<T>(Vec::new())).add_observer(bid_farewell::<T>);
     if stream.is_in_fixed_steps {
         use RunFixedMainLoopSystems::{BeforeFixedMainLoop, FixedMainLoop};
         app.add_systems(
@@ -35,8 +116,25 @@ pub(super) fn add_systems<T: Streamable>(app: &mut App, stream: &Stream<T>) {
 }
 
 /// Physics engines ease a value between two steps before the frame ends, so the step's own result has to be kept.
-fn remember_steps<T: Streamable>(mut own: Query<(&T, &mut Track<T>), With<Mine>>) {
-    own.iter_mut().for_each(|(value, mut track)| track.stepped = Some(value.clone()));
+fn remember_steps<T: Streamable>(
+    mut own: Query<(Entity, &T, &mut Track<T>, Option<&RelativeTo>), With<Mine>>,
+    sampler: Sampler<T>,
+) {
+    for (copy, value, mut track, platform) in &mut own {
+        track.stepped = Some((value.clone(), sampler.on_platform(copy, platform)));
+    }
+}
+
+fn bid_farewell<T: Streamable>(
+    despawned: OnRemove<SharedIn>,
+    mut own: Query<Own<T>, With<Mine>>,
+    rooms: Query<(&Room, &Moments)>,
+    sampler: Sampler<T>,
+    mut farewells: ResMut<Farewells<T>>,
+) {
+    let Ok(own) = own.get_mut(despawned.entity) else { return };
+    let room = own.room.0;
+    farewells.0.extend(rooms.get(room).ok().and_then(|of| Some((room, sampler.take(own, of)?))));
 }
 
 /// What the game or a handler writes outside of the fixed loop is newer, and no step may follow for a long time.
@@ -57,11 +155,9 @@ fn step_age(fixed: &Time<Fixed>, game: &Time<Virtual>) -> f64 {
 /// Takes the samples of this app's entities, if they are due.
 fn sample<T: Streamable>(
     stream: StreamOf<T>,
-    mut rooms: Query<(Entity, &Room, &mut Streams)>,
-    mut copies: ParamSet<(
-        Query<&mut Track<T>, (With<Mine>, With<Teleport>)>,
-        Query<(&SharedId, &SharedIn, Ref<T>, &mut Track<T>), With<Mine>>,
-    )>,
+    mut rooms: Query<(Entity, &Room, &mut Streams, &Moments)>,
+    (sampler, mut farewells): (Sampler<T>, ResMut<Farewells<T>>),
+    mut copies: ParamSet<(Query<&mut Track<T>, (With<Mine>, With<Teleport>)>, Query<Own<T>, With<Mine>>)>,
     (fixed, game): (Option<Res<Time<Fixed>>>, Option<Res<Time<Virtual>>>),
     mut has_warned: Local<bool>,
 ) {
@@ -71,7 +167,8 @@ fn sample<T: Streamable>(
         .iter_mut()
         .for_each(|mut track| (track.happenings.has_jumped, track.has_unrecorded_jump) = (true, true));
     let age = fixed.zip(game).filter(|_| stream.is_in_fixed_steps).map_or(0.0, |(fixed, game)| step_age(&fixed, &game));
-    for (entity, room, streams) in &mut rooms {
+    farewells.0.retain(|(room, _)| rooms.contains(*room));
+    for (entity, room, streams, moments) in &mut rooms {
         let Streams { now, delta, outgoing, lines, .. } = streams.into_inner();
         let outgoing = of_stream(outgoing, number);
         // In slow motion, a second sample of one step would look like a halt.
@@ -80,15 +177,19 @@ fn sample<T: Streamable>(
             continue;
         }
         let mut copies = copies.p1();
-        let own = copies
-            .iter_mut()
-            .filter(|(_, shared_in, _, track)| shared_in.0 == entity && track.owner == room.status().node);
-        let mut own: Vec<_> = own.map(|(id, _, value, track)| track.into_inner().sample(stream, *id, value)).collect();
-        own.sort_unstable_by_key(|(id, ..)| *id);
-        let batch = Batch { stream: number, time: *now - age, applied: room.status().applied };
+        let copies = copies.iter_mut();
+        let mut own = Vec::with_capacity(copies.len());
+        copies.for_each(|copy| {
+            own.extend(Some(copy).filter(|it| it.room.0 == entity).and_then(|it| sampler.take(it, (room, moments))))
+        });
+        own.extend(farewells.0.extract_if(.., |(room, _)| *room == entity).map(|(_, taken)| taken));
+        // A despawn may have been taken back.
+        own.sort_by_key(|taken| taken.id);
+        own.dedup_by_key(|taken| taken.id);
+        let batch = Batch { stream: number, time: *now - age, applied: room.status().applied, has_notes: false };
         outgoing.begin(batch, stream.packing.size().is_some());
-        own.retain(|&(id, value, happenings)| {
-            let is_valid = outgoing.add(id, happenings, |bytes| stream.packing.pack(value, bytes));
+        own.retain(|taken| {
+            let (id, is_valid) = (taken.id, taken.add_to(outgoing, stream));
             if !is_valid && !std::mem::replace(&mut *has_warned, true) {
                 tracing::warn!(
                     "the others don't get {:?} of the entity #{id}: it has a number that isn't finite, is outside of the \
@@ -100,7 +201,7 @@ fn sample<T: Streamable>(
         });
         if let Some(weigh) = &stream.weigh {
             let focused = lines.iter().filter_map(|(peer, line)| Some((*peer, line.focus?)));
-            let weights = |focus| own.iter().map(|(_, value, _)| weigh(value, &focus)).collect();
+            let weights = |focus| own.iter().map(|taken| weigh(&taken.value, &focus)).collect();
             outgoing.weights.extend(focused.map(|(peer, focus)| (peer, weights(focus))));
         }
     }
@@ -121,12 +222,12 @@ fn record<T: Streamable>(
         }
         let mut shown: Vec<_> = copies.iter_mut().filter(|(_, shared_in, ..)| shared_in.0 == entity).collect();
         shown.sort_unstable_by_key(|(id, ..)| **id);
-        let batch = Batch { stream: number, time: seconds(*moment), applied: room.status().applied };
+        let batch = Batch { stream: number, time: seconds(*moment), applied: room.status().applied, has_notes: false };
         recorded.begin(batch, stream.packing.size().is_some());
         for (id, _, value, mut track) in shown {
             let has_jumped = std::mem::take(&mut track.has_unrecorded_jump);
-            recorded.add(id.0, Happenings { has_jumped, ..Happenings::default() }, |bytes| {
-                stream.packing.pack(value, bytes)
+            recorded.add(id.0, Note::default(), Happenings { has_jumped, ..Happenings::default() }, |bytes| {
+                stream.packing.pack(value, bytes).then_some(bytes.len())
             });
         }
     }

@@ -1,14 +1,19 @@
 //! How a game wants one type of component to be streamed.
 
-use super::track::Track;
+use super::{
+    Mine, Owner,
+    equipment::Logged,
+    frames::Space,
+    track::{Streamable, Track},
+};
 use crate::{
     replicate::QuorumAppExt,
-    state::{Portable, SharedValue, Streamed},
+    state::{Cause, Decode, Portable, SharedValue, StateRegistry, Streamed, mix_bytes},
     wire::{self, streams::SAMPLE_BYTES_MAX},
 };
 use bevy_app::App;
-use bevy_ecs::{component::Mutable, prelude::*};
-use std::{any::Any, sync::Arc};
+use bevy_ecs::{component::Mutable, prelude::*, system::SystemParam};
+use std::{any::TypeId, sync::Arc, time::Duration};
 
 const RATE_DEFAULT: u8 = 30;
 const RATE_MAX: u8 = 120;
@@ -41,13 +46,40 @@ pub struct Stream<T> {
     pub(super) interval: f64,
     pub(super) weigh: Option<Arc<dyn Fn(&T, &Focus) -> f32 + Send + Sync>>,
     pub(super) is_in_fixed_steps: bool,
+    pub(super) is_between_ticks: bool,
+    /// How many seconds it may extrapolate.
+    pub(super) lead_max: f64,
+    pub(super) space: Option<Space<T>>,
+}
+
+#[derive(Resource)]
+pub(super) struct Registered<T: Streamable>(pub Stream<T>);
+
+/// A type's stream.
+#[derive(SystemParam)]
+pub(super) struct StreamOf<'w, T: Streamable> {
+    registered: Res<'w, Registered<T>>,
+    pub registry: Res<'w, StateRegistry>,
+}
+
+impl<T: Streamable> StreamOf<'_, T> {
+    pub fn stream(&self) -> &Stream<T> {
+        &self.registered.0
+    }
+
+    /// Returns the stream, its number in packets, and its key in owners.
+    pub fn get(&self) -> (&Stream<T>, usize, u32) {
+        let (number, key) =
+            self.registry.stream_of_type(TypeId::of::<T>()).expect("a stream is registered with its systems");
+        (self.stream(), number, key)
+    }
 }
 
 /// Where a player looks. Put it on the room's entity, and owners weigh their entities by it: see [`Stream::priority`].
 #[derive(Component, Clone, Copy, Debug, Default, PartialEq)]
 pub struct Focus(pub [f32; 3]);
 
-/// Insert this on an entity that is [`Mine`](super::Mine) when you move it to another place. The others then don't show it
+/// Insert this on an entity that is [`Mine`] when you move it to another place. The others then don't show it
 /// in between. The plugin removes it at the end of the frame.
 #[derive(Component, Clone, Copy, Debug, Default)]
 #[component(storage = "SparseSet")]
@@ -65,6 +97,10 @@ pub(super) trait Packing<T>: Send + Sync {
     fn pack(&self, value: &T, bytes: &mut Vec<u8>) -> bool;
     /// Changes the parts of a value that a sample has. Returns `false` if the sample is invalid.
     fn unpack(&self, bytes: &[u8], value: &mut T) -> bool;
+    /// Returns [measures](Streamed::measure), if equal bytes would be too much to ask.
+    fn measure(&self, _value: &T) -> Option<Vec<i32>> {
+        None
+    }
 }
 
 impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Stream<T> {
@@ -90,6 +126,9 @@ impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Stream<T> {
             interval: 1.0 / f64::from(RATE_DEFAULT),
             weigh: None,
             is_in_fixed_steps: false,
+            is_between_ticks: false,
+            lead_max: 0.0,
+            space: None,
         }
     }
 
@@ -126,6 +165,27 @@ impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Stream<T> {
         Self { is_in_fixed_steps: true, ..self }
     }
 
+    /// Also blends what [ticks](QuorumAppExt::add_tick) write to entities without an owner. Their copies are then one tick
+    /// behind the log. What other handlers write shows at once.
+    #[must_use]
+    pub fn between_ticks(self) -> Self {
+        Self { is_between_ticks: true, ..self }
+    }
+
+    /// Shows where an entity probably is by now, by extrapolating for at most `limit`. This suits vehicles, which change
+    /// their speed slowly: anything else overshoots when it stops. `blend` then also gets parts above 1.
+    #[must_use]
+    pub fn ahead(self, limit: Duration) -> Self {
+        Self { lead_max: limit.as_secs_f64(), ..self }
+    }
+
+    pub(super) fn packs_alike(&self, one: &T, other: &T) -> bool {
+        // One buffer holds both. With a vector from a closure for each, Rust 1.95 has freed one twice when optimising.
+        let mut bytes = Vec::new();
+        let length = self.packing.pack(one, &mut bytes).then_some(bytes.len());
+        length.is_some_and(|length| self.packing.pack(other, &mut bytes) && bytes[..length] == bytes[length..])
+    }
+
     pub(super) fn name(&self) -> &'static str {
         self.name
     }
@@ -136,13 +196,10 @@ impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Stream<T> {
 
     /// Returns whether a checkpoint with this value would change the committed one.
     pub(super) fn differs(&self, value: &T, committed: &T) -> bool {
-        // One buffer holds all three. With a vector from a closure for each, Rust 1.95 has freed one twice when optimising.
         let mut bytes = Vec::new();
         // Unpacking and packing again may give other bytes.
         let unpacked = self.packing.pack(value, &mut bytes).then(|| self.unpacked(&bytes, committed)).flatten();
-        bytes.clear();
-        let length = unpacked.is_some_and(|unpacked| self.packing.pack(&unpacked, &mut bytes)).then_some(bytes.len());
-        length.is_some_and(|length| !self.packing.pack(committed, &mut bytes) || bytes[..length] != bytes[length..])
+        unpacked.is_some_and(|unpacked| !self.packs_alike(&unpacked, committed))
     }
 
     /// Returns what a sample makes of a value, or `None` if it is invalid.
@@ -165,10 +222,43 @@ impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Streamed for Stre
         wire::encode(&self.unpacked(packed, entity.get()?)?).ok()
     }
 
-    fn divert(&self, world: &mut World, copy: Entity, decode: &dyn Fn() -> Option<Box<dyn Any>>) -> bool {
-        let Some(mut track) = world.get_mut::<Track<T>>(copy) else { return false };
-        decode().and_then(|value| value.downcast().ok()).into_iter().for_each(|value| track.commit(*value));
-        world.get::<T>(copy).is_some()
+    fn checked(&self, encoded: &[u8]) -> Option<Vec<u8>> {
+        wire::encode(&wire::decode::<T>(encoded, encoded.len()).ok().filter(wire::is_finite)?).ok()
+    }
+
+    fn divert(&self, world: &mut World, copy: Entity, cause: Cause, decode: Option<&Decode>) -> bool {
+        let Ok(mut copy) = world.get_entity_mut(copy) else { return false };
+        // The owner may have added or removed the component again in the meantime.
+        let is_own = cause == Cause::Owner && copy.contains::<Mine>();
+        let Some(decode) = decode else {
+            copy.remove::<Logged<T>>();
+            return is_own;
+        };
+        let Some(value) = decode().and_then(|value| value.downcast::<T>().ok()) else { return false };
+        match copy.get_mut::<Logged<T>>() {
+            Some(mut logged) => logged.0.clone_from(&value),
+            None => _ = copy.insert(Logged(T::clone(&value))),
+        }
+        let (has_value, has_owner) = (copy.contains::<T>(), copy.contains::<Owner>());
+        let Some(mut track) = copy.get_mut::<Track<T>>() else { return is_own };
+        (track.committed, track.news) = (*value, Some(cause));
+        is_own || (has_value && (has_owner || track.commit_unowned(self, cause)))
+    }
+
+    fn measure(&self, copy: EntityRef) -> Option<Vec<i32>> {
+        let (mut value, mut bytes) = (copy.get::<T>()?.clone(), Vec::new());
+        self.packing.measure(&value).or_else(|| {
+            // The others show what the owner's value is after unpacking.
+            if copy.contains::<Mine>() && self.packing.pack(&value, &mut bytes) {
+                self.packing.unpack(&bytes, &mut value);
+            }
+            bytes.clear();
+            self.packing.pack(&value, &mut bytes).then(|| vec![mix_bytes(0, &bytes) as i32])
+        })
+    }
+
+    fn lag(&self, copy: EntityRef) -> f64 {
+        copy.get::<Track<T>>().map_or(0.0, |track| track.lag() - self.lead_max)
     }
 }
 

@@ -1,10 +1,17 @@
 //! The state that all streams of a room share.
 
-use super::{checkpoints::Checkpoints, line::Line, outgoing::Outgoing, ownership::Owners, timeline::Source};
+use super::{
+    checkpoints::Checkpoints,
+    line::{Line, PeerClock},
+    outgoing::Outgoing,
+    ownership::Owners,
+    show::Incoming,
+    timeline::Source,
+};
 use crate::{
-    lifecycle::{OnInsert, OnRemove},
+    lifecycle::{OnDiscard, OnInsert, OnRemove},
     raft::{Moment, NodeId},
-    replicate::Room,
+    replicate::{Room, moments::Moments},
     wire::streams::{Batch, StreamHeader},
 };
 use bevy_ecs::prelude::*;
@@ -41,10 +48,14 @@ pub struct Streams {
     /// The checkpoints that have been committed in this frame, and all samples that have arrived for it.
     pub(super) committed: Vec<(NodeId, Bytes)>,
     pub(super) inbox: Vec<Inbound>,
+    pub(super) incoming: Vec<Incoming>,
+    /// The log's clock, as ticks show it.
+    pub(super) ticks: PeerClock,
     /// This app's samples, and those for its recording, by the stream's number.
     pub(super) outgoing: Vec<Outgoing>,
     pub(super) recorded: Vec<Outgoing>,
     pub(super) report_due: f64,
+    pub(super) direction_due: f64,
     pub(super) checkpoints: Checkpoints,
     pub(super) owners: Owners,
 }
@@ -78,15 +89,20 @@ impl Streams {
         })
     }
 
+    /// Returns the number of samples that [wait](super::WAITING_SAMPLES_MAX) for the log.
+    pub fn waiting_samples(&self) -> usize {
+        self.incoming.iter().map(|incoming| incoming.waiting.len()).sum()
+    }
+
     /// Returns the time by a source's clock up to which its packets have usually arrived.
     pub(super) fn horizon(&self, source: Source) -> Option<f64> {
         self.lines.get(&source.node).filter(|line| line.run == source.run).map(|line| line.clock.horizon(self.now))
     }
 }
 
-/// Returns the samples of a stream, which may be its first.
-pub(super) fn of_stream(all: &mut Vec<Outgoing>, stream: usize) -> &mut Outgoing {
-    all.resize_with(all.len().max(stream + 1), Outgoing::default);
+/// Returns a stream's item, which may be new.
+pub(super) fn of_stream<T: Default>(all: &mut Vec<T>, stream: usize) -> &mut T {
+    all.resize_with(all.len().max(stream + 1), T::default);
     &mut all[stream]
 }
 
@@ -94,12 +110,20 @@ pub(super) fn of_stream(all: &mut Vec<Outgoing>, stream: usize) -> &mut Outgoing
 pub(super) fn begin(inserted: OnInsert<Room>, rooms: Query<&Room>, mut commands: Commands) {
     let mut room = commands.entity(inserted.entity);
     if rooms.get(inserted.entity).is_ok_and(Room::is_witness) {
-        room.try_remove::<Streams>();
+        room.try_remove::<(Streams, Moments)>();
     } else {
-        room.try_insert(Streams::default());
+        room.try_insert((Streams::default(), Moments::default()));
     }
 }
 
 pub(super) fn end(removed: OnRemove<Room>, mut commands: Commands) {
-    commands.entity(removed.entity).try_remove::<Streams>();
+    commands.entity(removed.entity).try_remove::<(Streams, Moments)>();
+}
+
+pub(super) fn despawn_departing(ended: OnDiscard<Moments>, rooms: Query<&Moments>, mut commands: Commands) {
+    rooms
+        .get(ended.entity)
+        .into_iter()
+        .flat_map(Moments::departing)
+        .for_each(|copy| commands.entity(copy).try_despawn());
 }

@@ -1,25 +1,24 @@
-//! Plays the samples of one entity a little late, so that the next one has usually arrived. It never extrapolates.
+//! Plays the samples of one entity a little late, so that the next one has usually arrived.
 //!
 //! All times are seconds by the sender's clock.
 
 use crate::raft::{LogIndex, NodeId};
+use bevy_ecs::entity::Entity;
 use std::collections::VecDeque;
 
 /// The maximum number of samples that wait. Beyond that, the oldest is dropped.
 const SAMPLES_MAX: usize = 64;
-/// The time of a second interval, in which a lost sample's successor arrives, is at most this.
-const SPARE_MAX: f64 = 0.2;
 /// How much faster and slower than the sender's clock a timeline may play to reach its delay.
 const HASTE_MAX: f64 = 0.15;
 const SLOWNESS_MAX: f64 = 0.1;
 /// The part of the remaining distance that it makes up per second.
 const STEERING: f64 = 5.0;
+/// From this distance on, it may play up to half as fast again, or half as fast.
+const FAR: f64 = 0.1;
 /// From this far behind, it skips ahead instead.
 const BEHIND_MAX: f64 = 0.5;
 /// A longer gap between two samples means that the entity has rested.
 const GAP_MAX: f64 = 2.5;
-/// How long it takes to fade from the shown value to another timeline.
-const FADE: f64 = 0.25;
 
 /// The sender whose clock the samples follow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,7 +38,12 @@ pub(super) struct Sample<T> {
     /// Equal for equal values.
     pub hash: u64,
     pub value: T,
+    /// The copy that the value is relative to.
+    pub frame: Option<Entity>,
 }
+
+/// Stands for the entry that a sample's sender has only predicted.
+pub(super) const PREDICTED: LogIndex = LogIndex(u64::MAX);
 
 pub(super) struct Timeline<T> {
     source: Option<Source>,
@@ -52,48 +56,58 @@ pub(super) struct Timeline<T> {
     interval: f64,
     /// The time that is shown. `None` if any time would show the same.
     cursor: Option<f64>,
-    /// The hash of the sample that is shown exactly.
-    shown: Option<u64>,
-    /// The value that was shown before, and how long ago.
-    fade: Option<(T, f64)>,
 }
 
 impl<T: Clone> Timeline<T> {
     /// `interval` is the time between two samples, until they say otherwise.
     pub fn new(interval: f64) -> Self {
         let (samples, gaps) = (VecDeque::new(), [interval as f32; 5]);
-        Self { source: None, samples, is_resting: false, gaps, interval, cursor: None, shown: None, fade: None }
+        Self { source: None, samples, is_resting: false, gaps, interval, cursor: None }
     }
 
     pub fn source(&self) -> Option<Source> {
         self.source
     }
 
-    /// Returns the number of teleports in the sample that is shown.
-    pub fn jumps(&self) -> Option<u8> {
-        self.samples.front().map(|sample| sample.jumps)
+    pub fn interval(&self) -> f64 {
+        self.interval
     }
 
-    /// Returns how far behind the newest possible sample it plays.
-    pub fn delay(&self) -> f64 {
-        self.interval + self.interval.min(SPARE_MAX)
+    pub fn newest(&self) -> Option<&Sample<T>> {
+        self.samples.back()
+    }
+
+    /// Returns whether it has played to its end, and expects no further movement.
+    #[inline]
+    pub fn has_ended(&self) -> bool {
+        self.is_resting && self.samples.len() == 1
+    }
+
+    /// Returns the time that is shown, if a movement is still to come.
+    pub fn moving_at(&self) -> Option<f64> {
+        self.cursor.filter(|_| self.samples.iter().any(|sample| sample.hash != self.samples[0].hash))
     }
 
     /// Forgets all samples, and expects the next ones from this source.
     pub fn follow(&mut self, source: Option<Source>) {
         self.samples.clear();
-        (self.source, self.is_resting, self.cursor, self.shown, self.fade) = (source, false, None, None, None);
+        (self.source, self.is_resting, self.cursor) = (source, false, None);
     }
 
-    /// Moves smoothly from this value to whatever the timeline shows next.
-    pub fn fade_from(&mut self, shown: &T) {
-        self.fade = Some((shown.clone(), 0.0));
+    /// Shows this value from now on.
+    pub fn rest_at(&mut self, value: T, frame: Option<Entity>, jumps: u8) {
+        self.follow(None);
+        self.samples.push_back(Sample { time: f64::MIN, applied: LogIndex(0), jumps, hash: 0, value, frame });
+        self.is_resting = true;
     }
 
-    /// Forgets the samples that were taken before their sender had applied this entry.
-    pub fn forget_before(&mut self, index: LogIndex) {
-        self.samples.retain(|sample| sample.applied >= index);
-        (self.is_resting, self.shown, self.fade) = (false, None, None);
+    /// Takes the newest sample for the end of a movement, if its successor is missing by this time.
+    pub fn expect_by(&mut self, time: f64) {
+        self.is_resting |= self.newest().is_some_and(|newest| newest.time < time);
+    }
+
+    pub fn seek(&mut self, time: f64) {
+        self.cursor = Some(time);
     }
 
     pub fn add(&mut self, sample: Sample<T>) {
@@ -137,46 +151,42 @@ impl<T: Clone> Timeline<T> {
         }
     }
 
-    /// Lets `delta` pass, and steers towards showing the time `target`. Returns the new value, unless it is the same.
-    pub fn advance(&mut self, delta: f64, target: f64, shown: &T, blend: fn(&T, &T, f32) -> T) -> Option<T> {
-        let newest = self.samples.back()?.time;
-        let mut cursor = self.cursor.map_or(target, |cursor| {
+    /// Lets `delta` pass, and steers towards showing the time `target`. Returns whether it has skipped ahead.
+    #[inline]
+    pub fn advance(&mut self, delta: f64, target: f64) -> bool {
+        let Some(newest) = self.samples.back().map(|sample| sample.time) else { return false };
+        let cursor = self.cursor.map_or(target, |cursor| {
             let behind = target - cursor - delta;
-            cursor + delta * (1.0 + (behind * STEERING).clamp(-SLOWNESS_MAX, HASTE_MAX))
+            let haste =
+                (behind * STEERING).clamp(-SLOWNESS_MAX, HASTE_MAX) + (behind - behind.clamp(-FAR, FAR)) * STEERING;
+            cursor + delta * (1.0 + haste.clamp(-0.5, 0.5))
         });
-        if target - cursor > BEHIND_MAX && newest > cursor {
-            cursor = target;
-            self.fade_from(shown);
-        }
-        // It waits for the next sample, unless the entity rests.
-        self.cursor = Some(cursor.min(newest)).filter(|_| cursor < newest || !self.is_resting);
-        let value = self.value_at(cursor, blend)?;
-        let Some((origin, age)) = &mut self.fade else { return Some(value) };
-        *age += delta;
-        let left = (1.0 - *age / FADE).max(0.0);
-        let value = if left > 0.0 { blend(origin, &value, (1.0 - left * left) as f32) } else { value };
-        self.fade.take_if(|_| left == 0.0);
-        Some(value)
+        let skips = target - cursor > BEHIND_MAX && newest > cursor;
+        // It waits for the next sample.
+        self.seek(if skips { target } else { cursor }.min(newest));
+        skips
     }
 
-    /// Shows exactly this time, as a replay does.
-    pub fn value_at(&mut self, time: f64, blend: fn(&T, &T, f32) -> T) -> Option<T> {
-        while let Some(next) = self.samples.get(1).filter(|next| next.time <= time) {
-            if next.jumps != self.samples[0].jumps {
-                self.fade = None;
-            }
+    /// Returns the sample at the cursor. Between two that differ, also returns the next, and the part of the way to it.
+    #[inline]
+    pub fn span(&self) -> Option<(&Sample<T>, Option<(&Sample<T>, f32)>)> {
+        let (from, time) = (self.samples.front()?, self.cursor.unwrap_or(f64::MIN));
+        let to = self.samples.get(1).filter(|to| time > from.time && to.jumps == from.jumps && to.hash != from.hash);
+        Some((from, to.map(|to| (to, ((time - from.time) / (to.time - from.time)) as f32))))
+    }
+
+    /// Forgets the samples that the cursor has passed. Returns whether there was a teleport among them.
+    #[inline]
+    pub fn drop_passed(&mut self) -> bool {
+        let mut has_jumped = false;
+        while let Some(next) = self.samples.get(1).filter(|next| Some(next.time) <= self.cursor) {
+            has_jumped |= next.jumps != self.samples[0].jumps;
             self.samples.pop_front();
         }
-        let from = self.samples.front()?;
-        match self.samples.get(1).filter(|to| time > from.time && to.jumps == from.jumps && to.hash != from.hash) {
-            Some(to) => {
-                self.shown = None;
-                Some(blend(&from.value, &to.value, ((time - from.time) / (to.time - from.time)) as f32))
-            }
-            None => {
-                (self.shown.replace(from.hash) != Some(from.hash) || self.fade.is_some()).then(|| from.value.clone())
-            }
+        if self.has_ended() {
+            self.cursor = None;
         }
+        has_jumped
     }
 }
 
@@ -186,15 +196,16 @@ mod tests {
 
     /// Plays samples that are taken and arrive at the given tenths of a second. Returns what is shown each twentieth.
     fn played(samples: &[(u32, u32, u8, f32)], frames: u32) -> Vec<f32> {
-        let (mut timeline, mut shown) = (Timeline::new(0.1), 0.0);
+        let mut timeline = Timeline::new(0.1);
         let frame = |frame| {
             for &(taken, _, jumps, value) in samples.iter().filter(|sample| 2 * sample.1 == frame) {
                 let (time, hash) = (f64::from(taken) / 10.0, value.to_bits().into());
-                timeline.add(Sample { time, applied: LogIndex(0), jumps, hash, value });
+                timeline.add(Sample { time, applied: LogIndex(0), jumps, hash, value, frame: None });
             }
-            let target = f64::from(frame) / 20.0 - timeline.delay() + 1e-6;
-            shown = timeline.advance(0.05, target, &shown, |from, to, part| from + (to - from) * part).unwrap_or(shown);
-            shown.round()
+            timeline.advance(0.05, f64::from(frame) / 20.0 - 0.2 + 1e-6);
+            timeline.drop_passed();
+            let (from, to) = timeline.span().expect("the first sample has arrived");
+            to.map_or(from.value, |(to, part)| from.value + (to.value - from.value) * part).round()
         };
         (0..frames).map(frame).collect()
     }

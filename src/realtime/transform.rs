@@ -4,6 +4,7 @@
 
 use super::{
     SAMPLE_BYTES_MAX,
+    frames::Space,
     stream::{Packing, Stream},
 };
 use bevy_math::{Quat, Vec3};
@@ -86,8 +87,21 @@ impl Stream<Transform> {
         assert!(parts.extent > 0.0 && parts.extent.is_finite(), "a stream's extent is a positive number");
         let mut stream = Self::foreign("transform", if parts.has_rotation { blend } else { blend_position });
         (stream.packing, stream.show) = (Arc::new(parts), Arc::new(show));
+        stream.space = Some(Space {
+            out_of: |frame, value| *frame * *value,
+            into: relative,
+            distance: |one, other| one.translation.distance(other.translation),
+        });
         stream
     }
+}
+
+/// Returns `None` if the frame has no size.
+fn relative(frame: &Transform, value: &Transform) -> Option<Transform> {
+    let inverse = frame.rotation.conjugate();
+    let translation = inverse * (value.translation - frame.translation) / frame.scale;
+    Some(Transform { translation, rotation: inverse * value.rotation, scale: value.scale / frame.scale })
+        .filter(Transform::is_finite)
 }
 
 fn blend(from: &Transform, to: &Transform, part: f32) -> Transform {
@@ -120,6 +134,15 @@ impl Packing<Transform> for Parts {
         let scale = w.signum() / ((x * x + y * y + z * z + w * w).sqrt() + w.abs());
         let projected = [x, y, z].map(|part| (part * scale).clamp(-1.0, 1.0));
         put::<2>(&projected[if self.is_3d { 0 } else { 2 }..], bytes) && fits
+    }
+
+    fn measure(&self, value: &Transform) -> Option<Vec<i32>> {
+        let position =
+            value.translation.with_z(if self.is_3d { value.translation.z } else { 0.0 }) / self.extent * 8_000.0;
+        let rotation =
+            if self.is_3d { value.rotation } else { Quat::from_xyzw(0.0, 0.0, value.rotation.z, value.rotation.w) };
+        let axes = [Vec3::X, Vec3::Y].map(|axis| rotation * axis * 100.0).into_iter().filter(|_| self.has_rotation);
+        Some(axes.chain([position]).flat_map(|part| part.floor().as_ivec3().to_array()).collect())
     }
 
     fn unpack(&self, mut bytes: &[u8], value: &mut Transform) -> bool {
@@ -158,6 +181,10 @@ impl Packing<Transform> for Scaled {
         let fits = self.0.pack(value, bytes);
         bytes.extend_from_slice(value.scale.to_array().map(f32::to_le_bytes).as_flattened());
         fits && value.scale.is_finite()
+    }
+
+    fn measure(&self, value: &Transform) -> Option<Vec<i32>> {
+        Some([self.0.measure(value)?, (value.scale * 1_000.0).floor().as_ivec3().to_array().into()].concat())
     }
 
     fn unpack(&self, bytes: &[u8], value: &mut Transform) -> bool {

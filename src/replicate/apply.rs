@@ -4,6 +4,7 @@ use super::{
     BlobLoaded, BlobUnavailable, Carried, CopyKept, Diverged, NewIdentity, Outcome, Proposal, Read, Room, RoomState,
     Undelivered, continue_as_new, inspect,
     machine::{Report, Step},
+    moments::Moments,
     outcomes::{finish_read, restore_outbox, settle, settle_rest, with_pending},
     prediction,
     progress::{End, Progress, with},
@@ -65,6 +66,9 @@ fn apply_updates(world: &mut World, rooms: &mut QueryState<Entity, With<Room>>) 
         whisper::deliver_all(world, room.entity, &room.shared);
         room.apply_updates(world, frame);
         prediction::refresh(world, room.entity);
+        with(world, room.entity, |it: &mut Moments| {
+            it.knows_owner_commands = room.state.lock().shown().knows_owner_commands()
+        });
         inspect::fill_tail(world, room.entity, &room.state);
         if let Some(mut room) = world.get_mut::<Room>(room.entity)
             && room.bypass_change_detection().count_pending()

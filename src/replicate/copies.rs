@@ -1,9 +1,14 @@
 //! The app's copies of a room's shared entities and resources.
 
-use super::{prediction::Predicted, shared_state::is_primary};
+use super::{
+    moments::{self, Moments},
+    placing,
+    prediction::{Predicted, ProvisionalId},
+    shared_state::is_primary,
+};
 use crate::{
     lifecycle::{OnDiscard, OnRemove},
-    state::{Age, Arrival, Change, Portable, SharedChildOf, SharedId, StateRegistry, ValueType},
+    state::{Age, Arrival, Cause, Change, Portable, SharedChildOf, SharedId, StateRegistry, ValueType},
     wire,
 };
 use bevy_ecs::{bundle::BundleScratch, entity::EntityHash, prelude::*};
@@ -26,7 +31,7 @@ use std::{collections::HashMap, sync::Arc};
 /// }
 /// ```
 #[derive(Component, Default)]
-pub struct SharedEntities(HashMap<SharedId, Entity, EntityHash>);
+pub struct SharedEntities(pub(super) HashMap<SharedId, Entity, EntityHash>);
 
 impl SharedEntities {
     /// Returns the app's copy of a shared entity, or `None` if it doesn't exist.
@@ -60,9 +65,10 @@ pub(super) fn show(world: &mut World, room: Entity, changes: &[Change]) {
 
 /// Gives each new shared entity an empty copy, so that observers can look up those that come later.
 pub(super) fn reserve(world: &mut World, room: Entity, changes: &[Change]) {
-    for change in changes {
+    for (position, change) in changes.iter().enumerate() {
         if let Change::Spawn(id) = change
             && world.get::<SharedEntities>(room).is_some()
+            && !placing::withhold(world, room, &changes[position..])
         {
             let copy = world.spawn_empty().id();
             world.get_mut::<SharedEntities>(room).into_iter().for_each(|mut copies| _ = copies.0.insert(*id, copy));
@@ -99,7 +105,7 @@ pub(super) fn confirm(world: &mut World, room: Entity, provisional: SharedId, id
     let Some(mut copies) = world.get_mut::<SharedEntities>(room) else { return };
     let Some(copy) = copies.0.remove(&provisional) else { return };
     copies.0.insert(id, copy);
-    world.get_entity_mut(copy).into_iter().for_each(|mut copy| _ = copy.insert(id));
+    world.get_entity_mut(copy).into_iter().for_each(|mut copy| _ = copy.remove::<ProvisionalId>().insert(id));
     world.get::<ChildOf>(copy).map(ChildOf::parent).into_iter().for_each(|parent| sort_children(world, parent));
 }
 
@@ -108,6 +114,7 @@ struct CopyWriter {
     room: Entity,
     types: Arc<Vec<Arc<ValueType>>>,
     child_of: Option<usize>,
+    cause: Cause,
     scratch: BundleScratch,
     /// The copies that have received children.
     parents: Vec<Entity>,
@@ -117,7 +124,8 @@ impl CopyWriter {
     fn new(world: &World, room: Entity) -> Self {
         let registry = world.resource::<StateRegistry>();
         let (types, child_of) = (registry.shared_types(), registry.by_name(SharedChildOf::NAME));
-        Self { room, types, child_of, scratch: BundleScratch::default(), parents: Vec::new() }
+        let cause = world.get::<Moments>(room).map(|moments| moments.cause).unwrap_or_default();
+        Self { room, types, child_of, cause, scratch: BundleScratch::default(), parents: Vec::new() }
     }
 
     fn write_resources(&self, world: &mut World, changes: &[Change]) {
@@ -142,15 +150,16 @@ impl CopyWriter {
             }
             return;
         }
-        let mut sorted = (changes.len() > 1).then(|| last_of_each_type(changes));
-        sorted.iter_mut().for_each(|changes| changes.retain(|change| !self.divert(world, copy, change)));
-        let changes = || sorted.iter().flatten().copied().chain(changes.iter().filter(|_| sorted.is_none()));
+        let mut sorted = last_of_each_type(changes);
+        sorted.retain(|change| !self.divert(world, copy, change));
+        let changes = || sorted.iter().copied();
         let parent = changes().find_map(|change| self.new_parent(world, change));
         let mut arrival = Arrival::new(world, copy, &mut self.scratch);
         for change in changes() {
             match change {
                 Change::Spawn(id) => {
                     if id.is_provisional() {
+                        arrival.add(ProvisionalId { id: *id, alias: None });
                         arrival.add(Predicted)
                     } else {
                         arrival.add(*id)
@@ -173,11 +182,13 @@ impl CopyWriter {
         }
     }
 
-    /// Passes a new value to the copy's stream, if it has one. Returns `false` if the copy should show it instead.
+    /// Passes a change to the copy's stream, if it has one. Returns `false` if the copy should show it instead.
     fn divert(&self, world: &mut World, copy: Entity, change: &Change) -> bool {
-        let Change::Set { kind, value, .. } = change else { return false };
-        let ValueType { stream, access, .. } = &*self.types[*kind];
-        stream.as_ref().is_some_and(|stream| stream.divert(world, copy, &|| access.decode(value.as_ref())))
+        let Some(ValueType { stream: Some(stream), access, .. }) = change.kind().map(|kind| &*self.types[kind]) else {
+            return false;
+        };
+        let Change::Set { value, .. } = change else { return stream.divert(world, copy, self.cause, None) };
+        stream.divert(world, copy, self.cause, Some(&|| access.decode(value.as_ref())))
     }
 
     /// Returns the copy of the parent that a change sets.
@@ -216,9 +227,8 @@ fn despawn(world: &mut World, room: Entity, despawns: &[Change]) {
     }
     let Some(mut copies) = world.get_mut::<SharedEntities>(room) else { return };
     // Bevy despawns children with their parent, so all of them are forgotten first.
-    let copies: Vec<_> = despawns.iter().filter_map(|change| copies.0.remove(&change.id())).collect();
-    // The app may have despawned a copy itself.
-    copies.into_iter().for_each(|copy| _ = world.try_despawn(copy));
+    let copies: Vec<_> = despawns.iter().filter_map(|change| copies.0.remove_entry(&change.id())).collect();
+    copies.into_iter().for_each(|(id, copy)| moments::despawn(world, room, id, copy));
     world.flush();
 }
 

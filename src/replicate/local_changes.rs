@@ -2,7 +2,7 @@
 //! Release builds don't look for it.
 
 use super::SharedIn;
-use crate::state::{Mine, StateRegistry};
+use crate::state::{Owner, StateRegistry};
 use bevy_app::prelude::*;
 use bevy_ecs::{
     change_detection::Tick,
@@ -31,9 +31,9 @@ pub(super) fn excuse(world: &mut World) {
 /// Looks for changed copies of a component until there is one.
 pub(super) fn watch_component<T: Component>(app: &mut App, name: &'static str) {
     let look =
-        move |copies: Query<(Ref<T>, Has<Mine>), With<SharedIn>>, types: Res<StateRegistry>, mut watch: Watch| {
+        move |copies: Query<(Ref<T>, Has<Owner>), With<SharedIn>>, types: Res<StateRegistry>, mut watch: Watch| {
             let is_streamed = || types.by_type(TypeId::of::<T>()).is_some_and(|kind| types.stream_of(kind).is_some());
-            let copies = copies.iter().take(COPIES_MAX).filter(|(_, is_mine)| !(*is_mine && is_streamed()));
+            let copies = copies.iter().take(COPIES_MAX).filter(|(_, is_owned)| !(*is_owned && is_streamed()));
             watch.look(name, copies.map(|(copy, _)| copy.last_changed()));
         };
     app.add_systems(Last, look);

@@ -25,6 +25,7 @@ mod local_changes;
 mod log_problems;
 mod machine;
 mod members;
+pub(crate) mod moments;
 mod online;
 #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
 mod open_here;
@@ -32,6 +33,7 @@ mod outcomes;
 mod peers;
 mod pending;
 mod phase;
+pub(crate) mod placing;
 mod plugin;
 mod policies;
 pub(crate) mod prediction;
@@ -56,6 +58,7 @@ mod state_events;
 mod states;
 mod upgrade;
 mod whisper;
+mod withheld;
 
 pub use app_ext::QuorumAppExt;
 pub use app_waker::AppWaker;

@@ -1,9 +1,9 @@
 //! This process's unfinished proposals and reads.
 
-use super::{Proposal, Read};
+use super::{Proposal, Read, withheld::Withheld};
 use crate::raft::Serial;
 use bytes::Bytes;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The distance between a room's numbers and those of the room that continues it. No room ever issues that many.
 const ROOM_DISTANCE: u64 = 1 << 32;
@@ -19,6 +19,7 @@ pub(super) struct Pending {
     by_serial: BTreeMap<Serial, Proposal>,
     reads: BTreeSet<Read>,
     closed: bool,
+    pub withheld: VecDeque<Withheld>,
 }
 
 /// An unsettled command.
@@ -109,6 +110,10 @@ impl Pending {
     /// Records that the proposal is in the outbox, under this serial.
     pub fn accept(&mut self, proposal: Proposal, serial: Serial) {
         self.by_serial.insert(serial, proposal);
+    }
+
+    pub fn serial_of(&self, proposal: Proposal) -> Option<Serial> {
+        self.by_serial.iter().find_map(|(serial, it)| (*it == proposal).then_some(*serial))
     }
 
     /// Settles the proposal with this serial, and returns it if this process made it.

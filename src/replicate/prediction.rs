@@ -10,7 +10,10 @@ use super::{
 };
 use crate::{
     raft::{LogIndex, Serial},
-    state::{Change, CommandInfo, Envelope, Owner, Portable, PredictedState, Reject, SharedChildOf, SharedId, Value},
+    state::{
+        Change, CommandInfo, Envelope, Owner, Portable, PredictedState, RealIds, Reject, Reseal, SharedChildOf,
+        SharedId, Value,
+    },
 };
 use bevy_ecs::prelude::*;
 use bytes::Bytes;
@@ -24,10 +27,31 @@ pub const PREDICTIONS_MAX: usize = 64;
 
 /// Marks the copies that show the effect of a [predicted](crate::realtime::RealtimeAppExt::predict) command.
 ///
-/// A copy that a prediction has spawned gets its [`SharedId`] once the command is committed.
+/// A copy that a prediction has spawned has a [`ProvisionalId`], and gets its [`SharedId`] once the command is committed.
 #[derive(Component, Clone, Copy, Debug, Default)]
 #[component(storage = "SparseSet")]
 pub struct Predicted;
+
+/// Stands in for the [`SharedId`] of a copy that a prediction has spawned.
+#[derive(Component, Clone, Copy, Debug)]
+pub struct ProvisionalId {
+    pub(super) id: SharedId,
+    /// The id in its samples, once its command has a serial.
+    pub(crate) alias: Option<SharedId>,
+}
+
+impl ProvisionalId {
+    /// Returns an id for this app's commands.
+    ///
+    /// Such a command is predicted at once, but it and all later ones are neither sent nor stored until the spawn is decided.
+    /// Its handler gets the real id. If the spawn hasn't kept its copy, it gets an id that no entity has.
+    pub fn get(&self) -> SharedId {
+        self.id
+    }
+}
+
+/// The number of confirmed spawns whose provisional ids stay valid.
+const REAL_IDS_MAX: usize = 4_096;
 
 /// The names of the commands that the game wants predicted.
 #[derive(Resource, Clone, Default)]
@@ -49,6 +73,7 @@ pub(super) struct Predictions {
     spawned: BTreeSet<SharedId>,
     hidden: BTreeSet<SharedId>,
     marked: BTreeSet<SharedId>,
+    real: RealIds,
     /// Whether the guesses have to run again.
     is_outdated: bool,
 }
@@ -57,6 +82,8 @@ pub(super) struct Predictions {
 struct Guess {
     proposal: Proposal,
     command: Bytes,
+    /// Set if the command has provisional ids.
+    reseal: Option<Reseal>,
     info: CommandInfo,
     number: u64,
     /// What it has spawned in its last run.
@@ -114,6 +141,27 @@ pub(super) fn take_back(world: &mut World, room: Entity) {
 
 /// Predicts new proposals, and takes back those that have ended. Call this once the app has shown what it can.
 pub(super) fn refresh(world: &mut World, room: Entity) {
+    predict_proposals(world, room);
+    let Some(handle) = world.get::<Room>(room).and_then(Room::handle) else { return };
+    let Some(predictions) = world.get::<Predictions>(room) else {
+        return handle.release(&RealIds::default(), |_| false);
+    };
+    let undecided = || predictions.guesses.iter().flat_map(|guess| &guess.spawns);
+    handle.release(&predictions.real, |id| undecided().any(|(spawn, _)| *spawn == id));
+    let mut aliases = Vec::new();
+    for guess in predictions.guesses.iter().filter(|guess| !guess.spawns.is_empty()) {
+        let Some(serial) = handle.pending().serial_of(guess.proposal) else { continue };
+        aliases.extend(guess.spawns.iter().enumerate().map(|(spawn, (id, _))| (*id, SharedId::alias(serial, spawn))));
+    }
+    for (id, alias) in aliases {
+        let copy = world.get::<SharedEntities>(room).and_then(|copies| copies.get(id));
+        copy.and_then(|copy| world.get_mut::<ProvisionalId>(copy))
+            .into_iter()
+            .for_each(|mut it| it.alias = Some(alias));
+    }
+}
+
+fn predict_proposals(world: &mut World, room: Entity) {
     let Some(wanted) = world.get_resource::<PredictedCommands>().cloned() else { return };
     if world.get::<Progress>(room).is_some_and(|progress| progress.end == End::Done) {
         return take_back(world, room);
@@ -180,6 +228,7 @@ impl Predictions {
             spawned: BTreeSet::new(),
             hidden: BTreeSet::new(),
             marked: BTreeSet::new(),
+            real: RealIds::default(),
             is_outdated: false,
         }
     }
@@ -202,6 +251,7 @@ impl Predictions {
                 self.guesses.push(Guess {
                     proposal,
                     command: command.clone(),
+                    reseal: pending.withheld.iter().find(|it| it.proposal == proposal).and_then(|it| it.reseal),
                     info,
                     number: self.count,
                     spawns: Vec::new(),
@@ -228,6 +278,11 @@ impl Predictions {
                 confirmed.push((*provisional, id));
             }
         }
+        let real = Arc::make_mut(&mut self.real);
+        while real.len() > REAL_IDS_MAX {
+            real.pop_first();
+        }
+        real.extend(confirmed.iter().copied());
         confirmed
     }
 
@@ -273,6 +328,9 @@ impl Predictions {
         }
         self.state.undo();
         self.guesses.retain_mut(|guess| {
+            if let Some((command, _)) = guess.reseal.and_then(|reseal| reseal(&guess.command, &self.real)) {
+                guess.command = command;
+            }
             let Some(command) = Envelope::read(&guess.command) else { return false };
             let result = self.state.predict(command, guess.info, guess.number);
             guess.spawns = result.as_deref().map(spawns).unwrap_or_default();
@@ -308,7 +366,10 @@ impl Predictions {
         let exists = |(id, _): &Key| *id == SharedId::ROOM || predicted.contains(*id);
         // The owner has gone on since the checkpoint that the handler sees, and would be pulled back twice.
         let is_streamed = |(id, kind): &Key| registry.stream_of(*kind).is_some() && committed.has_any(*id, Owner::NAME);
-        let keys = self.state.touched().1.iter().filter(|key| exists(key) && !is_streamed(key));
+        // But a value that comes with another parent or owner can't wait. Both change the `Owner`.
+        let (touched, owner) = (self.state.touched().1, registry.by_name(Owner::NAME));
+        let is_moved = |(id, _): &Key| owner.is_some_and(|owner| touched.contains(&(*id, owner)));
+        let keys = touched.iter().filter(|key| exists(key) && (!is_streamed(key) || is_moved(key)));
         let covered: BTreeMap<_, _> = keys.map(|key| (*key, predicted.get(key.0, registry.get(key.1).name))).collect();
         for key in covered.keys().chain(self.covered.keys().filter(|key| exists(key) && !covered.contains_key(key))) {
             let value = |on_top: &BTreeMap<Key, Option<Value>>| {

@@ -6,6 +6,7 @@ use super::{
     copies,
     inspect::Digested,
     machine::{ArchiveChange, Executed, Report, Restoration, Step},
+    moments,
     outcomes::{finish_read, restore_outbox, with_pending},
     prediction,
     progress::{Progress, with},
@@ -103,12 +104,11 @@ pub(super) fn show_more(world: &mut World, room: Entity) -> bool {
         return false;
     };
     let Showing { changes, mut reserved, mut shown } = showing.clone();
-    let unreserved = &changes[reserved..changes.len().min(reserved + RESERVED_AT_ONCE)];
+    let unreserved = &changes[reserved..end_of_entity(&changes, reserved + RESERVED_AT_ONCE)];
     copies::reserve(world, room, unreserved);
     reserved += unreserved.len();
     if reserved == changes.len() {
-        let mut end = changes.len().min(shown + SHOWN_AT_ONCE);
-        end += changes[end..].iter().take_while(|change| change.id() == changes[end - 1].id()).count();
+        let end = end_of_entity(&changes, shown + SHOWN_AT_ONCE);
         copies::show_reserved(world, room, &changes[shown..end]);
         shown = end;
     }
@@ -118,6 +118,12 @@ pub(super) fn show_more(world: &mut World, room: Entity) -> bool {
         progress.showing = is_unfinished.then_some(Showing { changes, reserved, shown });
     });
     true
+}
+
+/// Returns the first position from this one on at which no entity's changes are split.
+fn end_of_entity(changes: &[Change], position: usize) -> usize {
+    let end = changes.len().min(position);
+    end + changes[end..].iter().take_while(|change| change.id() == changes[end - 1].id()).count()
 }
 
 /// Shows what an entry has done, and settles it if it is this app's. Returns why it is rejected.
@@ -161,11 +167,16 @@ pub(crate) fn show_executed(world: &mut World, room: Entity, executed: Executed)
     result
 }
 
-fn show_accepted(world: &mut World, accepted: Accepted, context: CommandContext) -> Result<(), Reject> {
-    let Accepted { name, info, value, changes, triggers } = accepted;
-    prediction::show_committed(world, context.room, changes, context.own);
+fn show_accepted(world: &mut World, mut accepted: Accepted, context: CommandContext) -> Result<(), Reject> {
+    let show = |world: &mut World, changes| prediction::show_committed(world, context.room, changes, context.own);
+    if context.replayed {
+        show(world, std::mem::take(&mut accepted.changes));
+    } else {
+        moments::show(world, context.room, &mut accepted, show);
+    }
+    let Accepted { name, info, value, triggers, .. } = accepted;
     for trigger in triggers.into_iter().filter(|_| !context.replayed) {
-        trigger(world);
+        (trigger.fire)(world);
         world.flush();
     }
     value.map_or(Ok(()), |value| CommandEvents::trigger(world, name, value, info, context))

@@ -1,11 +1,11 @@
 //! A handle for using a room from outside the app's frames.
 
-use super::{Proposal, pending::Pending};
+use super::{Proposal, pending::Pending, withheld::Withheld};
 use crate::{
     mutex::lock,
     raft::{COMMAND_BYTES_MAX, NotAccepted},
     room::{AppSide, ProposeError, Request, RoomStatus, Shared},
-    state::{self, Portable},
+    state::{self, Portable, Reseal},
     wire::Expiring,
 };
 use std::{
@@ -62,23 +62,29 @@ impl RoomHandle {
     }
 
     fn send_proposal<T: Portable>(&self, value: &T, lifetime: Option<Duration>) -> Result<Proposal, ProposeError> {
-        let body = state::seal(value).map_err(|_| ProposeError::Unencodable)?;
+        let (body, provisional) = state::seal_provisionally(value, None).map_err(|_| ProposeError::Unencodable)?;
         // If another room continues this one, it gets only what is left of a command that expires.
         let expired = lifetime.map(|_| Expiring::expired());
         let bytes = body.len() + expired.as_ref().map_or(0, |envelope| envelope.len());
         if bytes > COMMAND_BYTES_MAX {
             return Err(NotAccepted::TooLarge { bytes, limit: COMMAND_BYTES_MAX }.into());
         }
-        let proposal = self.pending().issue_new_proposal(expired.unwrap_or_else(|| body.clone()), body.clone());
+        let mut pending = self.pending();
+        let proposal = pending.issue_new_proposal(expired.unwrap_or_else(|| body.clone()), body.clone());
         let proposal = proposal.ok_or(ProposeError::Closed)?;
-        if self.request(Request::Propose { ticket: proposal.0, body, lifetime }) {
-            // The next frame may predict it.
-            self.shared.note_updates();
-            Ok(proposal)
+        if provisional.is_empty() && pending.withheld.is_empty() {
+            drop(pending);
+            if !self.request(Request::Propose { ticket: proposal.0, body, lifetime }) {
+                self.pending().settle(proposal);
+                return Err(ProposeError::Closed);
+            }
         } else {
-            self.pending().settle(proposal);
-            Err(ProposeError::Closed)
+            let reseal = (!provisional.is_empty()).then_some(state::reseal::<T> as Reseal);
+            pending.withheld.push_back(Withheld { proposal, body, reseal, made_at: self.shared.now(), lifetime });
         }
+        // The next frame may predict it.
+        self.shared.note_updates();
+        Ok(proposal)
     }
 
     /// Returns the room's current status, even if the app draws no frames. Only frames can tell how far commands have
@@ -100,14 +106,18 @@ impl RoomHandle {
         lock(&self.pending)
     }
 
-    #[cfg_attr(not(feature = "assets"), allow(dead_code))]
     pub(super) fn is_closed(&self) -> bool {
         self.pending().is_closed()
     }
 
     /// Sends a request to the driver. Returns whether the room still accepts requests.
     pub(super) fn request(&self, request: Request) -> bool {
-        let sent = !self.pending().is_closed() && self.requests.send(request).is_ok();
+        let is_closed = self.is_closed();
+        !is_closed && self.send(request)
+    }
+
+    pub(super) fn send(&self, request: Request) -> bool {
+        let sent = self.requests.send(request).is_ok();
         if sent {
             self.driver.wake_by_ref();
         }

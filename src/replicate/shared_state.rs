@@ -29,7 +29,7 @@ impl SharedState {
 /// The room whose shared resources the app's world shows. An app can be in several rooms, but it has only one resource
 /// of each type.
 #[derive(Resource, Default)]
-pub(super) struct PrimaryRoom(pub Option<Entity>);
+pub(crate) struct PrimaryRoom(pub Option<Entity>);
 
 /// Exists once the game's types have been checked.
 #[derive(Resource)]

@@ -1,6 +1,6 @@
 //! What the builds of a game know, so that different versions can play together where that is possible.
 
-use super::{Age, Archived, Layout, Portable, StateRegistry, StreamCommand, inputs::UPGRADE};
+use super::{Age, Archived, Layout, OwnerCommand, Parked, Portable, StateRegistry, StreamCommand, inputs::UPGRADE};
 use crate::{
     raft::COMMAND_BYTES_MAX,
     room::StateError,
@@ -63,7 +63,8 @@ impl Build {
         let commands = commands.chain([Expiring::NAME, Rules::NAME].map(|name| (name, (0, 0))));
         let streams = registry.has_streams().then(|| registry.stream_layout());
         let commands = commands.chain(streams.map(|layout| (StreamCommand::NAME, (layout, layout))));
-        let values = registry.types().filter(|(_, kind)| kind.name != Age::NAME);
+        let commands = commands.chain(registry.by_name(Parked::NAME).map(|_| (OwnerCommand::NAME, (0, 0))));
+        let values = registry.types().filter(|(_, kind)| ![Age::NAME, Parked::NAME].contains(&kind.name));
         let plain = Self {
             values: values.map(|(_, kind)| (kind.name.into(), kind.version)).collect(),
             commands: commands.map(|(name, versions)| (name.into(), versions)).collect(),
@@ -89,6 +90,10 @@ impl Build {
     /// Returns a build about which nothing is known.
     pub fn unlisted() -> Self {
         Self { is_unlisted: true, ..Self::default() }
+    }
+
+    pub fn lists(&self, command: &str) -> bool {
+        self.commands.contains_key(command)
     }
 
     /// Returns whether this build can carry out a command.
@@ -125,17 +130,18 @@ impl Build {
             .or_else(|| self.other_layout(other))
     }
 
-    /// Names the first thing in which two builds differ at all.
+    /// Names the first thing in which the games of two builds differ.
     pub fn difference(&self, other: &Self) -> Option<String> {
         fn first<'a, V: PartialEq>(
             one: &'a BTreeMap<Arc<str>, V>,
             other: &'a BTreeMap<Arc<str>, V>,
         ) -> Option<&'a str> {
-            one.keys().chain(other.keys()).find(|name| one.get(*name) != other.get(*name)).map(|name| &**name)
+            let mut names = one.keys().chain(other.keys()).map(|name| &**name);
+            names.find(|name| one.get(*name) != other.get(*name) && *name != OwnerCommand::NAME)
         }
         let name = first(&self.values, &other.values).or_else(|| first(&self.commands, &other.commands));
         let name = name.and_then(|name| name.trim_start_matches(char::is_control).split('@').next());
-        name.map(|name| format!("{name:?}")).or_else(|| (self != other).then(|| "its ticks".to_owned()))
+        name.map(|name| format!("{name:?}")).or_else(|| (self.ticks != other.ticks).then(|| "its ticks".to_owned()))
     }
 
     fn other_layout(&self, other: &Self) -> Option<Conflict> {

@@ -1,8 +1,8 @@
 //! Carries out commands and the room's own inputs in a room's world.
 
 use super::{
-    Age, Archived, Build, Change, Conflict, Envelope, Joined, Left, OrReject, Portable, Presence, Reject, SharedId,
-    StateWorld, StreamCommand, Tick,
+    Age, Archived, Build, Change, Conflict, Envelope, Joined, Left, OrReject, OwnerCommand, Portable, Presence, Reject,
+    Seats, SharedId, StateWorld, StreamCommand, Tick,
     handler::CommandValue,
     panics,
     predicting::Predicting,
@@ -122,6 +122,9 @@ impl StateWorld {
             name if !self.is_known_to_all(name, envelope.version) => {
                 return Err(Reject::because("somebody plays a version of the game that doesn't know this yet"));
             }
+            OwnerCommand::NAME => {
+                accepted.push(self.guard(envelope, info, |state| state.run_owner_command(envelope, info))?);
+            }
             _ => accepted.push(self.run_command(envelope, info)?),
         }
         Ok(())
@@ -150,7 +153,9 @@ impl StateWorld {
 
     /// Returns the command if this app has no handler for it.
     pub fn unhandled<'a>(&self, body: &'a [u8]) -> Option<Envelope<'a>> {
-        let is_rooms = |name: &str| name.starts_with(RESERVED) || name == Rules::NAME || name == Expiring::NAME;
+        let is_rooms = |name: &str| {
+            name.starts_with(RESERVED) || [Rules::NAME, Expiring::NAME, OwnerCommand::NAME].contains(&name)
+        };
         let has_handler = |name: &str| self.handlers.commands.contains_key(name) || is_rooms(name);
         let body = Expiring::open(body).map_or(body, |expiring| expiring.command);
         Envelope::read(body).filter(|envelope| !has_handler(envelope.name))
@@ -203,6 +208,8 @@ impl StateWorld {
     fn update_presence(&mut self, nodes: BTreeSet<NodeId>, info: CommandInfo, accepted: &mut Vec<Accepted>) {
         let before = self.store.set_present(nodes);
         let nodes = self.store.present.clone();
+        let rules = self.store.rules().filter(|_| self.store.knows_owner_commands());
+        self.world.insert_resource(Seats(rules.and_then(|rules| rules.players_max)));
         for &node in before.difference(&nodes) {
             accepted.extend(self.run_handlers(Left { node }, CommandInfo { author: node, ..info }));
         }

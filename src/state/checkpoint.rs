@@ -4,16 +4,13 @@ use super::{
     Accepted, Change, CommandInfo, Envelope, OrReject, Owner, Portable, Reject, SharedId, StateWorld, Value, panics,
 };
 use crate::{
-    raft::LogIndex,
+    raft::{LogIndex, LogTime, NodeId},
     wire::streams::{self, Section},
 };
 use bevy_ecs::prelude::*;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use std::{
-    any::{Any, TypeId},
-    sync::Arc,
-};
+use std::{any::Any, sync::Arc};
 
 /// What the apps of a game with streams tell their room.
 #[derive(Debug, Serialize, Deserialize)]
@@ -36,22 +33,51 @@ pub(crate) trait Streamed: Send + Sync {
     fn layout(&self) -> u64;
     /// Returns the encoded value that an entity has after a sample, or `None` if the sample is invalid.
     fn unpack_into(&self, entity: EntityRef, packed: &[u8]) -> Option<Vec<u8>>;
-    /// Passes a committed value to the stream of an app's copy. Returns `false` if the copy should show it instead.
-    fn divert(&self, world: &mut World, copy: Entity, decode: &dyn Fn() -> Option<Box<dyn Any>>) -> bool;
+    /// Returns an encoded value as this build encodes it, or `None` if it can't be streamed.
+    fn checked(&self, encoded: &[u8]) -> Option<Vec<u8>>;
+    /// Passes a committed value, or its removal, to the stream of an app's copy. Returns `false` if the copy should show
+    /// it instead.
+    fn divert(&self, world: &mut World, copy: Entity, cause: Cause, decode: Option<&Decode>) -> bool;
+    /// Returns how many seconds a copy needs to show the movement that has happened so far.
+    fn lag(&self, copy: EntityRef) -> f64;
+    /// Returns numbers that differ by at most one between copies that look alike.
+    fn measure(&self, copy: EntityRef) -> Option<Vec<i32>>;
+}
+
+pub(crate) type Decode<'a> = dyn Fn() -> Option<Box<dyn Any>> + 'a;
+
+/// What has changed a streamed value in the log.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Cause {
+    /// This includes predictions, and catching up.
+    #[default]
+    Handler,
+    Owner,
+    Tick(LogTime),
 }
 
 impl StateWorld {
     /// Carries out a [`StreamCommand`]. The parts that are outdated change nothing.
     pub(super) fn run_stream_command(&mut self, envelope: Envelope, info: CommandInfo) -> Result<Accepted, Reject> {
         let command = envelope.open().or_reject("the command can't be decoded")?;
-        let mut changes = match &command {
+        let changes = match &command {
             StreamCommand::Checkpoint(packet, layouts) => self.checkpoint(packet, layouts, info),
             StreamCommand::Adopt(entities) => self.adoptions(entities, info),
         };
+        self.accept_own(command, changes, info)
+    }
+
+    /// Makes the changes of a command that has no handler.
+    pub(super) fn accept_own<C: Portable>(
+        &mut self,
+        command: C,
+        mut changes: Vec<Change>,
+        info: CommandInfo,
+    ) -> Result<Accepted, Reject> {
         self.store.fits(&changes, &self.registry).then_some(()).or_reject("the room is full")?;
         self.apply_all(&mut changes, 0).or_reject("a value can't be decoded after it is encoded")?;
         self.arrange_for_app(&mut changes);
-        Ok(Accepted { name: StreamCommand::NAME, info, value: Some(Arc::new(command)), changes, triggers: Vec::new() })
+        Ok(Accepted { name: C::NAME, info, value: Some(Arc::new(command)), changes, triggers: Vec::new() })
     }
 
     fn checkpoint(&self, packet: &[u8], layouts: &[u32], mut info: CommandInfo) -> Vec<Change> {
@@ -67,7 +93,7 @@ impl StateWorld {
                 continue;
             };
             let of = self.registry.get(kind);
-            changes.extend(streams::entries(entries, stream.size()).filter_map(|entry| {
+            changes.extend(streams::entries(entries, stream.size(), batch.has_notes).filter_map(|entry| {
                 // A page remembers which run has panicked, and has to skip the same values as the others.
                 info.handler += 1;
                 let id = SharedId(entry.id);
@@ -84,14 +110,15 @@ impl StateWorld {
     }
 
     fn adoptions(&self, entities: &[(SharedId, LogIndex)], info: CommandInfo) -> Vec<Change> {
-        let Some(kind) = self.registry.by_type(TypeId::of::<Owner>()) else { return Vec::new() };
-        let is_free = |(id, since): &&(SharedId, LogIndex)| {
-            self.owner(*id).is_some_and(|owner| owner.is_adoptable() && owner.since() == *since)
-        };
-        let value = Owner::adoptable(info.author).encode();
-        let adopted = entities.iter().filter(is_free);
-        let mut changes = adopted.map(|&(id, _)| Change::Set { id, kind, value: value.clone() }).collect();
-        self.stamp_owners(&mut changes, info.index);
+        let unchanged = entities.iter().filter(|(id, since)| self.owner(*id).is_some_and(|it| it.since() == *since));
+        self.hand_over(unchanged.map(|(id, _)| (*id, info.author)), info.index)
+    }
+
+    /// Returns the changes that give those entities new owners that are adoptable.
+    pub(super) fn hand_over(&self, heirs: impl Iterator<Item = (SharedId, NodeId)>, index: LogIndex) -> Vec<Change> {
+        let adoptable = heirs.filter(|(id, _)| self.owner(*id).is_some_and(Owner::is_adoptable));
+        let mut changes = adoptable.filter_map(|(id, heir)| self.change(id, Some(&Owner::adoptable(heir)))).collect();
+        self.stamp_owners(&mut changes, index);
         changes
     }
 }

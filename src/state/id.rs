@@ -2,7 +2,7 @@
 
 use bevy_ecs::prelude::*;
 use bevy_reflect::prelude::*;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use std::fmt;
 
 /// The id of a shared entity. It is the same on every peer and is never reused.
@@ -30,7 +30,7 @@ use std::fmt;
 ///     Ok(())
 /// }
 /// ```
-#[derive(Component, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Reflect)]
+#[derive(Component, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize, Reflect)]
 #[component(immutable)]
 #[reflect(Component, from_reflect = false)]
 pub struct SharedId(pub(crate) u64);
@@ -38,6 +38,12 @@ pub struct SharedId(pub(crate) u64);
 impl SharedId {
     /// Stands for the room itself, which owns the shared resources.
     pub(crate) const ROOM: Self = Self(0);
+}
+
+impl Serialize for SharedId {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_newtype_struct("SharedId", &self.sealed().0)
+    }
 }
 
 impl fmt::Display for SharedId {

@@ -2,6 +2,7 @@
 
 use super::{Blob, Portable};
 use crate::raft::{NodeId, Term};
+use bevy_ecs::prelude::*;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -108,6 +109,10 @@ pub(crate) struct Presence {
     pub term: Term,
     pub nodes: BTreeSet<NodeId>,
 }
+
+/// The size of the lobby, while the handlers of [`Joined`] run. `None` if it has none, or if an older build plays.
+#[derive(Resource)]
+pub(crate) struct Seats(pub Option<u16>);
 
 impl Portable for Joined {
     const NAME: &'static str = "room:joined";

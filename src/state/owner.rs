@@ -1,6 +1,6 @@
 //! The owner of a shared entity, which may move it. The log decides who that is.
 
-use super::{Change, Portable, SharedId, StateWorld, Value, predicting::Predicting};
+use super::{Change, Parked, Portable, SharedChildOf, SharedId, StateWorld, Value, predicting::Predicting};
 use crate::{
     raft::{LogIndex, NodeId},
     wire,
@@ -105,58 +105,112 @@ impl Owner {
     }
 }
 
+/// Marks an entity that its owner [holds](crate::realtime::Ownership::hold), so that nobody can take it. A shared component.
+/// It is removed when the entity gets another owner.
+#[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Held;
+
+impl Portable for Held {
+    const NAME: &'static str = "room:held";
+}
+
 /// What a handler has done to one entity.
 #[derive(Default)]
 struct Written {
     /// `Some(None)` if the entity ends up without an owner.
     owner: Option<Option<Owner>>,
     streams: Vec<u32>,
+    has_new_parent: bool,
+    is_held: bool,
+    is_despawned: bool,
 }
 
 impl StateWorld {
-    pub(super) fn owner(&self, id: SharedId) -> Option<&Owner> {
+    pub(super) fn component<T: Component>(&self, id: SharedId) -> Option<&T> {
         self.world.get(*self.entities.get(&id)?)
+    }
+
+    pub(super) fn owner(&self, id: SharedId) -> Option<&Owner> {
+        self.component(id)
+    }
+
+    /// Returns the change that sets or removes one of the room's own components.
+    pub(super) fn change<T: Portable>(&self, id: SharedId, value: Option<&T>) -> Option<Change> {
+        let bytes = value.map(|value| wire::encode(value).expect("it contains only numbers").into());
+        Some(Change::to(id, self.registry.by_name(T::NAME)?, bytes.map(|bytes| Value { version: T::VERSION, bytes })))
     }
 
     /// Records in each `Owner` when it was set and overruled. Call this before making a handler's changes.
     pub(super) fn stamp_owners(&self, changes: &mut Vec<Change>, index: LogIndex) {
         let Some(kind) = self.registry.by_type(TypeId::of::<Owner>()) else { return };
-        let is_predicted = self.world.contains_resource::<Predicting>();
-        let mut all = BTreeMap::<SharedId, Written>::new();
-        changes.retain(|change| {
-            let owner = match change {
-                Change::Set { kind: set, value, .. } if *set == kind => wire::decode(&value.bytes, usize::MAX).ok(),
-                Change::Remove { kind: removed, .. } if *removed == kind => None,
-                Change::Despawn(_) => None,
-                // Predictions don't move entities.
-                Change::Set { id, kind, .. } if !is_predicted && self.store.contains(*id) => {
-                    let of = Some(self.registry.get(*kind)).filter(|of| of.stream.is_some());
-                    of.into_iter().for_each(|of| all.entry(*id).or_default().streams.push(of.key()));
-                    return true;
-                }
-                _ => return true,
-            };
-            let is_replaced_below = owner.is_some();
-            all.entry(change.id()).or_default().owner = Some(owner);
-            !is_replaced_below
-        });
-        for (id, Written { owner, streams }) in all {
-            let former = self.owner(id);
-            let overruled = former.map(|former| former.overruled.clone()).unwrap_or_default();
-            let new = |owner: Option<Owner>| {
-                let owner = owner?;
-                let handed_over = former.filter(|former| former.node == owner.node).map_or(index, Owner::handed_over);
-                Some(Owner { taken: index, handed_over, overruled, is_predicted, ..owner })
-            };
-            let Some(mut owner) = owner.map_or_else(|| former.cloned(), new) else { continue };
-            owner.overruled.extend(streams.into_iter().map(|key| (key, index)));
-            changes.push(Change::Set { id, kind, value: owner.encode() });
+        for (id, written) in self.take_owners(changes, kind).into_iter().filter(|(_, it)| !it.is_despawned) {
+            let (former, owner) = (self.owner(id), self.stamped(id, &written, index));
+            if !written.is_held
+                && self.component::<Held>(id).is_some()
+                && former.map(Owner::node) != owner.as_ref().map(Owner::node)
+            {
+                changes.extend(self.change::<Held>(id, None));
+            }
+            let mut parked = self.component::<Parked>(id).filter(|_| owner.is_none()).cloned().unwrap_or_default();
+            if former.is_some() && owner.is_none() && self.store.knows_owner_commands() {
+                let streamed =
+                    self.registry.types().filter(|(_, of)| of.stream.is_some() && self.store.has_any(id, of.name));
+                parked.0.extend(streamed.map(|(_, of)| of.key()));
+            }
+            parked.0.retain(|key| !written.streams.contains(key));
+            changes.extend(self.park(id, &parked));
+            if owner.is_some() && (written.owner.is_some() || self.overrules(&written)) {
+                changes.extend(self.change(id, owner.as_ref()));
+            }
         }
     }
-}
 
-impl Owner {
-    pub(super) fn encode(&self) -> Value {
-        Value { version: Self::VERSION, bytes: wire::encode(self).expect("an owner contains only numbers").into() }
+    /// Removes the new owners from a handler's changes, and returns what concerns streams. `owner` is the type's number.
+    fn take_owners(&self, changes: &mut Vec<Change>, owner: usize) -> BTreeMap<SharedId, Written> {
+        let [child_of, held] = [SharedChildOf::NAME, Held::NAME].map(|name| self.registry.by_name(name));
+        let mut all = BTreeMap::<SharedId, Written>::new();
+        changes.retain(|change| {
+            let id = change.id();
+            match change {
+                Change::Set { kind, value, .. } if *kind == owner => {
+                    let owner = wire::decode(&value.bytes, usize::MAX).ok();
+                    return all.entry(id).or_default().owner.insert(owner).is_none();
+                }
+                Change::Remove { kind, .. } if *kind == owner => all.entry(id).or_default().owner = Some(None),
+                Change::Despawn(_) => all.entry(id).or_default().is_despawned = true,
+                Change::Set { kind, .. } if Some(*kind) == held => all.entry(id).or_default().is_held = true,
+                Change::Set { kind, .. } | Change::Remove { kind, .. } if Some(*kind) == child_of => {
+                    all.entry(id).or_default().has_new_parent = true;
+                }
+                Change::Set { kind, .. } if self.registry.get(*kind).stream.is_some() && self.store.contains(id) => {
+                    all.entry(id).or_default().streams.push(self.registry.get(*kind).key());
+                }
+                _ => {}
+            }
+            true
+        });
+        all
+    }
+
+    /// A prediction moves only an entity that it gives another parent or owner.
+    fn overrules(&self, written: &Written) -> bool {
+        let may_move =
+            written.has_new_parent || written.owner.is_some() || !self.world.contains_resource::<Predicting>();
+        may_move && !written.streams.is_empty()
+    }
+
+    /// Returns the owner that an entity has after a handler.
+    fn stamped(&self, id: SharedId, written: &Written, index: LogIndex) -> Option<Owner> {
+        let former = self.owner(id);
+        let mut owner = match written.owner.clone() {
+            None => former?.clone(),
+            Some(owner) => {
+                let (owner, overruled) = (owner?, former.map(|former| former.overruled.clone()).unwrap_or_default());
+                let handed_over = former.filter(|former| former.node == owner.node).map_or(index, Owner::handed_over);
+                Owner { taken: index, handed_over, overruled, ..owner }
+            }
+        };
+        owner.overruled.extend(written.streams.iter().map(|key| (*key, index)));
+        Some(Owner { is_predicted: self.world.contains_resource::<Predicting>(), ..owner })
     }
 }

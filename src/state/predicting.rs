@@ -10,29 +10,12 @@ use std::{
     sync::{Arc, atomic::AtomicBool},
 };
 
-/// Ids from here on belong to predicted spawns. They sort after all others, as new ones do.
-const PROVISIONAL_IDS: u64 = 1 << 61;
-/// The distance between the ids of two predictions. A command can't spawn more: the room would be full.
-const PROVISIONAL_DISTANCE: u64 = 1 << 24;
-
 /// Exists only in a world for predictions.
 #[derive(Resource, Default)]
 pub(super) struct Predicting {
     /// The last id before those of the current command's spawns.
     pub last_id: u64,
     pub has_asked_for_randomness: Arc<AtomicBool>,
-}
-
-impl SharedId {
-    /// Returns whether this id stands for a predicted spawn.
-    pub(crate) fn is_provisional(self) -> bool {
-        self.0 > PROVISIONAL_IDS
-    }
-
-    /// Returns the id of a prediction's spawn. Both count from zero.
-    pub(crate) fn provisional(prediction: u64, spawn: usize) -> Self {
-        Self(PROVISIONAL_IDS + prediction * PROVISIONAL_DISTANCE + spawn as u64 + 1)
-    }
 }
 
 /// The committed state with predictions on top of it.

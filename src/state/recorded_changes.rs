@@ -108,6 +108,17 @@ impl StateWorld {
                         changes.push(Change::Set { id, kind, value });
                     }
                 }
+                Operation::InsertEncoded(key, value) => {
+                    let found = self.registry.types().find(|(_, of)| of.key() == key && of.is_games_component());
+                    let (kind, of) = found.or_reject("the command has a component that isn't replicated")?;
+                    of.access.set(&mut self.world, self.scratch, value.as_ref());
+                    let value = self
+                        .encode(kind, self.scratch)?
+                        .or_reject("the command has a component that can't be decoded")?;
+                    self.world.entity_mut(self.scratch).clear();
+                    preview.set_component(id, kind, true);
+                    changes.push(Change::Set { id, kind, value });
+                }
                 Operation::Remove(component) => {
                     let kind = self.registry.component(component.type_id);
                     let kind = kind.ok_or_else(|| not_replicated(component.type_name))?;

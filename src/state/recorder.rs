@@ -1,6 +1,6 @@
 //! Records what a handler does, so that it takes effect only if the handler accepts the command.
 
-use super::{SharedId, registry::TypeUse};
+use super::{SharedId, Value, registry::TypeUse};
 use crate::mutex::lock;
 use bevy_ecs::{
     component::ComponentId,
@@ -38,7 +38,11 @@ pub(super) struct Recording {
 }
 
 /// Triggers an event in the app's world.
-pub(crate) type Trigger = Box<dyn FnOnce(&mut World) + Send>;
+pub(crate) struct Trigger {
+    /// The entity for whose movement it waits.
+    pub at: Option<SharedId>,
+    pub fire: Box<dyn FnOnce(&mut World) + Send + Sync>,
+}
 
 /// An entity whose components a query has lent mutably.
 #[derive(Clone, Copy)]
@@ -66,6 +70,8 @@ pub(super) type InsertBundle = Box<dyn FnOnce(&mut World, Entity) -> Vec<Compone
 pub(super) enum Operation {
     Spawn,
     Insert(InsertBundle, &'static str),
+    /// Inserts a component of the game's that a command has brought, by its type's key.
+    InsertEncoded(u32, Value),
     Remove(TypeUse),
     Despawn,
 }

@@ -1,7 +1,7 @@
 //! How handlers spawn, change and despawn shared entities.
 
 use super::{
-    Age, SharedId,
+    Age, SharedId, Trigger, Value,
     recorder::{Operation, Recorder},
     registry::TypeUse,
 };
@@ -98,6 +98,16 @@ impl RoomCommands<'_> {
     /// }
     /// ```
     pub fn trigger<E: for<'a> Event<Trigger<'a>: Default>>(&mut self, event: E) {
-        self.recorder.lock().triggers.push(Box::new(move |world| world.trigger(event)));
+        self.recorder.lock().triggers.push(Trigger { at: None, fire: Box::new(move |world| world.trigger(event)) });
+    }
+
+    /// Like [`trigger`](Self::trigger), but waits until the app has shown this entity's [stream](crate::realtime) up to now, for
+    /// at most half a second. So a grenade explodes where it has landed. The same command may despawn the entity.
+    pub fn trigger_at<E: for<'a> Event<Trigger<'a>: Default>>(&mut self, id: SharedId, event: E) {
+        self.recorder.lock().triggers.push(Trigger { at: Some(id), fire: Box::new(move |world| world.trigger(event)) });
+    }
+
+    pub(crate) fn insert_encoded(&mut self, id: SharedId, key: u32, value: Value) {
+        self.recorder.record(id, Operation::InsertEncoded(key, value));
     }
 }

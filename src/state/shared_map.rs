@@ -86,7 +86,12 @@ impl<'a, T> IntoIterator for &'a SharedMap<T> {
 impl<T: Serialize> Serialize for SharedMap<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut before = 0;
-        serializer.collect_seq(self.0.iter().map(|(id, value)| (id.0 - mem::replace(&mut before, id.0), value)))
+        let mut distance = |id: SharedId| id.0 - mem::replace(&mut before, id.0);
+        if self.0.last().is_some_and(|(id, _)| id.is_provisional()) {
+            let sealed: SharedMap<_> = self.0.iter().map(|(id, value)| (id.sealed(), value)).collect();
+            return serializer.collect_seq(sealed.into_iter().map(|(id, value)| (distance(id), value)));
+        }
+        serializer.collect_seq(self.0.iter().map(|(id, value)| (distance(*id), value)))
     }
 }
 

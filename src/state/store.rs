@@ -94,6 +94,10 @@ impl Store {
         self.set(SharedId::ROOM, Rules::NAME, Some(&Value { version: 0, bytes }));
     }
 
+    pub fn rules(&self) -> Option<Rules> {
+        wire::decode(self.find(SharedId::ROOM, Rules::NAME)?.1, usize::MAX).ok()
+    }
+
     /// Skips a random number of ids, so that no id names different entities on two branches. A room's first branch shuts
     /// out older builds, so they no longer hold back new commands.
     pub fn begin_branch(&mut self, random: u64, is_first: bool) {

@@ -2,7 +2,7 @@
 
 use super::{StateRegistry, Streamed, ValueType, mix_bytes};
 use crate::wire::streams::STREAMS_MAX;
-use std::sync::Arc;
+use std::{any::TypeId, sync::Arc};
 
 /// The streamed types, ordered by name. So their positions are the same in every build that streams the same.
 #[derive(Clone, Default)]
@@ -67,6 +67,12 @@ impl StateRegistry {
     /// Returns the number of a type's stream.
     pub fn stream_of(&self, kind: usize) -> Option<usize> {
         self.streams.kinds.iter().position(|streamed| *streamed == kind)
+    }
+
+    /// The same by its `TypeId`, together with its key.
+    pub fn stream_of_type(&self, type_id: TypeId) -> Option<(usize, u32)> {
+        let mut types = self.streams.kinds.iter().map(|kind| self.get(*kind)).enumerate();
+        types.find(|(_, of)| of.type_id == type_id).map(|(number, of)| (number, of.key()))
     }
 
     /// Returns the stream with this hash, and the number of its type.

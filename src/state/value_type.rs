@@ -118,6 +118,11 @@ impl ValueType {
         Self { name, name_hash: 0, version, type_id, is_resource, layout, access, stream: None }.named(name)
     }
 
+    /// Returns whether this is a component, and not one that the room itself keeps in order.
+    pub fn is_games_component(&self) -> bool {
+        !self.is_resource && !self.name.starts_with(wire::RESERVED)
+    }
+
     pub(super) fn named(self, name: &'static str) -> Self {
         Self { name, name_hash: mix_bytes(0, name.as_bytes()), ..self }
     }

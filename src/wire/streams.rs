@@ -3,6 +3,8 @@
 //! A packet is a [`StreamHeader`] and any number of sections. A section is a tag, its length in two bytes, the sender's
 //! time, and then a report (tag 0) or the samples of one stream (its number plus one). Packets travel as whispers of a
 //! reserved kind, and as checkpoints in the log.
+//!
+//! With 64 added to the tag, each sample also has a [`Note`]. The release `d793ea7` skips such a section.
 
 use super::{Payload, Whisper};
 use crate::raft::LogIndex;
@@ -20,7 +22,7 @@ const KIND: u64 = u64::from_le_bytes(*b"quorum:s");
 const TICKS_PER_SECOND: f64 = 10_000.0;
 /// The maximum size of a section's beginning, and of a sample's.
 const SECTION_BYTES_MAX: usize = 3 + 2 * NUMBER_BYTES_MAX;
-const ENTRY_BYTES_MAX: usize = NUMBER_BYTES_MAX + 1;
+const ENTRY_BYTES_MAX: usize = 2 * NUMBER_BYTES_MAX + 1;
 const NUMBER_BYTES_MAX: usize = 10;
 
 /// The beginning of a packet.
@@ -49,6 +51,50 @@ pub(crate) struct Batch {
     /// When they were taken by the sender's clock, in seconds, and how much of the log it had applied.
     pub time: f64,
     pub applied: LogIndex,
+    pub has_notes: bool,
+}
+
+/// What a transform is relative to.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Frame {
+    #[default]
+    World,
+    /// The parent that the receiver's copy has.
+    Parent,
+    Entity(u64),
+}
+
+/// What only few samples need to say.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Note {
+    pub frame: Frame,
+    /// Whether it follows from a command that its sender only predicts.
+    pub is_early: bool,
+}
+
+impl Note {
+    fn encode(self) -> u64 {
+        let frame = match self.frame {
+            Frame::World => 0,
+            Frame::Parent => 1,
+            Frame::Entity(id) => id + 1,
+        };
+        frame << 1 | u64::from(self.is_early)
+    }
+
+    fn decode(number: u64) -> Self {
+        let frame = match number >> 1 {
+            0 => Frame::World,
+            1 => Frame::Parent,
+            id => Frame::Entity(id - 1),
+        };
+        Self { frame, is_early: number & 1 == 1 }
+    }
+
+    /// Returns the number of its bytes.
+    pub fn size(self) -> usize {
+        (self.encode() | 1).ilog2() as usize / 7 + 1
+    }
 }
 
 /// A part of a packet.
@@ -64,6 +110,7 @@ pub(crate) struct Entry<'a> {
     pub id: u64,
     /// Counts the entity's teleports, modulo four.
     pub jumps: u8,
+    pub note: Note,
     pub value: &'a [u8],
 }
 
@@ -95,17 +142,19 @@ fn take_section<'a>(rest: &mut &'a [u8]) -> Option<Section<'a>> {
         return Some(Section::Report { time, report: StreamReport { lateness, focus } });
     };
     let applied = LogIndex(take_number(&mut body)?);
-    Some(Section::Samples { batch: Batch { stream, time, applied }, entries: body })
+    let (stream, has_notes) = stream.checked_sub(STREAMS_MAX).map_or((stream, false), |stream| (stream, true));
+    Some(Section::Samples { batch: Batch { stream, time, applied, has_notes }, entries: body })
 }
 
 /// Returns a section's entries, up to the first malformed one. `size` is that of each value, unless they differ.
-pub(crate) fn entries(mut rest: &[u8], size: Option<usize>) -> impl Iterator<Item = Entry<'_>> {
+pub(crate) fn entries(mut rest: &[u8], size: Option<usize>, has_notes: bool) -> impl Iterator<Item = Entry<'_>> {
     let mut id = 0_u64;
     let next = move || {
         let head = take_number(&mut rest)?;
         id = id.checked_add((head >> 2) + 1)?;
+        let note = if has_notes { Note::decode(take_number(&mut rest)?) } else { Note::default() };
         let size = size.or_else(|| rest.split_off_first().map(|size| usize::from(*size)))?;
-        Some(Entry { id, jumps: head as u8 & 3, value: rest.split_off(..size)? })
+        Some(Entry { id, jumps: head as u8 & 3, note, value: rest.split_off(..size)? })
     };
     from_fn(next).fuse()
 }
@@ -142,12 +191,16 @@ impl PacketWriter {
                 (start, last)
             }
             _ => {
-                let start = self.begin_section(batch.stream as u8 + 1, batch.time, needed);
+                let tag = batch.stream + 1 + STREAMS_MAX * usize::from(batch.has_notes);
+                let start = self.begin_section(tag as u8, batch.time, needed);
                 put_number(&mut self.bytes, batch.applied.0);
                 (start, 0)
             }
         };
         put_number(&mut self.bytes, (entry.id - last - 1) << 2 | u64::from(entry.jumps & 3));
+        if batch.has_notes {
+            put_number(&mut self.bytes, entry.note.encode());
+        }
         if !is_sized {
             self.bytes.push(entry.value.len() as u8);
         }
@@ -227,9 +280,9 @@ mod tests {
     #[test]
     fn the_encoding_is_stable() {
         let (mut writer, batch) =
-            (PacketWriter::new(HEADER, 100), Batch { stream: 1, time: 0.5, applied: LogIndex(3) });
-        writer.sample(&batch, true, Entry { id: 1, jumps: 0, value: b"ab" });
-        writer.sample(&batch, true, Entry { id: 4, jumps: 1, value: b"cd" });
+            (PacketWriter::new(HEADER, 100), Batch { stream: 1, time: 0.5, applied: LogIndex(3), has_notes: false });
+        writer.sample(&batch, true, Entry { id: 1, jumps: 0, note: Note::default(), value: b"ab" });
+        writer.sample(&batch, true, Entry { id: 4, jumps: 1, note: Note::default(), value: b"cd" });
         writer.report(0.0001, StreamReport { lateness: 5, focus: None });
         assert_eq!(writer.finish(), [&b"\x02\x01\x07\0\x09\0\x02\x09\0\x88\x27\x03\0ab\x09cd\0\x03\0\x01\x05\0"[..]]);
     }
@@ -242,10 +295,14 @@ mod tests {
                 id += 1_u64 << u.int_in_range(0..=40)?;
                 written.push((id, u.int_in_range(0..=3)?, vec![7; u.int_in_range(0..=SAMPLE_BYTES_MAX)?]));
             }
-            let batch = Batch { stream: STREAMS_MAX - 1, time: 1e9, applied: LogIndex(u64::MAX) };
+            let batch = Batch { stream: STREAMS_MAX - 1, time: 1e9, applied: LogIndex(u64::MAX), has_notes: true };
+            let note = Note {
+                frame: *u.choose(&[Frame::World, Frame::Parent, Frame::Entity(id + 1)])?,
+                is_early: u.arbitrary()?,
+            };
             let mut writer = PacketWriter::new(HEADER, limit);
             for (id, jumps, value) in &written {
-                writer.sample(&batch, false, Entry { id: *id, jumps: *jumps, value });
+                writer.sample(&batch, false, Entry { id: *id, jumps: *jumps, note, value });
             }
             let mut found = Vec::new();
             for packet in writer.finish() {
@@ -253,7 +310,8 @@ mod tests {
                 for section in read(&packet).unwrap().1 {
                     let Section::Samples { batch: same, entries: bytes } = section else { panic!("{section:?}") };
                     assert_eq!(same, batch);
-                    found.extend(entries(bytes, None).map(|entry| (entry.id, entry.jumps, entry.value.to_vec())));
+                    assert!(entries(bytes, None, true).all(|entry| entry.note == note));
+                    found.extend(entries(bytes, None, true).map(|entry| (entry.id, entry.jumps, entry.value.to_vec())));
                 }
             }
             assert_eq!(found, written);
@@ -270,7 +328,9 @@ mod tests {
                 match section {
                     Section::Report { report, .. } => assert!(report.focus.iter().flatten().all(|it| it.is_finite())),
                     Section::Samples { entries: bytes, .. } => {
-                        assert!(entries(bytes, size.map(usize::from)).is_sorted_by(|one, next| one.id < next.id));
+                        assert!(
+                            entries(bytes, size.map(usize::from), tag > 127).is_sorted_by(|one, next| one.id < next.id)
+                        );
                     }
                 }
             }

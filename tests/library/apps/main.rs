@@ -11,6 +11,8 @@ mod number_board;
 mod seeds;
 #[cfg(feature = "transform")]
 mod ships;
+#[cfg(feature = "transform")]
+mod things;
 
 mod archives;
 mod basics;
@@ -18,6 +20,8 @@ mod basics;
 mod blob_assets;
 mod blobs;
 mod builds;
+#[cfg(feature = "transform")]
+mod carrying;
 mod catching_up;
 mod connection;
 mod continuing;
@@ -36,9 +40,13 @@ mod hierarchy;
 mod inputs;
 mod large_state;
 mod leaving;
+#[cfg(feature = "transform")]
+mod levels;
 mod lobby;
 mod members;
 mod mistakes;
+#[cfg(feature = "transform")]
+mod moments;
 #[cfg(all(feature = "webrtc", feature = "disk", not(target_arch = "wasm32")))]
 mod on_disk;
 #[cfg(feature = "transform")]
@@ -60,6 +68,8 @@ mod shared_snapshots;
 mod snapshots;
 #[cfg(feature = "transform")]
 mod streams;
+#[cfg(feature = "transform")]
+mod taking;
 mod time;
 mod witness;
 

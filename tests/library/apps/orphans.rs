@@ -26,8 +26,7 @@ fn owned(party: &mut Party, guest: Guest) -> usize {
 
 #[test]
 fn things_go_on_soon_after_their_owner_says_goodbye() {
-    // A leader hands over first.
-    for (leaver, frames_max) in [(1, 30), (0, 45)] {
+    for leaver in [1, 0] {
         let (mut party, guests) = trio(ships);
         let things = launch(&mut party, guests[leaver], 8);
         let world = party.app(guests[leaver]).world_mut();
@@ -39,7 +38,7 @@ fn things_go_on_soon_after_their_owner_says_goodbye() {
             party.run_for(FRAME);
             (0..8).for_each(|it| still[it] += u32::from(place(&mut party, guests[2], things[it]) == before[it]));
         }
-        assert!(still.iter().all(|frames| *frames < frames_max), "guest {leaver} leaves: {still:?}");
+        assert!(still.iter().all(|frames| *frames < 30), "guest {leaver} leaves: {still:?}");
     }
 }
 

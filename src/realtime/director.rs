@@ -1,0 +1,120 @@
+//! One player at a time who runs what belongs to nobody, such as monsters.
+
+use super::{Mine, Owner, StreamSystems, Streams, announce};
+use crate::{
+    raft::NodeId,
+    replicate::{QuorumAppExt, Room, SharedIn},
+    state::{Decided, HandlerParam, OrReject, Portable, Reject, RoomCommands, Shared, SharedId, TypeUse},
+};
+use bevy_app::prelude::*;
+use bevy_ecs::{prelude::*, system::SystemParam};
+use serde::{Deserialize, Serialize};
+
+/// Marks the one shared entity whose [`Owner`] is the director. It is adopted like any other.
+///
+/// The director isn't Raft's leader, which may be a witness. Whatever its successor needs must be shared or streamed.
+#[derive(Component, Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Director;
+
+impl Portable for Director {
+    const NAME: &'static str = "room:director";
+}
+
+/// Marks an entity that the [`Director`] owns, whoever that is. A shared component.
+#[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Directed;
+
+impl Portable for Directed {
+    const NAME: &'static str = "quorum:directed";
+}
+
+/// A run condition that returns `true` while this app is the [`Director`].
+pub fn is_director(directors: Query<(), (With<Director>, With<Mine>)>) -> bool {
+    !directors.is_empty()
+}
+
+/// Tells a handler who the [`Director`] is.
+///
+/// ```
+/// use bevy_ecs::prelude::*;
+/// use bevy_quorum::{prelude::*, realtime::*};
+/// # struct Wave;
+///
+/// fn spawn_wave(wave: In<Decided<Wave>>, directing: Directing, mut room: RoomCommands) -> Result<(), Reject> {
+///     room.spawn((Directed, directing.require(wave.author)?));
+///     Ok(())
+/// }
+/// ```
+#[derive(SystemParam)]
+pub struct Directing<'w, 's>(Shared<'w, 's, &'static Owner, With<Director>>);
+
+impl HandlerParam for Directing<'_, '_> {
+    fn uses(uses: &mut Vec<TypeUse>) {
+        Shared::<&Owner, With<Director>>::uses(uses);
+    }
+}
+
+impl Directing<'_, '_> {
+    /// Returns the director. A new room has none for a moment.
+    pub fn node(&self) -> Option<NodeId> {
+        self.0.iter().next().map(|(_, owner)| owner.node())
+    }
+
+    /// Returns the owner for what the director spawns.
+    ///
+    /// # Errors
+    /// Rejects any other author, including a director that has been replaced and doesn't know it yet.
+    pub fn require(&self, author: NodeId) -> Result<Owner, Reject> {
+        self.node().filter(|node| *node == author).map(Owner::adoptable).or_reject("only the director can do this")
+    }
+}
+
+/// Makes the author the director if there is none, and gives the director its entities.
+#[derive(Serialize, Deserialize)]
+struct Direct;
+
+impl Portable for Direct {
+    const NAME: &'static str = "quorum:direct";
+}
+
+pub(super) struct DirectorPlugin;
+
+impl Plugin for DirectorPlugin {
+    fn build(&self, app: &mut App) {
+        super::add_once(app, super::StreamsPlugin);
+        app.replicate::<Director>().replicate::<Directed>().add_command(direct);
+        app.add_systems(PreUpdate, review.in_set(StreamSystems::Place));
+    }
+}
+
+fn direct(
+    command: In<Decided<Direct>>,
+    directing: Directing,
+    directed: Shared<Option<&Owner>, With<Directed>>,
+    mut room: RoomCommands,
+) -> Result<(), Reject> {
+    let director = Owner::adoptable(directing.node().unwrap_or(command.author));
+    if directing.node().is_none() {
+        room.spawn((Director, director.clone()));
+    }
+    let strays = directed.iter().filter(|(_, owner)| owner.map(Owner::node) != Some(director.node()));
+    strays.for_each(|(id, _)| room.insert(id, director.clone()));
+    Ok(())
+}
+
+fn review(
+    mut rooms: Query<(Entity, &Room, &mut Streams)>,
+    directors: Query<(&SharedIn, Has<Mine>), (With<Director>, With<Owner>)>,
+    strays: Query<&SharedIn, (With<Directed>, With<SharedId>, Without<Mine>)>,
+) {
+    for (entity, room, mut streams) in rooms.iter_mut().filter(|(.., streams)| streams.owners.own.is_some()) {
+        let director = directors.iter().find(|(room, _)| room.0 == entity);
+        if director.is_some_and(|(_, is_mine)| !is_mine || strays.iter().all(|room| room.0 != entity)) {
+            streams.direction_due = 0.0;
+        } else if streams.now >= streams.direction_due {
+            streams.direction_due = streams.now + announce::LIFETIME.as_secs_f64();
+            announce::one(room, announce::LIFETIME, &Direct);
+        }
+    }
+}

@@ -1,0 +1,97 @@
+//! Converts transforms between the world, parents and platforms.
+
+use super::{
+    Mine, StreamSystems,
+    stream::Registered,
+    track::{Streamable, Track},
+};
+use bevy_app::prelude::*;
+use bevy_ecs::prelude::*;
+
+/// The longest chain of parents and platforms. A longer one counts as a cycle.
+const DEPTH_MAX: usize = 32;
+
+/// Insert this on an entity that is [`Mine`] while it stands on another shared entity. Its `Transform` is then streamed
+/// relative to that one, so everybody sees it stay on a moving platform. The `Transform` itself keeps its meaning.
+#[derive(Component, Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RelativeTo(pub Entity);
+
+/// The geometry of a type whose values are places.
+pub(super) struct Space<T> {
+    /// Both take a frame, and then a value that is relative to it, or that should be.
+    pub out_of: fn(&T, &T) -> T,
+    pub into: fn(&T, &T) -> Option<T>,
+    pub distance: fn(&T, &T) -> f32,
+}
+
+impl<T> Clone for Space<T> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<T> Copy for Space<T> {}
+
+pub(super) type Poses<'w, 's, T> = Query<'w, 's, (&'static T, Option<&'static ChildOf>)>;
+
+impl<T: Streamable> Space<T> {
+    /// Makes a value that is relative to one entity relative to another. `None` is the world.
+    pub fn convert(&self, value: &T, from: Option<Entity>, to: Option<Entity>, poses: &Poses<T>) -> Option<T> {
+        if from == to {
+            return Some(value.clone());
+        }
+        let value =
+            from.map_or(Some(value.clone()), |from| Some((self.out_of)(&self.in_world(from, poses)?, value)))?;
+        to.map_or(Some(value.clone()), |to| (self.into)(&self.in_world(to, poses)?, &value))
+    }
+
+    fn in_world(&self, entity: Entity, poses: &Poses<T>) -> Option<T> {
+        let family = std::iter::successors(poses.get(entity).ok(), |(_, parent)| poses.get((*parent)?.0).ok());
+        family.take(DEPTH_MAX).map(|(pose, _)| pose.clone()).reduce(|value, parent| (self.out_of)(&parent, &value))
+    }
+}
+
+pub(super) fn add_systems<T: Streamable>(app: &mut App) {
+    // This app's own platforms move later in the frame.
+    app.add_systems(PreUpdate, place::<T>.in_set(StreamSystems::Place))
+        .add_systems(PostUpdate, place::<T>.in_set(StreamSystems::Place));
+    #[cfg(feature = "transform")]
+    app.configure_sets(PostUpdate, StreamSystems::Place.before(bevy_transform::TransformSystems::Propagate));
+}
+
+/// Shows the copies whose samples are relative to something else than their parent, platforms before their riders.
+fn place<T: Streamable>(
+    stream: Res<Registered<T>>,
+    mut tracks: Query<(Entity, &mut Track<T>), Without<Mine>>,
+    mut poses: Query<(&'static mut T, Option<&'static ChildOf>)>,
+) {
+    let (stream, Some(space)) = (&stream.0, stream.0.space) else { return };
+    let riders = tracks.iter().filter(|(_, track)| track.needs_placing);
+    let supports = |copy: Entity| {
+        let span = tracks.get(copy).ok().and_then(|(_, track)| track.timeline.span());
+        let parent = poses.get(copy).ok().and_then(|(_, parent)| Some(parent?.0));
+        [span.and_then(|(from, _)| from.frame), span.and_then(|(_, to)| to?.0.frame), parent]
+    };
+    let mut riders: Vec<_> = riders.filter_map(|(copy, _)| Some((depth(copy, supports)?, copy))).collect();
+    riders.sort_unstable();
+    for (_, copy) in riders {
+        let Some(((_, mut track), (_, parent))) = tracks.get_mut(copy).ok().zip(poses.get(copy).ok()) else { continue };
+        let parent = parent.map(ChildOf::parent);
+        // A parent that isn't shared is this app's world.
+        let world = parent.filter(|_| track.parent.is_none());
+        if track.place(stream, |value, frame| space.convert(value, frame.or(world), parent, &poses.as_readonly())) {
+            poses.get_mut(copy).into_iter().for_each(|(mut value, _)| track.restore(stream, &mut value));
+        }
+    }
+}
+
+/// Returns the length of the longest chain on which a copy depends, or `None` if there is a cycle.
+fn depth(copy: Entity, supports: impl Fn(Entity) -> [Option<Entity>; 3]) -> Option<usize> {
+    let mut layer = vec![copy];
+    (0..DEPTH_MAX).find(|_| {
+        layer = layer.iter().flat_map(|copy| supports(*copy)).flatten().collect();
+        layer.sort_unstable();
+        layer.dedup();
+        layer.is_empty()
+    })
+}

@@ -1,0 +1,139 @@
+//! What a room knows about its level: which one it is, what was placed in it, and who has loaded it.
+
+use super::{Directing, Owner};
+use crate::{
+    raft::NodeId,
+    replicate::placing::PlacedKey,
+    state::{Decided, HandlerParam, Portable, Reject, RoomCommands, Shared, TypeUse, Value},
+};
+use bevy_ecs::{prelude::*, system::SystemParam};
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// The level that a room plays, after [`share_levels`](super::RealtimeAppExt::share_levels). A shared resource.
+#[derive(Resource, Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SharedLevel {
+    number: u32,
+    /// Counts how often a level has begun.
+    pub(super) round: u32,
+    /// A hash of the file from which the entities come, how many of them have come, and whether those are all. So a key
+    /// that the room lacks afterwards was destroyed.
+    pub(super) file: u64,
+    pub(super) placed: u32,
+    pub(super) is_placed: bool,
+    /// The members that have loaded it, until it has started.
+    pub(super) loaded: BTreeSet<NodeId>,
+    pub(super) has_started: bool,
+}
+
+impl Portable for SharedLevel {
+    const NAME: &'static str = "room:level";
+}
+
+impl SharedLevel {
+    /// Returns the level's number. A room begins with zero.
+    pub fn number(&self) -> u32 {
+        self.number
+    }
+}
+
+/// Lets a handler change the level.
+#[derive(SystemParam)]
+pub struct Levels<'w, 's> {
+    level: ResMut<'w, SharedLevel>,
+    placed: Shared<'w, 's, &'static PlacedKey>,
+    room: RoomCommands<'w>,
+}
+
+impl HandlerParam for Levels<'_, '_> {
+    fn uses(uses: &mut Vec<TypeUse>) {
+        Res::<SharedLevel>::uses(uses);
+    }
+}
+
+impl Levels<'_, '_> {
+    /// Returns the current level's number.
+    pub fn current(&self) -> u32 {
+        self.level.number
+    }
+
+    /// Despawns what the current level has [placed](super::Placed), and makes every app [load](super::LoadLevel) this
+    /// one. It may be the same again.
+    pub fn begin(&mut self, number: u32) {
+        self.clear();
+        *self.level = SharedLevel { number, round: self.level.round.wrapping_add(1), ..SharedLevel::default() };
+    }
+
+    fn clear(&mut self) {
+        self.placed.iter().for_each(|(id, _)| self.room.despawn(id));
+    }
+}
+
+/// A loaded entity.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Piece {
+    pub key: PlacedKey,
+    pub is_owned: bool,
+    /// Each with its type's key and version.
+    pub components: Vec<(u32, u16, Bytes)>,
+}
+
+/// A step in loading the level of one round.
+#[derive(Serialize, Deserialize)]
+pub(super) struct LevelCommand(pub u32, pub Step);
+
+#[derive(Serialize, Deserialize)]
+pub(super) enum Step {
+    /// Some of a file's entities, in the order of their keys.
+    Place {
+        file: u64,
+        first: u32,
+        pieces: Vec<Piece>,
+        is_last: bool,
+    },
+    Loaded,
+    Start,
+}
+
+impl Portable for LevelCommand {
+    const NAME: &'static str = "quorum:level";
+}
+
+/// Several players propose the same, so a step that comes too late is no mistake.
+pub(super) fn handle(
+    command: In<Decided<LevelCommand>>,
+    mut levels: Levels,
+    directing: Directing,
+) -> Result<(), Reject> {
+    let LevelCommand(round, step) = &*command.value;
+    match step {
+        _ if *round != levels.level.round || levels.level.has_started => {}
+        Step::Place { file, first, pieces, is_last } if !levels.level.is_placed => {
+            // The only player with the other file may have left.
+            if *first == 0 && *file != levels.level.file {
+                levels.clear();
+                (levels.level.file, levels.level.placed) = (*file, 0);
+            }
+            let Levels { level, room, .. } = &mut levels;
+            let Some(known) = level.placed.checked_sub(*first).filter(|_| *file == level.file) else { return Ok(()) };
+            for Piece { key, is_owned, components } in pieces.iter().skip(known as usize).cloned() {
+                let id = room.spawn(key);
+                components
+                    .into_iter()
+                    .for_each(|(key, version, bytes)| room.insert_encoded(id, key, Value { version, bytes }));
+                if is_owned {
+                    room.insert(id, Owner::adoptable(directing.node().unwrap_or(command.author)));
+                }
+                level.placed += 1;
+            }
+            level.is_placed = *is_last;
+        }
+        Step::Loaded => _ = levels.level.loaded.insert(command.author),
+        Step::Start if levels.level.is_placed => {
+            (levels.level.has_started, levels.level.loaded) = (true, BTreeSet::new())
+        }
+        Step::Place { .. } | Step::Start => {}
+    }
+    Ok(())
+}

@@ -1,0 +1,108 @@
+//! Fits what the log decides into movements, which streams show a little late.
+
+use super::{SharedEntities, prediction::PredictedCommands, progress::with};
+use crate::{
+    raft::{LogTime, NodeId},
+    state::{Accepted, Cause, Change, OwnerCommand, Portable, SharedId, StateRegistry, StreamCommand, Tick, Trigger},
+};
+use bevy_ecs::prelude::*;
+use std::collections::BTreeMap;
+
+/// The longest wait for a movement, in seconds.
+const LAG_MAX: f64 = 0.5;
+/// How long a spawn is also known by its alias.
+const ALIAS_LIFETIME: f64 = 1.0;
+
+/// Marks a copy whose entity has been despawned while its stream still shows how it got there. It has no
+/// [`SharedId`], and vanishes within half a second.
+#[derive(Component, Clone, Copy, Debug, Default)]
+pub struct Departing;
+
+/// On the entity of a room with streams. The numbers are the seconds that remain.
+#[derive(Component, Default)]
+pub(crate) struct Moments {
+    /// What has made the changes that are being shown.
+    pub(super) cause: Cause,
+    /// Whether all builds know [`OwnerCommand`] and the notes of samples.
+    pub knows_owner_commands: bool,
+    /// The time of the last tick, until the streams have taken it.
+    pub ticked: Option<LogTime>,
+    departing: BTreeMap<SharedId, (f64, Entity)>,
+    triggers: Vec<(f64, Trigger)>,
+    aliases: BTreeMap<(NodeId, SharedId), (f64, SharedId)>,
+}
+
+impl Moments {
+    /// Returns the copy that a member's sample names.
+    #[inline]
+    pub fn copy(&self, copies: &SharedEntities, sender: Option<NodeId>, id: SharedId) -> Option<Entity> {
+        let id = if id.is_provisional() { self.aliases.get(&(sender?, id))?.1 } else { id };
+        copies.get(id).or_else(|| Some(self.departing.get(&id)?.1))
+    }
+
+    /// Lets time pass.
+    pub fn pass(&mut self, delta: f64, commands: &mut Commands) {
+        let is_due = |left: &mut f64| std::mem::replace(left, *left - delta) <= 0.0;
+        self.aliases.retain(|_, (left, _)| !is_due(left));
+        self.triggers.extract_if(.., |(left, _)| is_due(left)).for_each(|(_, trigger)| commands.queue(trigger.fire));
+        let departed = self.departing.extract_if(.., |_, (left, _)| is_due(left));
+        departed.for_each(|(_, (_, copy))| commands.entity(copy).try_despawn());
+    }
+
+    pub fn departing(&self) -> impl Iterator<Item = Entity> {
+        self.departing.values().map(|(_, copy)| *copy)
+    }
+}
+
+/// Calls `show` with what a live command shows at once, and keeps its other despawns and events for their moments.
+pub(super) fn show(
+    world: &mut World,
+    room: Entity,
+    accepted: &mut Accepted,
+    show: impl FnOnce(&mut World, Vec<Change>),
+) {
+    let changes = std::mem::take(&mut accepted.changes);
+    let Some(copies) = world.get::<SharedEntities>(room).filter(|_| world.get::<Moments>(room).is_some()) else {
+        return show(world, changes);
+    };
+    let lag_of = |id: SharedId| copies.get(id).map(|copy| (lag(world, copy), copy)).filter(|(lag, _)| *lag > 0.0);
+    let despawned = changes.iter().filter(|change| matches!(change, Change::Despawn(_))).map(Change::id);
+    let departing: Vec<_> = despawned.filter_map(|id| Some((id, lag_of(id)?))).collect();
+    let later = accepted.triggers.extract_if(.., |trigger| trigger.at.and_then(lag_of).is_some());
+    let later: Vec<_> = later.filter_map(|trigger| Some((lag_of(trigger.at?)?.0, trigger))).collect();
+    let is_predicted = world.get_resource::<PredictedCommands>().is_some_and(|all| all.0.contains(accepted.name));
+    with(world, room, |moments: &mut Moments| {
+        let info = accepted.info;
+        moments.cause = match accepted.name {
+            StreamCommand::NAME | OwnerCommand::NAME => Cause::Owner,
+            Tick::NAME => Cause::Tick(*moments.ticked.insert(info.time)),
+            _ => Cause::Handler,
+        };
+        moments.triggers.extend(later);
+        moments.departing.extend(departing.iter().copied());
+        for (spawn, change) in changes.iter().filter(|it| is_predicted && matches!(it, Change::Spawn(_))).enumerate() {
+            moments.aliases.insert((info.author, SharedId::alias(info.serial, spawn)), (ALIAS_LIFETIME, change.id()));
+        }
+    });
+    show(world, changes);
+    with(world, room, |moments: &mut Moments| moments.cause = Cause::Handler);
+}
+
+/// Despawns a copy, or lets it depart.
+pub(super) fn despawn(world: &mut World, room: Entity, id: SharedId, copy: Entity) {
+    let departs = world.get::<Moments>(room).is_some_and(|moments| moments.departing.contains_key(&id));
+    // The app may have despawned the copy itself.
+    let Ok(mut copy) = world.get_entity_mut(copy) else { return };
+    if !departs {
+        copy.despawn();
+    } else if !copy.insert(Departing).is_despawned() {
+        copy.remove::<SharedId>();
+    }
+}
+
+/// Returns how long a copy and its ancestors need to show what has happened so far.
+fn lag(world: &World, copy: Entity) -> f64 {
+    let streams = || world.resource::<StateRegistry>().types().filter_map(|(_, of)| of.stream.as_deref());
+    let family = std::iter::successors(world.get_entity(copy).ok(), |it| world.get_entity(it.get::<ChildOf>()?.0).ok());
+    family.flat_map(|copy| streams().map(move |stream| stream.lag(copy))).fold(0.0, f64::max).min(LAG_MAX)
+}

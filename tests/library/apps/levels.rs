@@ -1,0 +1,148 @@
+//! Levels from the apps' own files, and the director.
+
+use crate::things::*;
+use bevy::ecs::system::RunSystemOnce;
+
+/// An app's files: the number of things in each level, and how many frames it takes to load one.
+#[derive(Resource)]
+struct Files(u32, u32);
+
+#[derive(Resource)]
+struct Request(LoadLevel, u32);
+
+#[derive(Resource)]
+struct Differs;
+
+#[derive(Serialize, Deserialize, Portable)]
+struct Next;
+
+#[derive(Serialize, Deserialize, Portable)]
+struct Wave;
+
+fn game(app: &mut App) {
+    things(app);
+    app.share_levels()
+        .insert_resource(Files(3, 0))
+        .add_observer(|load: On<LoadLevel>, mut commands: Commands| commands.insert_resource(Request(*load, 0)))
+        .add_observer(|_: On<LevelDiffers>, mut commands: Commands| commands.insert_resource(Differs))
+        .add_systems(Update, load.run_if(resource_exists::<Request>))
+        .add_command(|_: In<Decided<Next>>, mut levels: Levels| {
+            levels.begin(levels.current() + 1);
+            Ok(())
+        })
+        .add_command(|wave: In<Decided<Wave>>, directing: Directing, mut room: RoomCommands| {
+            directing.require(wave.author)?;
+            room.spawn((Thing(99), Transform::default(), Directed));
+            Ok(())
+        });
+}
+
+/// The first thing of each level is a monster.
+fn load(mut request: ResMut<Request>, files: Res<Files>, mut commands: Commands) {
+    request.1 += 1;
+    if request.1 > files.1 {
+        for number in 0..files.0 {
+            let thing = (Thing(request.0.number * 1_000 + number), Transform::default(), Glide(10.0));
+            commands.spawn((thing, Placed::key(format!("thing {number}")))).insert_if(Directed, || number == 0);
+        }
+        commands.spawn(Scenery);
+        commands.queue(request.0.finish("version 1"));
+        commands.remove_resource::<Request>();
+    }
+}
+
+/// Returns the numbers of the loaded entities that are shared, and counts all things and all scenery.
+fn contents(world: &mut World) -> (Vec<u32>, usize, usize) {
+    let mut shared: Vec<_> =
+        world.query_filtered::<&Thing, (With<SharedId>, With<Glide>)>().iter(world).map(|it| it.0).collect();
+    shared.sort_unstable();
+    (shared, world.query::<&Thing>().iter(world).count(), world.query::<&Scenery>().iter(world).count())
+}
+
+fn has_started(party: &mut Party, guest: Guest) -> bool {
+    party.world(guest).run_system_once(everybody_has_loaded).unwrap()
+}
+
+#[test]
+fn a_newcomer_and_a_restarted_player_revive_nothing() {
+    let mut party = Party::new(7, game);
+    let [ada, bob] = party.gather();
+    party.run_for(ms(1_000));
+    party.propose(bob, Do::All(vec![Do::Destroy(1), Do::Put(2, Vec2::X)]));
+    party.run_for(ms(500));
+    party.kill(ada);
+    party.restart(ada);
+    let newcomer = party.join();
+    party.run_for(ms(5_000));
+    assert_eq!((party.agree(contents), party.at(newcomer, 2)), ((vec![0, 2], 2, 3), Vec3::X));
+}
+
+#[test]
+#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
+fn a_large_level_is_placed_once_even_if_its_first_loader_crashes() {
+    let (mut party, guests @ [ada, bob, _]) = trio(game);
+    guests
+        .into_iter()
+        .for_each(|guest| party.world(guest).insert_resource(Files(3_000, if guest == bob { 0 } else { 60 })));
+    party.propose(ada, Next);
+    party.run_for(ms(160));
+    party.kill(bob);
+    party.run_for(ms(4_000));
+    assert_eq!(party.agree(contents), ((1_000..4_000).collect(), 3_000, 3_001));
+}
+
+#[test]
+fn a_slow_loader_is_awaited_and_keeps_its_things_but_not_for_ever() {
+    for (seconds, keeps) in [(8, true), (36, false)] {
+        let (mut party, [ada, bob, _]) = trio(game);
+        party.spawn(bob, 50, Vec2::ZERO);
+        party.propose(ada, Next);
+        party.freeze(bob, ms(1_000) * seconds);
+        party.run_for(ms(1_000) * (seconds - 1));
+        assert_eq!(has_started(&mut party, ada), !keeps);
+        party.run_for(ms(3_000));
+        assert!(has_started(&mut party, ada) && has_started(&mut party, bob));
+        assert_eq!(party.owners(50) == [bob], keeps);
+    }
+}
+
+#[test]
+fn a_player_with_another_file_is_told_and_gets_the_rooms_entities() {
+    let (mut party, guests @ [ada, bob, _]) = trio(game);
+    party.world(bob).insert_resource(Files(2, 30));
+    party.propose(ada, Next);
+    party.run_for(ms(2_000));
+    assert_eq!(guests.map(|guest| party.world(guest).contains_resource::<Differs>()), [false, true, false]);
+    assert_eq!(contents(party.world(bob)), (vec![1_000, 1_001], 3, 3));
+}
+
+#[test]
+fn only_the_director_spawns_monsters_and_its_successor_runs_them_within_two_seconds() {
+    let (mut party, guests @ [ada, bob, cleo]) = trio(game);
+    guests.into_iter().for_each(|guest| party.propose(guest, Wave));
+    party.run_for(ms(1_000));
+    assert_eq!((party.agree(contents).1, party.owners(99)), (4, vec![ada]));
+    party.kill(ada);
+    for film in party.follow(4_000, [bob, cleo], 0) {
+        let still = film.windows(2).filter(|pair| pair[0] == pair[1]).count();
+        assert!(still <= 120, "{still} frames");
+    }
+    let directors: Vec<_> =
+        party.players().into_iter().filter(|it| party.world(*it).run_system_once(is_director).unwrap()).collect();
+    assert!(directors.len() == 1 && party.owners(0) == directors && party.owners(99) == directors);
+}
+
+#[test]
+fn a_player_that_has_gone_on_apart_gets_the_others_level_with_its_local_components() {
+    let rule = bevy_quorum::replicate::GoOn::after(ms(2_000)).even_offline().drop_commands();
+    let mut party = Party::new(7, game).without_restores().rooms(move |room| room.go_on(rule));
+    let [ada, _, cleo] = party.gather();
+    party.run_for(ms(2_000));
+    crate::coins::cut_off(&party, cleo);
+    party.propose(ada, Do::Destroy(1));
+    party.propose(cleo, Do::Destroy(2));
+    assert!(party.run_until(ms(20_000), |party| party.find(cleo, 2).is_none()));
+    party.network().heal();
+    party.run_for(ms(12_000));
+    assert_eq!((party.agree(contents), party.owners(0).len()), ((vec![0, 2], 2, 3), 1));
+}
