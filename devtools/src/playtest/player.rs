@@ -14,6 +14,7 @@ use bevy::prelude::*;
 use bevy_quorum::{
     inspect::{Digested, Redirection},
     prelude::*,
+    realtime::ShownValue,
     replicate::Diverged,
 };
 use std::{
@@ -32,6 +33,8 @@ use std::{
 
 /// The longest message of a panic that is passed on, in characters.
 const PANIC_CHARS_MAX: usize = 2_000;
+/// This many streamed values fit into a report.
+const SHOWN_AT_ONCE: usize = 1_000;
 
 /// The connection to the supervisor.
 #[derive(Resource, Clone)]
@@ -164,6 +167,12 @@ fn obey(world: &mut World) {
             #[cfg(feature = "window")]
             Order::Tile(players) => world.insert_resource(super::tiling::Tiles(players)),
             Order::RequestDigest => world.query::<&Room>().iter(world).take(1).for_each(Room::request_digest),
+            Order::RequestShown => {
+                ShownValue::all(world)
+                    .chunks(SHOWN_AT_ONCE)
+                    .for_each(|part| supervisor.report(&Report::Shown(part.into(), false)));
+                supervisor.report(&Report::Shown(Vec::new(), true));
+            }
             Order::Quit(compared_at) => {
                 world.resource_mut::<Playtest>().compared_at = compared_at;
                 world.write_message(AppExit::Success);

@@ -2,7 +2,7 @@
 
 use super::network::Network;
 use crate::figures::Figures;
-use bevy_quorum::prelude::LogIndex;
+use bevy_quorum::{prelude::LogIndex, realtime::ShownValue};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{
     io::{self, BufRead, Read, Write},
@@ -41,6 +41,7 @@ pub enum Order {
     Group(Option<u8>),
     Freeze(bool),
     RequestDigest,
+    RequestShown,
     /// With the index at which the states were compared.
     Quit(Option<LogIndex>),
 }
@@ -53,6 +54,8 @@ pub enum Report {
     },
     Figures(Box<Figures>),
     Digest(LogIndex, String),
+    /// Some of the streamed values that the player shows, and whether they are the last.
+    Shown(Vec<ShownValue>, bool),
     /// The room has noticed that this player's state differs from another's.
     Diverged,
     EndAfter(Duration),

@@ -7,7 +7,7 @@ use bevy::{
     prelude::*,
     time::common_conditions::on_timer,
 };
-use bevy_quorum::{LOG_FILTER, prelude::*, replicate::GoOn};
+use bevy_quorum::{LOG_FILTER, prelude::*, realtime::*, replicate::GoOn};
 use bevy_quorum_devtools::{Playtest, PlaytestPlugin, QuorumDiagnosticsPlugin};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -45,6 +45,13 @@ pub fn run(kind: &str) -> AppExit {
     if kind == "ends" && player.is_none_or(|player| player == 2) {
         app.add_systems(Update, |total: Res<Total>, mut exit: MessageWriter<AppExit>| {
             _ = (total.0 >= 5).then(|| exit.write(AppExit::Success))
+        });
+    }
+    if let Some(depth) = kind.strip_prefix("falls ").and_then(|depth| depth.parse::<f32>().ok()) {
+        app.stream(Stream::transform_2d(10.0)).spawn_players(|_| Transform::default());
+        app.add_systems(Update, move |mut hero: Single<&mut Transform, With<Mine>>, time: Res<Time>| {
+            hero.translation.y =
+                if player == Some(2) { (hero.translation.y - 0.5).max(-depth) } else { time.elapsed_secs().sin() };
         });
     }
     let rule = (kind == "goes on").then(|| GoOn::after(Duration::from_secs(3)));

@@ -36,6 +36,7 @@ fn main() -> ExitCode {
         the_network_cuts_and_freezes_reach_the_players,
         split_groups_go_on_apart_and_agree_once_they_are_joined,
         different_states_fail_the_script,
+        a_hero_that_sinks_out_of_the_others_sight_fails_the_script,
         a_panic_is_shown_under_its_players_name,
         a_handler_that_panics_and_a_player_that_quits_fail_the_script,
         without_a_variable_the_plugin_does_nothing,
@@ -146,6 +147,12 @@ fn split_groups_go_on_apart_and_agree_once_they_are_joined() {
         printed[..joined].iter().rev().find_map(|line| Some(line.split_once(&format!("{number} is on branch"))?.1))
     });
     assert!(one == two && two != three && three == four, "{printed:#?}");
+}
+
+fn a_hero_that_sinks_out_of_the_others_sight_fails_the_script() {
+    let variables = [("QUORUM_PLAYERS", "2"), ("QUORUM_SCRIPT", "2s end")];
+    Run::start("falls 5", &variables).ends(0, &["The states agree"]);
+    Run::start("falls 1e9", &variables).ends(1, &["The streams differ"]);
 }
 
 fn different_states_fail_the_script() {

@@ -1,6 +1,6 @@
-//! Compares the states of all running players at one index of the log.
+//! Compares the states of all running players at one index of the log, and then what they show.
 
-use super::{super::protocol::Order, players::Players};
+use super::{super::protocol::Order, players::Players, views::Views};
 use bevy_quorum::prelude::LogIndex;
 use std::{
     collections::BTreeMap,
@@ -18,6 +18,7 @@ pub struct Comparison {
     asked: u32,
     /// The digests at each index, by player.
     answers: BTreeMap<LogIndex, BTreeMap<usize, String>>,
+    pub views: Views,
 }
 
 /// The result of a comparison.
@@ -30,7 +31,7 @@ pub struct Verdict {
 
 impl Comparison {
     pub fn new() -> Self {
-        Self { began: Instant::now(), asked: 0, answers: BTreeMap::new() }
+        Self { began: Instant::now(), asked: 0, answers: BTreeMap::new(), views: Views::default() }
     }
 
     pub fn answer(&mut self, player: usize, index: LogIndex, digest: String) {
@@ -52,7 +53,12 @@ impl Comparison {
         if let Some((index, digests)) =
             self.answers.iter().find(|(_, all)| running.iter().all(|it| all.contains_key(it)))
         {
-            return Some(Verdict::of(*index, digests));
+            let verdict = Verdict::of(*index, digests);
+            match if verdict.is_good { self.views.step(players, &running) } else { Some(Ok(())) } {
+                Some(Ok(())) => return Some(verdict),
+                Some(Err(text)) => return Some(Verdict { is_good: false, text, ..verdict }),
+                None => {}
+            }
         }
         if self.began.elapsed() > TIMEOUT {
             let problems =

@@ -5,6 +5,7 @@ mod players;
 mod process;
 mod recordings;
 mod terminal;
+mod views;
 #[cfg(feature = "window")]
 mod window;
 
@@ -143,6 +144,9 @@ impl Supervisor {
             match report {
                 Report::Started { has_window } => _ = self.has_windows.get_or_insert(has_window),
                 Report::EndAfter(duration) => self.duration = self.duration.max(Some(duration)),
+                Report::Shown(values, is_last) => {
+                    self.comparison.iter_mut().for_each(|it| it.views.answer(player, &values, is_last))
+                }
                 Report::Digest(index, digest) => {
                     self.comparison.iter_mut().for_each(|it| it.answer(player, index, digest.clone()))
                 }
