@@ -42,7 +42,8 @@ fn the_tests_that_the_docs_name_exist() {
 #[test]
 fn the_rust_code_of_the_guides_is_compiled() {
     let squeeze = |code: &str| code.split_whitespace().collect::<String>();
-    let (compiled, pages) = (squeeze(include_str!("snippets.rs")), read_all(&["docs"], "md"));
+    let compiled = read_all(&["examples/coop/game"], "rs").concat() + include_str!("snippets.rs");
+    let (compiled, pages) = (squeeze(&compiled), read_all(&["docs"], "md"));
     let blocks: Vec<_> = pages.iter().flat_map(|page| page.split("```rust").skip(1)).collect();
     assert!(!blocks.is_empty());
     for block in blocks {

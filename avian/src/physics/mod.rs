@@ -1,0 +1,63 @@
+//! The plugin for the engine that the parent module names.
+
+mod carrying;
+mod motion;
+mod pushing;
+mod riding;
+mod roles;
+mod taking;
+
+use super::{AXES, TRANSFORMS, avian, from_avian, spin_from_avian, spin_to_avian, to_avian};
+use crate::{CharacterBody, LooseBody, PlatformBody};
+use avian::{math::Vector, prelude::*};
+use bevy::prelude::*;
+use bevy_quorum::{prelude::*, realtime::*};
+
+/// Networks every [`LooseBody`], [`CharacterBody`] and [`PlatformBody`]. Add avian's `PhysicsPlugins` too.
+pub struct QuorumPhysicsPlugin(Stream<Transform>);
+
+impl QuorumPhysicsPlugin {
+    /// Streams `Transform` for a world that reaches this far from the origin. In 2D, choose it tightly: a body that changes
+    /// hands is moved by up to 1/65,534 of it.
+    pub fn new(extent: f32) -> Self {
+        Self(TRANSFORMS(extent))
+    }
+
+    /// Uses another stream for `Transform`, for example with a scale or an interest.
+    pub fn with_stream(stream: Stream<Transform>) -> Self {
+        Self(stream)
+    }
+}
+
+impl Plugin for QuorumPhysicsPlugin {
+    fn build(&self, app: &mut App) {
+        let roles = || (roles::assign, motion::apply).chain();
+        let before_step = (carrying::pull, taking::take_ahead, roles(), pushing::send).chain();
+        app.stream(self.0.clone().in_fixed_steps())
+            .stream(motion::stream())
+            .allow_taking()
+            .replicate::<LooseBody>()
+            .replicate::<CharacterBody>()
+            .replicate::<PlatformBody>()
+            .add_whisper::<pushing::Pushes>()
+            .add_observer(pushing::receive)
+            .add_observer(carrying::pick_up)
+            .add_observer(carrying::let_go)
+            .add_systems(
+                PreUpdate,
+                (taking::take_unowned.run_if(is_director), roles(), motion::follow).chain().after(QuorumSystems::Apply),
+            )
+            .add_systems(FixedPostUpdate, before_step.before(PhysicsSystems::First))
+            .add_systems(FixedPostUpdate, (motion::capture, riding::find_platforms).after(PhysicsSystems::Last));
+    }
+}
+
+/// Returns the bodies that a body touches, each with the direction towards it.
+fn touching(colliders: &RigidBodyColliders, contacts: &Collisions) -> impl Iterator<Item = (Entity, Vector)> {
+    colliders.iter().flat_map(|collider| {
+        contacts.collisions_with(collider).filter(|pair| pair.generates_constraints()).filter_map(move |pair| {
+            let normal = pair.manifolds.first()?.normal;
+            Some(if pair.collider1 == collider { (pair.body2?, normal) } else { (pair.body1?, -normal) })
+        })
+    })
+}

@@ -1,0 +1,39 @@
+//! Streams this app's bodies relative to the platforms that they stand on.
+
+use super::{avian::prelude::*, touching};
+use crate::{CarriedBy, Motion, PlatformBody};
+use bevy::{ecs::entity::EntityHashMap, prelude::*};
+use bevy_quorum::realtime::*;
+
+/// A contact supports a body if its direction has this much of an upward part.
+const UPWARD_MIN: f32 = 0.5;
+
+pub(super) fn find_platforms(
+    platforms: Query<Entity, With<PlatformBody>>,
+    bodies: Query<&RigidBodyColliders, With<Motion>>,
+    own: Query<(Entity, Option<&RelativeTo>), (With<Mine>, Without<PlatformBody>, Without<CarriedBy>)>,
+    riders: Query<(Entity, &RelativeTo), With<Motion>>,
+    (contacts, gravity): (Collisions, Res<Gravity>),
+    mut commands: Commands,
+) {
+    let (down, mut supported) = (gravity.0.try_normalize(), EntityHashMap::new());
+    let touching = |body| bodies.get(body).into_iter().flat_map(|colliders| touching(colliders, &contacts));
+    for platform in &platforms {
+        let mut below = vec![platform];
+        while let Some(body) = below.pop() {
+            let above = touching(body).filter(|(_, way)| down.is_none_or(|down| way.dot(down) < -UPWARD_MIN));
+            below.extend(above.map(|(body, _)| body).filter(|body| supported.try_insert(*body, platform).is_ok()));
+        }
+    }
+    for (body, former) in own.iter_many(supported.keys()) {
+        commands
+            .entity(body)
+            .try_insert_if(RelativeTo(supported[&body]), || former != Some(&RelativeTo(supported[&body])));
+    }
+    for (body, _) in riders.iter().filter(|(body, on)| platforms.contains(on.0) && !supported.contains_key(body)) {
+        // One that jumps probably lands there again.
+        if down.is_none() || !own.contains(body) || touching(body).next().is_some() {
+            commands.entity(body).try_remove::<RelativeTo>();
+        }
+    }
+}

@@ -1,0 +1,161 @@
+//! Boxes in two dimensions.
+
+use crate::{Kind::*, build, things::*};
+use avian2d::prelude::*;
+use bevy_quorum_avian::{dim2::QuorumPhysicsPlugin, *};
+
+/// Has no gravity.
+fn game(app: &mut App) {
+    app.add_plugins((crate::rules, PhysicsPlugins::default(), QuorumPhysicsPlugin::new(128.0)))
+        .insert_resource(Gravity::ZERO);
+    app.add_observer(|add: On<Add, Thing>, platforms: Query<&PlatformBody>, mut commands: Commands| {
+        commands
+            .entity(add.entity)
+            .insert(Collider::rectangle(if platforms.contains(add.entity) { 20.0 } else { 1.0 }, 1.0));
+    });
+    app.add_systems(FixedUpdate, |mut own: Query<(&mut LinearVelocity, &Glide), With<Mine>>| {
+        own.iter_mut().for_each(|(mut velocity, glide)| velocity.x = glide.0);
+    });
+}
+
+fn launch(party: &mut Party, guest: Guest, thing: u32, speed: f32) {
+    party.thing(guest, thing).insert(LinearVelocity(Vec2::X * speed));
+}
+
+#[test]
+fn a_crashed_players_hero_stays_and_its_ball_rolls_on() {
+    let (mut party, [ada, bob, _]) = trio(game);
+    build(&mut party, &[(bob, Hero, 0.0, 0.0), (bob, Loose, 0.0, 5.0)]);
+    (0..2).for_each(|thing| launch(&mut party, bob, thing, 6.0));
+    party.run_for(ms(1_000));
+    let last = party.at(bob, 0);
+    party.kill(bob);
+    let [ball] = party.follow(4_000, [ada], 1);
+    assert!(party.thing(ada, 0).contains::<Stale>() && party.at(ada, 0).distance(last) < 1.0);
+    assert_steps(&ball, -0.01..0.2);
+    assert!((ball[239] - ball[179] - 6.0).abs() < 0.2, "{ball:?}");
+}
+
+#[test]
+fn a_remote_body_moves_evenly_at_144_frames_with_and_without_interpolation() {
+    for eases in [false, true] {
+        let frame = ms(1_000) / 144;
+        let mut party = Party::new(7, game).without_restores().frame(frame);
+        let guests @ [ada, bob] = party.gather();
+        build(&mut party, &[(bob, Loose, 0.0, 0.0)]);
+        guests.into_iter().filter(|_| eases).for_each(|guest| _ = party.thing(guest, 0).insert(TransformInterpolation));
+        launch(&mut party, bob, 0, 14.4);
+        party.run_for(ms(1_000));
+        let film = [(); 144].map(|()| {
+            party.run_for(frame);
+            party.at(ada, 0).x
+        });
+        assert_steps(&film, 0.07..0.13);
+    }
+}
+
+#[test]
+fn a_kick_moves_another_players_ball_like_ones_own() {
+    for (kicker, speed) in [(Hero, 10.0), (Loose, 10.0), (Hero, 60.0)] {
+        let [own, other] = [1, 2].map(|owner| {
+            let (mut party, guests @ [_, bob, _]) = trio(game);
+            build(&mut party, &[(bob, kicker, 0.0, 0.0), (guests[owner], Loose, 3.0, 0.0)]);
+            launch(&mut party, bob, 0, speed);
+            party.follow(1_200, guests, 1).iter().for_each(|film| assert_steps(film, -0.01..speed / 50.0));
+            assert_eq!(party.owners(1), [bob]);
+            party.at(bob, 1).x - 3.0
+        });
+        assert!(own > 4.0 && (other / own - 1.0).abs() < 0.05, "{own} and {other}");
+    }
+}
+
+#[test]
+fn jointed_bodies_change_hands_together() {
+    let (mut party, guests @ [ada, bob, cleo]) = trio(game);
+    build(&mut party, &[(bob, Hero, 0.0, 0.0), (cleo, Loose, 3.0, 0.0), (cleo, Loose, 9.0, 0.0)]);
+    for guest in guests {
+        let [one, other] = [1, 2].map(|thing| party.find(guest, thing).unwrap());
+        party.world(guest).spawn(DistanceJoint::new(one, other).with_limits(6.0, 6.0));
+    }
+    launch(&mut party, bob, 0, 10.0);
+    let (low, high) = range(party.film(1_500, |party| party.at(ada, 1).distance(party.at(ada, 2))));
+    assert!(low > 5.8 && high < 6.2 && party.at(ada, 2).x > 12.0 && party.owners(2) == [bob], "{low} to {high}");
+}
+
+#[test]
+fn two_players_push_one_crate_without_taking_it_from_each_other() {
+    let (mut party, [ada, bob, cleo]) = trio(game);
+    build(&mut party, &[(bob, Hero, -1.1, 0.0), (cleo, Hero, 3.0, 0.0), (ada, Loose, 0.0, 0.0)]);
+    party.thing(bob, 0).insert(Glide(1.0));
+    party.run_for(ms(1_000));
+    party.thing(cleo, 1).insert(Glide(-6.0));
+    assert!(party.film(3_000, |party| party.owners(2)).iter().all(|owners| *owners == [bob]));
+    assert!(party.at(ada, 2).x < 0.0, "the stronger one wins: {}", party.at(ada, 2));
+}
+
+#[test]
+fn a_stack_is_shown_on_its_moving_platform() {
+    let (mut party, guests @ [ada, bob, _]) = trio(game);
+    build(&mut party, &[(ada, Platform, 0.0, 0.0), (bob, Hero, 0.0, 1.0), (bob, Loose, 0.0, 2.0)]);
+    guests.into_iter().for_each(|guest| party.world(guest).insert_resource(Gravity::default()));
+    for speed in 1..=20 {
+        launch(&mut party, ada, 0, speed as f32 / 4.0);
+        party.run_for(ms(100));
+    }
+    party.run_for(ms(1_000));
+    let offsets = party.film(1_000, |party| guests.map(|guest| party.at(guest, 2).x - party.at(guest, 0).x));
+    let (low, high) = range(offsets.concat());
+    assert!(high - low < 0.25 && low.abs() < 1.0 && party.at(ada, 2).y > 1.9, "{low} to {high}");
+}
+
+#[test]
+fn only_one_player_carries_a_thing_and_it_stays_where_its_carrier_crashes() {
+    let (mut party, guests @ [ada, bob, cleo]) = trio(game);
+    build(&mut party, &[(bob, Hero, 50.0, 0.0), (cleo, Hero, 48.0, -2.0), (ada, Loose, 50.0, -1.5)]);
+    for (guest, hero) in [(bob, 0), (cleo, 1)] {
+        let carrier = party.find(guest, hero).unwrap();
+        party.thing(guest, 2).insert(CarriedBy { carrier, offset: Vec3::Y });
+        party.run_for(FRAME * 2);
+    }
+    party.run_for(ms(1_000));
+    party.thing(bob, 0).insert(Glide(5.0));
+    let gaps = party.film(1_500, |party| guests.map(|guest| party.at(guest, 2).distance(party.at(guest, 0) + Vec3::Y)));
+    assert!(range(gaps.concat()).1 < 0.1 && !party.thing(cleo, 2).contains::<CarriedBy>(), "{gaps:.2?}");
+    party.kill(bob);
+    assert_steps(&party.follow(3_000, [ada], 2)[0], -0.01..0.2);
+    assert!(!party.thing(ada, 2).contains::<Held>());
+}
+
+#[test]
+fn a_handler_launches_a_body_without_an_owner_and_attaches_it_for_a_while() {
+    #[derive(Serialize, Deserialize, Portable)]
+    struct Throw;
+    let (mut party, [ada, bob, _]) = trio(|app| {
+        game(app);
+        app.replicate::<SharedChildOf>();
+        app.add_command(
+            |_: In<Decided<Throw>>, all: Shared<Has<SharedChildOf>, With<Thing>>, mut room: RoomCommands| {
+                match all.iter().map(|(id, _)| id).collect::<Vec<_>>()[..] {
+                    [_, ball] if all.get(ball)? => {
+                        room.remove::<SharedChildOf>(ball);
+                        room.insert(ball, (Transform::from_xyz(15.0, 5.0, 0.0), Motion::default()));
+                    }
+                    [hero, ball] => room.insert(ball, (SharedChildOf(hero), Transform::IDENTITY)),
+                    _ => _ = room.spawn((Thing(1), LooseBody, Motion::new(Vec3::X))),
+                }
+                Ok(())
+            },
+        );
+    });
+    build(&mut party, &[(bob, Hero, 0.0, 5.0)]);
+    party.propose(bob, Throw);
+    party.run_for(ms(2_000));
+    assert!(party.at(bob, 1).x > 1.5 && party.owners(1) == [ada]);
+    party.propose(bob, Throw);
+    launch(&mut party, bob, 0, 5.0);
+    party.run_for(ms(2_000));
+    assert!([ada, bob].into_iter().all(|guest| party.at(guest, 1).distance(party.at(guest, 0)) < 0.01));
+    party.propose(bob, Throw);
+    party.run_for(ms(2_000));
+    assert!(party.at(ada, 1).x > 16.0 && party.owners(1) == [bob], "it is solid again: {}", party.at(ada, 1));
+}

@@ -1,0 +1,140 @@
+//! Bots play the game in virtual time, with loss, kills, stalls and newcomers.
+#![allow(clippy::unwrap_used)]
+
+#[path = "../../../tests/support/seeds.rs"]
+mod seeds;
+
+use bevy::prelude::*;
+use bevy_quorum::{
+    playtest::{Conditions, FRAME, Guest, Party},
+    prelude::*,
+    raft::Moment,
+    realtime::*,
+};
+use bevy_quorum_coop::*;
+use std::{collections::BTreeMap, time::Duration};
+
+/// A hand-over needs a commit, which may have to wait for an election.
+const HAND_OVER_MAX: Duration = Duration::from_secs(2);
+
+type Bodies = BTreeMap<SharedId, (Kind, Transform, bool)>;
+
+fn bodies(party: &mut Party, guest: Guest) -> Bodies {
+    let world = party.app(guest).world_mut();
+    let mut bodies = world.query::<(&SharedId, &Kind, &Transform, Has<Mine>)>();
+    bodies.iter(world).map(|(id, kind, at, is_mine)| (*id, (*kind, *at, is_mine))).collect()
+}
+
+struct Match {
+    party: Party,
+    stalled: Option<(Guest, Moment)>,
+    /// Since when the same two players have simulated a body.
+    shared: BTreeMap<(SharedId, usize, usize), Moment>,
+    longest: Duration,
+    hand_overs: usize,
+}
+
+impl Match {
+    fn play(&mut self, milliseconds: u64) {
+        for _ in 0..milliseconds * 30 / 1_000 {
+            self.party.run_for(FRAME * 2);
+            let (now, mut owners, former) = (self.party.now(), BTreeMap::new(), std::mem::take(&mut self.shared));
+            for guest in self
+                .party
+                .players()
+                .into_iter()
+                .filter(|it| self.stalled.is_none_or(|(guest, end)| guest != *it || now > end))
+            {
+                for (id, (kind, at, is_mine)) in bodies(&mut self.party, guest) {
+                    assert!(
+                        at.translation.xy().abs().cmplt(HALF_SIZE + kind.size() / 2.0).all(),
+                        "{now:?}: {guest:?} has {kind:?} at {}, its own: {is_mine}",
+                        at.translation
+                    );
+                    let Some(other) = is_mine.then(|| owners.insert(id, guest.0)).flatten() else { continue };
+                    let since = former.get(&(id, other, guest.0)).copied().unwrap_or(now);
+                    self.shared.insert((id, other, guest.0), since);
+                    (self.longest, self.hand_overs) =
+                        (self.longest.max(now - since), self.hand_overs + usize::from(since == now));
+                    assert!(self.longest < HAND_OVER_MAX, "{now:?}: {other} and {guest:?} simulate {kind:?}");
+                }
+            }
+        }
+    }
+
+    /// Returns the number of bodies that rest for somebody.
+    fn compare(&mut self) -> usize {
+        let look = |_| {
+            self.play(100);
+            self.party.players().into_iter().map(|guest| bodies(&mut self.party, guest)).collect()
+        };
+        let film: Vec<Vec<Bodies>> = (0..20).map(look).collect();
+        let is_at = |view: &Bodies, id, at: &Transform, error| {
+            view.get(id).is_some_and(|it| it.1.to_matrix().abs_diff_eq(at.to_matrix(), error))
+        };
+        let all = film[0].iter().enumerate().flat_map(|(player, view)| view.iter().map(move |body| (player, body)));
+        let resting = all.filter(|(player, (id, body))| {
+            body.0 != Kind::Door && film.iter().all(|frame| is_at(&frame[*player], id, &body.1, 0.002))
+        });
+        let mut count = 0;
+        for (_, (id, (_, at, _))) in resting {
+            assert!(
+                film[10].iter().all(|view| is_at(view, id, at, 0.01)),
+                "{:?}",
+                film[10].iter().map(|view| view.get(id)).collect::<Vec<_>>()
+            );
+            count += 1;
+        }
+        count
+    }
+}
+
+fn play(seed: u64) {
+    let game = |app: &mut App| {
+        _ = app.add_plugins((TaskPoolPlugin::default(), TransformPlugin, plugin)).insert_resource(Autopilot)
+    };
+    let mut dice = fastrand::Rng::with_seed(seed);
+    let round_trip = Conditions::round_trip(Duration::from_millis(20 + dice.u64(..130)));
+    let line = Conditions { loss_permille: 10 + dice.u64(..41), jitter: Duration::from_millis(15), ..round_trip };
+    let mut party = Party::new(seed, game).without_restores().rooms(with_rules).over(line).frame(FRAME * 2);
+    party.gather::<3>();
+    let mut game = Match { party, stalled: None, shared: BTreeMap::new(), longest: Duration::ZERO, hand_overs: 0 };
+    for turn in seed..seed + 3 {
+        game.play(3_000 + dice.u64(..2_000));
+        let players = game.party.players();
+        let (victim, stall) = (players[dice.usize(..players.len())], Duration::from_millis(300 + dice.u64(..3_000)));
+        match turn % 3 {
+            0 => game.party.kill(victim),
+            1 => _ = game.party.join(),
+            _ => {
+                game.party.freeze(victim, stall);
+                game.stalled = Some((victim, game.party.now() + stall));
+            }
+        }
+    }
+    game.play(3_000);
+    for guest in game.party.players() {
+        game.party.app(guest).insert_resource(Intent::default()).world_mut().remove_resource::<Autopilot>();
+    }
+    game.play(4_000);
+    let (resting, level) = (game.compare(), game.party.agree(|world| world.resource::<SharedLevel>().number()));
+    println!(
+        "seed {seed}: level {level}, {resting} resting, {} hand-overs of at most {:?}",
+        game.hand_overs, game.longest
+    );
+    assert!(resting > 0 && game.hand_overs > 0);
+}
+
+#[test]
+fn bodies_stay_in_the_level_with_one_owner_and_rest_in_the_same_places() {
+    seeds::seeds("COOP_SEEDS", 5).for_each(play);
+}
+
+#[test]
+fn the_example_has_at_most_600_lines() {
+    let files =
+        [".", "game"].into_iter().flat_map(|folder| std::fs::read_dir(folder).unwrap()).map(|it| it.unwrap().path());
+    let sources = files.filter(|path| path.extension().is_some_and(|it| it == "rs"));
+    let lines: usize = sources.map(|path| std::fs::read_to_string(path).unwrap().lines().count()).sum();
+    assert!((1..=600).contains(&lines), "{lines}");
+}
