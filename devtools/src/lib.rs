@@ -156,7 +156,10 @@ pub fn headless_in_scripts(plugins: impl PluginGroup) -> bevy::app::PluginGroupB
 
         let render = RenderPlugin { render_creation: WgpuSettings { backends: None, ..default() }.into(), ..default() };
         let frames = bevy::app::ScheduleRunnerPlugin::run_loop(Duration::from_secs(1) / 60);
-        return plugins.build().set(render).disable::<bevy::winit::WinitPlugin>().add(frames);
+        // Without a real window, egui would warn about its input method in every frame.
+        let disable_ime = |mut egui: If<ResMut<bevy_egui::EguiGlobalSettings>>| egui.enable_ime = false;
+        let quiet = move |app: &mut App| _ = app.add_systems(Startup, disable_ime);
+        return plugins.build().set(render).disable::<bevy::winit::WinitPlugin>().add(frames).add(quiet);
     }
     plugins.build()
 }

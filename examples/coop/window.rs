@@ -45,7 +45,7 @@ fn add_shapes(
         };
         let shape =
             |size: Vec2| if is_round { Circle::new(size.x / 2.0).into() } else { Rectangle::from_size(size).into() };
-        add(entity, shape(kind.size()), colour.darker(0.1), Vec3::Z * z);
+        add(entity, shape(kind.size()), colour.mix(&Srgba::BLACK, 0.3), Vec3::Z * z);
         add(entity, shape(kind.size() - 0.16), colour, Vec3::Z * (z + 0.1));
         for x in [-0.15, 0.15].into_iter().filter(|_| matches!(kind, Kind::Hero | Kind::Monster)) {
             add(entity, shape(Vec2::splat(0.16)), SLATE_900, vec3(x, 0.1, z + 0.2));
@@ -82,6 +82,8 @@ fn show_status(
         ),
     };
     let painter = context.layer_painter(egui::LayerId::background());
-    painter.text(egui::pos2(12.0, 6.0), egui::Align2::LEFT_TOP, text, FontId::proportional(14.0), egui::Color32::WHITE);
+    let lines =
+        painter.layout(text, FontId::proportional(14.0), egui::Color32::WHITE, context.content_rect().width() - 24.0);
+    painter.galley(egui::pos2(12.0, 6.0), lines, egui::Color32::WHITE);
     Ok(())
 }

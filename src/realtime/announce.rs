@@ -18,9 +18,10 @@ pub(super) fn one(room: &Room, lifetime: Duration, command: &impl Portable) -> b
     body.map(|body| room.request(Request::AnnounceWithin(lifetime, body))).is_some()
 }
 
-/// Sends as many commands as these items need.
-pub(super) fn in_parts<T, C: Portable>(room: &Room, items: &[T], command: &impl Fn(&[T]) -> C) {
-    if !items.is_empty() && !one(room, LIFETIME, &command(items)) && items.len() > 1 {
-        items.chunks(items.len().div_ceil(2)).for_each(|half| in_parts(room, half, command));
-    }
+/// Sends as many commands as these items need. Returns `false` if one item alone is too large.
+pub(super) fn in_parts<T, C: Portable>(room: &Room, items: &[T], command: &impl Fn(&[T]) -> C) -> bool {
+    let (first, second) = items.split_at(items.len() / 2);
+    items.is_empty()
+        || one(room, LIFETIME, &command(items))
+        || (items.len() > 1 && in_parts(room, first, command) & in_parts(room, second, command))
 }

@@ -3,6 +3,7 @@
 use super::{
     Streams,
     outgoing::{Item, Outgoing},
+    ownership::Estate,
 };
 use crate::{
     lifecycle::OnDiscard,
@@ -120,16 +121,16 @@ pub(super) fn note_committed(command: On<Committed<StreamCommand>>, mut rooms: Q
 }
 
 /// Commits the last values before the app leaves a room.
-pub(super) fn save_on_leaving(left: OnDiscard<Room>, rooms: Query<(&Room, &Streams)>) {
-    rooms.get(left.entity).into_iter().for_each(save_rest);
+pub(super) fn save_on_leaving(left: OnDiscard<Room>, rooms: Query<(Entity, &Room, &Streams)>, estate: Estate) {
+    rooms.get(left.entity).into_iter().for_each(|room| save_rest(room, &estate));
 }
 
 /// The same before the app exits.
-pub(super) fn save_all(rooms: Query<(&Room, &Streams)>) {
-    rooms.iter().for_each(save_rest);
+pub(super) fn save_all(rooms: Query<(Entity, &Room, &Streams)>, estate: Estate) {
+    rooms.iter().for_each(|room| save_rest(room, &estate));
 }
 
-fn save_rest((room, streams): (&Room, &Streams)) {
+fn save_rest((entity, room, streams): (Entity, &Room, &Streams), estate: &Estate) {
     propose(room, (streams.header, &streams.layouts), &streams.outgoing, Item::needs_checkpoint);
-    streams.bequeath(room);
+    estate.bequeath(entity, room, streams);
 }

@@ -1,6 +1,6 @@
 //! Leads a copy from the value that it has shown to another timeline.
 
-use bevy_ecs::entity::Entity;
+use super::frames::Anchor;
 
 /// How many seconds a fade takes.
 const DURATION: f64 = 0.25;
@@ -9,7 +9,7 @@ const WAIT_MAX: f64 = 0.5;
 
 pub(super) struct Fade<T> {
     pub origin: T,
-    pub frame: Option<Entity>,
+    pub frame: Anchor,
     age: f64,
     /// The time that has passed since the last step.
     pub due: f64,
@@ -18,7 +18,7 @@ pub(super) struct Fade<T> {
 }
 
 impl<T> Fade<T> {
-    pub fn new(origin: T, frame: Option<Entity>) -> Self {
+    pub fn new(origin: T, frame: Anchor) -> Self {
         Self { origin, frame, age: 0.0, due: 0.0, distance: None }
     }
 

@@ -16,12 +16,37 @@ const DEPTH_MAX: usize = 32;
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RelativeTo(pub Entity);
 
+/// What a value is relative to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Anchor {
+    World,
+    Parent(Entity),
+    /// Its scale doesn't count. That may differ between apps, and would magnify the steps in which places are packed.
+    Platform(Entity),
+}
+
+impl Anchor {
+    #[inline]
+    pub fn of(parent: Option<Entity>) -> Self {
+        parent.map_or(Self::World, Self::Parent)
+    }
+
+    #[inline]
+    pub fn entity(self) -> Option<Entity> {
+        match self {
+            Self::World => None,
+            Self::Parent(entity) | Self::Platform(entity) => Some(entity),
+        }
+    }
+}
+
 /// The geometry of a type whose values are places.
 pub(super) struct Space<T> {
     /// Both take a frame, and then a value that is relative to it, or that should be.
     pub out_of: fn(&T, &T) -> T,
     pub into: fn(&T, &T) -> Option<T>,
     pub distance: fn(&T, &T) -> f32,
+    pub unscaled: fn(&T) -> T,
 }
 
 impl<T> Clone for Space<T> {
@@ -35,19 +60,22 @@ impl<T> Copy for Space<T> {}
 pub(super) type Poses<'w, 's, T> = Query<'w, 's, (&'static T, Option<&'static ChildOf>)>;
 
 impl<T: Streamable> Space<T> {
-    /// Makes a value that is relative to one entity relative to another. `None` is the world.
-    pub fn convert(&self, value: &T, from: Option<Entity>, to: Option<Entity>, poses: &Poses<T>) -> Option<T> {
+    /// Makes a value that is relative to one anchor relative to another.
+    pub fn convert(&self, value: &T, from: Anchor, to: Anchor, poses: &Poses<T>) -> Option<T> {
         if from == to {
             return Some(value.clone());
         }
         let value =
-            from.map_or(Some(value.clone()), |from| Some((self.out_of)(&self.in_world(from, poses)?, value)))?;
-        to.map_or(Some(value.clone()), |to| (self.into)(&self.in_world(to, poses)?, &value))
+            if from == Anchor::World { value.clone() } else { (self.out_of)(&self.in_world(from, poses)?, value) };
+        if to == Anchor::World { Some(value) } else { (self.into)(&self.in_world(to, poses)?, &value) }
     }
 
-    fn in_world(&self, entity: Entity, poses: &Poses<T>) -> Option<T> {
-        let family = std::iter::successors(poses.get(entity).ok(), |(_, parent)| poses.get((*parent)?.0).ok());
-        family.take(DEPTH_MAX).map(|(pose, _)| pose.clone()).reduce(|value, parent| (self.out_of)(&parent, &value))
+    fn in_world(&self, anchor: Anchor, poses: &Poses<T>) -> Option<T> {
+        let family =
+            std::iter::successors(poses.get(anchor.entity()?).ok(), |(_, parent)| poses.get((*parent)?.0).ok());
+        let family = family.take(DEPTH_MAX).map(|(pose, _)| pose.clone());
+        let pose = family.reduce(|value, parent| (self.out_of)(&parent, &value))?;
+        Some(if matches!(anchor, Anchor::Platform(_)) { (self.unscaled)(&pose) } else { pose })
     }
 }
 
@@ -70,16 +98,17 @@ fn place<T: Streamable>(
     let supports = |copy: Entity| {
         let span = tracks.get(copy).ok().and_then(|(_, track)| track.timeline.span());
         let parent = poses.get(copy).ok().and_then(|(_, parent)| Some(parent?.0));
-        [span.and_then(|(from, _)| from.frame), span.and_then(|(_, to)| to?.0.frame), parent]
+        [span.and_then(|(from, _)| from.frame.entity()), span.and_then(|(_, to)| to?.0.frame.entity()), parent]
     };
     let mut riders: Vec<_> = riders.filter_map(|(copy, _)| Some((depth(copy, supports)?, copy))).collect();
     riders.sort_unstable();
     for (_, copy) in riders {
         let Some(((_, mut track), (_, parent))) = tracks.get_mut(copy).ok().zip(poses.get(copy).ok()) else { continue };
-        let parent = parent.map(ChildOf::parent);
+        let parent = Anchor::of(parent.map(ChildOf::parent));
         // A parent that isn't shared is this app's world.
-        let world = parent.filter(|_| track.parent.is_none());
-        if track.place(stream, |value, frame| space.convert(value, frame.or(world), parent, &poses.as_readonly())) {
+        let world = if track.parent.is_none() { parent } else { Anchor::World };
+        let local = |frame| if frame == Anchor::World { world } else { frame };
+        if track.place(stream, |value, frame| space.convert(value, local(frame), parent, &poses.as_readonly())) {
             poses.get_mut(copy).into_iter().for_each(|(mut value, _)| track.restore(stream, &mut value));
         }
     }

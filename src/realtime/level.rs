@@ -4,12 +4,12 @@ use super::{Directing, Owner};
 use crate::{
     raft::NodeId,
     replicate::placing::PlacedKey,
-    state::{Decided, HandlerParam, Portable, Reject, RoomCommands, Shared, TypeUse, Value},
+    state::{Decided, HandlerParam, Portable, Reject, RoomCommands, Shared, SharedChildOf, TypeUse, Value},
 };
 use bevy_ecs::{prelude::*, system::SystemParam};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The level that a room plays, after [`share_levels`](super::RealtimeAppExt::share_levels). A shared resource.
 #[derive(Resource, Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,6 +74,7 @@ impl Levels<'_, '_> {
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Piece {
     pub key: PlacedKey,
+    pub parent: Option<PlacedKey>,
     pub is_owned: bool,
     /// Each with its type's key and version.
     pub components: Vec<(u32, u16, Bytes)>,
@@ -85,7 +86,7 @@ pub(super) struct LevelCommand(pub u32, pub Step);
 
 #[derive(Serialize, Deserialize)]
 pub(super) enum Step {
-    /// Some of a file's entities, in the order of their keys.
+    /// Some of a file's entities, parents first and then in the order of their keys.
     Place {
         file: u64,
         first: u32,
@@ -115,10 +116,17 @@ pub(super) fn handle(
                 levels.clear();
                 (levels.level.file, levels.level.placed) = (*file, 0);
             }
-            let Levels { level, room, .. } = &mut levels;
+            let Levels { level, room, placed } = &mut levels;
             let Some(known) = level.placed.checked_sub(*first).filter(|_| *file == level.file) else { return Ok(()) };
-            for Piece { key, is_owned, components } in pieces.iter().skip(known as usize).cloned() {
+            let has_children = pieces.iter().any(|piece| piece.parent.is_some());
+            let earlier = (has_children && level.placed > 0).then(|| placed.iter()).into_iter().flatten();
+            let mut ids: BTreeMap<_, _> = earlier.map(|(id, key)| (*key, id)).collect();
+            for Piece { key, parent, is_owned, components } in pieces.iter().skip(known as usize).cloned() {
                 let id = room.spawn(key);
+                if let Some(parent) = parent.and_then(|parent| ids.get(&parent)) {
+                    room.insert(id, SharedChildOf(*parent));
+                }
+                ids.insert(key, id);
                 components
                     .into_iter()
                     .for_each(|(key, version, bytes)| room.insert_encoded(id, key, Value { version, bytes }));

@@ -1,33 +1,33 @@
 //! Has the app load the room's level, and shares what it has placed there.
 
 use super::{
-    Directed, SharedLevel, StreamSystems, Streams, Takeable, announce,
-    level::{self, LevelCommand, Piece, Step},
+    Departing, SharedLevel, StreamSystems, Streams, announce,
+    level::{self, LevelCommand, Step},
+    loaded::Loaded,
     taking::TakingPlugin,
 };
 use crate::{
     lifecycle::{OnDiscard, OnInsert},
-    raft::COMMAND_BYTES_MAX,
     replicate::{
         self, QuorumAppExt, QuorumSystems, Rejoined, Room, SharedIn,
         placing::{self, PlacedKey, Unplaced},
         shared_state,
     },
-    state::{self, StateRegistry},
+    state::{self, SharedChildOf},
 };
 use bevy_app::prelude::*;
 use bevy_ecs::prelude::*;
-use std::{collections::BTreeMap, time::Duration};
+use std::time::Duration;
 
 /// How long those who have loaded a level wait for the others.
 pub const LOADING_PATIENCE: Duration = Duration::from_secs(30);
 /// How long a step may take to reach the log, before it is proposed again.
 const LIFETIME: Duration = Duration::from_secs(2);
-/// The size of the entities in one command, and the number of commands that are on their way at once.
-const PART_BYTES_MAX: usize = COMMAND_BYTES_MAX - 256;
-const PARTS_MAX: usize = 32;
+/// After this many attempts at one step, the app says so.
+const ATTEMPTS_BEFORE_WARNING: u32 = 5;
 
 /// Asks the app to load a level. Triggered when it has caught up, and whenever a handler [begins](super::Levels::begin) one.
+/// An app loads one level at a time: the next event waits until it has [finished](Self::finish) this one.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -59,10 +59,8 @@ impl LoadLevel {
         let (Self { room, round, .. }, file) = (*self, state::mix_bytes(0, file.as_ref()));
         move |world: &mut World| {
             let loaded = Loaded::collect(world, file);
-            if let Some(mut loader) =
-                world.get_mut::<Loader>(room).filter(|it| it.round == Some(round) && it.bound_at.is_none())
-            {
-                loader.loaded = Some(loaded);
+            if let Some(mut loader) = world.get_mut::<Loader>(room).filter(|it| it.unfinished == Some(round)) {
+                (loader.loaded, loader.unfinished) = (Some(loaded), None);
             }
         }
     }
@@ -84,10 +82,11 @@ pub struct Scenery;
 /// Makes an entity that every app loads the copy of a shared entity, and keeps its local components.
 ///
 /// The first app that has loaded the level commits the replicated components. In a later one, the entity gets the current
-/// values instead, or is despawned if it has been destroyed. If it is [`Takeable`] or [`Directed`], the director owns it.
+/// values instead, or is despawned if it has been destroyed. If it is [`Takeable`](super::Takeable) or
+/// [`Directed`](super::Directed), the director owns it. A parent that is placed too becomes its [shared parent](SharedChildOf).
 #[derive(Component, Clone, Debug, PartialEq, Eq)]
 #[require(Scenery)]
-pub struct Placed(String);
+pub struct Placed(pub(super) String);
 
 impl Placed {
     /// The key is unique in its level and the same in every app, such as a path of names or an editor's id.
@@ -106,76 +105,14 @@ pub fn everybody_has_loaded(rooms: Query<&Streams>) -> bool {
 #[derive(Component, Default)]
 struct Loader {
     round: Option<u32>,
+    /// The round that the app is still loading. The entities of two levels couldn't be told apart.
+    unfinished: Option<u32>,
     loaded: Option<Loaded>,
     /// When the loaded entities became copies.
     bound_at: Option<f64>,
     /// The progress that the last proposal would bring, and when to give up on it.
     awaited: (u64, f64),
-}
-
-struct Loaded {
-    file: u64,
-    entities: BTreeMap<PlacedKey, Entity>,
-    parts: Vec<Vec<Piece>>,
-}
-
-impl Loaded {
-    fn collect(world: &mut World, mut file: u64) -> Self {
-        let mut all = BTreeMap::new();
-        for (entity, Placed(name)) in world.query_filtered::<(EntityRef, &Placed), Without<SharedIn>>().iter(world) {
-            let types = world.resource::<StateRegistry>().types().filter(|(_, of)| of.is_games_component());
-            let components = types.filter_map(|(_, of)| {
-                let mut bytes = Vec::new();
-                of.access.encode(world, entity.id(), &mut bytes).ok()?.then(|| (of.key(), of.version, bytes.into()))
-            });
-            let (key, is_owned) = (
-                PlacedKey(state::mix_bytes(0, name.as_bytes())),
-                entity.contains::<Takeable>() || entity.contains::<Directed>(),
-            );
-            let piece = Piece { key, is_owned, components: components.collect() };
-            let bytes = crate::wire::encode(&piece).map_or(usize::MAX, |bytes| bytes.len());
-            if bytes > PART_BYTES_MAX {
-                tracing::error!(
-                    "{name:?} isn't shared: its replicated components take more than {PART_BYTES_MAX} bytes"
-                );
-            } else if all.insert(key, (entity.id(), piece, bytes)).is_some() {
-                tracing::error!(
-                    "two entities of this level have the key {name:?}, and only one is shared; give each its own"
-                );
-            }
-        }
-        let (mut entities, mut parts, mut part, mut used) = (BTreeMap::new(), Vec::new(), Vec::new(), 0);
-        for (key, (entity, piece, bytes)) in all {
-            if used + bytes > PART_BYTES_MAX {
-                parts.push(std::mem::take(&mut part));
-                used = 0;
-            }
-            (used, file) = (used + bytes, state::mix_bytes(file, &key.0.to_le_bytes()));
-            part.push(piece);
-            entities.insert(key, entity);
-        }
-        parts.push(part);
-        Self { file, entities, parts }
-    }
-
-    /// Returns the next parts that the room lacks, and the number of entities that it will have then.
-    fn steps(&self, placed: u32) -> (Vec<Step>, u32) {
-        let (mut steps, mut end) = (Vec::new(), 0);
-        for (number, pieces) in self.parts.iter().enumerate() {
-            let (first, is_last) = (end, number + 1 == self.parts.len());
-            end += pieces.len() as u32;
-            steps.extend((end > placed || is_last).then(|| Step::Place {
-                file: self.file,
-                first,
-                pieces: pieces.clone(),
-                is_last,
-            }));
-            if steps.len() == PARTS_MAX {
-                break;
-            }
-        }
-        (steps, end)
-    }
+    failed_attempts: u32,
 }
 
 pub(super) struct LevelsPlugin;
@@ -185,13 +122,17 @@ impl Plugin for LevelsPlugin {
         super::add_once(app, TakingPlugin);
         let systems = (follow_level, propose).chain().in_set(QuorumSystems::Apply);
         app.replicate::<PlacedKey>()
+            .replicate::<SharedChildOf>()
             .replicate_resource::<SharedLevel>()
             .add_command(level::handle)
             .add_observer(begin)
             .add_observer(end)
             // All copies are new then.
-            .add_observer(|it: On<Rejoined>, mut commands: Commands| {
-                _ = commands.entity(it.room).try_insert(Loader::default())
+            .add_observer(|it: On<Rejoined>, mut loaders: Query<&mut Loader>| {
+                loaders
+                    .get_mut(it.room)
+                    .into_iter()
+                    .for_each(|mut loader| (loader.round, loader.bound_at) = (None, None));
             })
             .add_systems(PreUpdate, systems.after(replicate::queue_updates).before(StreamSystems::Receive));
     }
@@ -202,7 +143,7 @@ fn begin(inserted: OnInsert<Streams>, mut rooms: Query<&mut Streams>, mut comman
     commands.entity(inserted.entity).try_insert((Loader::default(), Unplaced::default()));
 }
 
-type Remains<'w, 's> = Query<'w, 's, Entity, (With<Scenery>, Without<SharedIn>)>;
+type Remains<'w, 's> = Query<'w, 's, Entity, (With<Scenery>, Or<(Without<SharedIn>, With<Departing>)>)>;
 
 fn end(ended: OnDiscard<Streams>, loaders: Query<&Loader>, remains: Remains, mut commands: Commands) {
     if loaders.get(ended.entity).is_ok_and(|loader| loader.round.is_some()) {
@@ -222,8 +163,11 @@ fn follow_level(
         return;
     };
     let (number, round, file, now) = (level.number(), level.round, level.file, streams.now);
-    if loader.round != Some(round) && room.is_caught_up() {
-        *loader = Loader { round: Some(round), ..Loader::default() };
+    if loader.round != Some(round) {
+        if loader.unfinished.is_some() || !room.is_caught_up() {
+            return;
+        }
+        *loader = Loader { round: Some(round), unfinished: Some(round), ..Loader::default() };
         remains.iter().for_each(|entity| commands.entity(entity).try_despawn());
         commands.trigger(LoadLevel { number, room: entity, round });
     } else if level.is_placed && (loader.loaded.is_some() || (loader.bound_at.is_some() && !unplaced.0.is_empty())) {
@@ -248,7 +192,8 @@ const LOADED: u64 = PLACED + 1;
 fn propose(level: Res<SharedLevel>, mut rooms: Query<(&Room, &mut Streams, &mut Loader)>) {
     for (room, mut streams, mut loader) in &mut rooms {
         (streams.owners.is_loading, streams.owners.awaits_loaders) = (loader.bound_at.is_none(), !level.has_started);
-        let Some(own) = room.status().node.filter(|_| !level.has_started) else { continue };
+        let takes_part = loader.round == Some(level.round) && room.status().permission.is_some_and(|it| it.may_edit());
+        let Some(own) = room.status().node.filter(|_| takes_part && !level.has_started) else { continue };
         let placed = if loader.loaded.as_ref().is_some_and(|it| it.file == level.file) { level.placed } else { 0 };
         let progress = if level.is_placed { PLACED + u64::from(level.loaded.contains(&own)) } else { placed.into() };
         if progress < loader.awaited.0 && streams.now < loader.awaited.1 {
@@ -267,6 +212,14 @@ fn propose(level: Res<SharedLevel>, mut rooms: Query<(&Room, &mut Streams, &mut 
             }
             _ => continue,
         };
+        let has_failed = progress < loader.awaited.0 && room.status().blocked.is_none();
+        loader.failed_attempts = if has_failed { loader.failed_attempts + 1 } else { 0 };
+        if loader.failed_attempts == ATTEMPTS_BEFORE_WARNING {
+            tracing::warn!(
+                "the room doesn't accept level {}; it may be full, or somebody's build lacks levels or one of their components",
+                level.number()
+            );
+        }
         loader.awaited = (awaited, streams.now + LIFETIME.as_secs_f64());
         steps.into_iter().for_each(|step| _ = announce::one(room, LIFETIME, &LevelCommand(level.round, step)));
     }

@@ -38,8 +38,6 @@ pub(super) struct Owners {
     all: BTreeMap<NodeId, Watched>,
     /// This node, if it could own entities in the last review.
     pub own: Option<NodeId>,
-    /// What it would leave to the others.
-    estate: Vec<Orphan>,
     /// Whether this app lacks the current level, and whether anybody is still awaited there.
     pub is_loading: bool,
     pub awaits_loaders: bool,
@@ -104,13 +102,6 @@ impl Streams {
         peers.filter(|node| self.lines.get(node).is_some_and(Line::is_running_editor)).collect()
     }
 
-    /// Names heirs for this app's entities, so that these needn't wait until it is missed.
-    pub(super) fn bequeath(&self, room: &Room) {
-        let editors = self.running_editors(room);
-        let heirs: Vec<_> = self.owners.estate.iter().filter_map(|it| Some((it.id, it.heir(&editors)?))).collect();
-        announce::in_parts(room, &heirs, &|heirs| OwnerCommand::Bequeath(heirs.to_vec()));
-    }
-
     /// Returns an owner's record if it is silent.
     fn silent(&mut self, node: NodeId, linked: &[NodeId]) -> Option<&mut Watched> {
         let (now, line) = (self.now, self.lines.get(&node));
@@ -168,27 +159,49 @@ pub(super) struct Families<'w, 's> {
     directed: Query<'w, 's, (), Or<(With<Directed>, With<Director>)>>,
 }
 
+/// What this app leaves to the others.
+#[derive(SystemParam)]
+pub(super) struct Estate<'w, 's> {
+    own: Query<'w, 's, (Entity, &'static Owner, &'static SharedIn), With<Mine>>,
+    rooms: Query<'w, 's, &'static Moments>,
+    families: Families<'w, 's>,
+}
+
+impl Estate<'_, '_> {
+    /// Names heirs for this app's entities, so that these needn't wait until it is missed.
+    pub fn bequeath(&self, entity: Entity, room: &Room, streams: &Streams) {
+        if self.rooms.get(entity).is_ok_and(|moments| moments.knows_owner_commands) {
+            let (editors, own) = (streams.running_editors(room), self.own.iter().filter(|(.., room)| room.0 == entity));
+            let orphans = own.filter_map(|(copy, owner, _)| self.families.orphan(copy, owner));
+            let heirs: Vec<_> = orphans.filter_map(|it| Some((it.id, it.heir(&editors)?))).collect();
+            announce::in_parts(room, &heirs, &|heirs| OwnerCommand::Bequeath(heirs.to_vec()));
+        }
+    }
+}
+
 impl Families<'_, '_> {
-    /// Returns the id of a copy's topmost shared ancestor. The director and its entities are one family.
-    fn of(&self, copy: Entity) -> Option<SharedId> {
-        let (id, parent) = self.members.get(copy).ok()?;
+    /// A family has the id of its topmost shared entity. The director and its entities are one family.
+    fn orphan(&self, copy: Entity, owner: &Owner) -> Option<Orphan> {
+        let (id, parent) = self.members.get(copy).ok().filter(|_| owner.is_adoptable())?;
         let ancestors = std::iter::successors(Some((copy, id, parent)), |(_, _, parent)| {
             let copy = (*parent)?.0;
             self.members.get(copy).ok().map(|(id, parent)| (copy, id, parent))
         });
-        ancestors.last().map(|(top, id, _)| if self.directed.contains(top) { SharedId::ROOM } else { *id })
+        let family =
+            ancestors.last().map(|(top, id, _)| if self.directed.contains(top) { SharedId::ROOM } else { *id })?;
+        Some(Orphan { id: *id, since: owner.since(), family })
     }
 }
 
 pub(super) fn review(
-    mut rooms: Query<(Entity, &Room, &Connection, &Moments, &mut Streams)>,
+    mut rooms: Query<(Entity, &Room, &Connection, &mut Streams)>,
     changed: Query<(), Changed<Owner>>,
-    copies: Query<(Entity, Option<&SharedId>, &Owner, &SharedIn, Has<Mine>, Has<Stale>)>,
+    copies: Query<(Entity, &Owner, &SharedIn, Has<Mine>, Has<Stale>)>,
     families: Families,
     links: Query<(&PeerOf, &LinkStats, &Peer)>,
     mut commands: Commands,
 ) {
-    for (entity, room, connection, moments, mut streams) in &mut rooms {
+    for (entity, room, connection, mut streams) in &mut rooms {
         let status = room.status();
         let may_own =
             room.is_caught_up() && !streams.owners.is_loading && status.permission.is_some_and(|it| it.may_edit());
@@ -199,20 +212,15 @@ pub(super) fn review(
             continue;
         }
         (streams.owners.own, streams.owners.review_due) = (own, streams.now + REVIEW_INTERVAL);
-        streams.owners.estate.clear();
-        for (copy, id, owner, _, was_mine, was_stale) in copies.iter().filter(|(_, _, _, room, ..)| room.0 == entity) {
+        for (copy, owner, _, was_mine, was_stale) in copies.iter().filter(|(_, _, room, ..)| room.0 == entity) {
             // An entity that this app gives away keeps moving until that is decided.
             let is_mine = own.is_some_and(|own| owner.node() == own || (was_mine && owner.is_predicted()));
             let silent =
                 (Some(owner.node()) != status.node).then(|| streams.silent(owner.node(), &status.peers)).flatten();
             set_marker::<Mine>(&mut commands, copy, was_mine, is_mine);
             set_marker::<Stale>(&mut commands, copy, was_stale, silent.is_some());
-            let id = id.filter(|_| owner.is_adoptable());
-            let orphan = || Some(Orphan { id: *id?, since: owner.since(), family: families.of(copy)? });
-            match silent {
-                Some(watched) if !owner.is_predicted() => watched.orphans.extend(orphan()),
-                None if is_mine && moments.knows_owner_commands => streams.owners.estate.extend(orphan()),
-                _ => {}
+            if let Some(watched) = silent.filter(|_| !owner.is_predicted()) {
+                watched.orphans.extend(families.orphan(copy, owner));
             }
         }
         for (_, link, peer) in links.iter().filter(|(of, ..)| of.0 == entity) {

@@ -8,7 +8,7 @@ use crate::{raft::NodeId, replicate::Room};
 
 /// The time of a second interval, in which a lost sample's successor arrives, is at most this.
 const SPARE_MAX: f64 = 0.2;
-/// Entities take turns if their interval is this much longer than their stream's.
+/// Entities take turns if their interval is this much longer than the time between their sender's batches.
 const TURN_MIN: f64 = 0.08;
 /// An entity that has had no turn for this long holds up nobody.
 const TURN_MAX: f64 = 1.5;
@@ -16,6 +16,8 @@ const TURN_MAX: f64 = 1.5;
 const FORGETTING: f64 = 0.1;
 /// All entities that take turns slow down when one has samples for less than this left.
 const RESERVE: f64 = 0.3;
+/// How much the latest time between two batches counts for the usual one.
+const GAP_WEIGHT: f64 = 0.25;
 
 #[derive(Default)]
 pub(super) struct Paces {
@@ -27,13 +29,12 @@ pub(super) struct Paces {
     pub is_live: bool,
     /// Whether all entities of an owner are equally important.
     is_even: bool,
-    /// The shortest interval that counts as a turn.
-    turn_min: f64,
     /// The time in the log up to which ticks have usually arrived.
     ticked: f64,
     senders: Vec<Sender>,
 }
 
+#[derive(Clone, Copy)]
 struct Sender {
     source: Source,
     horizon: f64,
@@ -46,33 +47,28 @@ struct Sender {
     /// The longest recent wait for a turn. It is `None` while all entities fit.
     turn: Option<f64>,
     longest_wait: f64,
+    /// The time of its newest batch, and the usual time between two. A slow game takes longer than its stream's interval.
+    batched_at: f64,
+    batch_gap: f64,
 }
 
 impl Paces {
-    pub fn begin_frame<T>(&mut self, room: &Room, streams: &Streams, stream: &Stream<T>) {
-        (self.is_even, self.turn_min) = (stream.weigh.is_none(), stream.interval + TURN_MIN);
+    pub fn begin_frame<T>(&mut self, room: &Room, streams: &Streams, stream: &Stream<T>, number: usize) {
+        self.is_even = stream.weigh.is_none();
         (self.now, self.delta, self.own) = (streams.now, streams.delta, room.status().node);
         (self.is_replay, self.is_live) = (streams.is_replay, room.is_caught_up() && !streams.is_replay);
         self.ticked = streams.ticks.horizon(streams.now);
         let former = self.senders.len();
         for (&node, line) in streams.lines.iter().filter(|(_, line)| line.may_edit) {
-            let (source, horizon) = (Source { node, run: line.run }, line.clock.horizon(streams.now));
-            let before = self.senders[..former].iter().find(|it| it.source == source && it.intervals.1 > 0.0);
-            let interval = before.map(|it| it.intervals.0 / it.intervals.1);
-            let turn =
-                before.map_or(0.0, |it| it.longest_wait.max(it.turn.unwrap_or_default() - FORGETTING * streams.delta));
-            let turn =
-                (interval > Some(self.turn_min) && before.is_some_and(|it| it.intervals.1 > 1.0)).then_some(turn);
-            let transit = line.round_trip / 2.0 + line.clock.jitter;
-            self.senders.push(Sender {
-                source,
-                horizon,
-                transit,
-                turn,
-                longest_wait: 0.0,
-                interval,
-                intervals: (0.0, 0.0),
-            });
+            let source = Source { node, run: line.run };
+            let before = self.senders[..former].iter().find(|it| it.source == source);
+            let mut sender = before.copied().unwrap_or_else(|| Sender::new(source, stream.interval));
+            (sender.horizon, sender.transit) =
+                (line.clock.horizon(streams.now), line.round_trip / 2.0 + line.clock.jitter);
+            let batches = streams.inbox.iter().filter(|it| it.source == Some(source) && it.batch.stream == number);
+            batches.for_each(|it| sender.note_batch(it.batch.time));
+            sender.begin_frame(streams.delta);
+            self.senders.push(sender);
         }
         self.senders.drain(..former);
     }
@@ -111,6 +107,27 @@ impl Paces {
 }
 
 impl Sender {
+    fn new(source: Source, batch_gap: f64) -> Self {
+        let (horizon, transit, interval, intervals, turn, longest_wait, batched_at) = Default::default();
+        Self { source, horizon, transit, interval, intervals, turn, longest_wait, batched_at, batch_gap }
+    }
+
+    fn note_batch(&mut self, time: f64) {
+        let gap = time - self.batched_at;
+        if gap > 0.0 && gap < TURN_MAX {
+            self.batch_gap += GAP_WEIGHT * (gap - self.batch_gap);
+        }
+        self.batched_at = self.batched_at.max(time);
+    }
+
+    /// Takes stock of its entities in the last frame.
+    fn begin_frame(&mut self, delta: f64) {
+        let (sum, count) = std::mem::take(&mut self.intervals);
+        let turn = std::mem::take(&mut self.longest_wait).max(self.turn.unwrap_or_default() - FORGETTING * delta);
+        self.interval = (count > 0.0).then(|| sum / count);
+        self.turn = (count > 1.0 && self.interval > Some(self.batch_gap + TURN_MIN)).then_some(turn);
+    }
+
     #[inline]
     fn delay(&self, own_interval: f64) -> f64 {
         let interval = self.interval.unwrap_or(own_interval);

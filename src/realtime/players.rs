@@ -40,6 +40,12 @@ impl Portable for Away {
 #[derive(SystemParam)]
 struct Lobby<'w>(Option<Res<'w, Seats>>);
 
+impl Lobby<'_> {
+    fn seats(&self) -> Option<usize> {
+        self.0.as_ref()?.0.map(usize::from)
+    }
+}
+
 impl HandlerParam for Lobby<'_> {
     fn uses(_: &mut Vec<TypeUse>) {}
 }
@@ -53,7 +59,7 @@ pub(super) fn register<B: Bundle>(app: &mut App, components: fn(&Player) -> B) {
                        players: Shared<(&Player, Has<Away>)>,
                        lobby: Lobby,
                        mut room: RoomCommands| {
-        let seats = lobby.0.and_then(|seats| seats.0).map(usize::from);
+        let seats = lobby.seats();
         let others = || players.iter().map(|(_, it)| it).filter(|(player, _)| player.node != joined.node);
         let present = others().filter(|(_, is_away)| !is_away).map(|(player, _)| player.number).collect();
         let unused = lowest_free(&others().map(|(player, _)| player.number).collect());
@@ -74,7 +80,24 @@ pub(super) fn register<B: Bundle>(app: &mut App, components: fn(&Player) -> B) {
     app.replicate::<Player>().replicate::<Away>().add_command(joined).add_command(left);
 }
 
-fn left(left: In<Decided<Left>>, players: Shared<&Player>, mut room: RoomCommands) -> Result<(), Reject> {
-    players.iter().filter(|(_, player)| player.node == left.node).for_each(|(id, _)| room.insert(id, Away));
+fn left(
+    left: In<Decided<Left>>,
+    players: Shared<(&Player, Has<Away>)>,
+    lobby: Lobby,
+    mut room: RoomCommands,
+) -> Result<(), Reject> {
+    let (mut present, mut twin) = (BTreeSet::new(), None);
+    for (id, (player, is_away)) in players.iter() {
+        if player.node == left.node {
+            room.insert(id, Away);
+        } else if !is_away && !present.insert(player.number) {
+            twin = Some((id, player.node));
+        }
+    }
+    // The log may have a newcomer before it has lost the player whose seat that one has got.
+    let number = lowest_free(&present);
+    if let Some((id, node)) = twin.filter(|_| Some(number) < lobby.seats()) {
+        room.insert(id, Player { node, number });
+    }
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use super::{
     Mine, Owner, ProvisionalId, RelativeTo, Stream, StreamSystems, Streams, Teleport, equipment,
-    frames::Poses,
+    frames::{Anchor, Poses},
     outgoing::{Happenings, Outgoing},
     receive::seconds,
     stream::{Registered, StreamOf},
@@ -59,9 +59,13 @@ struct Sampler<'w, 's, T: Streamable> {
 }
 
 impl<T: Streamable> Sampler<'_, '_, T> {
-    fn on_platform(&self, copy: Entity, platform: Option<&RelativeTo>) -> Option<T> {
-        let (platform, (value, parent)) = (platform?.0, self.poses.get(copy).ok()?);
-        self.stream.0.space?.convert(value, parent.map(ChildOf::parent), Some(platform), &self.poses)
+    /// Returns `None` unless the copy has a shared platform within the stream's extent.
+    #[inline]
+    fn on_platform(&self, copy: Entity, platform: Option<&RelativeTo>) -> Option<(SharedId, T)> {
+        let (stream, platform, (value, parent)) = (&self.stream.0, platform?.0, self.poses.get(copy).ok()?);
+        let (from, to) = (Anchor::of(parent.map(ChildOf::parent)), Anchor::Platform(platform));
+        let value = stream.space?.convert(value, from, to, &self.poses)?;
+        stream.packing.pack(&value, &mut Vec::new()).then_some((*self.ids.get(platform).ok()?, value))
     }
 
     /// Returns `None` if the others would have no use for a sample.
@@ -72,15 +76,15 @@ impl<T: Streamable> Sampler<'_, '_, T> {
         let stepped = track.stepped.clone().filter(|_| !track.is_overwritten(&own.value));
         let (value, on_platform) =
             stepped.unwrap_or_else(|| (T::clone(&own.value), self.on_platform(own.entity, own.platform)));
-        let platform = own.platform.filter(|_| on_platform.is_some()).and_then(|it| self.ids.get(it.0).ok());
-        let frame = match platform.or(own.parent.map(|parent| &parent.0)).filter(|_| stream.space.is_some()) {
-            Some(id) if id.is_provisional() => Frame::Parent,
-            Some(id) => Frame::Entity(id.0),
-            None => Frame::World,
+        let frame = match (&on_platform, own.parent.filter(|_| stream.space.is_some())) {
+            (Some((platform, _)), _) => Frame::Platform(platform.0),
+            (_, Some(SharedChildOf(id))) if id.is_provisional() => Frame::Parent,
+            (_, Some(SharedChildOf(id))) => Frame::Entity(id.0),
+            (None, None) => Frame::World,
         };
         let note = Some(Note { frame, is_early: !is_decided || own.owner.is_predicted() })
             .filter(|_| moments.knows_owner_commands);
-        let on_platform = on_platform.filter(|_| platform.is_some() && note.is_some());
+        let on_platform = on_platform.filter(|_| note.is_some()).map(|(_, value)| value);
         let note = note.or(is_decided.then(Note::default))?;
         let differs_from_log =
             !note.is_early && track.news.take().is_some() && stream.differs(&value, &track.committed);

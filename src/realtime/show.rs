@@ -3,7 +3,7 @@
 use super::{
     Mine, Owner, Stream, StreamSystems, Streams,
     equipment::Logged,
-    frames,
+    frames::{self, Anchor},
     pace::Paces,
     parking,
     stream::{Registered, StreamOf},
@@ -101,7 +101,7 @@ fn show<T: Streamable>(
     let (stream, number, key) = of.get();
     for (entity, room, mut streams, by_id, moments) in &mut rooms {
         let Incoming { mut paces, mut waiting } = std::mem::take(of_stream(&mut streams.incoming, number));
-        paces.begin_frame(room, &streams, stream);
+        paces.begin_frame(room, &streams, stream, number);
         let receiver = Receiver { stream, key, by_id, moments, paces: &paces, applied: room.status().applied };
         waiting.retain(|(arrived, inbound, entry)| {
             let entry = Entry { value: &inbound.entries, ..*entry };
@@ -183,13 +183,14 @@ impl<T: Streamable> Receiver<'_, T> {
         }
         let names_frames = self.moments.knows_owner_commands && source.is_some() && !is_checkpoint;
         let frame = match entry.note.frame {
-            Frame::World if names_frames => None,
-            Frame::World | Frame::Parent => copy.parent,
-            Frame::Entity(id) if find(id).is_none() => return undecided,
-            Frame::Entity(id) => find(id),
+            Frame::World if names_frames => Some(Anchor::World),
+            Frame::World | Frame::Parent => Some(Anchor::of(copy.parent)),
+            Frame::Entity(id) => find(id).map(Anchor::Parent),
+            Frame::Platform(id) => find(id).map(Anchor::Platform),
         };
+        let Some(frame) = frame else { return undecided };
         if let Some(value) = self.stream.unpacked(entry.value, &track.committed) {
-            let hash = state::mix_bytes(frame.map_or(1, Entity::to_bits), entry.value);
+            let hash = state::mix_bytes(frame.entity().map_or(1, Entity::to_bits), entry.value);
             let sample = Sample { time: batch.time, applied, jumps: entry.jumps, hash, value, frame };
             track.receive(self.stream, source, sample, copy, self.paces);
         }

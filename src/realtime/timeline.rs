@@ -2,6 +2,7 @@
 //!
 //! All times are seconds by the sender's clock.
 
+use super::frames::Anchor;
 use crate::raft::{LogIndex, NodeId};
 use bevy_ecs::entity::Entity;
 use std::collections::VecDeque;
@@ -38,8 +39,7 @@ pub(super) struct Sample<T> {
     /// Equal for equal values.
     pub hash: u64,
     pub value: T,
-    /// The copy that the value is relative to.
-    pub frame: Option<Entity>,
+    pub frame: Anchor,
 }
 
 /// Stands for the entry that a sample's sender has only predicted.
@@ -95,7 +95,8 @@ impl<T: Clone> Timeline<T> {
     }
 
     /// Shows this value from now on.
-    pub fn rest_at(&mut self, value: T, frame: Option<Entity>, jumps: u8) {
+    pub fn rest_at(&mut self, value: T, parent: Option<Entity>, jumps: u8) {
+        let frame = Anchor::of(parent);
         self.follow(None);
         self.samples.push_back(Sample { time: f64::MIN, applied: LogIndex(0), jumps, hash: 0, value, frame });
         self.is_resting = true;
@@ -200,7 +201,7 @@ mod tests {
         let frame = |frame| {
             for &(taken, _, jumps, value) in samples.iter().filter(|sample| 2 * sample.1 == frame) {
                 let (time, hash) = (f64::from(taken) / 10.0, value.to_bits().into());
-                timeline.add(Sample { time, applied: LogIndex(0), jumps, hash, value, frame: None });
+                timeline.add(Sample { time, applied: LogIndex(0), jumps, hash, value, frame: Anchor::World });
             }
             timeline.advance(0.05, f64::from(frame) / 20.0 - 0.2 + 1e-6);
             timeline.drop_passed();

@@ -3,13 +3,14 @@
 use super::{
     Owner, Stream,
     fade::Fade,
+    frames::Anchor,
     outgoing::Happenings,
     pace::Paces,
     timeline::{PREDICTED, Sample, Source, Timeline},
 };
 use crate::{
     raft::{LogIndex, NodeId},
-    state::{Cause, SharedValue},
+    state::{Cause, SharedId, SharedValue},
 };
 use bevy_ecs::{change_detection::Tick, component::Mutable, prelude::*};
 
@@ -56,8 +57,8 @@ pub(super) struct Track<T: Streamable> {
     /// The shared parent to which the copy's value is relative, and whether some sample is relative to something else.
     pub parent: Option<Entity>,
     pub needs_placing: bool,
-    /// The result of the last fixed step, if the copy is this app's, and the same relative to its platform.
-    pub stepped: Option<(T, Option<T>)>,
+    /// The result of the last fixed step, if the copy is this app's, and its platform with the same relative to that.
+    pub stepped: Option<(T, Option<(SharedId, T)>)>,
     /// The component's last change that `shown` or `stepped` accounts for.
     pub written: Tick,
     /// When to tell the log where the entity has stopped after it has lost its owner.
@@ -111,7 +112,7 @@ impl<T: Streamable> Track<T> {
             // A recording has the blended values.
             Cause::Tick(_) if stream.is_between_ticks && self.is_replayed => return self.news.take().is_some(),
             Cause::Tick(time) if stream.is_between_ticks && self.timeline.source().is_none() => {
-                let (value, frame, jumps) = (self.committed.clone(), self.parent, self.jumps);
+                let (value, frame, jumps) = (self.committed.clone(), Anchor::of(self.parent), self.jumps);
                 self.timeline.add(Sample {
                     time: time.0 as f64 / 1e3,
                     applied: LogIndex(0),
@@ -188,7 +189,7 @@ impl<T: Streamable> Track<T> {
     }
 
     fn fade_from(&self, copy: &Shown<T>) -> Fade<T> {
-        Fade::new(if self.was_mine { &*copy.value } else { &self.shown }.clone(), self.parent)
+        Fade::new(if self.was_mine { &*copy.value } else { &self.shown }.clone(), Anchor::of(self.parent))
     }
 
     /// Returns whether a sample counts.
@@ -264,7 +265,8 @@ impl<T: Streamable> Track<T> {
         }
         self.fade.iter_mut().for_each(|fade| fade.due += paces.delta);
         let frames = [Some(from.frame), to.map(|(to, _)| to.frame), self.fade.as_ref().map(|fade| fade.frame)];
-        let is_foreign = stream.space.is_some() && frames.into_iter().flatten().any(|frame| frame != copy.parent);
+        let is_foreign =
+            stream.space.is_some() && frames.into_iter().flatten().any(|frame| frame != Anchor::of(copy.parent));
         (self.jumps, self.horizon, self.needs_placing) = (from.jumps, horizon, is_foreign && !copy.is_mine);
         // While a prediction makes it this app's, the samples of its owner are kept in case that is taken back.
         if !copy.is_mine && !is_foreign && self.place(stream, |value, _| Some(value.clone())) {
@@ -303,7 +305,7 @@ impl<T: Streamable> Track<T> {
     /// Computes what to show. `convert` makes a value in a frame relative to the copy's parent. Returns `false` if it stays
     /// the same, as it does while a frame is missing.
     #[inline]
-    pub fn place(&mut self, stream: &Stream<T>, convert: impl Fn(&T, Option<Entity>) -> Option<T>) -> bool {
+    pub fn place(&mut self, stream: &Stream<T>, convert: impl Fn(&T, Anchor) -> Option<T>) -> bool {
         let Some((from, to)) = self.timeline.span() else { return false };
         let hash = (to.is_none() && self.fade.is_none() && !self.needs_placing).then_some(from.hash);
         if std::mem::replace(&mut self.shown_hash, hash) == hash && hash.is_some() {

@@ -91,6 +91,7 @@ impl Stream<Transform> {
             out_of: |frame, value| *frame * *value,
             into: relative,
             distance: |one, other| one.translation.distance(other.translation),
+            unscaled: |value| value.with_scale(Vec3::ONE),
         });
         stream
     }

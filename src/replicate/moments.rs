@@ -3,7 +3,10 @@
 use super::{SharedEntities, prediction::PredictedCommands, progress::with};
 use crate::{
     raft::{LogTime, NodeId},
-    state::{Accepted, Cause, Change, OwnerCommand, Portable, SharedId, StateRegistry, StreamCommand, Tick, Trigger},
+    state::{
+        Accepted, Age, Cause, Change, OwnerCommand, Portable, SharedId, StateRegistry, StreamCommand, Tick, Trigger,
+        ValueType,
+    },
 };
 use bevy_ecs::prelude::*;
 use std::collections::BTreeMap;
@@ -14,7 +17,8 @@ const LAG_MAX: f64 = 0.5;
 const ALIAS_LIFETIME: f64 = 1.0;
 
 /// Marks a copy whose entity has been despawned while its stream still shows how it got there. It has no
-/// [`SharedId`], and vanishes within half a second.
+/// [`SharedId`], and vanishes within half a second. If the same command spawns its like, as a respawn does, it vanishes at
+/// once instead.
 #[derive(Component, Clone, Copy, Debug, Default)]
 pub struct Departing;
 
@@ -67,7 +71,10 @@ pub(super) fn show(
     };
     let lag_of = |id: SharedId| copies.get(id).map(|copy| (lag(world, copy), copy)).filter(|(lag, _)| *lag > 0.0);
     let despawned = changes.iter().filter(|change| matches!(change, Change::Despawn(_))).map(Change::id);
-    let departing: Vec<_> = despawned.filter_map(|id| Some((id, lag_of(id)?))).collect();
+    let departing: Vec<_> = despawned
+        .filter_map(|id| Some((id, lag_of(id)?)))
+        .filter(|(_, (_, copy))| !is_replaced(world, *copy, &changes))
+        .collect();
     let later = accepted.triggers.extract_if(.., |trigger| trigger.at.and_then(lag_of).is_some());
     let later: Vec<_> = later.filter_map(|trigger| Some((lag_of(trigger.at?)?.0, trigger))).collect();
     let is_predicted = world.get_resource::<PredictedCommands>().is_some_and(|all| all.0.contains(accepted.name));
@@ -86,6 +93,15 @@ pub(super) fn show(
     });
     show(world, changes);
     with(world, room, |moments: &mut Moments| moments.cause = Cause::Handler);
+}
+
+/// Returns whether these changes spawn an entity whose components a copy has too. A game may count on having only one.
+fn is_replaced(world: &World, copy: Entity, changes: &[Change]) -> bool {
+    let (registry, copy) = (world.resource::<StateRegistry>(), world.entity(copy));
+    let is_shared = |of: &ValueType| of.name == Age::NAME || copy.contains_type_id(of.type_id);
+    let values = &changes[..changes.partition_point(|change| !matches!(change, Change::Despawn(_)))];
+    let mut new = values.chunk_by(|one, next| one.id() == next.id()).filter(|it| matches!(it[0], Change::Spawn(_)));
+    new.any(|changes| changes.iter().filter_map(Change::kind).all(|kind| is_shared(registry.get(kind))))
 }
 
 /// Despawns a copy, or lets it depart.

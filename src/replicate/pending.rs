@@ -91,6 +91,7 @@ impl Pending {
 
     /// Takes over the unsettled proposals of the room that this one continues, and returns them oldest first.
     pub fn inherit(&mut self, former: &mut Self) -> Vec<(Proposal, Bytes)> {
+        former.withheld.clear();
         let inherited = std::mem::take(&mut former.proposals).into_iter().map(|(proposal, it)| (proposal, it.body));
         let inherited: Vec<_> = inherited.collect();
         self.proposals.extend(inherited.iter().map(|(it, body)| (*it, Proposed { body: body.clone(), made: None })));

@@ -9,7 +9,7 @@ use crate::{
     state::{Change, Portable, SharedChildOf, SharedId, StateRegistry},
     wire,
 };
-use bevy_ecs::prelude::*;
+use bevy_ecs::{entity::EntityHashSet, prelude::*};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -44,6 +44,13 @@ pub(crate) fn bind(world: &mut World, room: Entity, mut loaded: BTreeMap<PlacedK
     prediction::take_back(world, room);
     let unplaced = world.get_mut::<Unplaced>(room).map(|mut it| std::mem::take(&mut it.0)).unwrap_or_default();
     let (store, registry) = (state.lock().shown().clone(), world.resource::<StateRegistry>().clone());
+    // The room decides which of them still have their parents.
+    let all: EntityHashSet = loaded.values().copied().collect();
+    for &entity in loaded.values() {
+        if world.get::<ChildOf>(entity).is_some_and(|of| all.contains(&of.0)) {
+            world.entity_mut(entity).remove::<ChildOf>();
+        }
+    }
     let (mut changes, mut bound) = (Vec::new(), BTreeMap::new());
     for (key, id) in unplaced.into_iter().filter(|(_, id)| store.contains(*id)) {
         bound.insert(id, loaded.remove(&key).unwrap_or_else(|| world.spawn_empty().id()));

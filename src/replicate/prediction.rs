@@ -44,7 +44,8 @@ impl ProvisionalId {
     /// Returns an id for this app's commands.
     ///
     /// Such a command is predicted at once, but it and all later ones are neither sent nor stored until the spawn is decided.
-    /// Its handler gets the real id. If the spawn hasn't kept its copy, it gets an id that no entity has.
+    /// Its handler gets the real id. If the spawn hasn't kept its copy, or the app leaves the room before, it gets
+    /// an id that no entity has.
     pub fn get(&self) -> SharedId {
         self.id
     }
@@ -144,7 +145,7 @@ pub(super) fn refresh(world: &mut World, room: Entity) {
     predict_proposals(world, room);
     let Some(handle) = world.get::<Room>(room).and_then(Room::handle) else { return };
     let Some(predictions) = world.get::<Predictions>(room) else {
-        return handle.release(&RealIds::default(), |_| false);
+        return handle.release_all();
     };
     let undecided = || predictions.guesses.iter().flat_map(|guess| &guess.spawns);
     handle.release(&predictions.real, |id| undecided().any(|(spawn, _)| *spawn == id));

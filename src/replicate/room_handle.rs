@@ -1,6 +1,10 @@
 //! A handle for using a room from outside the app's frames.
 
-use super::{Proposal, pending::Pending, withheld::Withheld};
+use super::{
+    Proposal,
+    pending::Pending,
+    withheld::{WITHHELD_MAX, Withheld},
+};
 use crate::{
     mutex::lock,
     raft::{COMMAND_BYTES_MAX, NotAccepted},
@@ -70,6 +74,9 @@ impl RoomHandle {
             return Err(NotAccepted::TooLarge { bytes, limit: COMMAND_BYTES_MAX }.into());
         }
         let mut pending = self.pending();
+        if pending.withheld.len() == WITHHELD_MAX {
+            return Err(NotAccepted::OutboxFull { waiting: WITHHELD_MAX, blocked: self.shared.status().blocked }.into());
+        }
         let proposal = pending.issue_new_proposal(expired.unwrap_or_else(|| body.clone()), body.clone());
         let proposal = proposal.ok_or(ProposeError::Closed)?;
         if provisional.is_empty() && pending.withheld.is_empty() {

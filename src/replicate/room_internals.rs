@@ -195,6 +195,7 @@ impl Room {
 
     /// Asks the driver to hand over, flush the store and end.
     pub(crate) fn leave(&self) {
+        self.handle().iter().for_each(RoomHandle::release_all);
         self.request(Request::Leave);
     }
 

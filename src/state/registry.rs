@@ -78,8 +78,9 @@ impl StateRegistry {
     /// # Panics
     /// Panics if another type has the same name.
     pub fn add_type(&mut self, mut new: ValueType) {
-        // A stream registers its type and `Owner`, and the game may do so too.
-        let is_known = |kind: usize| self.stream_of(kind).is_some() || new.type_id == TypeId::of::<Owner>();
+        // A stream registers its type and `Owner`, and levels register parents. The game may do so too.
+        let is_built_in = [TypeId::of::<Owner>(), TypeId::of::<super::SharedChildOf>()].contains(&new.type_id);
+        let is_known = |kind: usize| self.stream_of(kind).is_some() || is_built_in;
         if let Some(name) = self.by_type(new.type_id).filter(|kind| is_known(*kind)).map(|kind| self.get(kind).name) {
             let is_same = name.split('<').next() == new.name.split('<').next();
             return assert!(is_same, "{name:?} can't also be {:?}; call `replicate_as` before `stream`", new.name);

@@ -61,7 +61,9 @@ pub(crate) enum Frame {
     World,
     /// The parent that the receiver's copy has.
     Parent,
+    /// The parent that the sender's copy has.
     Entity(u64),
+    Platform(u64),
 }
 
 /// What only few samples need to say.
@@ -77,7 +79,8 @@ impl Note {
         let frame = match self.frame {
             Frame::World => 0,
             Frame::Parent => 1,
-            Frame::Entity(id) => id + 1,
+            Frame::Entity(id) => 2 * id,
+            Frame::Platform(id) => 2 * id + 1,
         };
         frame << 1 | u64::from(self.is_early)
     }
@@ -86,7 +89,8 @@ impl Note {
         let frame = match number >> 1 {
             0 => Frame::World,
             1 => Frame::Parent,
-            id => Frame::Entity(id - 1),
+            even if even.is_multiple_of(2) => Frame::Entity(even / 2),
+            odd => Frame::Platform(odd / 2),
         };
         Self { frame, is_early: number & 1 == 1 }
     }
@@ -297,7 +301,7 @@ mod tests {
             }
             let batch = Batch { stream: STREAMS_MAX - 1, time: 1e9, applied: LogIndex(u64::MAX), has_notes: true };
             let note = Note {
-                frame: *u.choose(&[Frame::World, Frame::Parent, Frame::Entity(id + 1)])?,
+                frame: *u.choose(&[Frame::World, Frame::Parent, Frame::Entity(id + 1), Frame::Platform(id + 1)])?,
                 is_early: u.arbitrary()?,
             };
             let mut writer = PacketWriter::new(HEADER, limit);

@@ -1,9 +1,9 @@
 //! Pulls carried bodies to their places.
 
 use super::{avian::prelude::*, to_avian};
-use crate::CarriedBy;
+use crate::{CarriedBy, LooseBody};
 use bevy::prelude::*;
-use bevy_quorum::realtime::*;
+use bevy_quorum::{prelude::*, realtime::*};
 
 /// The part of the remaining way that a body covers in one step.
 const PULL: f32 = 0.3;
@@ -37,6 +37,24 @@ pub(super) fn let_go(
     ownership.release(removed.entity);
     straps.get(removed.entity).into_iter().for_each(|strap| commands.entity(strap.0).try_despawn());
     commands.entity(removed.entity).try_remove::<(RelativeTo, Strap)>();
+}
+
+/// How far the log was when this app had caught up, on the room's entity.
+#[derive(Component)]
+pub(super) struct Entered(LogIndex);
+
+pub(super) fn note_entry(caught_up: On<CaughtUp>, mut commands: Commands) {
+    commands.entity(caught_up.room).try_insert(Entered(caught_up.index));
+}
+
+/// Releases what this player was carrying before a restart, if nobody has adopted it in the meantime.
+pub(super) fn release_forgotten(
+    held: Populated<(Entity, &Owner, &SharedIn), (Added<Mine>, With<Held>, With<LooseBody>, Without<CarriedBy>)>,
+    rooms: Query<&Entered>,
+    mut ownership: Ownership,
+) {
+    let forgotten = held.iter().filter(|(_, owner, room)| rooms.get(room.0).is_ok_and(|it| owner.since() <= it.0));
+    forgotten.for_each(|(body, ..)| ownership.release(body));
 }
 
 pub(super) fn pull(

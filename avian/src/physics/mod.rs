@@ -43,9 +43,12 @@ impl Plugin for QuorumPhysicsPlugin {
             .add_observer(pushing::receive)
             .add_observer(carrying::pick_up)
             .add_observer(carrying::let_go)
+            .add_observer(carrying::note_entry)
             .add_systems(
                 PreUpdate,
-                (taking::take_unowned.run_if(is_director), roles(), motion::follow).chain().after(QuorumSystems::Apply),
+                (taking::take_unowned.run_if(is_director), carrying::release_forgotten, roles(), motion::follow)
+                    .chain()
+                    .after(QuorumSystems::Apply),
             )
             .add_systems(FixedPostUpdate, before_step.before(PhysicsSystems::First))
             .add_systems(FixedPostUpdate, (motion::capture, riding::find_platforms).after(PhysicsSystems::Last));

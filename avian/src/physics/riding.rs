@@ -13,6 +13,7 @@ pub(super) fn find_platforms(
     bodies: Query<&RigidBodyColliders, With<Motion>>,
     own: Query<(Entity, Option<&RelativeTo>), (With<Mine>, Without<PlatformBody>, Without<CarriedBy>)>,
     riders: Query<(Entity, &RelativeTo), With<Motion>>,
+    existing: Query<()>,
     (contacts, gravity): (Collisions, Res<Gravity>),
     mut commands: Commands,
 ) {
@@ -30,9 +31,10 @@ pub(super) fn find_platforms(
             .entity(body)
             .try_insert_if(RelativeTo(supported[&body]), || former != Some(&RelativeTo(supported[&body])));
     }
-    for (body, _) in riders.iter().filter(|(body, on)| platforms.contains(on.0) && !supported.contains_key(body)) {
+    for (body, on) in riders.iter().filter(|(body, _)| !supported.contains_key(body)) {
         // One that jumps probably lands there again.
-        if down.is_none() || !own.contains(body) || touching(body).next().is_some() {
+        let has_left = || down.is_none() || !own.contains(body) || touching(body).next().is_some();
+        if !existing.contains(on.0) || (platforms.contains(on.0) && has_left()) {
             commands.entity(body).try_remove::<RelativeTo>();
         }
     }

@@ -11,21 +11,22 @@ use bevy_quorum::{prelude::*, realtime::*};
 pub(super) enum Part {
     Simulates,
     Follows,
-    /// Its shared parent is a body too, and moves it.
+    /// Its shared parent is a body too and moves it, or it has been despawned.
     Ignores,
 }
 
 pub(super) fn assign(
     bodies: Query<
-        (Entity, Option<&Part>, Has<Mine>, Has<PlatformBody>, Option<&ChildOf>),
+        (Entity, Option<&Part>, Has<Mine>, Has<PlatformBody>, Has<Departing>, Option<&ChildOf>),
         (With<Motion>, With<SharedIn>),
     >,
     kinds: Query<&RigidBody>,
     mut commands: Commands,
 ) {
-    for (entity, former, is_mine, is_platform, parent) in &bodies {
+    for (entity, former, is_mine, is_platform, departs, parent) in &bodies {
         let part = match parent {
             Some(parent) if bodies.contains(parent.0) => Part::Ignores,
+            _ if departs => Part::Ignores,
             _ if is_mine => Part::Simulates,
             _ => Part::Follows,
         };

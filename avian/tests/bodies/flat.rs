@@ -159,3 +159,37 @@ fn a_handler_launches_a_body_without_an_owner_and_attaches_it_for_a_while() {
     party.run_for(ms(2_000));
     assert!(party.at(ada, 1).x > 16.0 && party.owners(1) == [bob], "it is solid again: {}", party.at(ada, 1));
 }
+
+#[test]
+fn a_carrier_that_restarts_at_once_lets_go() {
+    let mut party = Party::new(7, game).without_restores();
+    let [ada, bob, _] = party.gather();
+    build(&mut party, &[(bob, Hero, 0.0, 0.0), (bob, Loose, 0.0, 1.5)]);
+    let carrier = party.find(bob, 0).unwrap();
+    party.thing(bob, 1).insert(CarriedBy { carrier, offset: Vec3::Y });
+    party.run_for(ms(500));
+    assert!(party.thing(ada, 1).contains::<Held>());
+    party.kill(bob);
+    party.restart(bob);
+    party.run_for(ms(3_000));
+    assert_eq!((party.owners(1), party.thing(ada, 1).contains::<Held>()), (vec![bob], false));
+}
+
+#[test]
+fn no_push_gives_a_body_an_endless_speed() {
+    #[derive(Serialize, Deserialize, Portable)]
+    #[portable(name = "avian:pushes")]
+    struct Pushes(Vec<(SharedId, Vec3, f32, f32)>);
+    let (mut party, [ada, bob, _]) = trio(game);
+    build(&mut party, &[(ada, Loose, 0.0, 0.0)]);
+    let (id, mut speeds) = (*party.thing(bob, 0).get::<SharedId>().unwrap(), Vec::new());
+    for bad in [f32::NAN, f32::INFINITY, f32::MAX, -1.0] {
+        for push in [(id, Vec3::X * bad, 1.0, 1.0), (id, Vec3::X, bad, 1.0), (id, Vec3::X, 1.0, bad)] {
+            launch(&mut party, ada, 0, 0.0);
+            party.room(bob).whisper(&Pushes(vec![push])).unwrap();
+            party.run_for(ms(120));
+            speeds.push(party.thing(ada, 0).get::<LinearVelocity>().unwrap().length());
+        }
+    }
+    assert!(speeds.iter().all(|speed| *speed <= 100.0) && speeds.contains(&100.0), "{speeds:?}");
+}

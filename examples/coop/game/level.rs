@@ -60,11 +60,15 @@ fn wall(at: Vec2, size: Vec2) -> impl Bundle {
     )
 }
 
-fn reach_door(things: Query<(&Kind, &Transform, &SharedId, Has<Mine>)>, room: Single<&Room>) {
+fn reach_door(
+    things: Query<(&Kind, &Transform, &SharedId, Entity, Has<Mine>)>,
+    room: Single<&Room>,
+    mut opened: Local<Option<Entity>>,
+) {
     let find = |kind| things.iter().find(|thing| *thing.0 == kind);
-    if let Some(((_, ball, _, true), (_, door, id, _))) = find(Kind::Ball).zip(find(Kind::Door))
+    if let Some(((_, ball, .., true), (_, door, id, copy, _))) = find(Kind::Ball).zip(find(Kind::Door))
         && ball.translation.distance(door.translation) < 1.2
-        && room.status().pending == 0
+        && opened.replace(copy) != Some(copy)
     {
         _ = room.propose(&Open(*id));
     }

@@ -101,3 +101,27 @@ fn platforms_that_form_a_cycle_or_vanish_disturb_nobody() {
     party.run_for(ms(1_000));
     assert!(party.at(ada, 0).distance(party.at(bob, 0)) < 1.0);
 }
+
+#[test]
+fn a_rider_moves_evenly_on_platforms_of_any_scale_and_distance() {
+    let (mut party, [ada, bob, _]) = trio(things);
+    party.spawn(bob, 0, vec2(1_500.0, 0.0));
+    party.thing(bob, 0).insert(Glide(6.0));
+    for (platform, x, scale) in [(1, 1_400.0, 200.0), (2, 1_400.0, 0.001), (3, -1_500.0, 1.0)] {
+        party.spawn(bob, platform, vec2(x, 0.0));
+        party.thing(bob, platform).get_mut::<Transform>().unwrap().scale *= scale;
+        stand(&mut party, bob, 0, platform);
+        assert_steps(&party.follow(1_000, [ada], 0)[0], -0.1..0.3);
+        assert!(party.at(ada, 0).distance(party.at(bob, 0)) < 1.0);
+    }
+}
+
+#[test]
+fn a_rider_stays_in_place_if_it_changes_platforms_after_a_fixed_step() {
+    let (mut party, [ada, bob, _]) = trio(|app| things_with(app, Stream::transform_2d(512.0).in_fixed_steps()));
+    (0..3).for_each(|thing| party.spawn(bob, thing, Vec2::X * 100.0 * thing as f32));
+    let [rider, one, other] = [0, 1, 2].map(|thing| party.find(bob, thing).unwrap());
+    let board = |platform| move |mut commands: Commands| _ = commands.entity(rider).insert(RelativeTo(platform));
+    party.app(bob).add_systems(First, board(one)).add_systems(Update, board(other));
+    assert_steps(&party.follow(1_000, [ada], 0)[0], -0.1..0.1);
+}

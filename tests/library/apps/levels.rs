@@ -146,3 +146,51 @@ fn a_player_that_has_gone_on_apart_gets_the_others_level_with_its_local_componen
     party.run_for(ms(12_000));
     assert_eq!((party.agree(contents), party.owners(0).len()), ((vec![0, 2], 2, 3), 1));
 }
+
+#[test]
+fn a_level_that_ends_while_it_loads_leaves_nothing_behind() {
+    let (mut party, [ada, bob, _]) = trio(game);
+    party.world(bob).insert_resource(Files(3, 90));
+    for _ in 0..2 {
+        party.propose(ada, Next);
+        party.run_for(ms(500));
+    }
+    assert_eq!(party.world(bob).resource::<Request>().0.number, 1, "it loads one level at a time");
+    party.run_for(ms(4_000));
+    assert_eq!(party.agree(contents), ((2_000..2_003).collect(), 3, 4));
+}
+
+#[test]
+fn placed_children_vanish_with_their_parent_unless_they_have_left_it() {
+    let mut party = Party::new(7, |app| {
+        app.add_plugins(things).share_levels().add_observer(|load: On<LoadLevel>, mut commands: Commands| {
+            let thing = |number: u32| (Thing(number), Glide(0.0), Placed::key(number.to_string()));
+            commands.spawn((thing(0), children![thing(1), (thing(2), children![thing(3)])]));
+            commands.queue(load.finish(""));
+        });
+    });
+    let [ada] = party.gather();
+    party.run_for(ms(1_000));
+    party.propose(ada, Do::All(vec![Do::Attach(2, None, None), Do::Destroy(0)]));
+    party.run_for(ms(500));
+    let newcomer = party.join();
+    party.run_for(ms(3_000));
+    assert_eq!(party.agree(contents), (vec![2, 3], 2, 2));
+    assert_eq!(party.find(newcomer, 2), party.thing(newcomer, 3).get::<ChildOf>().map(ChildOf::parent));
+}
+
+#[test]
+fn a_repeated_key_and_an_oversized_entity_stay_local_and_the_level_starts() {
+    #[derive(Component, Serialize, Deserialize, Portable)]
+    struct Sign(String);
+    let (mut party, [_, bob, _]) = trio(|app| {
+        app.add_plugins(things).replicate::<Sign>().share_levels();
+        app.add_observer(|load: On<LoadLevel>, mut commands: Commands| {
+            for (number, key, letters) in [(0, "a", 1), (1, "a", 1), (2, "b", 4_000), (3, "c", 3_700)] {
+                commands.spawn((Thing(number), Glide(0.0), Placed::key(key), Sign("x".repeat(letters))));
+            }
+            commands.queue(load.finish(""));
+        });
+    });
+    assert_eq!((party.agree(contents), has_started(&mut party, bob)), ((vec![0, 3], 4, 4), true));
+}

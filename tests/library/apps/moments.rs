@@ -167,3 +167,26 @@ fn what_a_tick_moves_is_shown_smoothly_and_what_a_command_moves_at_once() {
     let [film] = party.follow(1_500, [bob], 0);
     assert!(film.iter().all(|x| !(800.0..970.0).contains(x)) && film[89] == 1e3, "{film:?}");
 }
+
+#[test]
+fn a_respawn_never_shows_two_copies() {
+    let (mut party, [ada, bob, _]) = trio(bullets);
+    party.spawn(ada, 0, Vec2::ZERO);
+    party.propose(ada, Do::All(vec![Do::Destroy(0), Do::Spawn(1..2, Vec2::ZERO)]));
+    let film = party.film(500, |party| [0, 1].map(|thing| party.find(bob, thing).is_some()));
+    assert!(film.iter().all(|[old, new]| old != new) && film[29][1], "{film:?}");
+}
+
+#[test]
+fn two_things_of_a_slow_owner_are_shown_no_later_than_one() {
+    let [one, two] = [1, 2].map(|count| {
+        let (mut party, [ada, bob, _]) = trio(bullets);
+        party.propose(bob, Do::Spawn(0..count, vec2(-2_000.0, 0.0)));
+        for _ in 0..40 {
+            party.freeze(bob, ms(130));
+            party.run_for(ms(130));
+        }
+        party.at(bob, 0).x - party.at(ada, 0).x
+    });
+    assert!(one > 0.0 && (two - one).abs() < 10.0, "{one} and {two}");
+}

@@ -136,3 +136,19 @@ fn a_streamed_component_that_each_app_adds_reaches_newcomers_and_keeps_local_fie
     party.run_for(ms(3_000));
     assert_eq!([ada, dora].map(|guest| *party.thing(guest, 0).get::<Charge>().unwrap()), [Charge(1, 7), Charge(1, 0)]);
 }
+
+#[test]
+fn only_so_many_commands_wait_behind_a_spawn_and_they_survive_leaving() {
+    #[derive(Serialize, Deserialize, Portable)]
+    struct Name(SharedId);
+    let (mut party, [ada, bob, _]) = trio(|app| _ = app.add_plugins(things).add_command(|_: In<Decided<Name>>| Ok(())));
+    party.propose(bob, Guess(Do::Spawn(0..1, Vec2::ZERO)));
+    party.run_for(FRAME);
+    let id = party.thing(bob, 0).get::<ProvisionalId>().unwrap().get();
+    party.propose(bob, Name(id));
+    party.propose(bob, Do::Spawn(1..2, Vec2::ZERO));
+    assert_eq!((2..2_000).find(|_| party.room(bob).propose(&Name(id)).is_err()), Some(1_024));
+    party.leave(bob);
+    party.restart(bob);
+    assert!(party.run_until(ms(10_000), |party| party.find(ada, 1).is_some()));
+}
