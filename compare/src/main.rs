@@ -30,7 +30,8 @@ static ALLOCATOR: allocations::Counting = allocations::Counting;
 
 const USAGE: &str = "usage: compare core [--quick] [--only TEXT]
        compare replication|streams [--only TEXT]
-       compare profile core|raft-rs|openraft|shared|replicon|streams ROUNDS";
+       compare profile core|raft-rs|openraft|shared|replicon|streams ROUNDS
+       compare profile streams ROUNDS ENTITIES RECEIVERS";
 
 fn main() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -44,16 +45,23 @@ fn main() {
         ["replication", "--only", text] => compare_games(replication::compare, text),
         ["streams"] => compare_games(streams::compare, ""),
         ["streams", "--only", text] => compare_games(streams::compare, text),
-        ["profile", "streams", rounds] => streams::profile(rounds.parse().expect("a number of rounds")),
-        ["profile", contender @ ("shared" | "replicon"), rounds] => {
-            replication::profile(contender, rounds.parse().expect("a number of rounds"));
+        ["profile", "streams", rounds] => streams::profile(number(rounds), 100, 7),
+        ["profile", "streams", rounds, entities, receivers] => {
+            streams::profile(number(rounds), number(entities), number(receivers));
         }
-        ["profile", contender, rounds] => profile::repeat(contender, rounds.parse().expect("a number of rounds")),
+        ["profile", contender @ ("shared" | "replicon"), rounds] => {
+            replication::profile(contender, number(rounds));
+        }
+        ["profile", contender, rounds] => profile::repeat(contender, number(rounds) as u64),
         _ => {
             eprintln!("{USAGE}");
             std::process::exit(2);
         }
     }
+}
+
+fn number(argument: &str) -> usize {
+    argument.parse().expect("the argument is a number")
 }
 
 /// Runs every case whose name contains `only`.

@@ -1,8 +1,9 @@
 //! Compares streams with lightyear and bevy_replicon: what it costs when one app moves entities and others show them.
 //!
-//! All run in one process, on one core, in alternating runs, and pack a position into the same four bytes. Each figure is
-//! for all apps together, less what the same apps cost while nothing moves.
+//! All run in one process, on one core, and pack a position into the same four bytes. Each figure is for all apps together.
+//! The games take turns after each simulated second, so a machine whose speed varies slows them all alike.
 
+mod bodies;
 mod frames;
 mod lightyear;
 mod position;
@@ -22,7 +23,8 @@ const RATE: u32 = 30;
 const ENTITIES: [usize; 2] = [10, 100];
 const RECEIVERS: [usize; 2] = [1, 7];
 const WARM_UP_SECONDS: u32 = 3;
-const SECONDS: u32 = 20;
+/// The seconds that are measured in each run. Runs differ in how their memory is laid out.
+const SECONDS: usize = 30;
 const RUNS: usize = 5;
 
 /// What a run looks like.
@@ -45,8 +47,10 @@ impl Setup {
 }
 
 /// Apps that play together.
-trait Contender {
-    fn start(setup: Setup) -> Self;
+trait Contender: 'static {
+    fn start(setup: Setup) -> Self
+    where
+        Self: Sized;
     /// Runs a frame of every app.
     fn update(&mut self);
     /// Returns the owner's app, or that of a receiver from 1 on.
@@ -55,16 +59,33 @@ trait Contender {
     fn bytes_sent(&self) -> u64;
 }
 
-/// What one position for one receiver costs.
-struct Cost {
-    nanos: f64,
-    bytes: f64,
+/// A game whose entities either move or rest.
+struct Measured {
+    game: Box<dyn Contender>,
+    setup: Setup,
+}
+
+impl Measured {
+    fn start<C: Contender>(setup: Setup, is_moving: bool) -> Self {
+        let mut measured = Self { game: Box::new(C::start(setup)), setup };
+        measured.game.app(0).insert_resource(Moving(is_moving));
+        (0..WARM_UP_SECONDS).for_each(|_| _ = measured.second());
+        measured
+    }
+
+    /// Plays a second. Returns the nanoseconds and the bytes for one position and receiver.
+    fn second(&mut self) -> [f64; 2] {
+        let Self { game, setup } = self;
+        let (before, positions) = (game.bytes_sent(), (setup.entities * setup.receivers) as f64 * f64::from(RATE));
+        let time = cpu::time(|| (0..setup.frames_per_second()).for_each(|_| game.update()));
+        [time.as_nanos() as f64 / positions, (game.bytes_sent() - before) as f64 / positions]
+    }
 }
 
 /// Runs the cases whose names contain `only`, and prints a row for each.
 pub fn compare(only: &str) -> Vec<Ratio> {
-    println!("\nPer position and receiver, for all apps together: median (minimum to maximum) of {RUNS} runs");
-    println!("{:<38} {:>20} {:>20} {:>8} {:>8}", "", "ns, streams", "ns, rival", "B, ours", "rival");
+    println!("\nPer position and receiver, for all apps together, ours and the rival's: median of {RUNS} runs");
+    println!("{:<38} {:>17} {:>17} {:>17}", "", "ns in all", "ns, movement", "bytes, movement");
     let mut ratios = Vec::new();
     for (entities, receivers) in ENTITIES.into_iter().flat_map(|entities| RECEIVERS.map(|it| (entities, it))) {
         let setup = |interpolates| Setup { entities, receivers, interpolates };
@@ -74,6 +95,7 @@ pub fn compare(only: &str) -> Vec<Ratio> {
     if "frames".contains(only) {
         frames::measure();
     }
+    bodies::measure(only);
     ratios
 }
 
@@ -83,35 +105,38 @@ fn compare_with<C: Contender>(contenders: &'static str, setup: Setup, only: &str
     if !name.contains(only) {
         return Vec::new();
     }
-    let (ours, theirs): (Vec<_>, Vec<_>) =
-        (0..RUNS).map(|_| (measure::<room::Game>(setup), measure::<C>(setup))).unzip();
-    let figures = |figure: fn(&Cost) -> f64| [&ours, &theirs].map(|costs| costs.iter().map(figure).collect::<Vec<_>>());
-    let (nanos, bytes) = (figures(|cost| cost.nanos), figures(|cost| cost.bytes));
-    let [time, their_time] = nanos.each_ref().map(|nanos| Spread::of(nanos).whole());
-    let [size, their_size] = bytes.each_ref().map(|bytes| Spread::of(bytes).median);
-    println!("{name:<38} {time:>20} {their_time:>20} {size:>8.2} {their_size:>8.2}");
-    let ratio = |figure, [ours, theirs]: [Vec<f64>; 2]| {
+    let runs: Vec<_> = (0..RUNS).map(|_| measure::<C>(setup)).collect();
+    print!("{name:<38}");
+    let ratios = FIGURES.iter().enumerate().map(|(position, figure)| {
+        let [ours, theirs] = [0, 1].map(|side| runs.iter().map(|run| run[side][position]).collect::<Vec<_>>());
+        print!(" {:>8.1} {:>8.1}", Spread::of(&ours).median, Spread::of(&theirs).median);
         Ratio::of_times(contenders, &format!("{case} {figure}"), &ours, &theirs)
-    };
-    vec![ratio("cpu", nanos), ratio("bytes", bytes)]
+    });
+    let ratios = ratios.collect();
+    println!();
+    ratios
 }
 
-fn measure<C: Contender>(setup: Setup) -> Cost {
-    let mut game = C::start(setup);
-    let [idle, busy] = [false, true].map(|is_moving| {
-        game.app(0).insert_resource(Moving(is_moving));
-        (0..WARM_UP_SECONDS * setup.frames_per_second()).for_each(|_| game.update());
-        let before = game.bytes_sent();
-        let time = cpu::time(|| (0..SECONDS * setup.frames_per_second()).for_each(|_| game.update()));
-        [time.as_nanos() as f64, (game.bytes_sent() - before) as f64]
-    });
-    check(&mut game, setup);
-    let positions = (setup.entities * setup.receivers) as f64 * f64::from(SECONDS * RATE);
-    Cost { nanos: (busy[0] - idle[0]) / positions, bytes: (busy[1] - idle[1]) / positions }
+/// The total time, and the time and the bytes that exceed those of the same game at rest.
+const FIGURES: [&str; 3] = ["cpu", "movement", "bytes"];
+
+/// Returns our [`FIGURES`] and the rival's, as means over the seconds of one run.
+fn measure<C: Contender>(setup: Setup) -> [[f64; 3]; 2] {
+    let starts = [Measured::start::<room::Game>, Measured::start::<C>];
+    let (mut games, mut means) = (starts.map(|start| [start(setup, true), start(setup, false)]), [[0.0; 3]; 2]);
+    for _ in 0..SECONDS {
+        for (pair, means) in games.iter_mut().zip(&mut means) {
+            let [[time, bytes], [idle_time, idle_bytes]] = pair.each_mut().map(Measured::second);
+            let figures = [time, time - idle_time, bytes - idle_bytes];
+            means.iter_mut().zip(figures).for_each(|(mean, figure)| *mean += figure / SECONDS as f64);
+        }
+    }
+    games.iter_mut().for_each(|[moving, _]| check(&mut *moving.game, setup));
+    means
 }
 
 /// Checks that every receiver shows every entity near the owner's, and moves it in each frame.
-fn check(game: &mut impl Contender, setup: Setup) {
+fn check(game: &mut dyn Contender, setup: Setup) {
     fn shown(app: &mut App) -> Vec<Vec2> {
         let mut all: Vec<_> = app.world_mut().query::<(&Number, &Position)>().iter(app.world()).collect();
         all.sort_unstable_by_key(|(number, _)| number.0);
@@ -134,10 +159,9 @@ fn check(game: &mut impl Contender, setup: Setup) {
     }
 }
 
-/// Repeats the largest case of our streams, for a profiler.
-pub fn profile(runs: usize) {
-    for _ in 0..runs {
-        let cost = measure::<room::Game>(Setup { entities: 100, receivers: 7, interpolates: false });
-        println!("{:.0} ns and {:.1} bytes per position", cost.nanos, cost.bytes);
-    }
+/// Repeats one case of our streams, for a profiler.
+pub fn profile(runs: usize, entities: usize, receivers: usize) {
+    let mut game = Measured::start::<room::Game>(Setup { entities, receivers, interpolates: false }, true);
+    let nanos: f64 = (0..runs * SECONDS).map(|_| game.second()[0]).sum();
+    println!("{:.0} ns per position", nanos / (runs * SECONDS) as f64);
 }
