@@ -9,7 +9,7 @@ use std::time::Duration;
 /// The maximum number of connections to one node on one plane. The oldest is closed to make room.
 pub const NODE_LINKS_MAX: usize = 4;
 
-/// Link statistics of a peer. The component is absent while the peer is disconnected.
+/// Link statistics of a peer, which an app gets up to five times a second. The component is absent while the peer is disconnected.
 #[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, Reflect)]
 #[reflect(Component)]
 pub struct LinkStats {

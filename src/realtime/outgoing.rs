@@ -64,6 +64,7 @@ impl Item {
     }
 
     /// Returns about how many bytes it takes in a packet.
+    #[inline]
     pub fn cost(&self) -> usize {
         self.sample_end - self.value.start + 1 + if self.note == Note::default() { 0 } else { self.note.size() }
     }
@@ -125,7 +126,7 @@ impl Outgoing {
             return true;
         };
         let Happenings { has_jumped, is_renewed, differs_from_log } = happenings;
-        let has_changed = bytes[former.value.clone()] != self.bytes[start..] || note != former.note;
+        let has_changed = bytes[former.value.clone()].iter().ne(&self.bytes[start..]) || note != former.note;
         let mut item = Item { note, value, sample_end, jumps: former.jumps.wrapping_add(has_jumped.into()), ..*former };
         if has_changed || is_renewed || (differs_from_log && !former.is_active()) {
             // The next checkpoint is due a second after the movement has begun.

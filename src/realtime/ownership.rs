@@ -212,11 +212,13 @@ pub(super) fn review(
             continue;
         }
         (streams.owners.own, streams.owners.review_due) = (own, streams.now + REVIEW_INTERVAL);
+        let mut running = Vec::from_iter(status.node);
         for (copy, owner, _, was_mine, was_stale) in copies.iter().filter(|(_, _, room, ..)| room.0 == entity) {
             // An entity that this app gives away keeps moving until that is decided.
             let is_mine = own.is_some_and(|own| owner.node() == own || (was_mine && owner.is_predicted()));
-            let silent =
-                (Some(owner.node()) != status.node).then(|| streams.silent(owner.node(), &status.peers)).flatten();
+            let silent = (!running.contains(&owner.node())).then(|| streams.silent(owner.node(), &status.peers));
+            running.extend(matches!(silent, Some(None)).then_some(owner.node()));
+            let silent = silent.flatten();
             set_marker::<Mine>(&mut commands, copy, was_mine, is_mine);
             set_marker::<Stale>(&mut commands, copy, was_stale, silent.is_some());
             if let Some(watched) = silent.filter(|_| !owner.is_predicted()) {

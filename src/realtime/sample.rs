@@ -125,7 +125,7 @@ fn remember_steps<T: Streamable>(
     sampler: Sampler<T>,
 ) {
     for (copy, value, mut track, platform) in &mut own {
-        track.stepped = Some((value.clone(), sampler.on_platform(copy, platform)));
+        track.bypass_change_detection().stepped = Some((value.clone(), sampler.on_platform(copy, platform)));
     }
 }
 

@@ -1,6 +1,11 @@
 //! Sends each peer the samples that fit its budget, and a report a few times a second.
 
-use super::{Focus, Streams, Teleport, line::Line, outgoing::Outgoing, receive::milliseconds};
+use super::{
+    Focus, Streams, Teleport,
+    line::Line,
+    outgoing::{Item, Outgoing},
+    receive::milliseconds,
+};
 use crate::{
     raft::NodeId,
     replicate::{
@@ -58,11 +63,14 @@ impl Streams {
     fn send_packets(&mut self, room: &Room, report: Option<Option<[f32; 3]>>) {
         let mut packets = Vec::new();
         let burst = self.outgoing.iter().map(|outgoing| 2.0 * outgoing.interval).fold(BURST_MIN, f64::max);
+        let [mut for_editors, mut for_viewers] = [None, None];
         for &peer in &room.status().peers {
             let (mut writer, mut line) = (PacketWriter::new(self.header, WHISPER_BYTES_MAX), self.lines.get_mut(&peer));
             if let Some(line) = line.as_mut().filter(|line| self.now < line.heard_at + LISTENING) {
                 line.budget.fill(self.now, self.budget_max, burst);
-                write_samples(&mut writer, peer, line, &self.outgoing);
+                line.credits.resize_with(self.outgoing.len(), Vec::new);
+                let (due, share) = if line.may_edit { (&mut for_editors, 1) } else { (&mut for_viewers, VIEWER_SHARE) };
+                due.get_or_insert_with(|| Due::among(&self.outgoing, share)).write(&mut writer, peer, line);
             }
             if let Some(focus) = report {
                 writer
@@ -76,25 +84,41 @@ impl Streams {
     }
 }
 
-fn write_samples(writer: &mut PacketWriter, peer: NodeId, line: &mut Line, all: &[Outgoing]) {
-    let share = if line.may_edit { 1 } else { VIEWER_SHARE };
-    let due = || all.iter().filter(|outgoing| outgoing.is_fresh && outgoing.count.is_multiple_of(share));
-    let active = || due().flat_map(|outgoing| &outgoing.items).filter(|item| item.is_active());
-    let cost = active().map(|item| item.cost()).sum::<usize>();
-    if cost == 0 {
-        return;
+/// The batches that are due for editors, or for viewers.
+struct Due<'a> {
+    batches: Vec<&'a Outgoing>,
+    cost: usize,
+    /// All of their samples, once a peer has needed them.
+    written: Option<PacketWriter>,
+}
+
+impl<'a> Due<'a> {
+    fn among(all: &'a [Outgoing], share: u64) -> Self {
+        let batches: Vec<_> = all.iter().filter(|it| it.is_fresh && it.count.is_multiple_of(share)).collect();
+        let cost: usize = batches.iter().flat_map(|it| &it.items).filter(|it| it.is_active()).map(Item::cost).sum();
+        Self { batches, cost: cost + cost.div_ceil(WHISPER_BYTES_MAX) * PACKET_BYTES, written: None }
     }
-    let cost = cost + cost.div_ceil(WHISPER_BYTES_MAX) * PACKET_BYTES;
-    let is_weighed = due().any(|outgoing| outgoing.weights.iter().any(|(node, _)| *node == peer));
-    line.credits.resize_with(all.len(), Vec::new);
-    if is_weighed || cost as f64 > line.budget.available {
-        return take_turns(writer, peer, line, &due().collect::<Vec<_>>());
-    }
-    line.budget.spend(cost);
-    for outgoing in due() {
-        line.credits[outgoing.batch.stream].clear();
-        let active = outgoing.items.iter().filter(|item| item.is_active());
-        active.for_each(|item| writer.sample(&outgoing.batch, outgoing.is_sized, outgoing.entry(item)));
+
+    /// Fills an empty writer.
+    fn write(&mut self, writer: &mut PacketWriter, peer: NodeId, line: &mut Line) {
+        if self.cost == 0 {
+            return;
+        }
+        let is_weighed = self.batches.iter().any(|outgoing| outgoing.weights.iter().any(|(node, _)| *node == peer));
+        if is_weighed || self.cost as f64 > line.budget.available {
+            return take_turns(writer, peer, line, &self.batches);
+        }
+        line.budget.spend(self.cost);
+        self.batches.iter().for_each(|outgoing| line.credits[outgoing.batch.stream].clear());
+        let written = self.written.get_or_insert_with(|| {
+            let mut writer = writer.clone();
+            for outgoing in &self.batches {
+                let active = outgoing.items.iter().filter(|item| item.is_active());
+                active.for_each(|item| writer.sample(&outgoing.batch, outgoing.is_sized, outgoing.entry(item)));
+            }
+            writer
+        });
+        writer.clone_from(written);
     }
 }
 

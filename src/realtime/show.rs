@@ -123,14 +123,17 @@ fn show<T: Streamable>(
                 }
             });
         }
-        for (value, mut track, owner, parent, is_mine, shared_in) in &mut copies {
-            if shared_in.0 == entity {
-                let (track, copy) =
-                    (track.bypass_change_detection(), &mut Shown { value, parent: parent.get(), is_mine });
-                owner.filter(Ref::is_changed).into_iter().for_each(|owner| track.follow_owner(&owner, key, copy));
+        copies.iter_mut().for_each(|(value, mut track, owner, parent, is_mine, shared_in)| {
+            let (parent, owner) = (parent.get(), owner.filter(Ref::is_changed));
+            let is_disturbed = track.is_changed() || (!is_mine && value.is_changed()) || owner.is_some();
+            if shared_in.0 == entity && (is_disturbed || track.idles_as != Some((parent, is_mine))) {
+                let (track, copy) = (track.bypass_change_detection(), &mut Shown { value, parent, is_mine });
+                owner.into_iter().for_each(|owner| track.follow_owner(&owner, key, copy));
                 track.show(stream, &mut paces, copy);
+                let is_idle = if is_mine { track.has_sent } else { track.news.is_none() && track.is_settled() };
+                track.idles_as = is_idle.then_some((parent, is_mine));
             }
-        }
+        });
         streams.incoming[number] = Incoming { paces, waiting };
     }
 }
@@ -158,7 +161,7 @@ impl<T: Streamable> Receiver<'_, T> {
     }
 
     /// Passes a sample to its track, or drops it.
-    #[inline]
+    #[inline(always)]
     fn pass(&self, inbound: &Inbound, entry: Entry, copies: &mut Copies<T>) -> Passed {
         let Inbound { source, batch, is_checkpoint, .. } = *inbound;
         let applied = if entry.note.is_early { PREDICTED } else { batch.applied };
@@ -169,7 +172,7 @@ impl<T: Streamable> Receiver<'_, T> {
         else {
             return undecided;
         };
-        let (track, copy) = (track.bypass_change_detection(), &mut Shown { value, parent: parent.get(), is_mine });
+        let (track, copy) = (&mut *track, &mut Shown { value, parent: parent.get(), is_mine });
         owner.filter(Ref::is_changed).into_iter().for_each(|owner| track.follow_owner(&owner, self.key, copy));
         if !track.accepts(source, applied) {
             return undecided;
@@ -203,10 +206,11 @@ fn restore<T: Streamable>(
     stream: Res<Registered<T>>,
     mut copies: Query<(&mut T, &mut Track<T>, Has<Mine>), Changed<T>>,
 ) {
-    for (mut value, mut track, is_mine) in &mut copies {
+    copies.iter_mut().for_each(|(mut value, mut track, is_mine)| {
+        let track = track.bypass_change_detection();
         if !is_mine && !track.was_mine {
             track.undo_overwriting(&stream.0, &mut value);
         }
         track.written = value.last_changed();
-    }
+    });
 }

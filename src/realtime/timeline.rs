@@ -111,6 +111,7 @@ impl<T: Clone> Timeline<T> {
         self.cursor = Some(time);
     }
 
+    #[inline]
     pub fn add(&mut self, sample: Sample<T>) {
         match self.samples.back() {
             Some(newest) if sample.time <= newest.time => return self.insert_late(sample),
@@ -133,6 +134,7 @@ impl<T: Clone> Timeline<T> {
     }
 
     /// Adds a sample that others have overtaken, unless it is too late.
+    #[cold]
     fn insert_late(&mut self, sample: Sample<T>) {
         let position = self.samples.partition_point(|other| other.time < sample.time);
         let is_new = self.samples[position].time != sample.time && self.samples.len() < SAMPLES_MAX;
@@ -143,8 +145,8 @@ impl<T: Clone> Timeline<T> {
     }
 
     fn note_gap(&mut self, gap: f64) {
-        self.gaps.rotate_left(1);
-        self.gaps[4] = gap as f32;
+        let [_, a, b, c, d] = self.gaps;
+        self.gaps = [a, b, c, d, gap as f32];
         // Usually, the gap is the same as before.
         if (gap - self.interval).abs() > 0.001 {
             let mut sorted = self.gaps;

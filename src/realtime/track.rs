@@ -57,6 +57,8 @@ pub(super) struct Track<T: Streamable> {
     /// The shared parent to which the copy's value is relative, and whether some sample is relative to something else.
     pub parent: Option<Entity>,
     pub needs_placing: bool,
+    /// That parent and whether the copy is this app's, if there is nothing to show until something changes.
+    pub idles_as: Option<(Option<Entity>, bool)>,
     /// The result of the last fixed step, if the copy is this app's, and its platform with the same relative to that.
     pub stepped: Option<(T, Option<(SharedId, T)>)>,
     /// The component's last change that `shown` or `stepped` accounts for.
@@ -99,6 +101,7 @@ impl<T: Streamable> Track<T> {
             shown_hash: Some(0),
             parent,
             needs_placing: false,
+            idles_as: None,
             stepped: None,
             written: value.last_changed(),
             closing_due: None,

@@ -35,6 +35,7 @@ pub struct SharedEntities(pub(super) HashMap<SharedId, Entity, EntityHash>);
 
 impl SharedEntities {
     /// Returns the app's copy of a shared entity, or `None` if it doesn't exist.
+    #[inline]
     pub fn get(&self, id: SharedId) -> Option<Entity> {
         self.0.get(&id).copied()
     }

@@ -38,7 +38,7 @@ pub(crate) struct Moments {
 
 impl Moments {
     /// Returns the copy that a member's sample names.
-    #[inline]
+    #[inline(always)]
     pub fn copy(&self, copies: &SharedEntities, sender: Option<NodeId>, id: SharedId) -> Option<Entity> {
         let id = if id.is_provisional() { self.aliases.get(&(sender?, id))?.1 } else { id };
         copies.get(id).or_else(|| Some(self.departing.get(&id)?.1))

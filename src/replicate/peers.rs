@@ -7,7 +7,7 @@ use crate::{
     raft::{NodeId, Permission, Standing, Term},
     room::{Connection, PeerStatus, RoomStatus, RoomView},
 };
-use bevy_ecs::prelude::*;
+use bevy_ecs::{prelude::*, query::QueryItem};
 use bevy_reflect::Reflect;
 use std::collections::BTreeMap;
 
@@ -95,9 +95,8 @@ pub(super) fn any_new_view(rooms: Query<(&Room, &Progress)>) -> bool {
 pub(super) fn reflect_rooms(
     mut commands: Commands,
     mut rooms: Query<(Entity, &mut Room, &mut RoomState, &mut Connection, &mut Progress, Option<&Peers>)>,
-    peers: Query<(&Peer, Option<&Permitted>)>,
+    peers: Query<(&Peer, Shown)>,
     networks: Query<(Option<&NetworkReport>, Option<&Obstacle>)>,
-    routes: Query<&Route>,
     #[cfg(feature = "webrtc")] audiences: Query<&crate::feed::Audience>,
 ) {
     for (entity, mut room, mut state, mut connection, mut progress, known) in &mut rooms {
@@ -116,10 +115,8 @@ pub(super) fn reflect_rooms(
             connection.set_if_neq(view.connection.clone());
         }
         let known = known.into_iter().flat_map(|known| known.iter());
-        let known = known.filter_map(|entity| {
-            peers.get(entity).ok().map(|(peer, permitted)| (peer.node, (entity, permitted.copied())))
-        });
-        reflect_peers(&mut commands, entity, &view, known.collect(), &routes);
+        let known = known.filter_map(|entity| peers.get(entity).ok().map(|(peer, shown)| (peer.node, (entity, shown))));
+        reflect_peers(&mut commands, entity, &view, known.collect());
         let (report, obstacle) = networks.get(entity).unwrap_or_default();
         replace(&mut commands.entity(entity), report, view.network.as_deref());
         replace(&mut commands.entity(entity), obstacle, view.obstacle.as_ref());
@@ -147,39 +144,44 @@ fn advance(state: &mut Mut<RoomState>, status: &RoomStatus) {
     }
 }
 
-/// The entities of the peers that the main world already knows.
-type Known = BTreeMap<NodeId, (Entity, Option<Permitted>)>;
+/// What the main world shows of a peer.
+type Shown = (
+    (Has<Voter>, Has<Learner>, Has<Leader>),
+    Option<&'static Permitted>,
+    Option<&'static Route>,
+    Option<&'static LinkStats>,
+);
 
-fn reflect_peers(commands: &mut Commands, room: Entity, view: &RoomView, known: Known, routes: &Query<&Route>) {
+fn reflect_peers(
+    commands: &mut Commands,
+    room: Entity,
+    view: &RoomView,
+    known: BTreeMap<NodeId, (Entity, QueryItem<Shown>)>,
+) {
     for (node, (entity, _)) in &known {
         if !view.peers.contains_key(node) {
             commands.entity(*entity).despawn();
         }
     }
-    for (node, status) in &view.peers {
-        let (mut peer, permitted) = match known.get(node) {
-            Some((entity, permitted)) => (commands.entity(*entity), *permitted),
-            None => (commands.spawn((Peer { node: *node }, PeerOf(room))), None),
+    for (node, PeerStatus { standing, permission, link, .. }) in &view.peers {
+        let (mut peer, (former_roles, permitted, route, stats)) = match known.get(node) {
+            Some((entity, shown)) => (commands.entity(*entity), *shown),
+            None => (commands.spawn((Peer { node: *node }, PeerOf(room))), Default::default()),
         };
-        update_peer(&mut peer, status, view.status.leader == Some(*node));
-        let route = routes.get(peer.id()).ok();
-        replace(&mut peer, route, view.routes.get(node));
-        match status.permission.map(Permitted) {
-            Some(permission) if permitted != Some(permission) => drop(peer.insert(permission)),
-            None if permitted.is_some() => drop(peer.remove::<Permitted>()),
-            _ => {}
+        let roles = (
+            *standing == Some(Standing::Voter),
+            *standing == Some(Standing::Learner),
+            view.status.leader == Some(*node),
+        );
+        if roles != former_roles {
+            mark(&mut peer, Voter, roles.0);
+            mark(&mut peer, Learner, roles.1);
+            mark(&mut peer, Leader, roles.2);
         }
+        replace(&mut peer, stats, link.as_ref());
+        replace(&mut peer, route, view.routes.get(node));
+        replace(&mut peer, permitted, permission.map(Permitted).as_ref());
     }
-}
-
-fn update_peer(peer: &mut EntityCommands, status: &PeerStatus, leads: bool) {
-    mark(peer, Voter, status.standing == Some(Standing::Voter));
-    mark(peer, Learner, status.standing == Some(Standing::Learner));
-    mark(peer, Leader, leads);
-    match &status.link {
-        Some(link) => peer.insert(*link),
-        None => peer.remove::<LinkStats>(),
-    };
 }
 
 /// Inserts or removes a component, unless that would change nothing.

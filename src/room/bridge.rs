@@ -1,8 +1,8 @@
 //! The bridge between the main world and the consensus world: requests go one way, updates the other.
 
 use super::{
-    BlobReply, BlobRequest, Connection, Fingerprints, OutgoingMessage, PacketQueue, RoomClock, RoomError, RoomStatus,
-    RoomView,
+    BlobReply, BlobRequest, Connection, Fingerprints, OutgoingMessage, PacketQueue, ReceivedPacket, RoomClock,
+    RoomError, RoomStatus, RoomView,
     app_updates::{Horizon, Inbox, LogUpdate, Rejoin, Ticket, Update},
 };
 use crate::{
@@ -257,6 +257,13 @@ impl Shared {
     /// Takes all waiting whispers, oldest first.
     pub fn take_whispers(&self) -> VecDeque<ReceivedWhisper> {
         std::mem::take(&mut *lock(&self.whispers))
+    }
+
+    /// Passes a packet of a stream to the main world.
+    pub fn pass_packet(&self, packet: ReceivedPacket) {
+        if self.packets.push(packet) {
+            self.request_frame();
+        }
     }
 
     /// Returns the packets of streams that wait for the app.

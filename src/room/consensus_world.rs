@@ -3,9 +3,9 @@
 use super::{
     Horizon, NetworkOptions, NodeOptions, RoomError, RoomOptions, RoomSide, Transport, Update, set_invitation,
     systems::{
-        self, BLOBS_BYTES_MAX, Background, Blobs, Branches, Bridge, Clock, Comparison, ConsensusNode, Contact, Effects,
-        Expiry, FETCH_BYTES_MIN, History, Members, Messages, Notices, References, Replacement, Reporter, RoomRules,
-        Seats, Sessions, Shutdown, Store, ViewState, WITNESS_BYTES_MAX, Whispers, withdraw_stored,
+        self, BLOBS_BYTES_MAX, Background, Blobs, Branches, Bridge, Bypass, Clock, Comparison, ConsensusNode, Contact,
+        Effects, Expiry, FETCH_BYTES_MIN, History, Members, Messages, Notices, References, Replacement, Reporter,
+        RoomRules, Seats, Sessions, Shutdown, Store, ViewState, WITNESS_BYTES_MAX, Whispers, withdraw_stored,
     },
 };
 use crate::{
@@ -34,6 +34,7 @@ pub struct ConsensusWorld {
     world: World,
     schedule: Schedule,
     node: Entity,
+    bypass: QueryState<(&'static mut Bypass, &'static Bridge, &'static Sessions)>,
     seed: u64,
     /// What is being written in place of the store's contents. No system runs until that is durable.
     replacement: Option<Replacement>,
@@ -63,11 +64,17 @@ impl ConsensusWorld {
         let link = options.wrappers.into_iter().fold(options.transport.open(&identity)?, |link, wrap| wrap(link));
         withdraw_stored(&mut durable.outbox);
         let is_new = durable.commit == LogIndex(1) && durable.snapshot.is_none();
-        storage.wake(waker.clone());
+        let bypass = Bypass::new(waker.clone());
+        storage.wake(bypass.waker());
         let (cluster, seed) = (identity.invitation.cluster, options.seed);
         let blobs_max = if options.references.is_some() { WITNESS_BYTES_MAX } else { BLOBS_BYTES_MAX };
-        let blobs =
-            Blobs::open(seed, blobs_max, options.blobs.map(|folder| folder(cluster)).as_deref(), cluster, waker);
+        let blobs = Blobs::open(
+            seed,
+            blobs_max,
+            options.blobs.map(|folder| folder(cluster)).as_deref(),
+            cluster,
+            &bypass.waker(),
+        );
         let credentials = Credentials::new(identity.key.clone(), &identity.invitation);
         let mut sessions = PeerSessions::new(link, credentials, nonce_seed(seed));
         sessions.wake(waker.clone());
@@ -94,23 +101,29 @@ impl ConsensusWorld {
         }
 
         let mut world = World::new();
-        world.insert_resource(Clock { now, waker: waker.clone() });
+        world.insert_resource(Clock { now, waker: bypass.waker() });
         let core = (ConsensusNode(node), Store::new(storage), Sessions::new(sessions), blobs, Effects::default());
         let app = (Bridge(bridge), ViewState::default(), history, Background::new(options.runner), Expiry::default());
         let members = (Members::default(), Seats::default(), rules, branches, reporter);
         let run = public_seed("bevy_quorum 2026-12 run of a room's messages", seed);
-        let direct = (Whispers::default(), Messages::new(run), Notices::default());
+        let direct = (Whispers::default(), Messages::new(run), Notices::default(), bypass);
         let checks = (Contact::new(now, options.join_timeout), Comparison::new(now, options.early_mark_entries));
         let rest = (References::new(options.references), Shutdown::default());
         let node = world.spawn((core, app, members, direct, checks, rest)).id();
         #[cfg(feature = "webrtc")]
         world.entity_mut(node).insert(systems::Broadcast::new(options.public_whispers));
-        Ok(Self { world, schedule: schedule(), node, seed, replacement: None, network })
+        Ok(Self { bypass: world.query(), world, schedule: schedule(), node, seed, replacement: None, network })
     }
 
     /// Does everything that is due at `now`. Returns when the next step is due if nothing happens before then, or
     /// `None` once the room has ended.
     pub fn step(&mut self, now: Moment) -> Option<Moment> {
+        if self.replacement.is_none()
+            && let Ok((mut bypass, bridge, sessions)) = self.bypass.get_mut(&mut self.world, self.node)
+            && let Some(due) = bypass.step(now, bridge, sessions)
+        {
+            return Some(due);
+        }
         self.world.resource_mut::<Clock>().now = now;
         let finished = self.finish_replacement(now);
         if finished.is_ok() && self.replacement.is_some() {
@@ -125,7 +138,10 @@ impl ConsensusWorld {
             self.fail_on(submitted);
             return Some(now);
         }
-        systems::next_step(&self.world, self.node)
+        let due = systems::next_step(&self.world, self.node);
+        let (mut bypass, _, sessions) = self.bypass.get_mut(&mut self.world, self.node).ok()?;
+        // A room that has ended says so in every further step.
+        due.and(Some(bypass.plan(due.unwrap_or(now), sessions)))
     }
 
     fn submit_replacement(&mut self, Replacement { durable, key, .. }: &Replacement) -> Result<(), RoomError> {
@@ -181,6 +197,7 @@ impl ConsensusWorld {
         if let Err(error) = result {
             self.replacement = None;
             self.get::<Shutdown>().failure.get_or_insert(error);
+            self.get::<Bypass>().waker().wake();
         }
     }
 
@@ -191,9 +208,8 @@ impl ConsensusWorld {
     /// Passes the node an input that doesn't come from the app, the store or a link.
     #[cfg(target_arch = "wasm32")]
     pub(crate) fn handle(&mut self, now: Moment, input: crate::raft::Input) {
-        if let Some(mut node) = self.world.get_mut::<ConsensusNode>(self.node) {
-            node.0.handle(now, input);
-        }
+        self.get::<ConsensusNode>().0.handle(now, input);
+        self.get::<Bypass>().waker().wake();
     }
 
     /// Starts leaving, as if the app had requested it.

@@ -17,12 +17,14 @@ pub(crate) fn fingerprint(mut hash: u64, changes: &[Change], registry: &StateReg
     hash
 }
 
+#[inline]
 pub(crate) fn mix_bytes(hash: u64, bytes: &[u8]) -> u64 {
     let (words, rest) = bytes.as_chunks();
     let hash = words.iter().fold(hash, |hash, word| mix(hash, u64::from_le_bytes(*word)));
     mix(hash, rest.iter().fold(1, |word, byte| word << 8 | u64::from(*byte)))
 }
 
+#[inline]
 fn mix(hash: u64, word: u64) -> u64 {
     let product = (hash ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     product ^ (product >> 32)

@@ -63,13 +63,10 @@ pub(crate) fn encode_finite_onto<T: Serialize + ?Sized>(value: &T, bytes: &mut V
 }
 
 /// Returns whether a value can be encoded, and none of its numbers is infinite or not a number.
+#[inline]
 pub(crate) fn is_finite<T: Serialize>(value: &T) -> bool {
-    let mut bytes = SCRATCH.take();
-    let is_finite = encode_finite_onto(value, &mut bytes);
-    bytes.clear();
-    bytes.shrink_to(SCRATCH_BYTES_MAX);
-    SCRATCH.set(bytes);
-    is_finite
+    let mut encoder = Encoder(&mut (), true);
+    value.serialize(&mut encoder).is_ok() && encoder.1
 }
 
 /// Decodes a value from all of `bytes`, which may be at most `limit` bytes long.

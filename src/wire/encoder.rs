@@ -6,8 +6,31 @@ use serde::ser::{
 };
 use std::fmt;
 
-/// Appends an encoded value to a vector. The flag is cleared by a number that isn't finite.
-pub(super) struct Encoder<'a>(pub &'a mut Vec<u8>, pub bool);
+/// Appends an encoded value to a sink. The flag is cleared by a number that isn't finite.
+pub(super) struct Encoder<'a, S>(pub &'a mut S, pub bool);
+
+/// Takes encoded bytes. `()` drops them.
+pub(super) trait Sink {
+    #[inline]
+    fn push(&mut self, _byte: u8) {}
+
+    #[inline]
+    fn extend_from_slice(&mut self, _bytes: &[u8]) {}
+}
+
+impl Sink for () {}
+
+impl Sink for Vec<u8> {
+    #[inline]
+    fn push(&mut self, byte: u8) {
+        self.push(byte);
+    }
+
+    #[inline]
+    fn extend_from_slice(&mut self, bytes: &[u8]) {
+        self.extend_from_slice(bytes);
+    }
+}
 
 /// The value can't be encoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -20,7 +43,7 @@ impl Error for Unencodable {
     }
 }
 
-impl Encoder<'_> {
+impl<S: Sink> Encoder<'_, S> {
     /// Writes numbers up to 250 as one byte, and larger ones after a byte that tells their size.
     #[inline]
     fn unsigned(&mut self, number: u64) {
@@ -62,7 +85,7 @@ macro_rules! values {
     };
 }
 
-impl Serializer for &mut Encoder<'_> {
+impl<S: Sink> Serializer for &mut Encoder<'_, S> {
     type Ok = ();
     type Error = Unencodable;
     type SerializeSeq = Self;
@@ -196,7 +219,7 @@ impl Serializer for &mut Encoder<'_> {
 /// Encodes the parts of collections and structs one after the other.
 macro_rules! parts {
     ($($access:ident::$method:ident($($name:ty)?);)+) => {
-        $(impl $access for &mut Encoder<'_> {
+        $(impl<S: Sink> $access for &mut Encoder<'_, S> {
             type Ok = ();
             type Error = Unencodable;
 
@@ -222,7 +245,7 @@ parts! {
     SerializeStructVariant::serialize_field(&'static str);
 }
 
-impl SerializeMap for &mut Encoder<'_> {
+impl<S: Sink> SerializeMap for &mut Encoder<'_, S> {
     type Ok = ();
     type Error = Unencodable;
 

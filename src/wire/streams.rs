@@ -164,6 +164,7 @@ pub(crate) fn entries(mut rest: &[u8], size: Option<usize>, has_notes: bool) -> 
 }
 
 /// Writes packets of a limited size.
+#[derive(Clone)]
 pub(crate) struct PacketWriter {
     header: StreamHeader,
     bytes_max: usize,
@@ -187,7 +188,7 @@ impl PacketWriter {
 
     /// Adds a sample. Those of one batch must follow each other, ordered by id. A value has at most
     /// [`SAMPLE_BYTES_MAX`] bytes, and `is_sized` says whether all of its stream have the same number.
-    #[inline]
+    #[inline(always)]
     pub fn sample(&mut self, batch: &Batch, is_sized: bool, entry: Entry) {
         let needed = ENTRY_BYTES_MAX + entry.value.len();
         let (start, last) = match self.section {

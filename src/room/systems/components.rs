@@ -1,7 +1,7 @@
 //! The components of the node's entity and of its peers' entities.
 
 use crate::{
-    link::PeerSessions,
+    link::{LinkStats, PeerSessions},
     mutex::lock,
     raft::{LogIndex, Message, Moment, Node, NodeId, Permission, Write, WriteId},
     room::{LogUpdate, RendezvousState, RoomError, RoomSide},
@@ -93,6 +93,8 @@ pub struct ViewState {
     pub other_version: Option<(u16, Moment)>,
     /// When the last view was published.
     pub published: Option<Moment>,
+    /// When the statistics of links are due.
+    pub stats_due: Moment,
     /// When a postponed view is due.
     pub due: Option<Moment>,
     /// When the oldest status change that the app has not seen was noticed.
@@ -140,4 +142,6 @@ pub struct Notices(pub Vec<(NodeId, Permission, Notice)>);
 #[derive(Component)]
 pub struct RemoteNode {
     pub node: NodeId,
+    /// The statistics that the app sees.
+    pub stats: Option<LinkStats>,
 }

@@ -5,6 +5,7 @@ mod blobs;
 mod branches;
 #[cfg(feature = "webrtc")]
 mod broadcast;
+mod bypass;
 mod comparison;
 mod components;
 mod connection;
@@ -32,6 +33,7 @@ pub(crate) use blobs::{BlobReply, BlobRequest};
 pub use branches::RoomCopy;
 pub(crate) use branches::WantedRule;
 pub(super) use branches::{Branches, Replacement};
+pub(super) use bypass::Bypass;
 pub(super) use comparison::Comparison;
 pub use components::LEAVE_TIMEOUT;
 pub(super) use components::*;
@@ -111,7 +113,7 @@ pub(super) fn add_to(schedule: &mut Schedule) {
     ));
 }
 
-/// Returns when the next step is due, or `None` once the room has ended.
+/// Returns when the next step is due apart from the sessions' timers, or `None` once the room has ended.
 pub(super) fn next_step(world: &World, entity: Entity) -> Option<Moment> {
     fn get<C: Component>(node: EntityRef<'_>) -> &C {
         node.get().expect("the node's entity has all of its components")
@@ -120,7 +122,6 @@ pub(super) fn next_step(world: &World, entity: Entity) -> Option<Moment> {
     let (shutdown, blobs) = (get::<Shutdown>(node), get::<Blobs>(node).lock());
     let due = [
         get::<ConsensusNode>(node).0.deadline(),
-        get::<Sessions>(node).lock().deadline(),
         blobs.deadline(),
         get::<Members>(node).deadline(),
         get::<Branches>(node).deadline(),

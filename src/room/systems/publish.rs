@@ -2,7 +2,7 @@
 
 use super::{branches::Branches, components::*, connection::Contact, rules::RoomRules};
 use crate::{
-    link::PeerSessions,
+    link::{LinkStats, PeerSessions},
     raft::{Moment, Node, NodeId},
     room::{PeerStatus, RoomStatus, RoomView, Update},
 };
@@ -13,6 +13,8 @@ use std::{collections::BTreeMap, time::Duration};
 const OTHER_VERSION_SHOWN: Duration = Duration::from_secs(10 * 60);
 /// The shortest time between two views. Changes in between are published together.
 const VIEW_INTERVAL: Duration = Duration::from_millis(8);
+/// The same for the counters of links, which change with every frame that they carry.
+const STATS_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Runs before commands are delivered, so that an app never sees a command from the future.
 pub fn follow_log_time(nodes: Query<(&ConsensusNode, &Bridge)>) {
@@ -42,7 +44,7 @@ pub fn deliver_updates(mut nodes: Query<(&ConsensusNode, &mut Effects, &Bridge)>
 pub fn publish_view(
     clock: Res<Clock>,
     mut nodes: Query<(&ConsensusNode, &Sessions, &Bridge, &Contact, &RoomRules, &Branches, &mut ViewState)>,
-    remotes: Query<&RemoteNode>,
+    mut remotes: Query<&mut RemoteNode>,
 ) {
     for (node, sessions, bridge, contact, rules, branches, mut state) in &mut nodes {
         let earliest = state.published.map_or(clock.now, |published| published + VIEW_INTERVAL);
@@ -52,7 +54,17 @@ pub fn publish_view(
         }
         state.due = None;
         state.published = Some(clock.now);
-        let view = view(&node.0, &sessions.lock(), &state, &remotes, clock.now);
+        let (sessions, are_stats_due) = (sessions.lock(), clock.now >= state.stats_due);
+        if are_stats_due {
+            state.stats_due = clock.now + STATS_INTERVAL;
+        }
+        for mut remote in &mut remotes {
+            let (stats, way) = (sessions.stats(remote.node), |it: LinkStats| (it.relayed, it.round_trip.is_some()));
+            if are_stats_due || stats.map(way) != remote.stats.map(way) {
+                remote.stats = stats;
+            }
+        }
+        let view = view(&node.0, &sessions, &state, &remotes.as_readonly(), clock.now);
         let (connection, only_owners_remove) = (contact.connection.clone(), rules.current.only_owners_remove);
         let obstacle = view.network.as_ref().filter(|_| contact.is_cut_off).map(|report| report.obstacle());
         let (goes_on, spared) = (branches.has_rule(&node.0), branches.spared(&node.0));
@@ -93,7 +105,7 @@ fn view(
         .map(|(id, member)| (*id, PeerStatus::member(member)))
         .collect();
     for remote in remotes {
-        peers.entry(remote.node).or_default().link = sessions.stats(remote.node);
+        peers.entry(remote.node).or_default().link = remote.stats;
     }
     let present = |node: NodeId, peer: &PeerStatus| peer.link.is_some() && is_present(sessions, node, now);
     let relayed = |peer: &PeerStatus| peer.link.is_some_and(|link| link.relayed == Some(true));

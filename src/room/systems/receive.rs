@@ -3,6 +3,7 @@
 use super::{
     blobs::Blobs,
     branches::Branches,
+    bypass::{self, Bypass},
     components::*,
     expiry::Expiry,
     history::History,
@@ -50,11 +51,11 @@ pub struct Requested {
     broadcast: &'static mut super::Broadcast,
 }
 
-pub fn take_requests(clock: Res<Clock>, mut nodes: Query<Requested>) {
-    for mut room in &mut nodes {
+pub fn take_requests(clock: Res<Clock>, mut nodes: Query<(Requested, &mut Bypass)>) {
+    for (mut room, mut bypass) in &mut nodes {
         let requests = lock(&room.bridge.0.requests);
         for count in 1..=REQUESTS_PER_STEP_MAX {
-            match requests.try_recv() {
+            match bypass.request.take().map_or_else(|| requests.try_recv(), Ok) {
                 Ok(Request::Leave) | Err(TryRecvError::Disconnected) => {
                     room.shutdown.asked_at.get_or_insert(clock.now);
                     break;
@@ -86,11 +87,7 @@ impl RequestedItem<'_, '_> {
                 };
                 self.bridge.0.shared.notify(answer(ticket, proposed));
             }
-            Request::Packets(packets) => {
-                let mut sessions = self.sessions.lock();
-                // The next packet replaces a lost one.
-                packets.into_iter().for_each(|(to, packet)| _ = sessions.send(to, streams::payload(packet)));
-            }
+            Request::Packets(packets) => bypass::send_packets(&mut self.sessions.lock(), packets),
             Request::Whisper { to, kind, body } if to == Some(node.id()) => app.whisper(self.own(kind, body)),
             Request::Whisper { to, kind, body } => {
                 #[cfg(feature = "webrtc")]
@@ -197,14 +194,14 @@ pub struct Receiving {
 pub fn take_events(
     clock: Res<Clock>,
     mut commands: Commands,
-    mut nodes: Query<Receiving>,
+    mut nodes: Query<(Receiving, &mut Bypass)>,
     remotes: Query<(Entity, &RemoteNode)>,
 ) {
-    for mut room in &mut nodes {
+    for (mut room, mut bypass) in &mut nodes {
         room.notices.0.clear();
         let (mut sessions, mut links) = (room.sessions.lock(), BTreeMap::new());
         for count in 1..=EVENTS_PER_STEP_MAX {
-            let Some(event) = sessions.poll(clock.now) else { break };
+            let Some(event) = bypass.event.take().or_else(|| sessions.poll(clock.now)) else { break };
             if let SessionEvent::Linked { node, .. } | SessionEvent::Unlinked { node, .. } = event {
                 links.insert(node, matches!(event, SessionEvent::Linked { .. }));
             }
@@ -276,10 +273,7 @@ impl ReceivingItem<'_, '_> {
         if Notice::is_in(&whisper) {
             self.notices.0.extend(Notice::read(&whisper).map(|notice| (from, permission, notice)));
         } else if streams::is_in(&whisper) {
-            let app = &self.bridge.0.shared;
-            if app.packets().push(ReceivedPacket { from, permission, arrived: now, bytes: whisper.body }) {
-                app.request_frame();
-            }
+            self.bridge.0.shared.pass_packet(ReceivedPacket { from, permission, arrived: now, bytes: whisper.body });
         } else {
             let (Whisper { kind, sequence, body }, app) = (whisper, &self.bridge.0.shared);
             #[cfg(feature = "webrtc")]
@@ -297,7 +291,7 @@ fn update_remotes(commands: &mut Commands, remotes: &Query<(Entity, &RemoteNode)
     for (node, linked) in links {
         match (remotes.iter().find(|(_, remote)| remote.node == node), linked) {
             (Some((entity, _)), false) => commands.entity(entity).despawn(),
-            (None, true) => drop(commands.spawn(RemoteNode { node })),
+            (None, true) => drop(commands.spawn(RemoteNode { node, stats: None })),
             (Some(_), true) | (None, false) => {}
         }
     }
