@@ -101,3 +101,33 @@ fn left(
     }
     Ok(())
 }
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::{
+        raft::{LogIndex, LogTime, Serial, Term},
+        realtime::RealtimeAppExt,
+        replicate::QuorumPlugins,
+        state::{CommandInfo, Presence, SharedId, StateRegistry, StateWorld, seal},
+        wire::{self, Rules},
+    };
+
+    #[test]
+    fn a_newcomer_that_is_logged_before_a_leaver_gets_its_number() {
+        let mut app = App::new();
+        let registry = app.add_plugins(QuorumPlugins).spawn_players(|_| ()).world().resource::<StateRegistry>();
+        let (mut state, build) = (StateWorld::new(registry.clone()).unwrap(), seal(registry.build()).unwrap());
+        let (term, rules) = (Term(1), Rules { players_max: Some(2), ..Rules::default() }.seal());
+        let presence = seal(&Presence { term, nodes: [NodeId(1), NodeId(3)].into() }).unwrap();
+        for (number, (author, body)) in (1..).zip([(1, &build), (1, &rules), (2, &build), (3, &build), (1, &presence)])
+        {
+            let (index, author, serial) = (LogIndex(number), NodeId(author), Serial(number));
+            state.carry_out(body, CommandInfo { term, index, author, serial, time: LogTime(0), handler: 0 }).unwrap();
+        }
+        let player =
+            |id| wire::decode::<Player>(&state.store().get(SharedId(id), Player::NAME).unwrap().bytes, 64).unwrap();
+        assert_eq!([player(1).number, player(3).number], [0, 1]);
+    }
+}

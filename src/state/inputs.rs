@@ -110,7 +110,7 @@ pub(crate) struct Presence {
     pub nodes: BTreeSet<NodeId>,
 }
 
-/// The size of the lobby, while the handlers of [`Joined`] run. `None` if it has none, or if an older build plays.
+/// The size of the lobby, while the handlers of [`Joined`] and [`Left`] run. `None` if it has none, or if an older build plays.
 #[derive(Resource)]
 pub(crate) struct Seats(pub Option<u16>);
 
