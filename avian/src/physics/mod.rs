@@ -5,6 +5,7 @@ mod motion;
 mod pushing;
 mod riding;
 mod roles;
+mod squeezing;
 mod taking;
 
 use super::{AXES, TRANSFORMS, avian, from_avian, spin_from_avian, spin_to_avian, to_avian};
@@ -51,6 +52,7 @@ impl Plugin for QuorumPhysicsPlugin {
                     .after(QuorumSystems::Apply),
             )
             .add_systems(FixedPostUpdate, before_step.before(PhysicsSystems::First))
+            .add_systems(PhysicsSchedule, squeezing::relieve.in_set(SolverSystems::PreSubstep).ambiguous_with_all())
             .add_systems(FixedPostUpdate, (motion::capture, riding::find_platforms).after(PhysicsSystems::Last));
     }
 }

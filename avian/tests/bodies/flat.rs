@@ -193,3 +193,17 @@ fn no_push_gives_a_body_an_endless_speed() {
     }
     assert!(speeds.iter().all(|speed| *speed <= 100.0) && speeds.contains(&100.0), "{speeds:?}");
 }
+
+#[test]
+fn another_players_hero_presses_nothing_through_a_thin_wall() {
+    let deepest = [3.0, 12.0].map(|speed| {
+        let (mut party, [ada, bob, _]) = trio(game);
+        build(&mut party, &[(bob, Hero, -3.0, 0.0), (ada, Hero, -1.0, 0.0), (ada, Hero, 0.0, 0.0)]);
+        party.world(ada).spawn((RigidBody::Static, Collider::rectangle(0.2, 9.0), Transform::from_xyz(0.6, 0.0, 0.0)));
+        // He doesn't know yet that they are in his way.
+        [1, 2].into_iter().for_each(|thing| _ = party.thing(bob, thing).insert(ColliderDisabled));
+        party.thing(bob, 0).insert(Glide(speed));
+        range(party.film(2_000, |party| [1, 2].map(|thing| party.at(ada, thing).x)).concat()).1
+    });
+    assert!(deepest.iter().all(|depth| *depth < 0.3), "{deepest:?}");
+}
