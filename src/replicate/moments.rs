@@ -1,15 +1,19 @@
 //! Fits what the log decides into movements, which streams show a little late.
 
-use super::{SharedEntities, prediction::PredictedCommands, progress::with};
+use super::{
+    SharedEntities,
+    prediction::{self, PredictedCommands},
+    progress::with,
+};
 use crate::{
     raft::{LogTime, NodeId},
     state::{
-        Accepted, Age, Cause, Change, OwnerCommand, Portable, SharedId, StateRegistry, StreamCommand, Tick, Trigger,
+        Accepted, Cause, Change, OwnerCommand, Portable, SharedId, StateRegistry, StreamCommand, Tick, Trigger,
         ValueType,
     },
 };
 use bevy_ecs::prelude::*;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The longest wait for a movement, in seconds.
 const LAG_MAX: f64 = 0.5;
@@ -17,8 +21,8 @@ const LAG_MAX: f64 = 0.5;
 const ALIAS_LIFETIME: f64 = 1.0;
 
 /// Marks a copy whose entity has been despawned while its stream still shows how it got there. It has no
-/// [`SharedId`], and vanishes within half a second. If the same command spawns its like, as a respawn does, it vanishes at
-/// once instead.
+/// [`SharedId`], and vanishes within half a second. If the same command spawns an entity with the same shared components,
+/// as a respawn does, it vanishes at once instead.
 #[derive(Component, Clone, Copy, Debug, Default)]
 pub struct Departing;
 
@@ -69,12 +73,20 @@ pub(super) fn show(
     let Some(copies) = world.get::<SharedEntities>(room).filter(|_| world.get::<Moments>(room).is_some()) else {
         return show(world, changes);
     };
-    let lag_of = |id: SharedId| copies.get(id).map(|copy| (lag(world, copy), copy)).filter(|(lag, _)| *lag > 0.0);
-    let despawned = changes.iter().filter(|change| matches!(change, Change::Despawn(_))).map(Change::id);
-    let departing: Vec<_> = despawned
-        .filter_map(|id| Some((id, lag_of(id)?)))
-        .filter(|(_, (_, copy))| !is_replaced(world, *copy, &changes))
-        .collect();
+    let (values, despawns) = changes.split_at(changes.partition_point(|it| !matches!(it, Change::Despawn(_))));
+    let new = if despawns.is_empty() { Vec::new() } else { prediction::spawns(values) };
+    let new: BTreeSet<_> = new.into_iter().map(|(_, kinds)| shape(world, |kind, _| kinds.contains(&kind))).collect();
+    // A game may count on having only one of a kind, so a respawn doesn't wait.
+    let is_replaced = |id: &SharedId| {
+        let copy = copies.get(*id).and_then(|copy| world.get_entity(copy).ok());
+        copy.is_some_and(|copy| new.contains(&shape(world, |_, of| copy.contains_type_id(of.type_id))))
+    };
+    let replaced: BTreeSet<_> = despawns.iter().map(Change::id).filter(is_replaced).collect();
+    let lag_of = |id: SharedId| {
+        let copy = copies.get(id).filter(|_| !replaced.contains(&id))?;
+        Some((lag(world, copy), copy)).filter(|(lag, _)| *lag > 0.0)
+    };
+    let departing: Vec<_> = despawns.iter().map(Change::id).filter_map(|id| Some((id, lag_of(id)?))).collect();
     let later = accepted.triggers.extract_if(.., |trigger| trigger.at.and_then(lag_of).is_some());
     let later: Vec<_> = later.filter_map(|trigger| Some((lag_of(trigger.at?)?.0, trigger))).collect();
     let is_predicted = world.get_resource::<PredictedCommands>().is_some_and(|all| all.0.contains(accepted.name));
@@ -95,13 +107,10 @@ pub(super) fn show(
     with(world, room, |moments: &mut Moments| moments.cause = Cause::Handler);
 }
 
-/// Returns whether these changes spawn an entity whose components a copy has too. A game may count on having only one.
-fn is_replaced(world: &World, copy: Entity, changes: &[Change]) -> bool {
-    let (registry, copy) = (world.resource::<StateRegistry>(), world.entity(copy));
-    let is_shared = |of: &ValueType| of.name == Age::NAME || copy.contains_type_id(of.type_id);
-    let values = &changes[..changes.partition_point(|change| !matches!(change, Change::Despawn(_)))];
-    let mut new = values.chunk_by(|one, next| one.id() == next.id()).filter(|it| matches!(it[0], Change::Spawn(_)));
-    new.any(|changes| changes.iter().filter_map(Change::kind).all(|kind| is_shared(registry.get(kind))))
+/// Returns an entity's shared types, without those that the room adds and removes by itself.
+fn shape(world: &World, has: impl Fn(usize, &ValueType) -> bool) -> Vec<usize> {
+    let types = world.resource::<StateRegistry>().types();
+    types.filter(|(kind, of)| has(*kind, of) && !of.name.starts_with("room:")).map(|(kind, _)| kind).collect()
 }
 
 /// Despawns a copy, or lets it depart.

@@ -94,7 +94,7 @@ struct Guess {
 /// A new entity, and its types.
 type Spawn = (SharedId, BTreeSet<usize>);
 
-fn spawns(changes: &[Change]) -> Vec<Spawn> {
+pub(super) fn spawns(changes: &[Change]) -> Vec<Spawn> {
     let by_entity = changes.chunk_by(|one, next| one.id() == next.id());
     let new = by_entity.filter(|changes| matches!(changes[0], Change::Spawn(_)));
     new.map(|changes| (changes[0].id(), changes.iter().filter_map(Change::kind).collect())).collect()
@@ -252,7 +252,7 @@ impl Predictions {
                 self.guesses.push(Guess {
                     proposal,
                     command: command.clone(),
-                    reseal: pending.withheld.iter().find(|it| it.proposal == proposal).and_then(|it| it.reseal),
+                    reseal: pending.withheld.iter().find(|it| it.proposal == proposal).map(|it| it.reseal),
                     info,
                     number: self.count,
                     spawns: Vec::new(),

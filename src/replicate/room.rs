@@ -159,7 +159,8 @@ impl Room {
     ///
     /// # Errors
     /// Returns an error if the command and its name don't fit into
-    /// [`COMMAND_BYTES_MAX`](crate::raft::COMMAND_BYTES_MAX) bytes, or if the room isn't ready yet or is closed.
+    /// [`COMMAND_BYTES_MAX`](crate::raft::COMMAND_BYTES_MAX) bytes, if 1,024 proposals already wait for a predicted
+    /// spawn, or if the room isn't ready yet or is closed.
     /// By default, Bevy panics if a system returns an error, so ignore or log this one if the game goes on without a room.
     pub fn propose<T: Portable>(&self, value: &T) -> Result<Proposal, ProposeError> {
         self.handle.as_ref().ok_or(self.unavailable(ProposeError::NotReady, ProposeError::Closed))?.propose(value)

@@ -51,8 +51,8 @@ impl RoomHandle {
     /// Proposes a command to the room, like [`Room::propose`](super::Room::propose).
     ///
     /// # Errors
-    /// Returns an error if the command and its name don't fit into [`COMMAND_BYTES_MAX`] bytes, or if the room is
-    /// closed.
+    /// Returns an error if the command and its name don't fit into [`COMMAND_BYTES_MAX`] bytes, if 1,024 proposals
+    /// already wait for a predicted spawn, or if the room is closed.
     pub fn propose<T: Portable>(&self, value: &T) -> Result<Proposal, ProposeError> {
         self.send_proposal(value, None)
     }
@@ -86,8 +86,8 @@ impl RoomHandle {
                 return Err(ProposeError::Closed);
             }
         } else {
-            let reseal = (!provisional.is_empty()).then_some(state::reseal::<T> as Reseal);
-            pending.withheld.push_back(Withheld { proposal, body, reseal, made_at: self.shared.now(), lifetime });
+            let (reseal, made_at) = (state::reseal::<T> as Reseal, self.shared.now());
+            pending.withheld.push_back(Withheld { proposal, body, provisional, reseal, made_at, lifetime });
         }
         // The next frame may predict it.
         self.shared.note_updates();

@@ -16,8 +16,8 @@ pub(super) const WITHHELD_MAX: usize = 1_024;
 pub(super) struct Withheld {
     pub proposal: Proposal,
     pub body: Bytes,
-    /// Set if it has provisional ids.
-    pub reseal: Option<Reseal>,
+    pub provisional: Vec<SharedId>,
+    pub reseal: Reseal,
     pub made_at: Moment,
     pub lifetime: Option<Duration>,
 }
@@ -28,10 +28,10 @@ impl RoomHandle {
         let mut pending = self.pending();
         let mut is_blocked = false;
         pending.withheld.retain_mut(|it| {
-            let remaining = it.replace_ids(real);
-            is_blocked |= remaining.iter().any(|id| is_undecided(*id));
+            it.replace_ids(real);
+            is_blocked = is_blocked || it.provisional.iter().any(|id| is_undecided(*id));
             if !is_blocked {
-                it.replace_ids(&Arc::new(remaining.into_iter().map(|id| (id, id.void())).collect()));
+                it.replace_ids(&Arc::new(it.provisional.iter().map(|id| (*id, id.void())).collect()));
                 let lifetime = it.lifetime.map(|lifetime| lifetime.saturating_sub(self.shared().now() - it.made_at));
                 self.send(Request::Propose { ticket: it.proposal.0, body: it.body.clone(), lifetime });
             }
@@ -46,12 +46,10 @@ impl RoomHandle {
 }
 
 impl Withheld {
-    /// Returns the provisional ids that remain.
-    fn replace_ids(&mut self, real: &RealIds) -> Vec<SharedId> {
-        let Some((body, remaining)) = self.reseal.and_then(|reseal| reseal(&self.body, real)) else {
-            return Vec::new();
-        };
-        self.body = body;
-        remaining
+    fn replace_ids(&mut self, real: &RealIds) {
+        if self.provisional.iter().any(|id| real.contains_key(id)) {
+            let resealed = (self.reseal)(&self.body, real);
+            (self.body, self.provisional) = resealed.unwrap_or_else(|| (self.body.clone(), Vec::new()));
+        }
     }
 }

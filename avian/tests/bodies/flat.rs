@@ -207,3 +207,20 @@ fn another_players_hero_presses_nothing_through_a_thin_wall() {
     });
     assert!(deepest.iter().all(|depth| *depth < 0.3), "{deepest:?}");
 }
+
+#[test]
+fn a_departing_body_flies_on_and_collides_with_nothing() {
+    let (mut party, [ada, bob, _]) = trio(game);
+    build(&mut party, &[(ada, Loose, 0.0, 0.0)]);
+    launch(&mut party, ada, 0, 6.0);
+    party.run_for(ms(500));
+    let id = *party.thing(ada, 0).get().unwrap();
+    party.propose(ada, crate::Destroy(id));
+    let film = party.film(600, |party| {
+        let world = party.world(bob);
+        let mut ghosts = world.query_filtered::<&Transform, (With<Departing>, With<ColliderDisabled>)>();
+        ghosts.iter(world).map(|at| at.translation.x).collect::<Vec<_>>()
+    });
+    assert_steps(&film.concat(), -0.01..0.2);
+    assert_eq!(party.find(bob, 0), None);
+}

@@ -20,8 +20,15 @@ enum Kind {
 #[derive(Serialize, Deserialize, Portable)]
 struct Spawn(u32, Kind, Vec3);
 
+#[derive(Serialize, Deserialize, Portable)]
+struct Destroy(SharedId);
+
 fn rules(app: &mut App) {
     app.add_plugins((TaskPoolPlugin::default(), TransformPlugin)).replicate::<Thing>();
+    app.add_command(|destroy: In<Decided<Destroy>>, mut room: RoomCommands| {
+        room.despawn(destroy.value.0);
+        Ok(())
+    });
     app.add_command(|spawn: In<Decided<Spawn>>, mut room: RoomCommands| {
         let Spawn(number, kind, at) = *spawn.value;
         let id = room.spawn((Thing(number), Transform::from_translation(at)));

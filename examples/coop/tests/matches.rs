@@ -130,7 +130,8 @@ fn play(seed: u64) -> usize {
 #[test]
 fn bodies_stay_in_the_level_with_one_owner_and_rest_in_the_same_places() {
     let hand_overs: Vec<_> = seeds::seeds("COOP_SEEDS", 5).map(play).collect();
-    assert!(hand_overs.len() == 1 || hand_overs.iter().any(|count| *count > 0), "only a single match may have none");
+    let quiet = hand_overs.iter().filter(|count| **count == 0).count();
+    assert!(quiet <= hand_overs.len().div_ceil(100), "too many matches test no hand-over: {hand_overs:?}");
 }
 
 #[test]

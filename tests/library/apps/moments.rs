@@ -76,7 +76,7 @@ fn a_bullet_reaches_its_target_before_it_explodes_and_vanishes() {
         party.spawn(ada, 0, Vec2::ZERO);
         party.run_for(FRAME * frames);
         let target = party.at(ada, 0).x;
-        party.propose(ada, Guess(Do::Destroy(0)));
+        party.propose(ada, Guess(Do::All(vec![Do::Destroy(0), Do::SpawnDebris])));
         let [film] = party.follow(600, [bob], 0);
         assert!(film.len() < 15 && (target - film.last().unwrap()).abs() < 1.0, "{target}: {film:?}");
         assert!((party.world(bob).resource::<Crater>().0 - target).abs() < 1.0);
@@ -172,9 +172,10 @@ fn what_a_tick_moves_is_shown_smoothly_and_what_a_command_moves_at_once() {
 fn a_respawn_never_shows_two_copies() {
     let (mut party, [ada, bob, _]) = trio(bullets);
     party.spawn(ada, 0, Vec2::ZERO);
+    party.world(bob).add_observer(|_: On<Exploded>, mut commands: Commands| _ = commands.spawn(Thing(2)));
     party.propose(ada, Do::All(vec![Do::Destroy(0), Do::Spawn(1..2, Vec2::ZERO)]));
-    let film = party.film(500, |party| [0, 1].map(|thing| party.find(bob, thing).is_some()));
-    assert!(film.iter().all(|[old, new]| old != new) && film[29][1], "{film:?}");
+    let film = party.film(500, |party| [0, 1, 2].map(|thing| party.find(bob, thing).is_some()));
+    assert!(film.iter().all(|[old, new, crater]| old != new && crater == new) && film[29][1], "{film:?}");
 }
 
 #[test]

@@ -26,6 +26,7 @@ pub enum Do {
     Put(u32, Vec2),
     Park(u32),
     Destroy(u32),
+    SpawnDebris,
     All(Vec<Do>),
 }
 
@@ -58,6 +59,7 @@ fn act(action: &Do, author: NodeId, things: &Shared<&Thing>, room: &mut RoomComm
             room.despawn(id(thing)?);
             room.trigger_at(id(thing)?, Exploded);
         }
+        Do::SpawnDebris => _ = room.spawn((Transform::default(), Owner::adoptable(author))),
         Do::All(all) => all.iter().try_for_each(|action| act(action, author, things, room))?,
     }
     Ok(())
