@@ -40,13 +40,14 @@ function residentMb({ child }) {
  * Starts all peers but the first at once. Each draws five strokes.
  * @param {string} whiteboard
  * @param {number} count
+ * @param {boolean} hasHost
  * @returns {Promise<void>}
  */
-async function measureClass(whiteboard, count) {
+async function measureClass(whiteboard, count, hasHost) {
     /** @type {(seed: number, args: string[]) => Promise<Native>} */
     const start = async (seed, args) =>
         new Native(whiteboard, ["--status-json", "--headless", "--data", await folder(), ...(await drawing(seed, 5)), ...args]);
-    const first = await start(0, signalOf(await Host.start()));
+    const first = await start(0, hasHost ? signalOf(await Host.start()) : []);
     const [link, began] = [await first.link(), performance.now()];
     const elapsed = () => `${((performance.now() - began) / 1_000).toFixed(1)} s`;
     const peers = [first, ...(await Promise.all(Array.from({ length: count - 1 }, (_, it) => start(it + 1, [link]))))];
@@ -106,7 +107,9 @@ async function part(heading, measure) {
 
 for (const count of QUORUM_PEERS.match(/\d+/g) ?? []) {
     for (const whiteboard of [QUORUM_WHITEBOARD, ...process.argv.slice(2)]) {
-        await part(`${count} peers of ${whiteboard}`, () => measureClass(whiteboard, Number(count)));
+        for (const where of ["with", "without"]) {
+            await part(`${count} peers of ${whiteboard}, ${where} a host`, () => measureClass(whiteboard, Number(count), where === "with"));
+        }
     }
 }
 for (const count of QUORUM_WATCHERS.match(/\d+/g) ?? []) {

@@ -1,9 +1,12 @@
 //! What a node knows about one peer, and what it has requested from it.
 
-use super::{transfers::Turn, window::Window};
+use super::{
+    line::{Line, Request},
+    transfers::Turn,
+};
 use crate::{
     raft::Moment,
-    wire::{BlobKey, GroupSet},
+    wire::{BlobKey, BlobMessage, GroupSet},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -14,13 +17,9 @@ use std::{
 const SEEKS_MAX: usize = 4_096;
 /// The maximum number of pieces that a peer gets between two ticks. It requests the others again.
 const PIECES_SERVED_MAX: u32 = 1_024;
-/// After this many timeouts in a row, nothing is requested from a peer for a while.
-const TIMEOUTS_MAX: u32 = 3;
-const PAUSE: Duration = Duration::from_secs(5);
-/// The maximum number of requests whose answers are accepted late.
-const EXPIRED_MAX: usize = 512;
-/// How long to wait for an answer after the first timeout. The time doubles with each further one.
-const STALL: Duration = Duration::from_millis(1_500);
+/// The number of received pieces that make up for a loss, and the most losses that count.
+const PIECES_PER_LOSS: u32 = 400;
+const LOSSES_MAX: u32 = 6;
 
 pub(super) struct Peer {
     /// The parts of the wanted blobs that the peer has, in the order in which to download them.
@@ -33,29 +32,12 @@ pub(super) struct Peer {
     pub has_lied: bool,
     /// The number of pieces that it has got since the last tick.
     served: u32,
-    pub window: Window,
-    requests: BTreeMap<u32, Request>,
-    /// Requests whose missing pieces count as lost. They may still arrive.
-    expired: BTreeMap<u32, Request>,
+    /// Its connections by their ids. Invariant: `usual` is one of them.
+    lines: BTreeMap<u64, Line>,
+    usual: u64,
     last_request: u32,
-    /// When it last answered, or when it was first asked after a pause.
-    silent_since: Moment,
-    /// The number of timeouts since then.
-    timeouts: u32,
-    paused_until: Moment,
-}
-
-/// A request for pieces of a chunk.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Request {
-    pub blob: BlobKey,
-    pub chunk: u16,
-    /// The pieces that haven't arrived.
-    pub pieces: u16,
-    sent: Moment,
-    /// When the missing pieces count as lost.
-    due: Moment,
-    is_answered: bool,
+    /// The number of pieces that would make up for WebRTC's recent losses.
+    losses: u32,
 }
 
 impl Peer {
@@ -66,13 +48,10 @@ impl Peer {
             asked_at: None,
             has_lied: false,
             served: 0,
-            window: Window::new(now),
-            requests: BTreeMap::new(),
-            expired: BTreeMap::new(),
+            lines: [(0, Line::new(now, false))].into(),
+            usual: 0,
             last_request: 0,
-            silent_since: now,
-            timeouts: 0,
-            paused_until: Moment::ZERO,
+            losses: 0,
         }
     }
 
@@ -97,86 +76,85 @@ impl Peer {
         self.served = 0;
     }
 
-    /// Returns how many pieces can be requested now.
-    pub fn free(&mut self, now: Moment) -> u32 {
-        if self.has_lied || self.is_paused(now) {
-            return 0;
+    /// Sets the connections, beginning with the usual one, and whether each is a tunnel.
+    pub fn set_lines(&mut self, now: Moment, lines: impl Iterator<Item = (u64, bool)>) {
+        self.lines.values_mut().for_each(|line| line.is_open = false);
+        for (index, (id, is_tunnel)) in lines.enumerate() {
+            self.lines.entry(id).or_insert_with(|| Line::new(now, is_tunnel)).is_open = true;
+            self.usual = if index == 0 { id } else { self.usual };
         }
-        let under_way = self.requests.values().map(|request| request.pieces.count_ones()).sum();
-        self.window.free(under_way)
+        self.lines.retain(|id, line| line.is_open || *id == self.usual || line.deadline() != Moment::NEVER);
+    }
+
+    pub fn record_round_trip(&mut self, now: Moment, time: Duration) {
+        self.lines.entry(self.usual).and_modify(|line| line.window.record_round_trip(now, time));
+    }
+
+    /// Returns whether losses slow a download from this peer.
+    pub fn is_lossy(&self) -> bool {
+        self.losses > PIECES_PER_LOSS && !self.holds.is_empty()
+    }
+
+    /// Returns a connection on which pieces can be requested now, and how many. Only the usual one is used while it
+    /// delivers, because relays cost their operators traffic.
+    pub fn free(&mut self, now: Moment) -> Option<(u64, u32)> {
+        let uses_all = self.is_lossy() || self.lines[&self.usual].is_stalled();
+        let has_choice = self.lines.values().any(|line| line.is_open && !line.is_stalled());
+        let used = self.lines.iter_mut().filter(|(id, line)| line.is_open && (uses_all || **id == self.usual));
+        let ready =
+            used.filter(|(_, line)| !self.has_lied && !line.is_paused(now) && (!has_choice || line.has_rested(now)));
+        ready.map(|(id, line)| (*id, line.free())).find(|(_, free)| *free > 0)
     }
 
     /// Records a request. Returns its number.
-    pub fn request(&mut self, now: Moment, blob: BlobKey, chunk: u16, pieces: u16) -> u32 {
+    pub fn request(&mut self, now: Moment, line: u64, blob: BlobKey, chunk: u16, pieces: u16) -> u32 {
         self.last_request = self.last_request.wrapping_add(1);
-        let due = now + self.timeout();
-        let request = Request { blob, chunk, pieces, sent: now, due, is_answered: false };
-        if self.requests.is_empty() && self.timeouts == 0 {
-            self.silent_since = now;
-        }
-        self.requests.insert(self.last_request, request);
+        self.lines.entry(line).and_modify(|line| line.request(now, self.last_request, blob, chunk, pieces));
         self.last_request
     }
 
-    /// Returns how long to wait for a piece before it counts as lost. SCTP may stop for a second or more after a loss,
-    /// and asking again would only add to what it has to send then.
-    fn timeout(&self) -> Duration {
-        match self.timeouts {
-            0 => self.window.timeout(),
-            timeouts => STALL * 2_u32.pow(timeouts - 1),
-        }
+    /// Returns the connection that a message has to take, unless that is the usual one.
+    pub fn line_for(&self, message: &BlobMessage) -> Option<u64> {
+        let mut open = self.lines.iter().filter(|(_, line)| line.is_open);
+        let line = match message {
+            BlobMessage::GetPieces { request, .. } => open.find(|(_, line)| line.has_request(*request)),
+            BlobMessage::GetHashes { .. } if self.is_lossy() => {
+                open.max_by_key(|(_, line)| (!line.is_stalled(), line.window.is_tunnel, line.silent_since))
+            }
+            _ => None,
+        };
+        line.map(|(id, _)| *id).filter(|id| *id != self.usual)
     }
 
     /// Records the answer to a request. Returns the blob and the chunk, unless the request isn't known.
     pub fn hear(&mut self, now: Moment, number: u32, piece: u8) -> Option<(BlobKey, u16)> {
-        let Some(request) = self.requests.get_mut(&number) else {
-            let expired = self.expired.get(&number)?;
-            (self.silent_since, self.timeouts) = (now, 0);
-            return Some((expired.blob, expired.chunk));
-        };
-        if !request.is_answered {
-            request.is_answered = true;
-            self.window.record_delay(now, now - request.sent);
-        }
-        request.pieces &= !(1 << piece);
-        request.due = now + self.window.timeout();
-        let answered = (request.blob, request.chunk);
-        if request.pieces == 0 {
-            self.requests.remove(&number);
-        }
-        (self.silent_since, self.timeouts) = (now, 0);
-        // Answers come in order, apart from neighbours that overtake each other.
-        let overtaken = self.requests.range_mut(..number.saturating_sub(1));
-        overtaken.for_each(|(_, request)| request.due = now);
+        let (answered, line) = self.lines.values_mut().find_map(|line| Some((line.hear(now, number, piece)?, line)))?;
+        self.losses = self.losses.saturating_sub((!line.window.is_tunnel).into());
         Some(answered)
     }
 
     /// Removes the requests whose missing pieces are lost.
     pub fn take_lost(&mut self, now: Moment) -> Vec<Request> {
-        let lost: Vec<_> = self.requests.extract_if(.., |_, request| now >= request.due).collect();
-        if !lost.is_empty() && now >= self.silent_since + self.timeout() {
-            self.window.record_timeout();
-            self.silent_since = now;
-            self.timeouts = (self.timeouts + 1).min(TIMEOUTS_MAX);
-            if self.timeouts == TIMEOUTS_MAX {
-                self.paused_until = now + PAUSE;
+        let mut all = Vec::new();
+        for line in self.lines.values_mut() {
+            let lost = line.take_lost(now);
+            // Silence may only mean that the peer is busy.
+            if !(lost.is_empty() || line.is_stalled() || line.window.is_tunnel) {
+                self.losses = (self.losses + PIECES_PER_LOSS).min(LOSSES_MAX * PIECES_PER_LOSS);
             }
+            all.extend(lost);
         }
-        self.expired.extend(lost.iter().copied());
-        while self.expired.len() > EXPIRED_MAX {
-            self.expired.pop_first();
-        }
-        lost.into_iter().map(|(_, request)| request).collect()
+        all
     }
 
     /// Returns whether the peer has stopped answering.
     pub fn is_paused(&self, now: Moment) -> bool {
-        now < self.paused_until
+        self.lines.values().all(|line| !line.is_open || line.is_paused(now))
     }
 
     /// Returns when the next request counts as lost.
     pub fn deadline(&self) -> Moment {
-        self.requests.values().map(|request| request.due).min().unwrap_or(Moment::NEVER)
+        self.lines.values().map(Line::deadline).min().unwrap_or(Moment::NEVER)
     }
 }
 
@@ -186,15 +164,32 @@ mod tests {
     use crate::wire::BlobId;
 
     #[test]
+    fn the_relay_is_used_only_while_the_direct_connection_loses_pieces() {
+        let (now, blob) = (Moment::ZERO, BlobKey { id: BlobId([0; 32]), length: 20_000 });
+        let mut peer = Peer::new(now);
+        peer.holds.insert((crate::blobs::Priority::Normal, 0), (blob, GroupSet::ALL));
+        peer.set_lines(now, [(2, false), (1, true)].into_iter());
+        let line_after = |is_lost: fn(u32) -> bool| {
+            for _ in 0..3_000 {
+                let number = peer.request(now, 2, blob, 0, 1);
+                assert!(is_lost(number) || peer.hear(now, number, 0).is_some());
+                peer.take_lost(now);
+            }
+            peer.free(now).map(|(line, _)| line)
+        };
+        assert_eq!([|it| it % 1_000 == 0, |it| it % 100 == 0, |_| false].map(line_after), [Some(2), Some(1), Some(2)]);
+    }
+
+    #[test]
     fn only_a_long_silence_pauses_requests() {
         let (mut peer, blob) = (Peer::new(Moment::ZERO), BlobKey { id: BlobId([0; 32]), length: 20_000 });
         let paused = (0..10_000).find(|ms| {
             let now = Moment::ZERO + Duration::from_millis(*ms);
             let lost = peer.take_lost(now);
-            lost.into_iter().for_each(|request| _ = peer.request(now, blob, request.chunk, request.pieces));
+            lost.into_iter().for_each(|request| _ = peer.request(now, 0, blob, request.chunk, request.pieces));
             if let 0 | 100 = ms {
                 // These never expire at the same time.
-                peer.request(now, blob, 0, 1);
+                peer.request(now, 0, blob, 0, 1);
             }
             peer.is_paused(now)
         });

@@ -192,11 +192,6 @@ impl Transfers {
         nodes.iter().for_each(|node| self.meet(now, *node));
     }
 
-    /// Records how long a small message to a peer and its answer take.
-    pub fn record_round_trip(&mut self, now: Moment, node: NodeId, time: Duration) {
-        self.peers.get_mut(&node).into_iter().for_each(|peer| peer.window.record_round_trip(now, time));
-    }
-
     /// Handles a message from a peer. The answers follow at the next [`tick`](Self::tick).
     pub fn receive(&mut self, now: Moment, from: NodeId, message: BlobMessage) {
         self.meet(now, from);
@@ -460,10 +455,7 @@ impl Transfers {
     fn request(&mut self, now: Moment, node: NodeId) {
         loop {
             let Some(peer) = self.peers.get_mut(&node).filter(|peer| !peer.holds.is_empty()) else { return };
-            let free = peer.free(now);
-            if free == 0 {
-                return;
-            }
+            let Some((line, free)) = peer.free(now) else { return };
             self.make_space(now, GROUP_BYTES);
             let (space, dice) = (self.bytes_max.saturating_sub(self.bytes_used), &mut self.dice);
             let Some(peer) = self.peers.get_mut(&node) else { return };
@@ -478,7 +470,7 @@ impl Transfers {
             self.bytes_used += added;
             let Some(mut message) = message else { return };
             if let BlobMessage::GetPieces { request, blob, chunk, pieces } = &mut message {
-                *request = peer.request(now, *blob, *chunk, *pieces);
+                *request = peer.request(now, line, *blob, *chunk, *pieces);
             }
             self.send(node, message);
         }

@@ -33,6 +33,10 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(2);
 /// The window for requests to one peer.
 #[derive(Debug)]
 pub(super) struct Window {
+    /// Whether TCP carries the pieces. It loses none, but holds all of them back while it sends one again.
+    pub is_tunnel: bool,
+    /// The longest recent leap in the delays. Queues grow more evenly.
+    leap: Duration,
     pieces: f32,
     /// Whether the window doubles in each round.
     is_starting: bool,
@@ -55,8 +59,10 @@ pub(super) struct Window {
 }
 
 impl Window {
-    pub fn new(now: Moment) -> Self {
+    pub fn new(now: Moment, is_tunnel: bool) -> Self {
         Self {
+            is_tunnel,
+            leap: Duration::ZERO,
             pieces: PIECES_FIRST,
             is_starting: true,
             fastest: [Duration::MAX; 2],
@@ -94,6 +100,9 @@ impl Window {
         self.record_round_trip(now, delay);
         if let Some(last) = self.last.replace(delay) {
             self.jitter = (self.jitter * 15 + last.abs_diff(delay)) / 16;
+            if self.is_tunnel && delay > last + self.fastest[1] / 2 {
+                self.leap = self.leap.max(delay - last).min(self.fastest[1] * 2);
+            }
         }
         self.smoothed = (self.smoothed * 7 + delay) / 8;
         self.round = self.round.min(delay);
@@ -107,6 +116,8 @@ impl Window {
     fn end_round(&mut self) {
         let unhindered =
             self.fastest[0].min(self.fastest[1]) + TOLERANCE.max(self.jitter.saturating_sub(JITTER_OF_QUEUES) * 2);
+        let unhindered = unhindered + self.leap * 2;
+        self.leap = self.leap * 7 / 8;
         // While the window doubles, each round begins with an empty queue, and only its later answers are slow.
         let delay = if self.is_starting { self.total / self.answers.max(1) } else { self.round };
         let share = (unhindered.as_secs_f32() / delay.as_secs_f32().max(f32::MIN_POSITIVE)).min(1.0);
@@ -131,7 +142,8 @@ impl Window {
 
     /// Returns how long to wait for a piece before it counts as lost.
     pub fn timeout(&self) -> Duration {
-        (self.smoothed * 2 + TIMEOUT_MIN / 2).clamp(TIMEOUT_MIN, TIMEOUT_MAX)
+        (self.smoothed * 2 + TIMEOUT_MIN / 2)
+            .clamp(if self.is_tunnel { TIMEOUT_MAX / 2 } else { TIMEOUT_MIN }, TIMEOUT_MAX)
     }
 }
 
@@ -142,7 +154,7 @@ mod tests {
 
     /// Returns the window after a minute in which each answer takes `delay`, given the window and a random number.
     fn window_after_a_minute(delay: impl Fn(f32, u64) -> Duration) -> f32 {
-        let (mut window, mut dice) = (Window::new(Moment::ZERO), Dice::new(1));
+        let (mut window, mut dice) = (Window::new(Moment::ZERO, false), Dice::new(1));
         let mut now = Moment::ZERO;
         while now < Moment::ZERO + Duration::from_secs(60) {
             let answers = (window.pieces as u32 / PIECES_AT_ONCE).max(1);
@@ -188,14 +200,14 @@ mod tests {
 
     #[test]
     fn a_download_begins_without_filling_the_queues() {
-        let windows = windows_over_time(Window::new(Moment::ZERO), 100, 3_000);
+        let windows = windows_over_time(Window::new(Moment::ZERO, false), 100, 3_000);
         let largest = windows.iter().copied().fold(0.0, f32::max);
         assert!((100.0..150.0).contains(&largest), "{largest} pieces on a line that holds 100");
     }
 
     #[test]
     fn a_window_that_is_much_too_small_grows_quickly() {
-        let window = Window { is_starting: false, pieces: 50.0, ..Window::new(Moment::ZERO) };
+        let window = Window { is_starting: false, pieces: 50.0, ..Window::new(Moment::ZERO, false) };
         let reached = windows_over_time(window, 200, 10_000).iter().position(|pieces| *pieces >= 200.0);
         assert!(reached.is_some_and(|ms| ms < 5_000), "200 pieces after {reached:?} ms");
     }

@@ -7,7 +7,7 @@ use super::{
     part::Part,
     record::{Kind, Signer, encrypt},
 };
-use crate::{link::matchbox::spawn, raft::Moment, wire};
+use crate::{link::net::spawn, raft::Moment, wire};
 use bytes::Bytes;
 use futures::{
     StreamExt,

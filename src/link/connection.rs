@@ -12,13 +12,6 @@ use crate::{
 };
 use std::time::Duration;
 
-/// How long a handshake may take.
-/// On a crowd's relay, the time is longer.
-pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
-/// The interval at which a hello is repeated until the peer's proof arrives. A full buffer loses frames even on
-/// reliable lanes.
-/// On a crowd's relay, the time is longer.
-pub const HELLO_INTERVAL: Duration = Duration::from_secs(1);
 /// The maximum number of bytes accepted from a peer before its proof.
 pub const UNPROVEN_BYTES_MAX: usize = 64 * 1024;
 
@@ -41,12 +34,11 @@ pub(super) struct Connection {
     /// Until when it may then prove that it has a say.
     pub(super) proof_due: Moment,
     pub(super) opened_at: Moment,
-    /// Whether it is a tunnel through the relay of a crowd. If the crowd thins out, this lasts until the next frame.
-    pub(super) shares_relay: bool,
     pub(super) hello_due: Moment,
     pub(super) ping_due: Moment,
-    /// When the last ping was sent, unless a payload has followed it.
-    pub(super) idle_since: Option<Moment>,
+    pub(super) pinged_at: Moment,
+    /// Whether something was sent since then that a pong has to confirm.
+    pub(super) needs_ping: bool,
     pub(super) heard_at: Moment,
     /// When the oldest ping was sent that no pong has followed.
     pub(super) unanswered_since: Option<Moment>,
@@ -82,10 +74,10 @@ impl Connection {
             refused_invitation: false,
             proof_due: Moment::NEVER,
             opened_at: now,
-            shares_relay: false,
             hello_due: now,
             ping_due: now,
-            idle_since: None,
+            pinged_at: now,
+            needs_ping: true,
             heard_at: now,
             unanswered_since: None,
             is_stalled: false,
@@ -104,7 +96,13 @@ impl Connection {
 
     /// Makes a ping due, even if the connection is idle.
     pub(super) fn ping_at_once(&mut self) {
-        (self.ping_due, self.idle_since) = (Moment::ZERO, None);
+        (self.ping_due, self.needs_ping) = (Moment::ZERO, true);
+    }
+
+    pub(super) fn record_ping(&mut self, now: Moment) {
+        (self.pinged_at, self.needs_ping) = (now, false);
+        self.unanswered_since.get_or_insert(now);
+        self.outstanding.record_ping(now);
     }
 
     /// Returns the tag for the connection's frames: [`SessionTag::NONE`] before the peer's hello.

@@ -82,4 +82,12 @@ pub enum LinkError {
         /// The relay's explanation.
         reason: String,
     },
+    /// The system's HTTP proxy made no connection.
+    #[error("can't reach the server at {url} through this machine's proxy: {reason}; check the proxy's settings")]
+    Proxy {
+        /// The server's address.
+        url: String,
+        /// What went wrong.
+        reason: String,
+    },
 }

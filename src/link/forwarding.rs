@@ -11,10 +11,13 @@ pub const FORWARDED_BYTES_PER_SECOND: u32 = 1024 * 1024;
 /// Begins the text of a packet. Encrypted signals are in Base64, which lacks this character.
 const MARK: char = '~';
 
-/// Returns a neighbour's budget for forwarding.
-pub(super) const fn budget() -> Budget {
-    Budget::new(FORWARDED_BYTES_PER_SECOND, Duration::from_secs(1))
-}
+/// What each plane sends through members. Both together stay below what one member forwards, because a packet that it
+/// dropped would close the tunnel. A frame that is dropped before it is sent is only sent again.
+#[cfg(feature = "webrtc")]
+pub(super) const SENT: [Budget; 2] =
+    [Budget::new(192 * 1024, Duration::from_millis(500)), Budget::new(64 * 1024, Duration::from_millis(250))];
+/// A neighbour's budget for forwarding.
+pub(super) const FORWARDED: Budget = Budget::new(FORWARDED_BYTES_PER_SECOND, Duration::from_secs(1));
 
 /// Returns whether this text is a tunnel's packet rather than a signal.
 pub(super) fn is_packet(text: &str) -> bool {

@@ -15,28 +15,38 @@ mod ice;
 pub mod in_process;
 #[cfg(feature = "webrtc")]
 pub mod matchbox;
-mod mesh_repair;
+#[cfg(feature = "webrtc")]
+mod meet;
+#[cfg(feature = "webrtc")]
+pub(crate) mod net;
 mod outstanding;
+#[cfg(feature = "webrtc")]
+mod paths;
 mod peer;
 mod refusal;
 mod report;
 mod route;
+#[cfg(feature = "webrtc")]
+mod router;
 #[cfg(any(feature = "webrtc", all(feature = "signaling", not(target_arch = "wasm32"))))]
 pub(crate) mod services;
 mod session_event;
 mod sessions;
+#[cfg(all(test, feature = "webrtc"))]
+#[path = "../../tests/library/link/simulation/mod.rs"]
+mod simulation;
+mod timing;
+#[cfg(feature = "webrtc")]
+mod transport;
 #[cfg(feature = "webrtc")]
 mod tunnel;
 
 pub use crate::wire::{DATAGRAM_BYTES_MAX, FRAME_BYTES_MAX, Plane};
 pub use authentication::Credentials;
-pub use connection::{HANDSHAKE_TIMEOUT, HELLO_INTERVAL, UNPROVEN_BYTES_MAX};
+pub use connection::UNPROVEN_BYTES_MAX;
 pub use error::LinkError;
 pub use forwarding::FORWARDED_BYTES_PER_SECOND;
 pub use ice::{IceServer, IceServerError};
-pub use mesh_repair::{
-    ANNOUNCE_INTERVAL, MISSING_GRACE, MISSING_MAX, REVIEW_INTERVAL, SEEK_INTERVAL, SIGNALS_MAX, SIGNALS_PER_SECOND,
-};
 pub use outstanding::UNANSWERED_BYTES_MAX;
 pub use peer::{LinkStats, NODE_LINKS_MAX};
 pub use refusal::{RefusalKind, RefusalReason, Refusals};
@@ -44,9 +54,17 @@ pub use report::{NetworkReport, Obstacle, ServerKind, ServerReport};
 pub use route::Route;
 pub use session_event::{SendError, SessionEvent, UnlinkReason};
 pub use sessions::{
-    ABANDONED_AFTER, FOREIGN_FRAMES_SHOWN, FRAMES_PER_POLL, LINKS_MAX, PING_INTERVAL, PeerSessions, REFUSAL_PATIENCE,
-    SILENCE_MAX, SLOW_PING_INTERVAL, STALLED_AFTER, UNPROVEN_LINKS_MAX,
+    FOREIGN_FRAMES_SHOWN, FRAMES_PER_POLL, LINKS_MAX, MISSING_MAX, PeerSessions, REFUSAL_PATIENCE, SIGNALS_MAX,
+    SIGNALS_PER_SECOND, UNPROVEN_LINKS_MAX,
 };
+pub use timing::{
+    ABANDONED_AFTER, ANNOUNCE_INTERVAL, HANDSHAKE_TIMEOUT, HELLO_INTERVAL, MISSING_GRACE, PING_INTERVAL,
+    REVIEW_INTERVAL, SEEK_INTERVAL, SILENCE_MAX, SLOW_PING_INTERVAL, STALLED_AFTER,
+};
+#[cfg(feature = "webrtc")]
+pub(crate) use transport::SharedTransport;
+#[cfg(feature = "webrtc")]
+pub use transport::{Transport, TransportEvent};
 
 #[doc(hidden)]
 #[allow(deprecated)]
@@ -54,14 +72,12 @@ pub use crate::compat::names::{LinkSessions as Sessions, MISSING_PATIENCE, RETEL
 
 use crate::raft::NodeId;
 use bytes::Bytes;
-use std::{sync::Arc, task::Waker, time::Duration};
+use std::{sync::Arc, task::Waker};
 
-/// With more peers than this, a node is in a crowd: it pings idle connections rarely, and makes WebRTC connections only
-/// when they are needed.
-pub(crate) const CROWD_PEERS: usize = 8;
-/// How long a node in a crowd waits for the relay before it tries other routes. These cost far more, so an overloaded
-/// room wouldn't recover if all its pairs tried them.
-const CROWD_PATIENCE: Duration = Duration::from_secs(30);
+/// Returns the maximum number of WebRTC connections that a plane uses at once to a peer whose line loses packets.
+fn parallel_max(plane: Plane) -> usize {
+    if plane == Plane::Bulk { 6 } else { 4 }
+}
 
 /// One of the four channels to a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -181,7 +197,8 @@ pub enum Rendezvous {
 #[cfg(feature = "webrtc")]
 pub(crate) struct LocalServers {
     pub own: Option<String>,
-    pub neighbours: Vec<String>,
+    /// The addresses of each other member, oldest first.
+    pub neighbours: Vec<Vec<String>>,
 }
 
 /// Tells a link about these servers.
@@ -231,7 +248,7 @@ pub trait Link: Send + 'static {
     fn hear(&mut self, _plane: Plane, _from: NodeId, _sealed: String) {}
 
     /// Returns how an open connection reaches its peer. A link that wraps another has to pass on this call and the next
-    /// three.
+    /// four.
     fn route(&self, link: LinkId) -> Route {
         let _ = link;
         Route::Direct
@@ -240,6 +257,11 @@ pub trait Link: Send + 'static {
     /// Learns that pings on a connection go unanswered, or are answered again. This node's address may have changed.
     fn set_stalled(&mut self, link: LinkId, is_stalled: bool) {
         let _ = (link, is_stalled);
+    }
+
+    /// Asks for a further connection to the same peer, because losses hold this one up.
+    fn add_connection(&mut self, link: LinkId) {
+        let _ = link;
     }
 
     /// Replaces the addresses at which the link looks for peers, which are those of an invitation.
@@ -254,4 +276,22 @@ pub trait Link: Send + 'static {
 
     /// Sets the waker to call when [`poll`](Self::poll) has an event.
     fn wake(&mut self, waker: Waker);
+}
+
+/// A wrong rule that the simulation has to notice.
+#[derive(Clone, Copy, Debug, PartialEq)]
+#[cfg_attr(not(feature = "webrtc"), allow(dead_code))]
+enum Mutant {
+    KeepsVisitors,
+    CountsStrangers,
+    StaysCrowd,
+}
+
+impl Mutant {
+    fn is_on(self) -> bool {
+        #[cfg(all(test, feature = "webrtc"))]
+        return simulation::MUTANT.get() == Some(self);
+        #[cfg(not(all(test, feature = "webrtc")))]
+        false
+    }
 }

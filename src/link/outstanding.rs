@@ -39,6 +39,15 @@ impl Outstanding {
         self.sent - self.confirmed + bytes as u64 > UNANSWERED_BYTES_MAX as u64
     }
 
+    pub(super) fn bytes(&self) -> u64 {
+        self.sent - self.confirmed
+    }
+
+    /// Returns when the oldest ping was sent that is newer than all answered ones.
+    pub(super) fn oldest_ping(&self) -> Option<Moment> {
+        self.pings.front().map(|(sent_at, _)| *sent_at)
+    }
+
     pub(super) fn record_ping(&mut self, now: Moment) {
         if self.pings.len() >= PINGS_MAX {
             self.pings.pop_front();

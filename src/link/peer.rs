@@ -1,13 +1,21 @@
 //! An authenticated node and the connections to it.
 
-use super::{LinkId, Plane};
-use crate::raft::Moment;
+use super::{
+    LinkId, Plane,
+    budget::Budget,
+    timing::{FAST_PING_INTERVAL, PATIENCE},
+};
+use crate::{raft::Moment, wire::BlobMessage};
 use bevy_ecs::prelude::{Component, ReflectComponent};
 use bevy_reflect::Reflect;
-use std::time::Duration;
+use std::{collections::VecDeque, time::Duration};
 
 /// The maximum number of connections to one node on one plane. The oldest is closed to make room.
-pub const NODE_LINKS_MAX: usize = 4;
+pub const NODE_LINKS_MAX: usize = 9;
+/// What one connection carries in samples without stalling, even if it loses every twentieth packet.
+const FEW_SAMPLES: Budget = Budget::new(10_000, Duration::from_secs(2));
+/// The maximum number of requests for blobs whose connections are remembered.
+const REQUESTS_MAX: usize = 512;
 
 /// Link statistics of a peer, which an app gets up to five times a second. The component is absent while the peer is disconnected.
 #[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, Reflect)]
@@ -37,16 +45,70 @@ pub struct LinkStats {
 pub(super) struct Peer {
     pub(super) linked: bool,
     pub(super) stats: LinkStats,
-    consensus: Vec<LinkId>,
-    bulk: Vec<LinkId>,
+    links: [Vec<LinkId>; 2],
     /// The connection to send on, by plane.
     preferred: [Option<LinkId>; 2],
+    /// How often in a row WebRTC has stalled, and when it last did.
+    pub(super) stalls: (u32, Moment),
+    /// Until when its line counts as lossy, and its samples as many.
+    pub(super) lossy_until: Moment,
+    pub(super) streams_until: Moment,
+    /// When each plane may ask for a further connection.
+    pub(super) adds_at: [Moment; 2],
+    samples: Budget,
+    requests: VecDeque<(Option<u32>, LinkId)>,
 }
 
 impl Peer {
     pub(super) fn new(now: Moment) -> Self {
         let stats = LinkStats { heard_at: now, ..LinkStats::default() };
-        Self { linked: false, stats, consensus: Vec::new(), bulk: Vec::new(), preferred: [None; 2] }
+        let (linked, links, preferred, stalls, lossy_until, streams_until, adds_at, requests) = Default::default();
+        Self {
+            linked,
+            stats,
+            links,
+            preferred,
+            stalls,
+            lossy_until,
+            streams_until,
+            adds_at,
+            samples: FEW_SAMPLES,
+            requests,
+        }
+    }
+
+    /// Returns whether samples are spread over several connections.
+    pub(super) fn spreads(&self, now: Moment) -> bool {
+        now < self.lossy_until.min(self.streams_until) && self.links_of(Plane::Consensus).len() > 1
+    }
+
+    pub(super) fn overdue_after(&self) -> Duration {
+        self.stats.round_trip.map_or(PATIENCE, |time| time + FAST_PING_INTERVAL * 3 / 2)
+    }
+
+    pub(super) fn record_sample(&mut self, now: Moment, bytes: usize) {
+        if !self.samples.take(now, bytes) {
+            self.streams_until = now + PATIENCE;
+        }
+    }
+
+    pub(super) fn record_request(&mut self, message: &BlobMessage, link: LinkId) {
+        self.requests.truncate(REQUESTS_MAX - 1);
+        match message {
+            BlobMessage::GetPieces { request, .. } => self.requests.push_front((Some(*request), link)),
+            BlobMessage::GetHashes { .. } => self.requests.push_front((None, link)),
+            _ => {}
+        }
+    }
+
+    /// Returns the connection on which the request for this answer arrived.
+    pub(super) fn asked_on(&self, answer: &BlobMessage) -> Option<LinkId> {
+        let request = match answer {
+            BlobMessage::Piece { request, .. } => Some(*request),
+            BlobMessage::Hashes { .. } => None,
+            _ => return None,
+        };
+        self.requests.iter().find(|(number, _)| *number == request).map(|(_, link)| *link)
     }
 
     /// Returns the connection to send on.
@@ -60,7 +122,7 @@ impl Peer {
 
     /// Adds a newly proven connection.
     pub(super) fn add(&mut self, plane: Plane, link: LinkId) {
-        self.links_of_mut(plane).push(link);
+        self.links[plane as usize].push(link);
     }
 
     /// Returns the oldest connection that isn't in use, if there are too many.
@@ -70,12 +132,12 @@ impl Peer {
     }
 
     pub(super) fn remove(&mut self, plane: Plane, link: LinkId) {
-        self.links_of_mut(plane).retain(|other| *other != link);
+        self.links[plane as usize].retain(|other| *other != link);
     }
 
     /// Returns the connections on both planes.
     pub(super) fn links(&self) -> Vec<LinkId> {
-        self.consensus.iter().chain(&self.bulk).copied().collect()
+        self.links.concat()
     }
 
     /// Counts a received frame. Only consensus frames show that the node is reachable.
@@ -100,16 +162,6 @@ impl Peer {
 
     /// Returns the connections on one plane, oldest first.
     pub(super) fn links_of(&self, plane: Plane) -> &[LinkId] {
-        match plane {
-            Plane::Consensus => &self.consensus,
-            Plane::Bulk => &self.bulk,
-        }
-    }
-
-    fn links_of_mut(&mut self, plane: Plane) -> &mut Vec<LinkId> {
-        match plane {
-            Plane::Consensus => &mut self.consensus,
-            Plane::Bulk => &mut self.bulk,
-        }
+        &self.links[plane as usize]
     }
 }

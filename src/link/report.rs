@@ -30,6 +30,8 @@ pub struct NetworkReport {
     pub webrtc_failure: Option<LinkError>,
     /// The number of other nodes that have answered through a server, whether or not they are connected.
     pub nodes_found: usize,
+    /// The number of other nodes that are in the room now, if the link counts them.
+    pub(super) present: Option<usize>,
 }
 
 /// One of the servers in a [`NetworkReport`].
@@ -98,6 +100,9 @@ impl NetworkReport {
         if self.nodes_found > 0 {
             return self.between_nodes();
         }
+        if self.servers.is_empty() && self.present.is_some() {
+            return Obstacle::NoServer("the room has no server, and the game's transport reaches no member".into());
+        }
         let others = || self.servers.iter().filter(|server| server.kind != ServerKind::Own);
         if others().any(|server| server.state == Rendezvous::Connected) {
             return self
@@ -155,6 +160,9 @@ impl Obstacle {
     /// Returns what to do, as a sentence.
     pub fn advice(&self) -> &'static str {
         match self {
+            Self::NotOnThisNetwork if cfg!(target_os = "macos") => {
+                "Join the same network as the others, and allow this app under Privacy & Security > Local Network."
+            }
             Self::NotOnThisNetwork => "Join the same network as the others, or ask them for a link that works online.",
             Self::NoServer(_) => "Check your internet connection, or ask the others for their latest link.",
             Self::NobodyAnswers => "Ask the others to open the room, and whether this is their latest link.",

@@ -38,6 +38,8 @@ mod sim;
 mod state;
 mod stepping;
 mod trace;
+#[cfg(all(feature = "webrtc", not(target_arch = "wasm32")))]
+mod transport;
 
 pub use cluster::Cluster;
 pub use machine::{Answer, absorb};
@@ -47,3 +49,5 @@ pub use referee::Check;
 pub use rehearsal::Rehearsal;
 pub use sim::{Action, Coverage, History, Operation, Outcome, Reply, Simulation};
 pub use stepping::{InFlight, Observation};
+#[cfg(all(feature = "webrtc", not(target_arch = "wasm32")))]
+pub use transport::check_transport;

@@ -76,6 +76,22 @@ impl Room {
     }
 }
 
+/// Rooms on a game's own transport.
+#[cfg(feature = "webrtc")]
+impl Room {
+    /// Opens a room that uses only this transport, and neither servers nor WebRTC. Guests call
+    /// `Room::join(link).over(transport)`.
+    pub fn open_over(transport: impl crate::link::Transport) -> Self {
+        Self::open(crate::wire::NO_SERVER).over(transport)
+    }
+
+    /// Reaches peers through this transport, besides the servers that the link names.
+    #[must_use]
+    pub fn over(self, transport: impl crate::link::Transport) -> Self {
+        self.with_network(|network| network.transport = Some(crate::link::SharedTransport::new(transport)))
+    }
+}
+
 /// Routes that a room does without.
 impl Room {
     /// Connects only through the websocket relay of a signaling server, and through members that are reached that way.

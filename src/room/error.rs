@@ -84,6 +84,9 @@ pub enum RoomError {
     /// The room hasn't started yet, has failed or was left. Its [`RoomState`](crate::replicate::RoomState) says which.
     #[error("the room isn't open")]
     NotOpen,
+    /// A page can't fetch its site's settings, which name the servers of a new room.
+    #[error("can't fetch the site's config.json; check the connection and reload the page")]
+    SiteUnavailable,
 }
 
 impl From<StorageError> for RoomError {

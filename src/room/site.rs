@@ -1,12 +1,14 @@
 //! The settings of the site that a page comes from.
 
-use super::{NostrRelays, OpenMode, RoomOptions, Transport};
+use super::{NostrRelays, OpenMode, RoomError, RoomOptions, Transport};
 use crate::{
     link::IceServer,
     raft::Permission,
     wire::{Invitation, PUBLIC_NOSTR_RELAYS, nostr_address},
 };
+use futures_timer::Delay;
 use serde::Deserialize;
+use std::time::Duration;
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{Response, Url};
@@ -38,13 +40,29 @@ pub struct Site {
 #[error("can't read the site's config.json: {0}")]
 pub struct SiteError(String);
 
+const UNAVAILABLE: &str = "the site doesn't answer; reload the page";
+
+impl SiteError {
+    /// Returns whether the network or the server has failed. With the defaults, a new room might get a useless link.
+    pub fn is_temporary(&self) -> bool {
+        self.0 == UNAVAILABLE
+    }
+}
+
 impl Site {
     /// Fetches the settings. A site without the file has the defaults.
     ///
     /// # Errors
-    /// Returns an error if the file is malformed.
+    /// Returns an error if the file is malformed, or can't be fetched in four attempts.
     pub async fn load() -> Result<Self, SiteError> {
-        let Some(json) = fetch().await else { return Ok(Self::default()) };
+        let mut answer = fetch().await;
+        for seconds in 1..4 {
+            if answer.is_none() {
+                Delay::new(Duration::from_secs(seconds)).await;
+                answer = fetch().await;
+            }
+        }
+        let Some(json) = answer.ok_or_else(|| SiteError(UNAVAILABLE.into()))? else { return Ok(Self::default()) };
         if json.len() > SETTINGS_BYTES_MAX {
             return Err(SiteError(format!("it is larger than {SETTINGS_BYTES_MAX} bytes")));
         }
@@ -64,12 +82,15 @@ impl Site {
     }
 
     /// Applies the settings to a room that waits for them. Uses the defaults if they are malformed.
-    pub(super) async fn load_for(mut options: RoomOptions) -> RoomOptions {
+    pub(super) async fn load_for(mut options: RoomOptions) -> Result<RoomOptions, RoomError> {
         if options.loads_site {
             let site = Self::load().await.inspect_err(|error| tracing::error!("{error}"));
+            if site.as_ref().is_err_and(SiteError::is_temporary) && new_address(&mut options).is_some() {
+                return Err(RoomError::SiteUnavailable);
+            }
             site.unwrap_or_default().apply(&mut options);
         }
-        options
+        Ok(options)
     }
 
     /// Gives a room the site's STUN and TURN servers. If the room may be new, it gets the site's addresses too.
@@ -79,17 +100,24 @@ impl Site {
         {
             network.ice_servers.clone_from(&self.ice_servers);
         }
-        if let OpenMode::Open { rendezvous }
-        | OpenMode::OpenOrResume { rendezvous }
-        | OpenMode::Copy { rendezvous, .. }
-        | OpenMode::Continue { rendezvous, .. } = &mut options.store.mode
-        {
+        if let Some(rendezvous) = new_address(options) {
             *rendezvous = self.first_server();
             options.node.added_rendezvous.extend(self.rendezvous.iter().skip(1).cloned());
             if self.online {
                 options.node.nostr_relays = NostrRelays::These(self.nostr_relays());
             }
         }
+    }
+}
+
+/// Returns the first address of a room that may be new.
+fn new_address(options: &mut RoomOptions) -> Option<&mut String> {
+    match &mut options.store.mode {
+        OpenMode::Open { rendezvous }
+        | OpenMode::OpenOrResume { rendezvous }
+        | OpenMode::Copy { rendezvous, .. }
+        | OpenMode::Continue { rendezvous, .. } => Some(rendezvous),
+        _ => None,
     }
 }
 
@@ -108,9 +136,11 @@ fn own_server() -> String {
     if Invitation::new([&folder], Permission::Editor).is_ok() { folder } else { origin }
 }
 
-/// Returns `None` if there is no such file. Some static servers answer with a page instead.
-async fn fetch() -> Option<String> {
-    let response = JsFuture::from(web_sys::window()?.fetch_with_str(&settings_url()?.href())).await.ok()?;
-    let response = response.dyn_into::<Response>().ok().filter(Response::ok)?;
-    JsFuture::from(response.text().ok()?).await.ok()?.as_string().filter(|text| !text.trim_start().starts_with('<'))
+/// Returns `None` after a failure, and `Some(None)` if there is no such file. Some static servers answer with a page instead.
+async fn fetch() -> Option<Option<String>> {
+    let Some(url) = settings_url() else { return Some(None) };
+    let response = JsFuture::from(web_sys::window()?.fetch_with_str(&url.href())).await.ok()?;
+    let response = response.dyn_into::<Response>().ok().filter(|it| !matches!(it.status(), 408 | 429 | 500..))?;
+    let text = JsFuture::from(response.text().ok()?).await.ok()?.as_string();
+    Some(text.filter(|text| response.ok() && !text.trim_start().starts_with('<')))
 }

@@ -20,6 +20,8 @@ pub(crate) struct NetworkOptions {
     pub relay_only: bool,
     pub is_webrtc_off: bool,
     pub is_discovery_off: bool,
+    #[cfg(feature = "webrtc")]
+    pub transport: Option<crate::link::SharedTransport>,
 }
 
 impl Transport {
@@ -47,10 +49,15 @@ impl NetworkOptions {
         let link = MatchboxLink::with_routing(config, routing).map_err(|error| RoomError::Links(error.kind()))?;
         #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
         if invitation.is_local() && !self.relay_only && !self.is_discovery_off {
-            return Ok(Box::new(link.with_discovery(|sink| {
+            link.use_discovery(|sink| {
                 let discovery = crate::signaling::LocalDiscovery::start(&invitation.signal_key(), sink);
-                discovery.inspect_err(|error| tracing::warn!("can't look for members on this network: {error}")).ok()
-            })));
+                let discovery =
+                    discovery.inspect_err(|error| tracing::warn!("can't look for members on this network: {error}"));
+                discovery.ok().map(|mut discovery| move || discovery.search())
+            });
+        }
+        if let Some(transport) = self.transport {
+            link.use_transport(transport);
         }
         Ok(Box::new(link))
     }
@@ -61,7 +68,7 @@ impl NetworkOptions {
 
         let has_relay = self.ice_servers.iter().any(IceServer::relays);
         match () {
-            () if !self.relay_only => Ok(()),
+            () if !self.relay_only || self.transport.is_some() => Ok(()),
             () if has_relay && !self.ice_servers.iter().any(IceServer::relays_here) => Err(IceServerError::NoUdpRelay),
             () if !has_relay && identity.invitation.signaling_servers().next().is_none() => {
                 Err(IceServerError::NoRelay)

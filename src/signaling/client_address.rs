@@ -19,8 +19,14 @@ const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 pub fn client_address(peer: SocketAddr, headers: &HeaderMap, behind_proxy: bool) -> IpAddr {
-    let forwarded = || headers.get_all(FORWARDED_FOR).iter().next_back()?.to_str().ok();
-    let address = forwarded().filter(|_| behind_proxy).and_then(last_address);
+    client_address_behind(peer, headers, behind_proxy.into())
+}
+
+/// Does the same behind this many proxies in a row, each of which adds an address to the header.
+pub fn client_address_behind(peer: SocketAddr, headers: &HeaderMap, proxies: usize) -> IpAddr {
+    let lines = headers.get_all(FORWARDED_FOR).iter().rev();
+    let entry = lines.flat_map(|line| line.as_bytes().rsplit(|byte| *byte == b',')).take(proxies).last();
+    let address = entry.and_then(|entry| parse(str::from_utf8(entry).ok()?.trim()));
     address.unwrap_or(peer.ip()).to_canonical()
 }
 
@@ -29,10 +35,9 @@ pub(super) fn is_forwarded(headers: &HeaderMap) -> bool {
     headers.contains_key(FORWARDED_FOR)
 }
 
-fn last_address(forwarded: &str) -> Option<IpAddr> {
-    let last = forwarded.rsplit(',').next()?.trim();
+fn parse(entry: &str) -> Option<IpAddr> {
     // Some proxies add a port.
-    last.parse().or_else(|_| last.parse::<SocketAddr>().map(|address| address.ip())).ok()
+    entry.parse().or_else(|_| entry.parse::<SocketAddr>().map(|address| address.ip())).ok()
 }
 
 #[cfg(test)]

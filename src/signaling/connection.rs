@@ -4,11 +4,11 @@ use super::{
     Refusal, Signaling,
     offer::Offer,
     queue::Queue,
-    rate_limit::RateLimit,
     relay::{PACKET_BYTES_MAX, Pass},
     rooms::Member,
     websocket::{self, WriteError},
 };
+use crate::{link::budget::Budget, raft::Moment};
 use axum::{
     body::Bytes,
     extract::ws::{CloseFrame, Message, WebSocket, close_code},
@@ -73,7 +73,9 @@ impl Signaling {
         mut offer: Option<Offer>,
     ) -> Result<Infallible, End> {
         let mut closing = self.closing.subscribe();
-        let mut rate = RateLimit::new(self.limits.signals_per_second, Instant::now());
+        // A peer that joins a room signals every member at the same time.
+        let burst = Budget::new(self.limits.signals_per_second.max(1).saturating_mul(10), Duration::from_secs(10));
+        let mut rate = (burst, Instant::now());
         let period = (self.limits.idle / IDLE_TICKS).max(Duration::from_millis(1));
         let mut ticks = interval_at(Instant::now() + period, period);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -123,7 +125,7 @@ impl Signaling {
         &self,
         message: Message,
         member: &Member,
-        rate: &mut RateLimit,
+        (rate, origin): &mut (Budget, Instant),
         offer: &mut Option<Offer>,
     ) -> Result<Option<Message>, End> {
         match (message, offer.is_some(), pass(offer)) {
@@ -131,7 +133,7 @@ impl Signaling {
             (Message::Binary(packet), _, Some(pass)) if (1..=PACKET_BYTES_MAX).contains(&packet.len()) => {
                 pass.admit(packet.len()).then(|| member.relay(&packet)).transpose().map(|_| None).map_err(End::Refused)
             }
-            _ if !rate.allows(Instant::now()) => Err(End::Refused(Refusal::TooManySignals)),
+            _ if !rate.take(Moment::ZERO + origin.elapsed(), 1) => Err(End::Refused(Refusal::TooManySignals)),
             (Message::Text(text), ..) => self.receive_text(&text, member).map(|()| None),
             (Message::Binary(ping), true, _) if ping.is_empty() => Ok(Some(Message::Binary(ping))),
             (Message::Binary(_), ..) => Err(End::Refused(Refusal::Malformed)),

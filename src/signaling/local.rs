@@ -1,21 +1,25 @@
 //! Lets every native member of a room on a local network admit others, wherever the first player has gone.
 //!
 //! Each member runs a signaling server and announces it with DNS-SD. The announcement has a name that is derived from
-//! the room's secret, and says nothing else about the room or the machine.
+//! the room's secret, and says only when the member started. So everybody can choose the same, oldest servers.
 
 use super::{RelayLimits, Signaling, SignalingServer};
 use crate::{
-    link::{CROWD_PEERS, LocalServers, LocalServersSink},
+    link::{LocalServers, LocalServersSink},
     wire::{Secret, is_local_ip, random_bytes},
 };
 use mdns_sd::{IfKind, Receiver, ResolvedService, ServiceDaemon, ServiceEvent, ServiceInfo};
-use std::{collections::VecDeque, error::Error, net::Ipv4Addr, thread, time::Duration};
+use std::{
+    collections::BTreeMap,
+    error::Error,
+    net::Ipv4Addr,
+    thread,
+    time::{Duration, UNIX_EPOCH},
+};
 
 const SERVICE: &str = "_bevy-quorum._tcp.local.";
 const NAME_CONTEXT: &str = "bevy_quorum 2026-12 name of a room on a local network";
-/// The number of other members whose servers are used, latest first. Mesh repair finds the rest.
-const NEIGHBOURS_MAX: usize = 3;
-/// The number of members that are remembered, for when those leave.
+/// The number of members that are remembered.
 const FOUND_MAX: usize = 64;
 /// The number of addresses that are tried for each of them.
 const ADDRESSES_MAX: usize = 2;
@@ -26,7 +30,8 @@ const CHANGE_INTERVAL: Duration = Duration::from_millis(250);
 pub(crate) struct LocalDiscovery {
     daemon: ServiceDaemon,
     name: String,
-    _server: SignalingServer,
+    server: SignalingServer,
+    waiting: Option<(Browser, LocalServersSink)>,
 }
 
 impl LocalDiscovery {
@@ -34,20 +39,34 @@ impl LocalDiscovery {
     pub(crate) fn start(signal_key: &Secret, sink: LocalServersSink) -> Result<Self, Box<dyn Error>> {
         let server = Signaling::default().relay(RelayLimits::local()).serve((Ipv4Addr::UNSPECIFIED, 0))?;
         let (port, room) = (server.address().port(), room_name(signal_key));
-        let instance = format!("{room}-{:08x}", u32::from_be_bytes(random_bytes()));
+        let started = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+        let instance = format!("{room}-{started:09x}{:08x}", u32::from_be_bytes(random_bytes()));
         let mut service =
             ServiceInfo::new(SERVICE, &instance, &format!("{instance}.local."), (), port, None)?.enable_addr_auto();
         // The name is random, so nobody else has it.
         service.set_requires_probe(false);
-        let discovery =
-            Self { daemon: ServiceDaemon::new()?, name: service.get_fullname().to_owned(), _server: server };
+        let mut discovery =
+            Self { daemon: ServiceDaemon::new()?, name: service.get_fullname().to_owned(), server, waiting: None };
         discovery.daemon.disable_interface(IfKind::IPv6)?;
         discovery.daemon.register(service)?;
-        let browser = Browser { room, own: discovery.name.clone(), found: VecDeque::new() };
-        let events = discovery.daemon.browse(SERVICE)?;
-        thread::Builder::new().name("quorum discovery".into()).spawn(move || browser.run(port, &events, &sink))?;
+        sink(LocalServers { own: Some(own_url(port)), neighbours: Vec::new() });
+        discovery.waiting = Some((Browser { room, own: discovery.name.clone(), found: BTreeMap::new() }, sink));
         Ok(discovery)
     }
+
+    /// Looks for the other members' servers, unless that has begun.
+    pub(crate) fn search(&mut self) {
+        let (Some((browser, sink)), port) = (self.waiting.take(), self.server.address().port()) else { return };
+        let thread = thread::Builder::new().name("quorum discovery".into());
+        let events = self.daemon.browse(SERVICE).map_err(std::io::Error::other);
+        if let Err(error) = events.and_then(|events| thread.spawn(move || browser.run(port, &events, &sink))) {
+            tracing::warn!("can't look for members on this network: {error}");
+        }
+    }
+}
+
+fn own_url(port: u16) -> String {
+    format!("ws://127.0.0.1:{port}")
 }
 
 impl Drop for LocalDiscovery {
@@ -66,18 +85,17 @@ fn room_name(signal_key: &Secret) -> String {
 struct Browser {
     room: String,
     own: String,
-    /// The name and the addresses of each, latest first.
-    found: VecDeque<(String, Vec<String>)>,
+    /// The addresses of each, by its name.
+    found: BTreeMap<String, Vec<String>>,
 }
 
 impl Browser {
     /// Runs until the daemon ends.
     fn run(mut self, port: u16, events: &Receiver<ServiceEvent>, sink: &LocalServersSink) {
-        let mut servers = LocalServers { own: Some(format!("ws://127.0.0.1:{port}")), neighbours: Vec::new() };
-        sink(servers.clone());
+        let mut servers = LocalServers { own: Some(own_url(port)), neighbours: Vec::new() };
         while let Ok(event) = events.recv() {
             std::iter::once(event).chain(events.drain()).for_each(|event| self.handle(event));
-            let neighbours: Vec<String> = self.neighbours();
+            let neighbours: Vec<_> = self.found.values().cloned().collect();
             if neighbours != servers.neighbours {
                 servers.neighbours = neighbours;
                 sink(servers.clone());
@@ -86,14 +104,10 @@ impl Browser {
         }
     }
 
-    fn neighbours(&self) -> Vec<String> {
-        self.found.iter().take(NEIGHBOURS_MAX).flat_map(|(_, urls)| urls.clone()).collect()
-    }
-
     fn handle(&mut self, event: ServiceEvent) {
         match event {
             ServiceEvent::ServiceResolved(service) => self.add(&service),
-            ServiceEvent::ServiceRemoved(_, name) => self.found.retain(|(other, _)| *other != name),
+            ServiceEvent::ServiceRemoved(_, name) => _ = self.found.remove(&name),
             _ => {}
         }
     }
@@ -108,14 +122,10 @@ impl Browser {
         }
         let urls =
             addresses.iter().take(ADDRESSES_MAX).map(|address| format!("ws://{address}:{}", service.port)).collect();
-        let is_crowd = self.found.len() >= CROWD_PEERS;
-        match self.found.iter_mut().find(|(name, _)| *name == service.fullname) {
-            Some((_, known)) => *known = urls,
-            // Otherwise, a whole crowd would move to the server of each newcomer, and greet each other there.
-            None if is_crowd => self.found.push_back((service.fullname.clone(), urls)),
-            None => self.found.push_front((service.fullname.clone(), urls)),
+        self.found.insert(service.fullname.clone(), urls);
+        if self.found.len() > FOUND_MAX {
+            self.found.pop_last();
         }
-        self.found.truncate(FOUND_MAX);
     }
 }
 
@@ -130,15 +140,15 @@ mod tests {
         let invitation = Invitation::new(["ws://192.168.1.2:3536"], Permission::Editor).unwrap();
         let room = room_name(&invitation.signal_key());
         assert!(!invitation.room_name().contains(&room) && !invitation.cluster.to_string().contains(&room));
-        let mut browser = Browser { room: room.clone(), own: String::new(), found: VecDeque::new() };
+        let mut browser = Browser { room: room.clone(), own: String::new(), found: BTreeMap::new() };
         let mut announce = |name: &str, addresses: &str| {
             browser
                 .add(&ServiceInfo::new(SERVICE, name, "x.local.", addresses, 80, None).unwrap().as_resolved_service());
-            browser.neighbours().len()
+            browser.found.values().flatten().count()
         };
         assert_eq!(announce("another-room", "192.168.1.3"), 0);
         assert_eq!(announce(&room, "203.0.113.1,127.0.0.1,169.254.169.254"), 0);
-        let counts = (0..20).map(|number| announce(&format!("{room}-{number}"), "10.0.0.1,10.0.0.2,10.0.0.3"));
-        assert_eq!(counts.max(), Some(NEIGHBOURS_MAX * ADDRESSES_MAX));
+        let counts = (0..99).map(|number| announce(&format!("{room}-{number}"), "10.0.0.1,10.0.0.2,10.0.0.3"));
+        assert_eq!(counts.max(), Some(FOUND_MAX * ADDRESSES_MAX));
     }
 }

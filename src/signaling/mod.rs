@@ -30,7 +30,6 @@ mod local;
 mod offer;
 mod origin;
 mod queue;
-mod rate_limit;
 mod refusal;
 mod relay;
 mod rooms;
@@ -39,7 +38,7 @@ mod service;
 mod stun;
 mod websocket;
 
-pub use client_address::client_address;
+pub use client_address::{client_address, client_address_behind};
 pub use connection_limit::{ConnectionLimit, ConnectionPermit};
 pub use limits::Limits;
 #[cfg(feature = "webrtc")]

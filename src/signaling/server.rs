@@ -122,7 +122,7 @@ impl Drop for SignalingServer {
 }
 
 async fn accept(listener: TcpListener, signaling: Signaling) {
-    let per_address = if signaling.is_behind_proxy { REQUESTS_MAX } else { REQUESTS_PER_ADDRESS_MAX };
+    let per_address = if signaling.proxies > 0 { REQUESTS_MAX } else { REQUESTS_PER_ADDRESS_MAX };
     let requests = ConnectionLimit::new(REQUESTS_MAX, per_address);
     loop {
         let (stream, peer) = match listener.accept().await {

@@ -2,7 +2,7 @@
 
 use super::{
     Limits, Refusal, RelayLimits,
-    client_address::{client_address, is_forwarded},
+    client_address::{client_address_behind, is_forwarded},
     connection_limit::ConnectionLimit,
     offer::{IceSource, Offer},
     origin::{Distance, is_accepted},
@@ -58,7 +58,7 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 #[derive(Clone)]
 pub struct Signaling {
     pub(super) limits: Limits,
-    pub(super) is_behind_proxy: bool,
+    pub(super) proxies: usize,
     page: &'static str,
     origins: Arc<[String]>,
     pub(super) relay: Option<Arc<Relay>>,
@@ -102,7 +102,7 @@ impl Signaling {
     pub fn new(limits: Limits) -> Self {
         Self {
             limits,
-            is_behind_proxy: false,
+            proxies: 0,
             page: PAGE,
             origins: Arc::default(),
             relay: None,
@@ -120,7 +120,13 @@ impl Signaling {
     /// server is behind a proxy: clients could otherwise choose their own address.
     #[must_use]
     pub fn behind_proxy(self, is_behind_proxy: bool) -> Self {
-        Self { is_behind_proxy, ..self }
+        self.behind_proxies(is_behind_proxy.into())
+    }
+
+    /// Does the same for this many proxies in a row, such as a CDN and nginx. Clients must not be able to skip any.
+    #[must_use]
+    pub fn behind_proxies(self, proxies: usize) -> Self {
+        Self { proxies, ..self }
     }
 
     /// Sets the HTML page for requests that aren't websockets, replacing [`PAGE`].
@@ -195,7 +201,7 @@ impl Signaling {
             self.count_refusal(Refusal::RoomName);
             return (StatusCode::NOT_FOUND, "the room's name is too long").into_response();
         };
-        let address = client_address(peer, request.headers(), self.is_behind_proxy);
+        let address = client_address_behind(peer, request.headers(), self.proxies);
         let browser = if is_forwarded(request.headers()) { Distance::Internet } else { Distance::of_address(address) };
         let is_accepted = is_accepted(request.headers(), browser, &self.origins);
         let wants_services = request.uri().query() == Some(services::QUERY);

@@ -37,6 +37,8 @@ pub(crate) use invitation::{read_link, this_page, write_link};
 pub(crate) use meeting::{Ask, Rank, Stance, Welcome, Where};
 pub use notice::MESSAGE_BYTES_MAX;
 pub(crate) use notice::{Branch, Notice, NumberedMessage};
+#[cfg(feature = "webrtc")]
+pub(crate) use online::{NO_SERVER, is_default_relay};
 pub use online::{PUBLIC_NOSTR_RELAYS, PUBLIC_STUN_SERVERS};
 pub(crate) use online::{nostr_address, nostr_relay};
 pub use outdated_link::OutdatedLink;
@@ -51,7 +53,7 @@ pub(crate) use secret::tests;
 pub(crate) use signaling_address::is_local_ip;
 pub use signaling_address::{RENDEZVOUS_BYTES_MAX, RENDEZVOUS_MAX};
 #[cfg(feature = "webrtc")]
-pub(crate) use signaling_address::{check as check_address, host_of, origin};
+pub(crate) use signaling_address::{check as check_address, host_of, is_private_host, origin};
 pub(crate) use signaling_address::{is_authority, is_local_address};
 
 /// How a signaling server's reason begins if only one room is full. All of its limits share one close code, which released

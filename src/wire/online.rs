@@ -5,15 +5,23 @@
 use super::{Invitation, InvitationError, RENDEZVOUS_MAX};
 
 /// The Nostr relays that rooms use unless they name others. An invitation has the first ones, and the others are tried
-/// if those fail. Their operators have promised nothing, and this crate's tests never contact them.
+/// if those fail or nobody answers. Their operators have promised nothing, and this crate's tests never contact them.
 pub const PUBLIC_NOSTR_RELAYS: &[&str] = &[
-    "wss://nos.lol",
-    "wss://relay.damus.io",
     "wss://relay.primal.net",
-    "wss://nostr.mom",
-    "wss://offchain.pub",
+    "wss://bucket.coracle.social",
     "wss://relay.snort.social",
+    "wss://nos.lol",
+    "wss://ephemeral.snowflare.cc",
 ];
+
+/// The address of a room that has only the game's transport. No such host can exist (RFC 6761).
+pub(crate) const NO_SERVER: &str = "ws://transport.invalid";
+
+/// Returns whether this build or a release puts a relay into links by default.
+#[cfg(feature = "webrtc")]
+pub(crate) fn is_default_relay(url: &str) -> bool {
+    PUBLIC_NOSTR_RELAYS.contains(&url) || ["wss://relay.damus.io", "wss://nostr.mom"].contains(&url)
+}
 
 /// The STUN servers that online rooms use unless the game, a signaling server or a member names others.
 pub const PUBLIC_STUN_SERVERS: &[&str] = &["stun:stun.cloudflare.com:3478", "stun:stun.l.google.com:19302"];
@@ -41,7 +49,10 @@ impl Invitation {
 
     /// Returns the addresses that are signaling servers rather than Nostr relays.
     pub fn signaling_servers(&self) -> impl Iterator<Item = &str> {
-        self.rendezvous().iter().map(String::as_str).filter(|address| nostr_relay(address).is_none())
+        self.rendezvous()
+            .iter()
+            .map(String::as_str)
+            .filter(|address| nostr_relay(address).is_none() && *address != NO_SERVER)
     }
 
     /// Returns whether the room's peers meet through Nostr relays.

@@ -39,6 +39,13 @@ pub(crate) fn is_local_address(address: &str) -> bool {
     address.starts_with("ws://") && host_of(address).trim_matches(['[', ']']).parse().is_ok_and(is_local_ip)
 }
 
+/// Returns whether the host of a URL is this machine, or on its network.
+#[cfg(feature = "webrtc")]
+pub(crate) fn is_private_host(host: &str) -> bool {
+    let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
+    host == "localhost" || host.ends_with(".local") || address.is_ok_and(|it| it.is_loopback() || is_local_ip(it))
+}
+
 /// Returns whether an address is for private networks (RFC 1918, 6598 and 4193).
 pub(crate) fn is_local_ip(address: IpAddr) -> bool {
     match address {

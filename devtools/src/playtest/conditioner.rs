@@ -219,6 +219,10 @@ impl Link for Conditioned {
         self.with_link(|real| real.set_stalled(link, is_stalled));
     }
 
+    fn add_connection(&mut self, link: LinkId) {
+        self.with_link(|real| real.add_connection(link));
+    }
+
     fn set_rendezvous(&mut self, addresses: &[String]) {
         self.with_link(|real| real.set_rendezvous(addresses));
     }

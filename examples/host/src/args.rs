@@ -32,6 +32,9 @@ pub struct Args {
     /// Take a client's address from the last entry of X-Forwarded-For.
     #[arg(long, num_args = 0..=1, default_missing_value = "true", value_name = "BOOL")]
     pub behind_proxy: Option<bool>,
+    /// The number of proxies in a row that add to X-Forwarded-For, such as a CDN and nginx. Implies --behind-proxy.
+    #[arg(long, value_name = "N")]
+    pub proxies: Option<std::num::NonZeroUsize>,
     /// The origin of a website that may use the signaling server, `https://…`. By default, all websites may, unless the
     /// browser is on this machine or in the local network.
     #[arg(long, value_name = "ORIGIN")]
@@ -140,6 +143,7 @@ impl Args {
             tls: self.tls.or(other.tls),
             admin: self.admin.or(other.admin),
             behind_proxy: self.behind_proxy.or(other.behind_proxy),
+            proxies: self.proxies.or(other.proxies),
             origin: or_if_empty(self.origin, other.origin),
             rendezvous: or_if_empty(self.rendezvous, other.rendezvous),
             stun_listen: self.stun_listen.or(other.stun_listen),

@@ -3,7 +3,7 @@
 //! A connection counts here until it becomes a websocket. The signaling server limits those itself.
 
 use axum::http::HeaderMap;
-use bevy_quorum::signaling::{ConnectionLimit, ConnectionPermit, client_address};
+use bevy_quorum::signaling::{ConnectionLimit, ConnectionPermit, client_address_behind};
 use std::{
     net::SocketAddr,
     sync::{Mutex, PoisonError},
@@ -16,7 +16,7 @@ const CONNECTIONS_MAX: usize = 16_384;
 #[derive(Clone)]
 pub struct ClientLimit {
     connections: ConnectionLimit,
-    is_behind_proxy: bool,
+    proxies: usize,
 }
 
 /// A client's connection. It is counted until this is dropped.
@@ -27,8 +27,8 @@ pub struct Client {
 }
 
 impl ClientLimit {
-    pub fn new(connections_per_address: usize, is_behind_proxy: bool) -> Self {
-        Self { connections: ConnectionLimit::new(CONNECTIONS_MAX, connections_per_address), is_behind_proxy }
+    pub fn new(connections_per_address: usize, proxies: usize) -> Self {
+        Self { connections: ConnectionLimit::new(CONNECTIONS_MAX, connections_per_address), proxies }
     }
 
     /// Counts a connection from `peer`. Returns `None` if there are too many.
@@ -36,7 +36,7 @@ impl ClientLimit {
     /// Behind a proxy, all connections come from the same address, so they count only once a
     /// [request](Client::accepts) names the client.
     pub fn connect(&self, peer: SocketAddr) -> Option<Client> {
-        let permit = if self.is_behind_proxy { None } else { Some(self.connections.acquire(peer.ip()).ok()?) };
+        let permit = if self.proxies > 0 { None } else { Some(self.connections.acquire(peer.ip()).ok()?) };
         Some(Client { peer, limit: self.clone(), permit: Mutex::new(permit) })
     }
 }
@@ -45,12 +45,12 @@ impl Client {
     /// Returns whether to answer a request with these headers. Behind a proxy, the connection counts for the client
     /// that used it last.
     pub fn accepts(&self, headers: &HeaderMap) -> bool {
-        if !self.limit.is_behind_proxy {
+        if self.limit.proxies == 0 {
             return true;
         }
         let mut permit = self.permit.lock().unwrap_or_else(PoisonError::into_inner);
         *permit = None;
-        *permit = self.limit.connections.acquire(client_address(self.peer, headers, true)).ok();
+        *permit = self.limit.connections.acquire(client_address_behind(self.peer, headers, self.limit.proxies)).ok();
         permit.is_some()
     }
 }

@@ -21,7 +21,7 @@ use axum::{
 };
 use bevy_quorum::{
     link::IceServer,
-    signaling::{Signaling, StunServer, client_address, is_websocket},
+    signaling::{Signaling, StunServer, client_address_behind, is_websocket},
 };
 use serde::Serialize;
 use std::{
@@ -57,7 +57,7 @@ struct Shared {
     kept_rooms: Mutex<Option<KeptRooms>>,
     ice: Ice,
     rendezvous: Vec<String>,
-    is_behind_proxy: bool,
+    proxies: usize,
 }
 
 /// The settings that a page fetches from `/config.json`.
@@ -94,12 +94,12 @@ impl Host {
             kept_rooms: Mutex::default(),
             ice: settings.ice,
             rendezvous: settings.rendezvous,
-            is_behind_proxy: settings.behind_proxy,
+            proxies: proxies(&settings),
         });
         let admin_address = admin.as_ref().map(|(_, address)| *address);
         let (stopping, servers) = (watch::Sender::new(false), Vec::new());
         let mut host = Self { address, admin_address, certificate, shared, stopping, servers, stun_server };
-        let limit = ClientLimit::new(settings.http_connections_per_address, settings.behind_proxy);
+        let limit = ClientLimit::new(settings.http_connections_per_address, proxies(&settings));
         host.serve(listener, admin.map(|(listener, _)| listener), &limit)?;
         if !settings.keep.is_empty() {
             let join = spawn_blocking(move || KeptRooms::join(settings.keep, &stun));
@@ -203,9 +203,13 @@ fn start_stun(settings: &Settings, listening: SocketAddr) -> Result<Option<StunS
     Ok(StunServer::start(listening).inspect_err(warn).ok())
 }
 
+fn proxies(settings: &Settings) -> usize {
+    if settings.behind_proxy { settings.proxies } else { 0 }
+}
+
 fn signaling(settings: &Settings, stun_server: Option<&StunServer>) -> Signaling {
     let (signaling, ice) = (Signaling::new(settings.limits), settings.ice.clone());
-    let signaling = signaling.behind_proxy(settings.behind_proxy).origins(&settings.origins);
+    let signaling = signaling.behind_proxies(proxies(settings)).origins(&settings.origins);
     let signaling = signaling.ice_servers(ice.renewal(), move |client| ice.servers(SystemTime::now(), client));
     let signaling = settings.relay.into_iter().fold(signaling, Signaling::relay);
     stun_server.map(|server| server.address().port()).into_iter().fold(signaling, Signaling::stun_port)
@@ -228,7 +232,7 @@ async fn any_path(
     if is_websocket(&request) {
         shared.signaling.answer(peer, request).await
     } else if let Some(resource) = Resource::of(&request) {
-        let client = client_address(peer, request.headers(), shared.is_behind_proxy);
+        let client = client_address_behind(peer, request.headers(), shared.proxies);
         shared.feeds.answer(client, resource, request.into_body()).await
     } else {
         shared.pages.answer(request).await
@@ -240,7 +244,7 @@ async fn page_config(
     ConnectInfo(peer): ConnectInfo<SocketAddr>,
     headers: HeaderMap,
 ) -> Response {
-    let ice_servers = shared.ice.servers(SystemTime::now(), client_address(peer, &headers, shared.is_behind_proxy));
+    let ice_servers = shared.ice.servers(SystemTime::now(), client_address_behind(peer, &headers, shared.proxies));
     uncached(Json(PageConfig { rendezvous: &shared.rendezvous, ice_servers }))
 }
 

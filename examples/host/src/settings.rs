@@ -40,6 +40,8 @@ pub struct Settings {
     pub tls: Option<(PathBuf, PathBuf)>,
     /// Whether a proxy in front of the host adds the clients' addresses to requests.
     pub behind_proxy: bool,
+    /// How many of them do so in a row, if any.
+    pub proxies: usize,
     /// The origins of websites that may use the signaling server.
     pub origins: Vec<String>,
     /// Signaling servers for the pages. If empty, pages use the host that served them.
@@ -86,7 +88,8 @@ impl Settings {
             listen: args.listen.unwrap_or(LISTEN.into()),
             admin: args.admin,
             tls: certificate_and_key(args.tls.clone())?,
-            behind_proxy: args.behind_proxy.unwrap_or(false),
+            behind_proxy: args.behind_proxy.unwrap_or(args.proxies.is_some()),
+            proxies: args.proxies.map_or(1, Into::into),
             origins: with_scheme(&args.origin, ["http://", "https://"])?,
             rendezvous: signaling_urls(&args.rendezvous)?,
             stun_listen: args.stun_listen,

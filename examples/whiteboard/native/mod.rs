@@ -26,6 +26,8 @@ use bevy::prelude::*;
 
 /// Runs the whiteboard with the options on the command line.
 pub fn main() -> std::process::ExitCode {
+    // Each WebRTC connection takes several sockets. Small rooms also work if this fails.
+    let _ = rlimit::increase_nofile_limit(8_192);
     match run() {
         Ok(AppExit::Success) => std::process::ExitCode::SUCCESS,
         Ok(AppExit::Error(code)) => code.get().into(),

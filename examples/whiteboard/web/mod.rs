@@ -71,7 +71,7 @@ async fn open() -> Result<(), String> {
             return Ok(());
         }
     };
-    let settings = Settings::load(address.relay_only()).await;
+    let settings = Settings::load(address.relay_only()).await?;
     bevy_quorum::page::offer_link_field();
     let strokes = match address.draw() {
         Some(file) => {

@@ -16,8 +16,12 @@ pub struct Settings {
 
 impl Settings {
     /// Uses the defaults if the site's settings are malformed, and tells the person so.
-    pub async fn load(relay_only: bool) -> Self {
-        let site = Site::load().await.unwrap_or_else(|error| {
+    pub async fn load(relay_only: bool) -> Result<Self, String> {
+        let site = Site::load().await;
+        if site.as_ref().is_err_and(|error| error.is_temporary()) {
+            return Err("This site's settings can't be fetched. Check your connection, and reload the page.".into());
+        }
+        let site = site.unwrap_or_else(|error| {
             warn!("{error}");
             document::notice(
                 "The settings of this server are malformed, so you may not be able to reach other people. Tell the \
@@ -25,7 +29,7 @@ impl Settings {
             );
             Site::default()
         });
-        Self { site, relay_only }
+        Ok(Self { site, relay_only })
     }
 
     pub fn apply(&self, room: Room) -> Room {

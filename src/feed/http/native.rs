@@ -1,8 +1,7 @@
 //! HTTP/1.1 over one connection that is kept open.
 
 use super::{Body, FeedError, PATIENCE, time_for, unreachable, within};
-use crate::link::matchbox::tls;
-use async_net::TcpStream;
+use crate::link::net::{tcp, tls};
 use bytes::Bytes;
 use futures::{
     AsyncRead, AsyncWrite, FutureExt,
@@ -13,7 +12,7 @@ use http_body_util::{BodyExt, Full};
 use hyper::{
     Method, Request, Uri,
     client::conn::http1::{SendRequest, handshake},
-    header::HOST,
+    header::{HOST, USER_AGENT},
 };
 use smol_hyper::rt::FuturesIo;
 use std::pin::pin;
@@ -59,9 +58,7 @@ impl Connection {
     async fn open(uri: &Uri) -> Result<Self, FeedError> {
         let (host, is_secure) =
             (uri.host().unwrap_or_default().trim_matches(['[', ']']), uri.scheme_str() == Some("https"));
-        let port = uri.port_u16().unwrap_or(if is_secure { 443 } else { 80 });
-        let socket = TcpStream::connect((host, port)).await.map_err(unreachable)?;
-        socket.set_nodelay(true).map_err(unreachable)?;
+        let socket = tcp::connect(uri).await.map_err(unreachable)?;
         if !is_secure {
             return Self::over(socket).await;
         }
@@ -80,7 +77,12 @@ impl Connection {
     async fn exchange(&mut self, uri: &Uri, body: Option<Bytes>, bytes_max: usize) -> Result<(u16, Body), FeedError> {
         let (method, body) = body.map_or((Method::GET, Bytes::new()), |body| (Method::POST, body));
         let (limit, host) = (time_for(body.len()), uri.authority().map_or("", |it| it.as_str()));
-        let request = Request::builder().method(method).uri(uri.path()).header(HOST, host).body(Full::new(body));
+        let request = Request::builder()
+            .method(method)
+            .uri(uri.path())
+            .header(HOST, host)
+            .header(USER_AGENT, tcp::USER_AGENT)
+            .body(Full::new(body));
         let Self { sender, driver } = self;
         let work = async {
             within(PATIENCE, sender.ready()).await?.map_err(unreachable)?;

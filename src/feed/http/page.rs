@@ -29,6 +29,10 @@ impl Client {
     pub async fn request(&mut self, path: &str, body: Option<Bytes>, bytes_max: usize) -> Result<Bytes, FeedError> {
         let (abort, options) = (Abort(AbortController::new().map_err(unreachable)?), RequestInit::new());
         options.set_signal(Some(&abort.0.signal()));
+        // A CDN may tell browsers to keep a head for hours.
+        if path.starts_with("head") {
+            Reflect::set(&options, &"cache".into(), &"no-store".into()).map_err(unreachable)?;
+        }
         if let Some(body) = &body {
             options.set_method("POST");
             options.set_body(&Uint8Array::from(&body[..]));

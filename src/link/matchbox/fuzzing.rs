@@ -1,32 +1,36 @@
-//! Feeds arbitrary signaling server messages to the parsers and the roster, for tests.
+//! Feeds arbitrary signaling server messages to the parsers and the paths, for tests.
 
-use super::{
-    remote::{AttemptIds, SignalPath},
-    roster::{Action, Roster},
-    seal::{Route, Seal},
-    signal::{Event, Signal, SignalBody, Step},
-};
 use crate::{
-    link::Plane,
+    link::{
+        LinkId, Plane,
+        meet::{
+            Address, Event, Signal, SignalBody, Step,
+            seal::{Route, Seal},
+        },
+        paths::{Action, Paths, State, Surroundings},
+        timing::Clock,
+    },
     raft::{Moment, NodeId},
     wire::Secret,
 };
 use matchbox_socket::PeerId;
 
-pub use super::roster::REMOTES_MAX;
+pub use crate::link::paths::REMOTES_MAX;
 
 /// A node at a rendezvous, without a server and without matchbox.
 pub struct Rendezvous {
-    roster: Roster,
-    /// The server's id for the node.
-    own: PeerId,
-    /// matchbox's id for the last attempt to connect.
-    attempt: Option<PeerId>,
+    paths: Paths,
+    due: Moment,
+    /// The last attempt to connect.
+    call: Option<(NodeId, LinkId)>,
 }
+
+/// The server's id for the node.
+const OWN: PeerId = PeerId(uuid::Uuid::from_u128(1));
 
 impl Default for Rendezvous {
     fn default() -> Self {
-        Self { roster: Roster::new(NodeId(5), 7), own: AttemptIds::default().fresh(), attempt: None }
+        Self { paths: Paths::new(NodeId(5), Plane::Consensus, 7), due: Moment::NEVER, call: None }
     }
 }
 
@@ -35,51 +39,51 @@ impl Rendezvous {
     /// those from a malicious peer that has the key.
     pub fn receive(&mut self, now: Moment, text: &str) -> bool {
         let Ok(event) = serde_json::from_str::<Event>(text) else { return false };
-        let path = |peer| SignalPath::Server { server: 0, peer };
+        let path = |peer| Address::Server(0, peer);
         match event {
             Event::IdAssigned(_) | Event::Services(_) => {}
-            Event::NewPeer(peer) => self.roster.peer_joined(now, path(peer)),
-            Event::PeerLeft(peer) => self.roster.peer_left(path(peer)),
+            Event::NewPeer(peer) => self.paths.meet(now, path(peer)),
+            Event::PeerLeft(peer) => self.paths.lose(now, |it| it == path(peer), "it left"),
             Event::Signal { sender, data } => {
-                let route = Route::Server { from: sender, to: self.own };
+                let route = Route::Server { from: sender, to: OWN };
                 let sealed = data.as_str().and_then(|text| seal().open(route, text));
                 if let Some(signal) = sealed.or_else(|| serde_json::from_value(data).ok()) {
-                    self.roster.receive(now, path(sender), signal);
+                    self.paths.receive(now, path(sender), signal);
                 }
             }
         }
-        self.record_attempts();
+        self.tick(now);
         true
     }
 
     /// Advances the time.
     pub fn tick(&mut self, now: Moment) {
-        self.roster.tick(now);
-        self.record_attempts();
+        let (mut clock, present) = (Clock::new(now), self.paths.present());
+        self.paths
+            .review(&mut clock, &Surroundings { present, has_webrtc: true, has_tunnels: true, relays: &|_| true });
+        self.due = clock.next;
+        while let Some(action) = self.paths.poll() {
+            if let Action::Call(node, link, _) = action {
+                self.call = Some((node, link));
+            }
+        }
     }
 
     /// Reports that the last attempt led to a connection, or that this connection broke.
     pub fn connect(&mut self, now: Moment, is_broken: bool) {
-        let Some(id) = self.attempt else { return };
-        if is_broken { self.roster.broken(now, id) } else { self.roster.connected(id) }
+        let Some((node, link)) = self.call else { return };
+        self.paths.set_call(now, node, link, if is_broken { State::Failed } else { State::Open }, "a test says so");
+        self.tick(now);
     }
 
     /// Returns when the next [`tick`](Self::tick) is due.
     pub fn deadline(&self) -> Option<Moment> {
-        self.roster.deadline()
+        (self.due != Moment::NEVER).then_some(self.due)
     }
 
     /// Returns the number of known peers.
     pub fn known(&self) -> usize {
-        self.roster.known()
-    }
-
-    fn record_attempts(&mut self) {
-        while let Some(action) = self.roster.poll() {
-            if let Action::Call(id) | Action::Receive(id, _) = action {
-                self.attempt = Some(id);
-            }
-        }
+        self.paths.known()
     }
 }
 
@@ -88,8 +92,7 @@ impl Rendezvous {
 /// # Panics
 /// Panics if the receiver's matchbox would get anything else than what was sent.
 pub fn signal(text: &str) -> Option<String> {
-    let mut ids = AttemptIds::default();
-    let route = Route::Server { from: ids.fresh(), to: ids.fresh() };
+    let route = Route::Server { from: OWN, to: OWN };
     let signal: Signal = serde_json::from_str(text).ok()?;
     let sealed = seal().seal(route, &signal)?;
     let received = seal().open(route, &sealed)?;

@@ -8,66 +8,37 @@
 //!
 //! matchbox 0.15 doesn't apply backpressure: frames queue up without limit, so senders must wait for answers.
 
-mod backoff;
-mod candidate;
-mod carriers;
 mod config;
-mod description;
-mod exchange;
+mod driver;
 #[cfg(feature = "playtest")]
 #[doc(hidden)]
 pub mod fuzzing;
 #[cfg(target_arch = "wasm32")]
 mod gathering;
-mod handshake;
-mod ice_choice;
-mod ice_text;
-mod nostr;
-mod notice;
 #[cfg(target_arch = "wasm32")]
 mod page_connection;
-mod pump;
-mod remote;
-mod roster;
-#[cfg(test)]
-mod samples;
-mod seal;
-mod server;
-mod servers;
-mod shared;
-mod signal;
-mod signaller;
+mod panics;
 mod socket;
-#[cfg(not(target_arch = "wasm32"))]
-pub(crate) mod tls;
-#[cfg(target_arch = "wasm32")]
-mod webrtc_probe;
-mod websocket;
 
+pub use super::router::{INBOX_BYTES_MAX, INBOX_FRAMES_MAX};
 pub use config::MatchboxConfig;
 pub(crate) use config::Routing;
-pub use shared::{INBOX_BYTES_MAX, INBOX_FRAMES_MAX};
 
-use super::{Lane, Link, LinkEvent, LinkId, NetworkReport, Plane, Route};
-use crate::raft::NodeId;
-use bytes::Bytes;
-use futures::{
-    FutureExt,
-    channel::{mpsc::unbounded, oneshot},
+use super::{
+    FRAMES_PER_POLL, Lane, Link, LinkEvent, LinkId, NetworkReport, Plane, Route, SharedTransport,
+    router::{Input, Router},
 };
-use notice::Notice;
-use shared::Shared;
-use std::{any::Any, sync::Arc, task::Waker};
+use crate::{raft::NodeId, wire::Secret};
+use bytes::Bytes;
+use driver::{Guard, Shared};
+use std::{sync::Arc, task::Waker};
 
 /// A [`Link`] over WebRTC.
 ///
 /// Dropping it closes all connections after a short delay, during which the last frames are sent.
 pub struct MatchboxLink {
     shared: Shared,
-    /// Dropping these ends each plane's task.
-    _leave: [oneshot::Sender<()>; 2],
-    /// Looks for members on the local network until it is dropped.
-    _discovery: Option<Box<dyn Any + Send + Sync>>,
+    _threads: [Guard; 2],
 }
 
 impl MatchboxLink {
@@ -84,91 +55,103 @@ impl MatchboxLink {
 
     pub(crate) fn with_routing(config: MatchboxConfig, routing: Routing) -> std::io::Result<Self> {
         assert!(!config.rendezvous.is_empty(), "peers need a rendezvous to meet");
-        let shared = Shared::default();
-        // Consensus doesn't wait for bulk data: each plane has its own thread.
-        let start = |plane: Plane| {
-            let ((leave, left), (notice, notices)) = (oneshot::channel(), unbounded());
-            shared.lock().notices[plane as usize] = Some(notice);
-            let start = pump::Start { config: config.clone(), routing, plane, shared: shared.clone(), notices };
-            spawn(move || async move { pump::serve(start, left.fuse()).await })?;
-            std::io::Result::Ok(leave)
-        };
-        let leave = [start(Plane::Consensus)?, start(Plane::Bulk)?];
-        Ok(Self { shared, _leave: leave, _discovery: None })
+        let (shared, threads) = Shared::start(Router::new(config, routing, Secret::random()))?;
+        let is_probed = cfg!(target_arch = "wasm32") && routing.has_webrtc;
+        shared.handle(is_probed.then(panics::probe).and_then(Result::err).map(Input::NoWebRtc));
+        Ok(Self { shared, _threads: threads })
     }
 
-    /// Also looks for peers at the servers that `start` finds on the local network. The link keeps what it returns.
+    /// Also reaches peers through the game's transport.
+    pub(crate) fn use_transport(&self, transport: SharedTransport) {
+        self.shared.lock().transport = Some(transport.clone());
+        self.shared.handle(transport.peers());
+    }
+
+    /// Also looks for peers on the local network. `start` returns the function that begins the search.
     #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
-    pub(crate) fn with_discovery<D: Any + Send + Sync>(self, start: impl FnOnce(super::LocalServersSink) -> D) -> Self {
+    pub(crate) fn use_discovery<F: FnMut() + Send + 'static>(
+        &self,
+        start: impl FnOnce(super::LocalServersSink) -> Option<F>,
+    ) {
         let shared = self.shared.clone();
-        let discovery = start(Box::new(move |found| shared.lock().notify_both(|| Notice::LocalServers(found.clone()))));
-        Self { _discovery: Some(Box::new(discovery)), ..self }
+        if let Some(search) = start(Box::new(move |found| shared.handle([Input::LocalServers(found)]))) {
+            self.shared.lock().search = Some(Box::new(search));
+            self.shared.handle([]);
+        }
+    }
+}
+
+impl Drop for MatchboxLink {
+    fn drop(&mut self) {
+        // The discovery refers to the driver.
+        let _discovery = self.shared.lock().search.take();
     }
 }
 
 impl Link for MatchboxLink {
     fn poll(&mut self) -> Option<LinkEvent> {
-        self.shared.lock().pop()
+        let mut driver = self.shared.lock();
+        if let Some(event) = driver.router.inbox.pop() {
+            return Some(event);
+        }
+        let (transport, waker) = (driver.transport.clone()?, driver.waker.clone());
+        drop(driver);
+        let inputs: Vec<_> = std::iter::from_fn(|| transport.poll(&waker)).take(FRAMES_PER_POLL).collect();
+        if inputs.len() == FRAMES_PER_POLL {
+            waker.wake();
+        }
+        self.shared.handle(inputs);
+        self.shared.lock().router.inbox.pop()
     }
 
     fn send(&mut self, link: LinkId, lane: Lane, frame: Bytes) {
         // matchbox drops empty frames and drops oversized ones only after queueing them.
         if !frame.is_empty() && frame.len() <= lane.bytes_max() {
-            self.shared.lock().send(link, lane, frame);
+            self.shared.handle([Input::Send(link, lane, frame)]);
         }
     }
 
     fn close(&mut self, link: LinkId) {
-        self.shared.lock().close(link, Notice::Closed);
+        self.shared.handle([Input::Close(link)]);
     }
 
     fn redial(&mut self, link: LinkId) {
-        self.shared.lock().close(link, Notice::Broken);
+        self.shared.handle([Input::Redial(link)]);
     }
 
     fn seek(&mut self, plane: Plane, node: NodeId) {
-        self.shared.lock().notify(plane, Notice::Seek(node));
+        self.shared.handle([Input::Seek(plane, node)]);
     }
 
     fn stop_seeking(&mut self, plane: Plane, node: NodeId) {
-        self.shared.lock().notify(plane, Notice::StopSeeking(node));
+        self.shared.handle([Input::StopSeeking(plane, node)]);
     }
 
     fn receive_signal(&mut self, plane: Plane, from: NodeId, sealed: String) {
-        self.shared.lock().notify(plane, Notice::Signal { from, sealed });
-    }
-
-    fn route(&self, link: LinkId) -> Route {
-        self.shared.lock().route(link)
+        self.shared.handle([Input::Forwarded(plane, from, sealed)]);
     }
 
     fn set_stalled(&mut self, link: LinkId, is_stalled: bool) {
-        self.shared.lock().set_stalled(link, is_stalled);
+        self.shared.handle([Input::Stalled(link, is_stalled)]);
+    }
+
+    fn add_connection(&mut self, link: LinkId) {
+        self.shared.handle([Input::AddConnection(link)]);
     }
 
     fn set_rendezvous(&mut self, addresses: &[String]) {
-        self.shared.lock().notify_both(|| Notice::Rendezvous(addresses.to_vec()));
+        self.shared.handle([Input::Rendezvous(addresses.to_vec())]);
+    }
+
+    fn route(&self, link: LinkId) -> Route {
+        self.shared.lock().router.route(link)
     }
 
     fn report(&self) -> Option<Arc<NetworkReport>> {
-        Some(self.shared.lock().report.clone())
+        Some(self.shared.lock().router.report.clone())
     }
 
     fn wake(&mut self, waker: Waker) {
-        self.shared.lock().set_waker(waker);
+        self.shared.lock().waker = waker;
     }
-}
-
-/// Runs a future on its own thread.
-#[cfg(not(target_arch = "wasm32"))]
-pub(crate) fn spawn<F: Future<Output = ()>>(task: impl FnOnce() -> F + Send + 'static) -> std::io::Result<()> {
-    let thread = std::thread::Builder::new().name("quorum links".into());
-    thread.spawn(move || futures::executor::block_on(task())).map(drop)
-}
-
-/// Runs a future on the page's event loop.
-#[cfg(target_arch = "wasm32")]
-pub(crate) fn spawn<F: Future<Output = ()> + 'static>(task: impl FnOnce() -> F) -> std::io::Result<()> {
-    wasm_bindgen_futures::spawn_local(task());
-    Ok(())
 }

@@ -1,27 +1,22 @@
-//! Runs a matchbox socket for a single connection.
-//!
-//! A matchbox socket can serve any number of peers. But it panics if one of them fails during the handshake, for
-//! example because its certificate doesn't match, and that ends all its connections. So each connection gets a socket
-//! of its own.
+//! Runs a matchbox socket for a single connection, so that a panic in one handshake ends no other connection.
 
 use super::{
-    exchange::Exchanges,
-    handshake::Handshake,
-    notice::Notice,
-    remote::{CALL_AGAIN_MAX, CALL_TIMEOUT},
-    shared::{Channels, Shared},
+    driver::{Guard, Shared},
+    panics,
 };
-use crate::link::{IceServer, Lane, LinkId, Plane};
+use crate::{
+    link::{IceServer, Lane, LinkId, Plane, meet::Step, router::Input, timing::CALL_TIMEOUT},
+    mutex::lock,
+};
 use async_trait::async_trait;
-use bytes::Bytes;
 use futures::{
     FutureExt, StreamExt,
     channel::{
-        mpsc::{UnboundedReceiver, UnboundedSender},
+        mpsc::{UnboundedReceiver, UnboundedSender, unbounded},
         oneshot,
     },
-    future::{CatchUnwind, Fuse},
-    select,
+    future::Fuse,
+    select, stream,
 };
 use futures_timer::Delay;
 use matchbox_socket::{
@@ -29,236 +24,183 @@ use matchbox_socket::{
     SignalingError, Signaller, SignallerBuilder, WebRtcSocket, WebRtcSocketBuilder,
 };
 use std::{
-    any::Any,
     future::{pending, poll_fn},
-    panic::AssertUnwindSafe,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, OnceLock},
     task::Poll,
     time::Duration,
 };
+use web_time::Instant;
 
-/// How long an attempt to connect may take. Pages that were asleep answer late.
-const ATTEMPT_TIMEOUT: Duration = CALL_AGAIN_MAX;
+/// matchbox's id for a socket's only peer.
+const PEER: PeerId = PeerId(uuid::Uuid::max());
+/// When a native handshake is given up. After eight seconds, DTLS would fail and matchbox would panic.
+const HANDSHAKE_MAX: Duration = Duration::from_secs(7);
 /// How long a closed connection lingers, so that the last frames arrive.
 const LINGER: Duration = Duration::from_secs(2);
-/// How long a handshake that was given up stays open. Closing it would make the peer's matchbox panic unless the peer has
-/// given up too, and a caller begins later by the time that the answer took.
-const GIVEN_UP_LINGER: Duration = CALL_TIMEOUT.saturating_add(LINGER);
-/// The interval at which the socket is asked whether the connection runs through a relay.
-const RELAYED_INTERVAL: Duration = Duration::from_secs(1);
-/// The same once that is known.
-const RELAYED_AGAIN_INTERVAL: Duration = Duration::from_secs(10);
-/// The maximum number of frames received from one lane at a time.
+/// The interval at which the socket is asked whether it runs through a relay, until that is known and afterwards.
+const CHECK_INTERVALS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(10)];
+/// The maximum number of frames received at a time.
 const BURST_MAX: usize = 256;
-/// The maximum number of frames kept that arrive before the connection is announced.
-const EARLY_FRAMES_MAX: usize = 16;
 
-/// An attempt to connect to a peer, and the connection that it leads to.
-pub(super) struct Connection {
+/// The driver's end of a connection. Dropping it hangs up.
+pub struct Call {
+    events: UnboundedSender<PeerEvent>,
+    /// The unreliable channel, then the reliable one.
+    channels: Option<[UnboundedSender<(PeerId, Packet)>; 2]>,
+    /// From when on DTLS may be running.
+    began: Arc<OnceLock<Instant>>,
+    _guard: Guard,
+}
+
+pub struct Socket {
+    link: LinkId,
     plane: Plane,
-    /// matchbox's id for the peer.
-    id: PeerId,
-    exchanges: Exchanges,
-    shared: Shared,
-    /// The link's id, once the connection is open.
-    link: Option<LinkId>,
-    /// Frames that arrived before that.
-    early: Vec<(Lane, Bytes)>,
-    /// Whether the connection runs through a relay, once known.
-    relayed: Option<bool>,
+    events: UnboundedReceiver<PeerEvent>,
+    began: Arc<OnceLock<Instant>>,
+    hung_up: oneshot::Receiver<()>,
 }
 
-/// The signaller that matchbox uses.
-pub(super) struct MatchboxSignaller {
-    pub(super) requests: UnboundedSender<PeerRequest>,
-    pub(super) events: UnboundedReceiver<PeerEvent>,
-    pub(super) handshake: Handshake,
+/// Prepares to call, or to answer an offer. With slow signals, the answer may take longer than a handshake to arrive.
+pub fn call(link: LinkId, plane: Plane, offer: Option<Step>, has_slow_signals: bool) -> (Call, Socket) {
+    let ((event, events), (guard, hung_up)) = (unbounded(), oneshot::channel());
+    let began = Arc::new(if offer.is_some() && !has_slow_signals { Instant::now().into() } else { OnceLock::new() });
+    let first = offer.map_or(PeerEvent::NewPeer(PEER), |it| PeerEvent::Signal { sender: PEER, data: it.to_matchbox() });
+    let _ = event.unbounded_send(first);
+    let call = Call { events: event, channels: None, began: began.clone(), _guard: guard };
+    (call, Socket { link, plane, events, began, hung_up })
 }
 
-impl Connection {
-    pub(super) fn new(plane: Plane, id: PeerId, exchanges: Exchanges, shared: Shared) -> Self {
-        Self { plane, id, exchanges, shared, link: None, early: Vec::new(), relayed: None }
+/// Sending fails if the connection has just ended.
+impl Call {
+    pub fn receive(&self, step: &Step) {
+        // A caller sends its candidates once it has the answer.
+        self.began.get_or_init(Instant::now);
+        let _ = self.events.unbounded_send(PeerEvent::Signal { sender: PEER, data: step.to_matchbox() });
     }
 
-    /// Runs the socket until the connection ends. Returns matchbox's id for the peer.
-    pub(super) async fn run(mut self, ice: IceServer, signaller: MatchboxSignaller) -> PeerId {
-        let end = self.serve(ice, signaller).await;
-        match (self.link, end) {
-            (Some(link), _) => self.shared.update(|state| state.lose(link)),
-            (None, Err(reason)) => self.fail(reason),
-            (None, Ok(())) => {}
+    pub fn send(&self, lane: Lane, frame: Packet) {
+        if let Some(channels) = &self.channels {
+            let _ = channels[usize::from(lane == Lane::reliable(lane.plane()))].unbounded_send((PEER, frame));
         }
-        self.id
     }
+}
 
-    fn fail(&self, reason: String) {
-        self.shared.lock().notify(self.plane, Notice::Failed { id: self.id, reason });
-    }
-
-    /// Runs the socket. Returns an error with the reason if the socket or the peer ends the connection.
-    async fn serve(&mut self, ice: IceServer, signaller: MatchboxSignaller) -> Result<(), String> {
-        let handshake = signaller.handshake.clone();
-        let mut too_slow = Box::pin(handshake.timeout()).fuse();
-        let (mut socket, message_loop) = self.build(ice, signaller);
-        let mut split = |channel| socket.take_channel(channel).expect("both channels were added above").split();
-        let ((unreliable, mut unreliable_in), (reliable, mut reliable_in)) = (split(0), split(1));
-        let channels = [unreliable, reliable];
-        let mut message_loop: Guarded = AssertUnwindSafe(message_loop).catch_unwind();
-        let mut relay_check = Delay::new(RELAYED_INTERVAL).fuse();
-        let (mut expired, mut closed) = (Delay::new(ATTEMPT_TIMEOUT).fuse(), Fuse::terminated());
-        loop {
-            let unfinished = self.link.is_none().then_some(&handshake);
+impl Socket {
+    /// Runs until the connection has ended.
+    pub async fn run(self, ice: IceServer, shared: &Shared) {
+        let Self { link, plane, events, began, hung_up } = self;
+        if let Err(error) = panics::probe() {
+            return shared.handle([Input::Ended(link, error.to_string()), Input::NoWebRtc(error)]);
+        }
+        let ((request, mut requests), mut hung_up) = (unbounded(), hung_up.fuse());
+        let (mut socket, mut message_loop) = build(ice, Signals { requests: request, events });
+        let (mut check, mut closed) = (Delay::new(CHECK_INTERVALS[0]).fuse(), Fuse::<Delay>::terminated());
+        let (mut frames, mut relayed, mut is_open) = (stream::SelectAll::new(), None, false);
+        let reason = loop {
+            let is_overdue = || {
+                cfg!(not(target_arch = "wasm32"))
+                    && !is_open
+                    && began.get().is_some_and(|it| it.elapsed() >= HANDSHAKE_MAX)
+            };
             select! {
-                () = too_slow => {
-                    self.fail("the handshake took too long".to_owned());
-                    Delay::new(GIVEN_UP_LINGER).await;
-                    return Ok(());
+                result = connects(&mut message_loop, &mut socket, is_overdue).fuse() => {
+                    let Ok(()) = result else { break result.err() };
+                    let channels = [(0, Lane::unreliable(plane)), (1, Lane::reliable(plane))].map(|(channel, lane)| {
+                        let (sender, receiver) = socket.take_channel(channel).expect("a peer connects once").split();
+                        frames.push(receiver.map(move |(_, frame)| Input::Frame(link, lane, frame)).ready_chunks(BURST_MAX));
+                        sender
+                    });
+                    shared.lock().calls.entry(link).and_modify(|call| call.channels = Some(channels));
+                    shared.handle([Input::Connected(link)]);
+                    is_open = true;
                 }
-                states = run_until_state_changes(&mut message_loop, &mut socket, unfinished).fuse() => {
-                    for state in states? {
-                        match state {
-                            PeerState::Connected => {
-                                let Some(closing) = self.open(&channels) else { return Ok(()) };
-                                (closed, expired, too_slow) = (closing.fuse(), Fuse::terminated(), Fuse::terminated());
-                            }
-                            PeerState::Disconnected => return Err("the peer disconnected".to_owned()),
-                        }
-                    }
+                request = requests.select_next_some() => if let PeerRequest::Signal { data, .. } = request {
+                    shared.handle(Step::from_matchbox(&data).map(|step| Input::Step(link, step)));
+                },
+                frames = frames.select_next_some() => shared.handle(frames),
+                () = check => {
+                    let change = socket.is_relayed(PEER).filter(|now| is_open && relayed.replace(*now) != Some(*now));
+                    shared.handle(change.map(|relayed| Input::Relayed(link, relayed)));
+                    check = Delay::new(CHECK_INTERVALS[usize::from(relayed.is_some())]).fuse();
                 }
-                (_, frame) = unreliable_in.select_next_some() => {
-                    self.receive(Lane::unreliable(self.plane), frame, &mut unreliable_in);
-                }
-                (_, frame) = reliable_in.select_next_some() => {
-                    self.receive(Lane::reliable(self.plane), frame, &mut reliable_in);
-                }
-                _ = relay_check => {
-                    self.check_relay(&socket);
-                    relay_check = Delay::new(self.relayed.map_or(RELAYED_INTERVAL, |_| RELAYED_AGAIN_INTERVAL)).fuse();
-                }
-                _ = closed => expired = Delay::new(LINGER).fuse(),
-                _ = expired => return Ok(()),
+                _ = hung_up => if is_open { closed = Delay::new(LINGER).fuse() } else { break None },
+                () = closed => return,
             }
-        }
-    }
-
-    fn build(&self, ice: IceServer, signaller: MatchboxSignaller) -> (WebRtcSocket, MessageLoopFuture) {
-        #[cfg(target_arch = "wasm32")]
-        let requests = signaller.requests.clone();
-        let (socket, message_loop) = WebRtcSocketBuilder::new("")
-            .ice_server(RtcIceServerConfig { urls: ice.urls, username: ice.username, credential: ice.credential })
-            .signaling_keep_alive_interval(None)
-            .add_channel(ChannelConfig { ordered: false, max_retransmits: Some(0) })
-            .add_channel(ChannelConfig { ordered: false, max_retransmits: None })
-            .signaller_builder(Arc::new(SignallerOnce(Mutex::new(Some(signaller)))))
-            .build();
-        #[cfg(target_arch = "wasm32")]
-        let message_loop = super::page_connection::manage(message_loop, self.id, requests);
-        (socket, message_loop)
-    }
-
-    /// Announces the connection. Returns a future that resolves when the link closes it, or `None` if the certificates
-    /// aren't known.
-    fn open(&mut self, channels: &Channels) -> Option<oneshot::Receiver<()>> {
-        let binding = self.exchanges.binding(self.id)?;
-        let mut closed = None;
-        self.shared.update(|state| {
-            let (link, closing) = state.open(self.plane, self.id, binding, channels.clone());
-            for (lane, frame) in self.early.drain(..) {
-                state.receive(link, lane, frame);
-            }
-            (self.link, closed) = (Some(link), Some(closing));
-        });
-        closed
-    }
-
-    /// Receives `first` and the frames queued behind it on its lane.
-    fn receive(&mut self, lane: Lane, first: Packet, more: &mut UnboundedReceiver<(PeerId, Packet)>) {
-        let rest = std::iter::from_fn(|| more.try_recv().ok()).map(|(_, frame)| frame);
-        let frames = std::iter::once(first).chain(rest).take(BURST_MAX);
-        match self.link {
-            Some(link) => self.shared.update(|state| frames.for_each(|frame| state.receive(link, lane, frame))),
-            None => {
-                let free = EARLY_FRAMES_MAX.saturating_sub(self.early.len());
-                self.early.extend(frames.map(|frame| (lane, frame)).take(free));
-            }
-        }
-    }
-
-    /// Reports whether the connection runs through a relay, whenever that changes.
-    fn check_relay(&mut self, socket: &WebRtcSocket) {
-        let Some((link, relayed)) = self.link.zip(socket.is_relayed(self.id)) else { return };
-        if self.relayed.replace(relayed) != Some(relayed) {
-            self.shared.update(|state| state.set_relayed(link, relayed));
+        };
+        shared.handle(reason.map(|reason| Input::Ended(link, reason)));
+        // Closing a handshake would make the peer's matchbox panic, unless the peer has given up too.
+        if !is_open {
+            Delay::new(CALL_TIMEOUT.0 + LINGER).await;
         }
     }
 }
 
-type Guarded = CatchUnwind<AssertUnwindSafe<MessageLoopFuture>>;
+fn build(ice: IceServer, signals: Signals) -> (WebRtcSocket, MessageLoopFuture) {
+    #[cfg(target_arch = "wasm32")]
+    let requests = signals.requests.clone();
+    let (socket, message_loop) = WebRtcSocketBuilder::new("")
+        .ice_server(RtcIceServerConfig { urls: ice.urls, username: ice.username, credential: ice.credential })
+        .signaling_keep_alive_interval(None)
+        .add_channel(ChannelConfig { ordered: false, max_retransmits: Some(0) })
+        .add_channel(ChannelConfig { ordered: false, max_retransmits: None })
+        .signaller_builder(Arc::new(SignalsOnce(Mutex::new(Some(signals)))))
+        .build();
+    #[cfg(target_arch = "wasm32")]
+    let message_loop = super::page_connection::manage(message_loop, PEER, requests);
+    (socket, message_loop)
+}
 
-/// Runs matchbox until the peer connects or disconnects. Returns an error with the reason if the socket ends.
-async fn run_until_state_changes(
-    message_loop: &mut Guarded,
+/// Runs matchbox until the peer connects. Returns an error with the reason if the connection ends.
+async fn connects(
+    message_loop: &mut MessageLoopFuture,
     socket: &mut WebRtcSocket,
-    unfinished: Option<&Handshake>,
-) -> Result<Vec<PeerState>, String> {
+    is_overdue: impl Fn() -> bool,
+) -> Result<(), String> {
     poll_fn(|context| {
-        // On a busy machine, the timer may fire too late.
-        if unfinished.is_some_and(Handshake::is_overdue) {
-            return Poll::Pending;
+        if is_overdue() {
+            return Poll::Ready(Err("the handshake took too long".to_owned()));
         }
-        if let Poll::Ready(end) = message_loop.poll_unpin(context) {
-            return Poll::Ready(Err(match end {
-                Ok(Ok(())) => "it was closed".to_owned(),
-                Ok(Err(error)) => error.to_string(),
-                Err(panic) => panic_message(&*panic).to_owned(),
-            }));
+        if let Poll::Ready(end) = panics::catch(|| message_loop.poll_unpin(context))? {
+            return Poll::Ready(Err(end.map_or_else(|error| error.to_string(), |()| "it was closed".to_owned())));
         }
         // The state changes only while the loop is polled, so no change is missed.
-        match socket.try_update_peers() {
-            Ok(changes) if changes.is_empty() => Poll::Pending,
-            Ok(changes) => Poll::Ready(Ok(changes.into_iter().map(|(_, state)| state).collect())),
-            Err(_) => Poll::Ready(Err("it was closed".to_owned())),
+        match socket.try_update_peers().as_deref() {
+            Ok([]) => Poll::Pending,
+            Ok([(_, PeerState::Connected)]) => Poll::Ready(Ok(())),
+            _ => Poll::Ready(Err("the peer disconnected".to_owned())),
         }
     })
     .await
 }
 
-fn panic_message(panic: &(dyn Any + Send)) -> &str {
-    let text = panic.downcast_ref::<String>().map(String::as_str);
-    text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("unknown panic")
+/// The signaller that matchbox uses. Unlike its own, it never fails.
+#[derive(Debug)]
+struct Signals {
+    requests: UnboundedSender<PeerRequest>,
+    events: UnboundedReceiver<PeerEvent>,
 }
 
-/// Hands a [`MatchboxSignaller`] to matchbox, once.
-struct SignallerOnce(Mutex<Option<MatchboxSignaller>>);
-
-impl std::fmt::Debug for SignallerOnce {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("SignallerOnce")
-    }
-}
+#[derive(Debug)]
+struct SignalsOnce(Mutex<Option<Signals>>);
 
 #[cfg_attr(not(target_arch = "wasm32"), async_trait)]
 #[cfg_attr(target_arch = "wasm32", async_trait(?Send))]
-impl SignallerBuilder for SignallerOnce {
+impl SignallerBuilder for SignalsOnce {
     async fn new_signaller(&self, _: Option<u16>, _: String) -> Result<Box<dyn Signaller>, SignalingError> {
-        let signaller = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
-        signaller.map(|signaller| Box::new(signaller) as Box<dyn Signaller>).ok_or(SignalingError::StreamExhausted)
+        Ok(Box::new(lock(&self.0).take().ok_or(SignalingError::StreamExhausted)?))
     }
 }
 
 #[cfg_attr(not(target_arch = "wasm32"), async_trait)]
 #[cfg_attr(target_arch = "wasm32", async_trait(?Send))]
-impl Signaller for MatchboxSignaller {
+impl Signaller for Signals {
     async fn send(&mut self, request: PeerRequest) -> Result<(), SignalingError> {
-        self.handshake.send(&request);
-        // Sending fails only during shutdown.
         let _ = self.requests.unbounded_send(request);
         Ok(())
     }
 
     async fn next_message(&mut self) -> Result<PeerEvent, SignalingError> {
         let Some(event) = self.events.next().await else { return pending().await };
-        self.handshake.receive(&event);
         Ok(event)
     }
 }

@@ -7,35 +7,31 @@
 //!
 //! A silent peer is unlinked, but its connection stays open: a frozen page may wake up and continue.
 
-mod crowd;
+mod lossy;
 mod membership;
+mod mesh_repair;
 mod receive;
 mod routes;
 mod twins;
 
 pub use membership::REFUSAL_PATIENCE;
-pub use routes::STALLED_AFTER;
+pub use mesh_repair::{MISSING_MAX, SIGNALS_MAX, SIGNALS_PER_SECOND};
 
 use super::{
     Credentials, DATAGRAM_BYTES_MAX, Lane, Link, LinkId, LinkStats, NetworkReport, Plane, RefusalReason, Refusals,
-    SendError, SessionEvent, UnlinkReason,
-    authority::Authority,
-    connection::Connection,
-    forwarding,
-    mesh_repair::{Mesh, MeshAction},
-    peer::Peer,
+    Route, SendError, SessionEvent, UnlinkReason, authority::Authority, connection::Connection, forwarding, peer::Peer,
+    timing::SILENCE_MAX,
 };
 use crate::{
     raft::{Moment, NodeId},
     wire::{ByeReason, Frame, FrameBody, Invitation, Payload, SessionTag},
 };
 use bytes::Bytes;
-use crowd::Pace;
+use mesh_repair::{Mesh, MeshAction};
 use std::{
     collections::{BTreeMap, VecDeque},
     sync::Arc,
     task::Waker,
-    time::Duration,
 };
 
 /// The maximum number of simultaneous connections across both planes.
@@ -44,15 +40,6 @@ pub const LINKS_MAX: usize = 1_024;
 pub const UNPROVEN_LINKS_MAX: usize = 256;
 /// The maximum number of frames processed in one call of [`PeerSessions::poll`].
 pub const FRAMES_PER_POLL: usize = 256;
-/// The interval between pings to a peer, which measure its round trip and show that it is alive.
-pub const PING_INTERVAL: Duration = Duration::from_millis(500);
-/// The interval between pings to a silent peer or on a bulk connection.
-pub const SLOW_PING_INTERVAL: Duration = Duration::from_secs(2);
-/// How long a peer may stay silent before it is unlinked.
-/// On a crowd's relay, the time is longer.
-pub const SILENCE_MAX: Duration = Duration::from_secs(5);
-/// How long a connection may stay silent before it is abandoned and a new one may be tried.
-pub const ABANDONED_AFTER: Duration = Duration::from_secs(120);
 /// The maximum number of frames from other sessions reported individually per connection. Any more are only counted.
 pub const FOREIGN_FRAMES_SHOWN: u32 = 8;
 
@@ -73,7 +60,11 @@ pub struct PeerSessions {
     /// The time of the first poll.
     started_at: Option<Moment>,
     has_older_twin: bool,
+    /// The time of the last poll or tick.
+    now: Moment,
     is_crowd: bool,
+    /// Until when connections have a crowd's timeouts.
+    patient_until: Moment,
     left: bool,
 }
 
@@ -97,7 +88,9 @@ impl PeerSessions {
             waker: None,
             started_at: None,
             has_older_twin: false,
+            now: Moment::ZERO,
             is_crowd: false,
+            patient_until: Moment::ZERO,
             left: false,
         }
     }
@@ -105,6 +98,7 @@ impl PeerSessions {
     /// Returns the next event. Processes at most [`FRAMES_PER_POLL`] frames to find one, and wakes the waker if more
     /// are waiting.
     pub fn poll(&mut self, now: Moment) -> Option<SessionEvent> {
+        self.now = now;
         self.started_at.get_or_insert(now);
         for _ in 0..FRAMES_PER_POLL {
             if let Some(event) = self.events.pop_front() {
@@ -125,9 +119,14 @@ impl PeerSessions {
     /// # Errors
     /// Returns an error if the node isn't linked or has left too much unanswered, or if the payload is too large.
     pub fn send(&mut self, to: NodeId, payload: Payload) -> Result<(), SendError> {
-        let plane = payload.plane();
-        let link = self.link_to(to, plane).ok_or(SendError::Unlinked(to))?;
-        let connection = &self.connections[&link];
+        let usual = self.link_to(to, payload.plane()).ok_or(SendError::Unlinked(to))?;
+        let link = self.choose_link(to, usual, &payload).ok_or(SendError::Unanswered(to))?;
+        self.send_on(to, link, payload)
+    }
+
+    /// Does the same on one of the node's connections.
+    pub(crate) fn send_on(&mut self, to: NodeId, link: LinkId, payload: Payload) -> Result<(), SendError> {
+        let (plane, connection) = (payload.plane(), self.connections.get(&link).ok_or(SendError::Unlinked(to))?);
         if connection.outstanding.is_full(0) {
             return Err(SendError::Unanswered(to));
         }
@@ -139,13 +138,14 @@ impl PeerSessions {
         let is_unreliable = is_repeated && bytes.len() <= DATAGRAM_BYTES_MAX;
         let lane = if is_unreliable { Lane::unreliable(plane) } else { Lane::reliable(plane) };
         self.transmit(link, lane, bytes);
-        self.connections.entry(link).and_modify(|connection| connection.idle_since = None);
+        self.connections.entry(link).and_modify(|connection| connection.needs_ping = true);
         Ok(())
     }
 
     /// Does what is due at `now`: repeats hellos, pings peers, times out handshakes, unlinks silent peers and repairs
     /// missing links.
     pub fn tick(&mut self, now: Moment) {
+        self.now = now;
         self.believe_refusal(now);
         self.count_crowd();
         let links: Vec<LinkId> = self.connections.keys().copied().collect();
@@ -158,9 +158,9 @@ impl PeerSessions {
             self.unlink(node, UnlinkReason::Silent);
         }
         if self.mesh.is_due(now) {
-            let linked = self.linked().map(|node| (node, self.has_bulk(now, node))).collect();
-            self.mesh.set_tunnelled(self.tunnelled(now));
-            let actions = self.mesh.tick(now, self.credentials.node(), &linked);
+            let linked = self.linked().map(|node| (node, self.describe(node))).collect();
+            let has_relay = self.connections.values().any(|connection| connection.route == Route::Relay);
+            let actions = self.mesh.tick(now, self.credentials.node(), &linked, self.is_crowd, has_relay);
             actions.into_iter().for_each(|action| self.carry_out(action));
         }
     }
@@ -168,7 +168,7 @@ impl PeerSessions {
     /// Returns when [`tick`](Self::tick) is next due.
     pub fn deadline(&self) -> Moment {
         let connections = self.connections.values().map(|connection| match connection.proven {
-            None => handshake_due(connection).min(connection.hello_due),
+            None => self.handshake_due(connection).min(connection.hello_due),
             Some(_) => connection.ping_due,
         });
         let peers = self.peers.values().filter(|peer| peer.linked).map(|peer| self.silent_at(peer, SILENCE_MAX));
@@ -248,26 +248,22 @@ impl PeerSessions {
         self.peers.get(&node).filter(|peer| peer.linked)?.preferred(plane)
     }
 
-    /// Returns whether a node has a bulk connection that is neither silent nor a tunnel.
-    fn has_bulk(&self, now: Moment, node: NodeId) -> bool {
-        let link = self.peers.get(&node).and_then(|peer| peer.preferred(Plane::Bulk));
-        let connection = link.and_then(|link| self.connections.get(&link));
-        connection.is_some_and(|connection| {
-            (now < connection.heard_at + SILENCE_MAX || self.may_be_quiet(connection)) && !connection.route.is_tunnel()
-        })
+    /// Returns when an unproven connection times out.
+    fn handshake_due(&self, connection: &Connection) -> Moment {
+        connection.proof_due.min(connection.opened_at + self.timeouts(connection).handshake_timeout)
     }
 
     fn tick_connection(&mut self, now: Moment, link: LinkId) {
-        let Some(connection) = self.connections.get_mut(&link) else { return };
-        let (plane, pace) = (connection.plane, Pace::of(connection));
+        let Some(connection) = self.connections.get(&link) else { return };
         if connection.proven.is_some() {
-            return self.tick_proven(now, link);
+            return self.tick_proven(now, link).unwrap_or_default();
         }
-        if now >= handshake_due(connection) {
+        if now >= self.handshake_due(connection) {
             return self.time_out(link);
         }
-        if now >= connection.hello_due {
-            connection.hello_due = now + pace.hello_interval;
+        let (plane, interval) = (connection.plane, self.timeouts(connection).hello_interval);
+        if let Some(connection) = self.connections.get_mut(&link).filter(|it| now >= it.hello_due) {
+            connection.hello_due = now + interval;
             let hello = FrameBody::Hello(connection.ours.clone());
             self.send_frame(link, Lane::reliable(plane), SessionTag::NONE, hello);
         }
@@ -312,7 +308,12 @@ impl PeerSessions {
         let (Some(node), Some(_)) = (connection.claimed_node(), connection.proven) else { return };
         let Some(peer) = self.peers.get_mut(&node) else { return };
         peer.remove(connection.plane, link);
-        self.choose_route(node, connection.plane, reason == UnlinkReason::Closed);
+        self.choose_route(
+            node,
+            connection.plane,
+            reason == UnlinkReason::Closed,
+            &format!("the {} connection ended", connection.route.name()),
+        );
         if self.peers.get(&node).is_some_and(|peer| peer.preferred(Plane::Consensus).is_none()) {
             self.unlink(node, reason);
         }
@@ -324,6 +325,7 @@ impl PeerSessions {
     fn unlink(&mut self, node: NodeId, reason: UnlinkReason) {
         if let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.linked) {
             peer.linked = false;
+            tracing::debug!(peer = %node, plane = ?Plane::Consensus, "route: none: {reason}");
             self.events.push_back(SessionEvent::Unlinked { node, reason });
         }
     }
@@ -357,9 +359,4 @@ impl PeerSessions {
         let connection = self.connections.get(&link).filter(|connection| connection.proven.is_some())?;
         self.peers.get_mut(&connection.claimed_node()?)
     }
-}
-
-/// Returns when an unproven connection times out.
-fn handshake_due(connection: &Connection) -> Moment {
-    connection.proof_due.min(connection.opened_at + Pace::of(connection).handshake_timeout)
 }

@@ -7,7 +7,7 @@ use crate::{
         connection::Connection, forwarding, peer::Peer,
     },
     raft::{Moment, NodeId, Permission},
-    wire::{ByeReason, FrameBody, Hello, PassedSignal, Proof, SessionTag},
+    wire::{ByeReason, FrameBody, Hello, PassedSignal, Payload, Proof, SessionTag},
 };
 
 impl PeerSessions {
@@ -18,7 +18,10 @@ impl PeerSessions {
             LinkEvent::Closed(link) => self.remove(link, UnlinkReason::Closed),
             LinkEvent::Relayed { link, relayed } => {
                 if let Some(connection) = self.connections.get_mut(&link) {
-                    connection.relayed = Some(relayed);
+                    let was_relayed = connection.relayed.replace(relayed) == Some(true);
+                    if was_relayed != relayed {
+                        self.log_route(link, "WebRTC has chosen another pair of addresses");
+                    }
                 }
             }
             LinkEvent::Signal { plane, to, sealed } => {
@@ -63,7 +66,6 @@ impl PeerSessions {
             Ok(None) => {}
             Ok(Some(body)) => {
                 connection.heard_at = now;
-                connection.shares_relay &= self.is_crowd;
                 if let Some(peer) = self.peer_of(link) {
                     peer.record_frame(now, lane.plane(), bytes.len());
                 }
@@ -84,13 +86,19 @@ impl PeerSessions {
             FrameBody::Pong(clock) => {
                 if let Some(connection) = self.connections.get_mut(&link) {
                     connection.outstanding.record_pong(Moment(clock));
+                    connection.unanswered_since = None;
                 }
-                self.record_answer(link);
+                self.set_stalled(link, false);
                 if let Some(peer) = self.peer_of(link).filter(|peer| peer.preferred(lane.plane()) == Some(link)) {
                     peer.record_round_trip(now, Moment(clock));
                 }
             }
             FrameBody::Payload(payload) => {
+                if let Payload::Blob(message) = &payload
+                    && let Some(peer) = self.peer_of(link)
+                {
+                    peer.record_request(message, link);
+                }
                 if let Some((from, permission)) = self.sender(link) {
                     self.events.push_back(SessionEvent::Frame { from, permission, payload });
                 }
@@ -163,14 +171,17 @@ impl PeerSessions {
         let (Some(node), plane) = (connection.claimed_node(), connection.plane) else { return };
         let peer = self.peers.entry(node).or_insert_with(|| Peer::new(now));
         peer.add(plane, link);
+        let is_back = !peer.linked && peer.preferred(plane).is_some();
         if plane == Plane::Consensus {
             peer.stats.heard_at = now;
             peer.linked = true;
             self.announce(link);
             self.share_invitation(link);
         }
-        self.link.set_stalled(link, false);
-        self.choose_route(node, plane, false);
+        self.choose_route(node, plane, false, "a connection was proven");
+        if is_back {
+            self.log_route(link, "the peer is heard again");
+        }
         if let Some(surplus) = self.peers.get(&node).and_then(|peer| peer.surplus(plane)) {
             self.close(surplus, ByeReason::Superseded, UnlinkReason::Closed);
         }
@@ -186,6 +197,7 @@ impl PeerSessions {
         if let Some(peer) = peer.filter(|peer| !peer.linked) {
             peer.linked = true;
             self.announce(link);
+            self.log_route(link, "the peer is heard again");
         }
     }
 

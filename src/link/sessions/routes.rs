@@ -1,122 +1,170 @@
-//! Chooses the connection to send on, and notices when it stops working.
+//! Pings connections, and chooses the one to send on.
 //!
 //! Of a node's connections with the same route, only the newest counts. The older ones close once they fall silent, so
 //! that nothing is lost while both sides switch over. Among the others, the best route wins unless it has stalled.
 //! Worse routes stand by without any traffic. A stalled one is pinged until it answers or is abandoned.
 
-use super::{PING_INTERVAL, Pace, PeerSessions, SILENCE_MAX, SLOW_PING_INTERVAL, crowd};
+use super::{PeerSessions, mesh_repair::Linked};
 use crate::{
-    link::{Lane, LinkId, Plane, Route, UnlinkReason, mesh_repair::Tunnelled},
+    link::{Lane, LinkId, Plane, Route, UnlinkReason, connection::Connection, peer::Peer, timing::*},
     raft::{Moment, NodeId},
     wire::{ByeReason, FrameBody},
 };
 use std::time::Duration;
 
-/// How long pings on a consensus connection may go unanswered before another route takes over. A bulk connection has
-/// until [`SILENCE_MAX`], because its pings queue behind data.
-pub const STALLED_AFTER: Duration = Duration::from_millis(1_400);
+/// The number of stalls in a row after which WebRTC is still used again as soon as it answers.
+const STALLS_FORGIVEN: u32 = 2;
 
 impl PeerSessions {
     /// Returns how a node is reached, or `None` if it isn't linked.
     pub fn route(&self, node: NodeId) -> Option<Route> {
-        let connection = self.connections.get(&self.link_to(node, Plane::Consensus)?)?;
+        self.route_on(node, Plane::Consensus)
+    }
+
+    fn route_on(&self, node: NodeId, plane: Plane) -> Option<Route> {
+        let connection = self.connections.get(&self.link_to(node, plane)?)?;
         Some(match (connection.route, connection.relayed) {
             (Route::Direct, Some(true)) => Route::Turn,
             (route, _) => route,
         })
     }
 
-    /// Returns the linked nodes that are reached through tunnels.
-    pub(super) fn tunnelled(&self, now: Moment) -> Tunnelled {
-        // A standby tunnel gets no frames, so it keeps its mark after a crowd has thinned out.
-        let shares_relay = self.is_crowd && self.connections.values().any(|connection| connection.shares_relay);
-        let mut tunnelled = Tunnelled { shares_relay, ..Tunnelled::default() };
-        for node in self.linked() {
-            let Some(route) = self.route(node).filter(|route| route.is_tunnel()) else { continue };
-            let is_quiet =
-                self.link_to(node, Plane::Consensus).is_some_and(|it| self.may_be_quiet(&self.connections[&it]));
-            if now < self.peers[&node].stats.heard_at + STALLED_AFTER || is_quiet {
-                tunnelled.awake.insert(node);
-            }
-            if route == Route::Forwarded {
-                tunnelled.forwarded.insert(node);
-            }
+    /// Says why the route to a connection's node has changed.
+    pub(super) fn log_route(&self, link: LinkId, reason: &str) {
+        let (node, plane) = (self.connections[&link].claimed_node(), self.connections[&link].plane);
+        if let Some(peer) = node
+            && let Some(route) = self.route_on(peer, plane)
+        {
+            tracing::debug!(%peer, ?plane, "route: {}: {reason}", route.name());
         }
-        tunnelled
+    }
+
+    /// Returns whether a node was heard within `timeout`, or within the longer time that it has on a crowd's relay.
+    pub(crate) fn hears(&self, now: Moment, node: NodeId, timeout: Duration) -> bool {
+        self.peers.get(&node).is_some_and(|peer| now <= self.silent_at(peer, timeout))
+    }
+
+    /// Returns when a peer counts as silent, unless it is heard again.
+    pub(super) fn silent_at(&self, peer: &Peer, timeout: Duration) -> Moment {
+        let is_relay = |link: LinkId| self.connections.get(&link).is_some_and(|it| it.route == Route::Relay);
+        let has_stalled =
+            || peer.links_of(Plane::Consensus).iter().any(|it| !is_relay(*it) && self.connections[it].is_stalled);
+        let waits =
+            self.now < self.patient_until && peer.preferred(Plane::Consensus).is_some_and(is_relay) && !has_stalled();
+        peer.stats.heard_at + if waits { PATIENCE } else { timeout }
+    }
+
+    /// Takes the link's count, which includes nodes that aren't linked yet. A simple link has none.
+    pub(super) fn count_crowd(&mut self) {
+        let present = self.report().and_then(|report| report.present).unwrap_or(self.peers.len());
+        if std::mem::replace(&mut self.is_crowd, is_crowd(present)) != self.is_crowd {
+            tracing::debug!(present, "the room is now {}", if self.is_crowd { "a crowd" } else { "small" });
+        }
+        if self.is_crowd {
+            self.patient_until = self.now + SILENCE_MAX;
+        }
+    }
+
+    /// Returns a connection's timeouts. A crowd's last a little longer than the crowd, until everybody has been pinged.
+    pub(super) fn timeouts(&self, connection: &Connection) -> Timing {
+        Timing::of(connection.route, connection.plane, self.now < self.patient_until)
+    }
+
+    /// Returns what mesh repair has to know about a linked node.
+    pub(super) fn describe(&self, node: NodeId) -> Linked {
+        let (peer, route) = (&self.peers[&node], self.route(node).unwrap_or_default());
+        let working = |plane| peer.links_of(plane).iter().map(|it| &self.connections[it]).filter(|it| !it.is_stalled);
+        let lacks_webrtc = |plane| working(plane).all(|it| it.route.is_tunnel());
+        // Calls to a frozen page would use up its connections.
+        let is_awake =
+            self.now < peer.stats.heard_at + STALLED_AFTER || (self.is_crowd && working(Plane::Consensus).count() > 0);
+        Linked {
+            route,
+            lacks: [route.is_tunnel() && is_awake && lacks_webrtc(Plane::Consensus), lacks_webrtc(Plane::Bulk)],
+        }
     }
 
     /// Pings a proven connection, or gives it up, if that is due.
-    pub(super) fn tick_proven(&mut self, now: Moment, link: LinkId) {
-        let Some(connection) = self.connections.get(&link).filter(|connection| now >= connection.ping_due) else {
-            return;
+    pub(super) fn tick_proven(&mut self, now: Moment, link: LinkId) -> Option<()> {
+        let connection = self.connections.get(&link).filter(|connection| now >= connection.ping_due)?;
+        let (node, plane, silence) = (connection.claimed_node()?, connection.plane, now - connection.heard_at);
+        let (peer, timing) = (self.peers.get(&node)?, Timing::of(connection.route, plane, self.is_crowd));
+        let (is_preferred, is_superseded) = (peer.preferred(plane) == Some(link), self.is_superseded(link));
+        let (timeouts, unanswered) = (self.timeouts(connection), connection.unanswered_for(now));
+        let is_spread = plane == Plane::Consensus && connection.route == Route::Direct && peer.spreads(now);
+        let interval = match () {
+            () if is_spread && unanswered < STALLED_AFTER => FAST_PING_INTERVAL,
+            () if silence >= SILENCE_MAX || plane == Plane::Bulk || !is_preferred => SLOW_PING_INTERVAL,
+            () => timing.ping_interval,
         };
-        let (plane, silence) = (connection.plane, now - connection.heard_at);
-        let is_preferred = self.peer_of(link).is_some_and(|peer| peer.preferred(plane) == Some(link));
-        let (is_superseded, is_crowd) = (self.is_superseded(link), self.is_crowd);
-        let Some(connection) = self.connections.get_mut(&link) else { return };
-        let is_slow = silence >= SILENCE_MAX || plane == Plane::Bulk || !is_preferred;
-        let interval = if is_slow { SLOW_PING_INTERVAL } else { PING_INTERVAL };
-        connection.ping_due = if is_crowd { crowd::next_ping(connection, now, interval) } else { now + interval };
-        let (patience, unanswered) = (Pace::of(connection).abandoned_after, connection.unanswered_for(now));
-        if is_superseded {
-            if silence >= SILENCE_MAX {
-                self.close(link, ByeReason::Superseded, UnlinkReason::Closed);
-            }
-        } else if connection.is_stalled && silence >= patience && unanswered >= SILENCE_MAX {
+        // A late relay is pinged less and less. A grid lets one wake-up serve all of a crowd's connections.
+        let due = now
+            + interval
+            + if connection.route == Route::Relay { unanswered.min(timing.quiet_max) } else { Duration::ZERO };
+        let grid = if self.is_crowd { interval.min(PING_INTERVAL).as_nanos() as u64 } else { 1 };
+        // The peer's own pings show that it is alive.
+        let is_heard = if plane == Plane::Bulk { self.is_crowd } else { silence < timing.quiet_max };
+        let is_idle = is_heard && connection.unanswered_since.is_none() && now < connection.pinged_at + PATIENCE;
+        let connection = self.connections.get_mut(&link)?;
+        connection.ping_due = Moment(due.0 - due.0 % grid);
+        if is_superseded && silence >= SILENCE_MAX {
+            self.close(link, ByeReason::Superseded, UnlinkReason::Closed);
+        } else if connection.is_stalled && silence >= timeouts.abandoned_after && unanswered >= SILENCE_MAX {
             self.link.redial(link);
             self.remove(link, UnlinkReason::Silent);
-        } else if (is_preferred && !(is_crowd && crowd::can_skip_ping(connection, now))) || connection.is_stalled {
-            self.ping(now, link);
+        } else if connection.needs_ping
+            || is_spread
+            || (is_preferred && !is_idle)
+            || (connection.is_stalled && !is_superseded)
+        {
+            connection.record_ping(now);
+            self.reply(link, Lane::unreliable(plane), FrameBody::Ping(now.0));
+            self.watch_losses(node, link, unanswered);
+            if unanswered >= timeouts.stalled_after && !is_superseded {
+                self.set_stalled(link, true);
+            }
         } else {
             connection.unanswered_since = None;
         }
-    }
-
-    /// Records that a connection has answered a ping.
-    pub(super) fn record_answer(&mut self, link: LinkId) {
-        if let Some(connection) = self.connections.get_mut(&link) {
-            connection.unanswered_since = None;
+        if !is_preferred {
+            self.choose_route(node, plane, false, "WebRTC has had time to recover");
         }
-        self.set_stalled(link, false);
+        Some(())
     }
 
     /// Chooses a node's connection on one plane. If frames `may_be_lost` and it changes, the node is announced again.
-    pub(super) fn choose_route(&mut self, node: NodeId, plane: Plane, may_be_lost: bool) {
-        let Some(peer) = self.peers.get(&node) else { return };
+    pub(super) fn choose_route(&mut self, node: NodeId, plane: Plane, may_be_lost: bool, reason: &str) -> Option<()> {
+        let peer = self.peers.get(&node)?;
+        let (stalls, stalled_at) = peer.stalls;
+        let is_held_down =
+            stalls > STALLS_FORGIVEN && self.now < stalled_at + HOLD_DOWN.after(stalls - STALLS_FORGIVEN - 1);
         let current = peer.links_of(plane).iter().copied().filter(|link| !self.is_superseded(*link));
-        let best = current.max_by_key(|link| (!self.connections[link].is_stalled, self.connections[link].route.rank()));
+        let best = current.max_by_key(|link| {
+            let Connection { is_stalled, route, .. } = self.connections[link];
+            (!is_stalled, is_held_down && route.is_tunnel(), route.rank())
+        });
         let (before, is_linked) = (peer.preferred(plane), peer.linked);
-        let Some(peer) = self.peers.get_mut(&node).filter(|_| best != before) else { return };
-        peer.prefer(plane, best);
-        let Some((link, connection)) = best.and_then(|link| Some((link, self.connections.get_mut(&link)?))) else {
-            return;
-        };
+        self.peers.get_mut(&node).filter(|_| best != before)?.prefer(plane, best);
+        self.log_route(best?, reason);
+        let connection = self.connections.get_mut(&best?)?;
         if before.is_some() {
             connection.ping_at_once();
         }
-        if may_be_lost && is_linked && !connection.is_stalled {
-            self.announce(link);
-        }
+        (may_be_lost && is_linked && !connection.is_stalled).then_some(best?).map(|link| self.announce(link))
     }
 
-    fn ping(&mut self, now: Moment, link: LinkId) {
-        let Some(connection) = self.connections.get_mut(&link) else { return };
-        let (plane, tag, pace) = (connection.plane, connection.tag(), Pace::of(connection));
-        connection.outstanding.record_ping(now);
-        connection.idle_since = Some(now);
-        let unanswered = now - *connection.unanswered_since.get_or_insert(now);
-        self.send_frame(link, Lane::unreliable(plane), tag, FrameBody::Ping(now.0));
-        if unanswered >= pace.stalled_after {
-            self.set_stalled(link, true);
-        }
-    }
-
-    fn set_stalled(&mut self, link: LinkId, is_stalled: bool) {
-        let Some(connection) = self.connections.get_mut(&link).filter(|it| it.is_stalled != is_stalled) else { return };
+    pub(super) fn set_stalled(&mut self, link: LinkId, is_stalled: bool) -> Option<()> {
+        let connection = self.connections.get_mut(&link).filter(|it| it.is_stalled != is_stalled)?;
         connection.is_stalled = is_stalled;
-        let (node, plane) = (connection.claimed_node(), connection.plane);
+        let (node, plane, route) = (connection.claimed_node()?, connection.plane, connection.route);
+        if is_stalled && (plane, route) == (Plane::Consensus, Route::Direct) {
+            let (stalls, last) = &mut self.peers.get_mut(&node)?.stalls;
+            (*stalls, *last) = (if self.now < *last + MEMORY + PATIENCE { *stalls + 1 } else { 1 }, self.now);
+        }
         self.link.set_stalled(link, is_stalled);
-        node.into_iter().for_each(|node| self.choose_route(node, plane, is_stalled));
+        let reason =
+            format!("the {} connection {}", route.name(), if is_stalled { "has stalled" } else { "answers again" });
+        self.choose_route(node, plane, is_stalled, &reason)
     }
 
     /// Returns whether the peer has proven a newer connection with the same route.

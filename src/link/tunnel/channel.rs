@@ -5,9 +5,9 @@
 //! stays missing, the channel is broken.
 
 use super::packet::{Kind, Packet, TunnelId};
-use crate::{raft::Moment, wire::FRAME_BYTES_MAX};
+use crate::{link::SILENCE_MAX, raft::Moment, wire::FRAME_BYTES_MAX};
 use snow::StatelessTransportState;
-use std::{collections::BTreeMap, time::Duration};
+use std::collections::BTreeMap;
 
 /// The maximum number of a frame's bytes in one packet. Larger frames don't fit into a forwarding member's frame.
 const PIECE_BYTES_MAX: usize = FRAME_BYTES_MAX / 2;
@@ -15,8 +15,6 @@ const PIECE_BYTES_MAX: usize = FRAME_BYTES_MAX / 2;
 const TAG_BYTES: usize = 16;
 /// The maximum number of reliable packets that wait for an earlier one.
 const WAITING_MAX: usize = 256;
-/// How long they wait.
-pub(super) const GAP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The first byte of a packet's plaintext.
 const LAST_PIECE: u8 = 0;
@@ -107,7 +105,7 @@ impl Channel {
 
     /// Returns when the channel is broken unless a missing packet arrives.
     pub(super) fn deadline(&self) -> Option<Moment> {
-        self.gap_since.map(|since| since + GAP_TIMEOUT)
+        self.gap_since.map(|since| since + SILENCE_MAX)
     }
 
     fn encrypt(&mut self, is_reliable: bool, mark: u8, piece: &[u8]) -> Vec<u8> {

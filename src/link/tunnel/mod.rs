@@ -11,26 +11,20 @@ mod tests;
 
 pub(super) use packet::TunnelId;
 
-use super::{ChannelBinding, Lane, Plane};
+use super::{
+    ChannelBinding, Lane, Plane,
+    timing::{Clock, MEMORY, PATIENCE},
+};
 use crate::{raft::Moment, wire::Secret};
 use channel::Channel;
 use handshake::{Call, Key};
 use packet::{Kind, Packet};
-use std::{
-    collections::{BTreeMap, VecDeque},
-    time::Duration,
-};
+use std::collections::{BTreeMap, VecDeque};
 
 /// The maximum number of tunnels on one plane, including those that are being opened.
 const TUNNELS_MAX: usize = 1_024;
 /// The maximum number of answered calls from one carrier that haven't led to a tunnel yet. The oldest makes room.
 const ANSWERED_MAX: usize = 4;
-/// How long an answered call waits for the caller's first frame.
-const ANSWER_TIMEOUT: Duration = super::CROWD_PATIENCE;
-/// The delay before a call is repeated. It doubles each time.
-const CALL_AGAIN_MIN: Duration = Duration::from_secs(1);
-/// The longest delay. Nodes of a release without tunnels never answer.
-const CALL_AGAIN_MAX: Duration = Duration::from_secs(32);
 
 /// What the owner of the tunnels has to do.
 #[derive(Debug, PartialEq)]
@@ -53,8 +47,7 @@ pub(super) struct Tunnels<Carrier> {
 struct Calling {
     id: TunnelId,
     call: Call,
-    again_at: Moment,
-    delay: Duration,
+    sent_at: Moment,
 }
 
 struct Tunnel<Carrier> {
@@ -80,35 +73,28 @@ impl<Carrier: Copy + Ord> Tunnels<Carrier> {
         self.outputs.pop_front()
     }
 
-    /// Calls over a carrier at `at`, and again until a tunnel opens. Does nothing if that has begun or succeeded.
-    pub(super) fn dial(&mut self, at: Moment, carrier: Carrier) {
-        if self.calls.contains_key(&carrier) || self.is_open(carrier) || self.is_full() {
-            return;
+    /// Sends a call over a carrier. If one is waiting for its answer there, that is repeated instead.
+    pub(super) fn dial(&mut self, now: Moment, carrier: Carrier, id: TunnelId) {
+        if !self.calls.contains_key(&carrier) && self.count() < TUNNELS_MAX {
+            self.calls.extend(self.key.call(id).map(|call| (carrier, Calling { id, call, sent_at: now })));
         }
-        let Ok(id) = getrandom::u64().map(TunnelId) else { return };
-        if let Some(call) = self.key.call(id) {
-            self.calls.insert(carrier, Calling { id, call, again_at: at, delay: CALL_AGAIN_MIN });
+        if let Some(Calling { id, call, sent_at }) = self.calls.get_mut(&carrier) {
+            *sent_at = now;
+            self.outputs
+                .push_back(Output::Send(carrier, Packet { kind: Kind::Call, id: *id, body: &call.message }.encode()));
         }
-    }
-
-    /// Stops calling over all carriers but those that are still wanted.
-    pub(super) fn retain_calls(&mut self, is_wanted: impl Fn(Carrier) -> bool) {
-        self.calls.retain(|carrier, _| is_wanted(*carrier));
-    }
-
-    /// Returns whether a tunnel is open over a carrier.
-    pub(super) fn is_open(&self, carrier: Carrier) -> bool {
-        self.tunnels.values().any(|tunnel| tunnel.carrier == carrier && tunnel.answered.is_none())
     }
 
     /// Handles a packet. Ignores it unless it comes from the other end of a tunnel, or from a caller with the key.
-    pub(super) fn receive(&mut self, now: Moment, carrier: Carrier, packet: &[u8]) {
-        let Some(Packet { kind, id, body }) = Packet::decode(packet) else { return };
+    /// Returns when that tunnel needs a [review](Self::review).
+    pub(super) fn receive(&mut self, now: Moment, carrier: Carrier, packet: &[u8]) -> Option<Moment> {
+        let Packet { kind, id, body } = Packet::decode(packet)?;
         match kind {
             Kind::Call => self.receive_call(now, carrier, id, body),
             Kind::Answer => self.receive_answer(carrier, id, body),
             Kind::Unreliable | Kind::Reliable => self.receive_data(now, (carrier, id), kind == Kind::Reliable, body),
         }
+        self.tunnels.get(&id)?.deadline()
     }
 
     pub(super) fn send(&mut self, id: TunnelId, lane: Lane, frame: &[u8]) {
@@ -117,13 +103,10 @@ impl<Carrier: Copy + Ord> Tunnels<Carrier> {
         self.outputs.extend(packets.into_iter().map(|packet| Output::Send(tunnel.carrier, packet)));
     }
 
-    /// Closes a tunnel and tells its other end. Returns its carrier, or `None` if it was closed before.
-    pub(super) fn close(&mut self, id: TunnelId) -> Option<Carrier> {
-        let tunnel = self.tunnels.get_mut(&id)?;
-        let carrier = tunnel.carrier;
-        self.outputs.push_back(Output::Send(carrier, tunnel.channel.end()));
+    /// Closes a tunnel and tells its other end.
+    pub(super) fn close(&mut self, id: TunnelId) {
+        self.outputs.extend(self.tunnels.get_mut(&id).map(|tunnel| Output::Send(tunnel.carrier, tunnel.channel.end())));
         self.remove(|other, _| other == id);
-        Some(carrier)
     }
 
     /// Closes the tunnels over carriers that are gone.
@@ -132,36 +115,27 @@ impl<Carrier: Copy + Ord> Tunnels<Carrier> {
         self.remove(|_, tunnel| is_lost(tunnel.carrier));
     }
 
-    /// Repeats calls, and closes tunnels that have waited too long.
-    pub(super) fn tick(&mut self, now: Moment) {
-        for (carrier, calling) in self.calls.iter_mut().filter(|(_, calling)| calling.again_at <= now) {
-            (calling.again_at, calling.delay) = (now + calling.delay, (calling.delay * 2).min(CALL_AGAIN_MAX));
-            let packet = Packet { kind: Kind::Call, id: calling.id, body: &calling.call.message };
-            self.outputs.push_back(Output::Send(*carrier, packet.encode()));
+    /// Ends the calls and the tunnels that have waited too long.
+    pub(super) fn review(&mut self, clock: &mut Clock) {
+        self.calls.retain(|_, calling| !clock.is_due(calling.sent_at + MEMORY));
+        let expired = self.tunnels.iter().filter(|(_, tunnel)| tunnel.deadline().is_some_and(|due| clock.is_due(due)));
+        for id in expired.map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.close(id);
         }
-        let expired = self.tunnels.iter().filter(|(_, tunnel)| tunnel.deadline().is_some_and(|due| due <= now));
-        let expired: Vec<TunnelId> = expired.map(|(id, _)| *id).collect();
-        expired.into_iter().for_each(|id| _ = self.close(id));
     }
 
-    /// Returns when [`tick`](Self::tick) is next due.
-    pub(super) fn deadline(&self) -> Option<Moment> {
-        let calls = self.calls.values().map(|calling| calling.again_at);
-        calls.chain(self.tunnels.values().filter_map(Tunnel::deadline)).min()
-    }
-
-    fn is_full(&self) -> bool {
-        self.calls.len() + self.tunnels.len() >= TUNNELS_MAX
+    pub(super) fn count(&self) -> usize {
+        self.calls.len() + self.tunnels.len()
     }
 
     fn receive_call(&mut self, now: Moment, carrier: Carrier, id: TunnelId, call: &[u8]) {
         if !self.tunnels.contains_key(&id) {
             let Some((answer, channel, binding)) = self.key.answer(id, call) else { return };
             self.make_room(carrier);
-            if self.is_full() {
+            if self.count() >= TUNNELS_MAX {
                 return;
             }
-            let answered = Some(Answered { answer, binding, timeout: now + ANSWER_TIMEOUT });
+            let answered = Some(Answered { answer, binding, timeout: now + PATIENCE });
             self.tunnels.insert(id, Tunnel { carrier, channel, answered });
         }
         if let Some(Tunnel { carrier, answered: Some(answered), .. }) = self.tunnels.get(&id) {

@@ -2,7 +2,7 @@
 
 /// Identifies a tunnel. The node that dials chooses it at random.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::link) struct TunnelId(pub(super) u64);
+pub struct TunnelId(pub u64);
 
 /// A packet's first byte. Relays read it to learn which packets they may drop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

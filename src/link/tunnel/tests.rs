@@ -2,7 +2,8 @@
 
 #![allow(clippy::unwrap_used)]
 
-use super::{channel::GAP_TIMEOUT, *};
+use super::*;
+use crate::link::SILENCE_MAX;
 use crate::wire::{FRAME_BYTES_MAX, SIGNAL_BYTES_MAX};
 
 const NOW: Moment = Moment::ZERO;
@@ -23,13 +24,12 @@ fn packets(end: &mut End) -> Vec<Vec<u8>> {
 }
 
 fn deliver(to: &mut End, packets: &[Vec<u8>]) -> Vec<Output<u8>> {
-    packets.iter().for_each(|packet| to.receive(NOW, 0, packet));
+    packets.iter().for_each(|packet| _ = to.receive(NOW, 0, packet));
     outputs(to)
 }
 
 fn call(caller: &mut End) -> Vec<Vec<u8>> {
-    caller.dial(NOW, 0);
-    caller.tick(NOW);
+    caller.dial(NOW, 0, TunnelId(getrandom::u64().unwrap()));
     packets(caller)
 }
 
@@ -103,8 +103,8 @@ fn repeated_calls_open_nothing_and_take_limited_space() {
         assert!(matches!(deliver(&mut bob, &call(&mut end(1)))[..], [Output::Send(..)]));
     }
     assert_eq!(bob.tunnels.len(), 1 + ANSWERED_MAX);
-    bob.tick(NOW + ANSWER_TIMEOUT);
-    assert!(bob.is_open(0) && bob.tunnels.len() == 1);
+    bob.review(&mut Clock::new(NOW + PATIENCE));
+    assert!(bob.tunnels.values().map(Tunnel::deadline).eq([None]));
 }
 
 #[test]
@@ -117,7 +117,7 @@ fn the_largest_frame_can_be_forwarded_in_any_order() {
     assert!(sent.iter().all(|packet| crate::link::forwarding::encode(packet).len() <= SIGNAL_BYTES_MAX));
     sent.reverse();
     assert_eq!(deliver(&mut bob, &sent), [Output::Frame(id, Lane::Reliable, frame)]);
-    assert_eq!(bob.deadline(), None);
+    assert_eq!(bob.tunnels[&id].deadline(), None);
 }
 
 #[test]
@@ -127,8 +127,8 @@ fn a_lost_reliable_packet_closes_the_tunnel_at_both_ends() {
     ada.send(id, Lane::Reliable, b"lost");
     ada.send(id, Lane::Reliable, b"late");
     assert_eq!(deliver(&mut bob, &packets(&mut ada)[1..]), []);
-    assert_eq!(bob.deadline(), Some(NOW + GAP_TIMEOUT));
-    bob.tick(NOW + GAP_TIMEOUT);
+    assert_eq!(bob.tunnels[&id].deadline(), Some(NOW + SILENCE_MAX));
+    bob.review(&mut Clock::new(NOW + SILENCE_MAX));
     assert!(deliver(&mut ada, &packets(&mut bob)).contains(&Output::Closed(id)));
-    assert!(!ada.is_open(0) && !bob.is_open(0));
+    assert_eq!(ada.count() + bob.count(), 0);
 }

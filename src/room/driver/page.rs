@@ -55,7 +55,7 @@ async fn step_until_end(
 ) -> Result<(), RoomError> {
     let shared = bridge.shared.clone();
     #[cfg(feature = "webrtc")]
-    let options = crate::room::Site::load_for(options).await;
+    let options = crate::room::Site::load_for(options).await?;
     let store = options.store.open_later().await?;
     let world = ConsensusWorld::start(store, options.node, bridge, waker, shared.now())?;
     let room = Rc::new(PageRoom::new(world, shared));

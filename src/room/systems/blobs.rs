@@ -3,6 +3,7 @@
 use super::{components::*, snapshots::SharedSnapshots};
 use crate::{
     blobs::{BlobEffect, BlobId, BlobKey, BlobProblem, BlobStore, Content, Priority, StoredPart, Transfers},
+    link::{LinkId, Plane},
     mutex::lock,
     raft::{Moment, NodeId},
     room::{Shared, Update},
@@ -107,11 +108,16 @@ impl RoomBlobs {
     }
 
     /// Sends, stores and reports what the transfers have to.
-    pub fn carry_out_effects(&mut self, now: Moment, app: &Shared, mut send: impl FnMut(NodeId, BlobMessage)) {
+    pub fn carry_out_effects(
+        &mut self,
+        now: Moment,
+        app: &Shared,
+        mut send: impl FnMut(NodeId, Option<u64>, BlobMessage),
+    ) {
         let Self { transfers, snapshots, store, replies, progress_due } = self;
         for effect in transfers.take_effects() {
             match effect {
-                BlobEffect::Send { to, message } => send(to, message),
+                BlobEffect::Send { to, message } => send(to, transfers.line_for(to, &message), message),
                 BlobEffect::Store { blob, group, bytes } => {
                     store.iter_mut().for_each(|store| store.save(blob, group, bytes.clone()));
                 }
@@ -177,9 +183,14 @@ pub fn check_timers(clock: Res<Clock>, nodes: Query<(&Blobs, &Sessions, &Bridge)
         for StoredPart { blob, group, bytes } in store.iter_mut().flat_map(BlobStore::take_loaded) {
             transfers.restore(blob, group, bytes);
         }
-        let sessions = sessions.lock();
-        transfers.set_peers(clock.now, &sessions.bulk_linked().collect());
-        for node in sessions.bulk_linked() {
+        let mut sessions = sessions.lock();
+        let nodes = sessions.bulk_linked().collect();
+        transfers.set_peers(clock.now, &nodes);
+        for node in nodes {
+            transfers.set_lines(clock.now, node, sessions.bulk_links(node));
+            if transfers.is_lossy(node) {
+                sessions.add_connection(node, Plane::Bulk);
+            }
             let round_trip = sessions.stats(node).and_then(|stats| stats.round_trip);
             round_trip.into_iter().for_each(|time| transfers.record_round_trip(clock.now, node, time));
         }
@@ -190,10 +201,13 @@ pub fn check_timers(clock: Res<Clock>, nodes: Query<(&Blobs, &Sessions, &Bridge)
 pub fn carry_out_effects(clock: Res<Clock>, nodes: Query<(&Blobs, &Sessions, &Bridge, &Shutdown)>) {
     for (blobs, sessions, bridge, shutdown) in &nodes {
         let (mut blobs, mut sessions) = (blobs.lock(), sessions.lock());
-        blobs.carry_out_effects(clock.now, &bridge.0.shared, |to, message| {
+        blobs.carry_out_effects(clock.now, &bridge.0.shared, |to, line, message| {
             if shutdown.failure.is_none() {
                 // What is lost is requested again.
-                let _ = sessions.send(to, Payload::Blob(message));
+                let _ = match line {
+                    Some(line) => sessions.send_on(to, LinkId(line), Payload::Blob(message)),
+                    None => sessions.send(to, Payload::Blob(message)),
+                };
             }
         });
     }

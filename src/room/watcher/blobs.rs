@@ -41,7 +41,7 @@ impl WatchedBlobs {
     pub fn handle(&self, request: BlobRequest) {
         let mut blobs = self.blobs.borrow_mut();
         blobs.handle(self.waited.get(), request);
-        blobs.carry_out_effects(self.app.now(), &self.app, |_, _| {});
+        blobs.carry_out_effects(self.app.now(), &self.app, |_, _, _| {});
     }
 
     /// Never returns.
@@ -65,7 +65,7 @@ impl WatchedBlobs {
         let (mut blobs, now) = (self.blobs.borrow_mut(), self.waited.get());
         blobs.drop_replies(now, &self.app);
         blobs.transfers.tick(now);
-        blobs.carry_out_effects(self.app.now(), &self.app, |_, _| {});
+        blobs.carry_out_effects(self.app.now(), &self.app, |_, _, _| {});
         let wanted = blobs.transfers.downloads();
         tries.retain(|key, _| wanted.contains_key(key));
         let due = wanted.into_keys().filter(|key| tries.get(key).is_none_or(|(_, due)| *due <= now));

@@ -6,7 +6,7 @@ mod log;
 use super::{ReceivedWhisper, Request, RoomError, RoomSide, Shared, Update};
 use crate::{
     feed::{FeedWhisper, WatchLink},
-    link::matchbox::spawn,
+    link::net::spawn,
     mutex::lock,
     raft::Permission,
 };

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { Board, Host, agreed, chromium, cleanUp } from "../lab.mjs";
+import { Board, Host, Program, agreed, chromium, cleanUp } from "../lab.mjs";
 import { all, assertNoPanic, countRoutes, drawing, isLinked, peer, signalOf } from "./site.mjs";
 
 afterEach(cleanUp);
@@ -15,16 +15,18 @@ for (const [count, where, server] of [
     [40, "with a host", async () => signalOf(await Host.start())],
     [12, "with a host", async () => signalOf(await Host.start())],
     [16, "without a server", () => []],
+    [40, "without a server, beside a busy loop", () => new Program("sh", ["-c", "while :; do :; done"]) && []],
 ]) {
-    test(`${count} peers join, draw and agree ${where}`, async () => {
+    test(`${count} peers join, draw and agree ${where}`, async (context) => {
         const teacher = await peer(...(await server()), ...(await drawing(0, 5)));
-        const link = await teacher.link();
+        const [link, start] = [await teacher.link(), performance.now()];
         const pupils = await Promise.all(Array.from({ length: count - 2 }, async (_, it) => peer(link, ...(await drawing(it + 1, 5)))));
         await agreed(5 * (count - 1), teacher, ...pupils);
         const everybody = [teacher, ...pupils, await peer(link, "--paste", PICTURE, ...(await drawing(count, 5)))];
         await all(everybody, "the picture", (status) => status.blobs.held === 1 && status.blobs.wanted === 0);
         await all(everybody, "all links", isLinked(count));
         await agreed(5 * count, ...everybody);
+        context.diagnostic(`${((performance.now() - start) / 1_000).toFixed(1)} s in all`);
         assertNoPanic(everybody);
     });
 }

@@ -18,6 +18,9 @@ export const IS_THOROUGH = QUORUM_HOMES === "all";
 /** Large packets let a browser load a test page through the slow switch. WebRTC's packets stay small. */
 const MTU = 60_000;
 
+/** The options of the current internet's default routes. */
+let routeOptions = "";
+
 /** What each kind of router does to outgoing packets, and what it refuses to forward. */
 const ROUTERS = {
     ordinary: ["masquerade", ""],
@@ -33,7 +36,7 @@ assert.equal(run("ip", ["route"]), "", "start these tests with `homes/run`, so t
 let machines = 0;
 
 /** A network namespace. */
-class Machine {
+export class Machine {
     constructor() {
         this.name = `machine-${process.pid}-${++machines}`;
         run("ip", ["netns", "add", this.name]);
@@ -57,13 +60,18 @@ class Machine {
     /** Replaces the address of an interface. Connections from the old one go silent. */
     setAddress(device, address, route) {
         this.address = address;
-        this.ip(`address flush dev ${device}`, `address add ${address}/24 dev ${device}`, `route replace default ${route}`);
+        this.ip(`address flush dev ${device}`, `address add ${address}/24 dev ${device}`, `route replace default ${route} ${routeOptions}`);
     }
 
     /** Starts a whiteboard without a window. It gets a new folder unless `args` name one. */
-    async whiteboard(...args) {
+    whiteboard(...args) {
+        return this.whiteboardOf(QUORUM_WHITEBOARD, ...args);
+    }
+
+    /** Does the same with any build. */
+    async whiteboardOf(build, ...args) {
         const data = args.includes("--data") ? [] : ["--data", await folder()];
-        return new Native("ip", this.inside(QUORUM_WHITEBOARD, "--headless", "--status-json", ...data, ...args));
+        return new Native("ip", this.inside(build, "--headless", "--status-json", ...data, ...args));
     }
 
     /** Runs `whiteboard --check-connection`, and returns its exit code and its report. */
@@ -100,10 +108,29 @@ class Public extends Machine {
     }
 
     /** Starts coturn as a STUN server. Returns its address. */
-    stun() {
+    stun(options = ["--stun-only"]) {
         const files = ["--no-cli", "--no-tls", "--no-dtls", "--log-file", "stdout", "--pidfile", "/run/turnserver.pid"];
-        this.start("turnserver", "-n", "--stun-only", "--listening-ip", this.address, ...files);
+        this.start("turnserver", "-n", ...options, "--listening-ip", this.address, ...files);
         return `stun:${this.address}:3478`;
+    }
+
+    /** Starts coturn as a TURN server. Returns the whiteboard's arguments for it. */
+    turn() {
+        const url = this.stun(["--lt-cred-mech", "--realm", "quorum", "--user", "ada:secret", "--userdb", "/run/turnserver.db"]);
+        return ["--ice-server", url.replace("stun", "turn"), "--ice-username", "ada", "--ice-credential", "secret"];
+    }
+
+    /** Starts the relay of the package `nostr-relay`, which has a limit for each address. Returns it with its `url`. */
+    async strictNostrRelay() {
+        const [home, settings] = await folder().then((home) => [home, join(home, "relay.yaml")]);
+        const storage = { "sqlalchemy.url": `sqlite+aiosqlite:///${home}/events`, validators: ["nostr_relay.validators.is_signed"] };
+        const gunicorn = { bind: `${this.address}:6969`, workers: 1, loglevel: "info" };
+        await writeFile(settings, JSON.stringify({ storage, gunicorn, rate_limits: { ip: { EVENT: "8/minute" } } }));
+        const relay = this.start(join(QUORUM_PYTHON, "../nostr-relay"), "-c", settings, "serve");
+        // Its worker would outlive SIGKILL.
+        onCleanUp(() => relay.kill("SIGQUIT"));
+        await until("its start", () => `${relay.errors} ${relay.lines}`.includes("startup complete"), () => relay.errors);
+        return Object.assign(relay, { url: `ws://${gunicorn.bind}` });
     }
 
     /** Starts a Nostr relay. Returns it with its `url` and a function that lists its `events`. */
@@ -164,9 +191,11 @@ class Home extends Public {
 }
 
 export class Internet {
-    constructor() {
+    /** A line with a limit has packets of the usual size. `tcp` names a congestion control other than the system's. */
+    constructor({ bytesPerSecond = Infinity, loss = 0, tcp = "" } = {}) {
+        routeOptions = `${bytesPerSecond < Infinity ? "mtu 1500" : ""} ${tcp && `congctl ${tcp}`}`;
         this.lines = 0;
-        this.switch = spawn(QUORUM_PYTHON, [here("internet.py")], { stdio: ["pipe", "pipe", "inherit"] });
+        this.switch = spawn(QUORUM_PYTHON, [here("internet.py"), `${bytesPerSecond}`, `${loss}`], { stdio: ["pipe", "pipe", "inherit"] });
         onCleanUp(async () => {
             this.switch.kill();
             await once(this.switch, "exit");

@@ -52,6 +52,16 @@ async fn behind_a_proxy_the_limit_counts_forwarded_addresses() {
 }
 
 #[tokio::test]
+async fn behind_two_proxies_the_limit_counts_what_the_outer_one_saw() {
+    let host = host(|args| (args.connections_per_address, args.proxies) = (Some(1), 2.try_into().ok())).await;
+    let _first = Peer::try_join(host.address(), "a-c", "203.0.113.7, 192.0.2.1").await.unwrap();
+    let _second = Peer::try_join(host.address(), "a-c", "203.0.113.8, 192.0.2.1").await.unwrap();
+    let refused = Peer::try_join(host.address(), "b-c", "203.0.113.9, 203.0.113.7, 192.0.2.2").await;
+    assert_eq!(refused.err().as_deref(), Some(ADDRESS_FULL));
+    host.stop().await;
+}
+
+#[tokio::test]
 async fn without_a_proxy_clients_cannot_choose_their_address() {
     let host = host(|args| args.connections_per_address = Some(1)).await;
     let _first = Peer::try_join(host.address(), "a-c", "203.0.113.7").await.unwrap();

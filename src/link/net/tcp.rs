@@ -1,0 +1,75 @@
+//! TCP connections to web servers, through the system's proxy if it has one.
+
+use crate::wire::is_private_host;
+use async_net::TcpStream;
+use futures::{AsyncReadExt, AsyncWriteExt, FutureExt, StreamExt, select_biased, stream::FuturesUnordered};
+use futures_timer::Delay;
+use hyper::Uri;
+use hyper_util::client::proxy::matcher::Matcher;
+use std::{
+    io::{Error, ErrorKind, Result},
+    net::SocketAddr,
+    time::Duration,
+};
+
+/// Some content delivery networks turn away requests without this header.
+pub const USER_AGENT: &str = concat!("bevy_quorum/", env!("CARGO_PKG_VERSION"));
+/// How long an address is tried before the next one is tried too (RFC 8305).
+const HEAD_START: Duration = Duration::from_millis(250);
+const PROXY_ANSWER_BYTES_MAX: usize = 8 * 1024;
+
+/// Why the proxy made no connection.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct ProxyError(String);
+
+/// Connects to the server of a URL. Servers on this machine or its network get no proxy.
+pub async fn connect(uri: &Uri) -> Result<TcpStream> {
+    let (scheme, host, port) = parts(uri);
+    let target = format!("{scheme}://{host}:{port}").parse().map_err(Error::other)?;
+    let proxy = Matcher::from_system().intercept(&target).filter(|it| it.uri().scheme_str() == Some("http"));
+    let Some(proxy) = proxy.filter(|_| !is_private_host(host)) else { return connect_directly(uri).await };
+    let login = proxy.basic_auth().and_then(|it| it.to_str().ok()).map(|it| format!("Proxy-Authorization: {it}\r\n"));
+    let headers = format!("Host: {host}:{port}\r\nUser-Agent: {USER_AGENT}\r\n{}", login.unwrap_or_default());
+    let asked = ask(proxy.uri(), &format!("CONNECT {host}:{port} HTTP/1.1\r\n{headers}\r\n")).await;
+    asked.map_err(|error| Error::other(ProxyError(error.to_string())))
+}
+
+async fn ask(proxy: &Uri, request: &str) -> Result<TcpStream> {
+    let (mut socket, mut answer, mut byte) = (connect_directly(proxy).await?, Vec::new(), [0]);
+    socket.write_all(request.as_bytes()).await?;
+    while !answer.ends_with(b"\r\n\r\n") && answer.len() < PROXY_ANSWER_BYTES_MAX {
+        socket.read_exact(&mut byte).await?;
+        answer.extend(byte);
+    }
+    match String::from_utf8_lossy(&answer).split_whitespace().nth(1).and_then(|status| status.parse::<u16>().ok()) {
+        Some(200..300) => Ok(socket),
+        Some(status) => Err(Error::other(format!("HTTP status {status}"))),
+        None => Err(ErrorKind::InvalidData.into()),
+    }
+}
+
+async fn connect_directly(uri: &Uri) -> Result<TcpStream> {
+    let (_, host, port) = parts(uri);
+    let mut left = async_net::resolve((host.trim_matches(['[', ']']), port)).await?;
+    let (mut attempts, mut last, mut error) = (FuturesUnordered::new(), None, ErrorKind::NotFound.into());
+    while !(left.is_empty() && attempts.is_empty()) {
+        // IPv6 and IPv4 take turns, because all packets of one may vanish.
+        let next = left.iter().position(|it| Some(it.is_ipv6()) != last.as_ref().map(SocketAddr::is_ipv6));
+        last = (!left.is_empty()).then(|| left.remove(next.unwrap_or(0)));
+        attempts.extend(last.map(TcpStream::connect));
+        select_biased! {
+            result = attempts.select_next_some() => match result {
+                Ok(socket) => return socket.set_nodelay(true).map(|()| socket),
+                Err(failure) => error = failure,
+            },
+            () = Delay::new(HEAD_START).fuse() => {}
+        }
+    }
+    Err(error)
+}
+
+fn parts(uri: &Uri) -> (&str, &str, u16) {
+    let (scheme, port) = if matches!(uri.scheme_str(), Some("https" | "wss")) { ("https", 443) } else { ("http", 80) };
+    (scheme, uri.host().unwrap_or_default(), uri.port_u16().unwrap_or(port))
+}
