@@ -7,7 +7,7 @@ use bevy_quorum::{
         matchbox::{MatchboxConfig, MatchboxLink},
     },
     raft::{NodeId, Permission},
-    wire::{Invitation, PUBLIC_NOSTR_RELAYS, PUBLIC_STUN_SERVERS, Secret},
+    wire::{Invitation, PUBLIC_NOSTR_RELAYS, PUBLIC_STUN_SERVERS},
 };
 use std::{
     error::Error,
@@ -65,7 +65,7 @@ fn check_stun(address: &str) -> Result<(), Box<dyn Error>> {
     let socket = UdpSocket::bind("0.0.0.0:0")?;
     socket.connect(address.to_socket_addrs()?.find(SocketAddr::is_ipv4).ok_or("it has no IPv4 address")?)?;
     socket.set_read_timeout(Some(Duration::from_secs(1)))?;
-    let request = [&[0, 1, 0, 0, 0x21, 0x12, 0xa4, 0x42], &Secret::random().bytes()[..12]].concat();
+    let request = [&[0, 1, 0, 0, 0x21, 0x12, 0xa4, 0x42], &b"bevy_quorum "[..]].concat();
     let mut answer = [0; 576];
     for _ in 0..3 {
         socket.send(&request)?;

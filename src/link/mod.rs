@@ -47,6 +47,8 @@ pub use connection::UNPROVEN_BYTES_MAX;
 pub use error::LinkError;
 pub use forwarding::FORWARDED_BYTES_PER_SECOND;
 pub use ice::{IceServer, IceServerError};
+#[cfg(all(feature = "webrtc", not(target_arch = "wasm32")))]
+pub use net::tcp::reach_server;
 pub use outstanding::UNANSWERED_BYTES_MAX;
 pub use peer::{LinkStats, NODE_LINKS_MAX};
 pub use refusal::{RefusalKind, RefusalReason, Refusals};
@@ -76,7 +78,7 @@ use std::{sync::Arc, task::Waker};
 
 /// Returns the maximum number of WebRTC connections that a plane uses at once to a peer whose line loses packets.
 fn parallel_max(plane: Plane) -> usize {
-    if plane == Plane::Bulk { 6 } else { 4 }
+    if plane == Plane::Bulk { 8 } else { 4 }
 }
 
 /// One of the four channels to a peer.

@@ -11,7 +11,7 @@ use bevy_reflect::Reflect;
 use std::{collections::VecDeque, time::Duration};
 
 /// The maximum number of connections to one node on one plane. The oldest is closed to make room.
-pub const NODE_LINKS_MAX: usize = 9;
+pub const NODE_LINKS_MAX: usize = 12;
 /// What one connection carries in samples without stalling, even if it loses every twentieth packet.
 const FEW_SAMPLES: Budget = Budget::new(10_000, Duration::from_secs(2));
 /// The maximum number of requests for blobs whose connections are remembered.

@@ -47,15 +47,15 @@ pub const CALL_AGAIN: Backoff = Backoff(ms(1_000), ms(300_000));
 pub const CALL_GAP: Duration = ms(500);
 /// How long a call keeps further ones waiting. After that, its node is probably out of reach.
 pub const CALL_TURN: Duration = ms(2_000);
-/// How long a tunnel's call waits for the answer. Nodes of a release without tunnels send none.
-pub const DIAL_TIMEOUT: Backoff = Backoff(ms(1_000), PATIENCE);
+/// How long a tunnel's call waits for the answer, usually and on a crowd's relay.
+pub const DIAL_TIMEOUT: [Backoff; 2] = [Backoff(ms(1_000), PATIENCE), Backoff(ms(10_000), PATIENCE)];
 /// The delay after a tunnel has closed. Tunnels to a refused node keep closing.
 pub const DIAL_AGAIN: Backoff = Backoff(ms(250), MEMORY);
 /// How long a tunnel has to last to count as a success, and a stall before the peer is greeted.
 pub const SETTLED_AFTER: Duration = ms(3_500);
 /// How long a newcomer takes to learn who is in the room.
 pub const GREETINGS: Duration = ms(1_000);
-/// How long a node finds nobody before it also looks at spare relays and on the local network.
+/// How long a node finds nobody before it also looks at spare relays.
 pub const LONELY_AFTER: Duration = ms(10_000);
 /// The timeout for connecting to a server and for writing to it, and the interval between pings to it.
 pub const SERVER_TIMEOUT: Duration = ms(10_000);

@@ -101,7 +101,7 @@ impl ConsensusWorld {
         }
 
         let mut world = World::new();
-        world.insert_resource(Clock { now, waker: bypass.waker() });
+        world.insert_resource(Clock { now, next: now, waker: bypass.waker() });
         let core = (ConsensusNode(node), Store::new(storage), Sessions::new(sessions), blobs, Effects::default());
         let app = (Bridge(bridge), ViewState::default(), history, Background::new(options.runner), Expiry::default());
         let members = (Members::default(), Seats::default(), rules, branches, reporter);
@@ -124,7 +124,8 @@ impl ConsensusWorld {
         {
             return Some(due);
         }
-        self.world.resource_mut::<Clock>().now = now;
+        let clock = self.world.resource_mut::<Clock>().into_inner();
+        (clock.now, clock.next) = (now, Moment::NEVER);
         let finished = self.finish_replacement(now);
         if finished.is_ok() && self.replacement.is_some() {
             return Some(now + REPLACEMENT_CHECK_INTERVAL);

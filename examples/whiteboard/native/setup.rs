@@ -8,8 +8,7 @@ use bevy_quorum::{
     wire::Invitation,
 };
 use std::{
-    io,
-    net::{Ipv4Addr, SocketAddr, TcpStream, ToSocketAddrs},
+    net::{Ipv4Addr, SocketAddr},
     path::Path,
     time::Duration,
 };
@@ -169,7 +168,7 @@ fn listen_again(address: SocketAddr) -> Result<SignalingServer, Failure> {
 fn first_reachable(urls: &[String]) -> Result<String, Failure> {
     let mut failure = None;
     for url in urls {
-        match connect(url) {
+        match bevy_quorum::link::reach_server(url, CONNECT_TIMEOUT) {
             Ok(()) => return Ok(url.clone()),
             Err(error) => {
                 failure.get_or_insert(Failure::Unreachable { url: url.clone(), reason: error.to_string() });
@@ -179,39 +178,11 @@ fn first_reachable(urls: &[String]) -> Result<String, Failure> {
     Err(failure.expect("an invitation names at least one signaling server"))
 }
 
-fn connect(url: &str) -> io::Result<()> {
-    let (host, port) = host_and_port(url).ok_or(io::Error::other("this is not the address of a server"))?;
-    let mut last = io::Error::other("its name has no address");
-    for address in (host.as_str(), port).to_socket_addrs()? {
-        match TcpStream::connect_timeout(&address, CONNECT_TIMEOUT) {
-            Ok(_) => return Ok(()),
-            Err(error) => last = error,
-        }
-    }
-    Err(last)
-}
-
-fn host_and_port(url: &str) -> Option<(String, u16)> {
-    let uri: http::Uri = url.parse().ok()?;
-    let port = if uri.scheme_str() == Some("wss") { 443 } else { 80 };
-    let host = uri.host()?.trim_start_matches('[').trim_end_matches(']');
-    Some((host.to_owned(), uri.port_u16().unwrap_or(port)))
-}
-
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
     use std::net::TcpListener;
-
-    #[test]
-    fn server_urls_are_split_into_host_and_port() {
-        let split = |url: &str| host_and_port(url).map(|(host, port)| format!("{host} {port}"));
-        assert_eq!(split("ws://10.0.0.1:3536").as_deref(), Some("10.0.0.1 3536"));
-        assert_eq!(split("wss://signal.example").as_deref(), Some("signal.example 443"));
-        assert_eq!(split("ws://[::1]:7/").as_deref(), Some("::1 7"));
-        assert_eq!(split("ws://"), None);
-    }
 
     #[test]
     fn the_error_names_the_unreachable_server() {

@@ -5,7 +5,7 @@ use crate::{
     link::{
         LinkId, Plane,
         meet::ServerId,
-        net::websocket::{self, Outbox},
+        net::websocket::{self, Outbox, Progress},
         router::{Command, Input, Router},
         transport::SharedTransport,
     },
@@ -121,9 +121,10 @@ impl Driver {
             Command::Connect { server, plane, url, path } => {
                 let (outbox, queue) = Outbox::new();
                 let guard = self.spawn_guarded(plane, async move |shared| {
-                    let Err(error) = websocket::run(&url, &path, queue, |message| match message {
-                        Some(message) => shared.handle([Input::ServerMessage(server, message)]),
-                        None => shared.handle([Input::ServerOpened(server)]),
+                    let Err(error) = websocket::run(&url, &path, queue, |progress| match progress {
+                        Progress::Received(message) => shared.handle([Input::ServerMessage(server, message)]),
+                        Progress::Reached => shared.handle([Input::ServerReached(server)]),
+                        Progress::Opened => shared.handle([Input::ServerOpened(server)]),
                     })
                     .await;
                     shared.handle([Input::ServerLost(server, error)]);

@@ -59,8 +59,10 @@ impl Rendezvous {
     /// Advances the time.
     pub fn tick(&mut self, now: Moment) {
         let (mut clock, present) = (Clock::new(now), self.paths.present());
-        self.paths
-            .review(&mut clock, &Surroundings { present, has_webrtc: true, has_tunnels: true, relays: &|_| true });
+        self.paths.review(
+            &mut clock,
+            &Surroundings { present, is_arriving: false, has_webrtc: true, has_tunnels: true, relays: &|_| true },
+        );
         self.due = clock.next;
         while let Some(action) = self.paths.poll() {
             if let Action::Call(node, link, _) = action {

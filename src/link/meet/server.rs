@@ -21,6 +21,7 @@ pub struct Server {
     /// The server's id for this node and what it offers, while connected.
     pub own: Option<PeerId>,
     pub services: Option<Services>,
+    pub was_reached: bool,
     socket: Socket,
     failures: u32,
 }
@@ -42,7 +43,7 @@ enum Socket {
 impl Server {
     pub fn new(plane: Plane, url: String, kind: ServerKind) -> Self {
         let (status, socket) = (Rendezvous::Connecting, Socket::Waiting([Moment::ZERO; 2]));
-        Self { plane, url, kind, status, own: None, services: None, socket, failures: 0 }
+        Self { plane, url, kind, status, own: None, services: None, was_reached: false, socket, failures: 0 }
     }
 
     /// Returns whether to connect now.

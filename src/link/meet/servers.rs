@@ -83,17 +83,17 @@ impl Servers {
     pub fn review(&mut self, clock: &mut Clock, is_alone: bool) -> Vec<ServerId> {
         self.alone_since = is_alone.then(|| self.alone_since.unwrap_or(clock.now));
         let alone_since = self.alone_since.unwrap_or(Moment::NEVER);
-        let is_lonely = clock.is_due(alone_since + LONELY_AFTER);
+        let [is_late, is_lonely, is_forlorn] =
+            [SERVER_CHECK_TIMEOUT, LONELY_AFTER, PATIENCE].map(|it| clock.is_due(alone_since + it));
         let have_failed = |kind, is_late: bool| {
-            let mut states = self.on(Plane::Consensus).filter(|it| it.kind == kind).map(|it| &it.status).peekable();
-            states.peek().is_some()
-                && states.all(|it| matches!(it, Rendezvous::Lost(_)) || (is_late && *it == Rendezvous::Connecting))
+            let mut servers = self.on(Plane::Consensus).filter(|it| it.kind == kind).peekable();
+            servers.peek().is_some()
+                && servers.all(|it| matches!(it.status, Rendezvous::Lost(_)) || (is_late && !it.was_reached))
         };
-        let is_late = clock.is_due(alone_since + SERVER_CHECK_TIMEOUT);
         let failed = (have_failed(ServerKind::Nostr, false), have_failed(ServerKind::Signaling, is_late));
         self.uses_spares |= is_lonely || failed.0;
         // Each query on the local network wakes every member, and every WebRTC connection that it has.
-        self.searches |= is_lonely || failed.1;
+        self.searches |= is_forlorn || failed.1;
 
         let wanted = self.wanted();
         let is = |server: &Server, (url, kind): &(String, ServerKind)| server.url == *url && server.kind == *kind;

@@ -23,6 +23,20 @@ const PROXY_ANSWER_BYTES_MAX: usize = 8 * 1024;
 #[error("{0}")]
 pub struct ProxyError(String);
 
+/// Blocks until a server accepts a connection, which is made as a room would make it.
+///
+/// # Errors
+/// Returns an error if the URL is invalid, or if the server or the proxy refuses or takes longer than `timeout`.
+pub fn reach_server(url: &str, timeout: Duration) -> Result<()> {
+    let uri = url.parse().map_err(|_| Error::other("this is not the address of a server"))?;
+    futures::executor::block_on(async {
+        select_biased! {
+            socket = connect(&uri).fuse() => socket.map(drop),
+            () = Delay::new(timeout).fuse() => Err(ErrorKind::TimedOut.into()),
+        }
+    })
+}
+
 /// Connects to the server of a URL. Servers on this machine or its network get no proxy.
 pub async fn connect(uri: &Uri) -> Result<TcpStream> {
     let (scheme, host, port) = parts(uri);

@@ -27,12 +27,13 @@ mod platform {
     }
 
     /// Connects to `url`. Errors name `server` instead.
-    pub async fn connect(url: &str, server: &str) -> Result<(Writer, Reader), LinkError> {
+    pub async fn connect(url: &str, server: &str, reached: impl Fn()) -> Result<(Writer, Reader), LinkError> {
         let connected = async {
             let mut request = url.into_client_request()?;
             let is_secure = request.uri().scheme_str() == Some("wss");
             request.headers_mut().insert("user-agent", HeaderValue::from_static(tcp::USER_AGENT));
             let socket = tcp::connect(request.uri()).await?;
+            reached();
             let config = WebSocketConfig::default()
                 .read_buffer_size(BUFFER_BYTES)
                 .max_message_size(Some(MESSAGE_BYTES_MAX))
@@ -114,7 +115,7 @@ mod platform {
     }
 
     /// Connects to `url`. Errors name `server` instead.
-    pub async fn connect(url: &str, server: &str) -> Result<(Writer, Reader), LinkError> {
+    pub async fn connect(url: &str, server: &str, reached: impl Fn()) -> Result<(Writer, Reader), LinkError> {
         let server = server.to_owned();
         let (mut meta, socket) = match WsMeta::connect(url, None).await {
             Ok(connected) => connected,
@@ -123,6 +124,7 @@ mod platform {
             // Browsers don't reveal the reason.
             Err(_) => return Err(LinkError::Unreachable { url: server, kind: ErrorKind::NotConnected }),
         };
+        reached();
         let close_events = meta.observe(Filter::Pointer(WsEvent::is_closed).into()).await;
         let close_events = close_events.expect("the observers of a socket are never closed");
         let (sink, stream) = socket.split();
@@ -207,20 +209,27 @@ impl Outbox {
     }
 }
 
-/// Exchanges messages with a server until the connection ends. `receive` gets `None` when it has opened.
+pub enum Progress {
+    Reached,
+    Opened,
+    Received(Message),
+}
+
+/// Exchanges messages with a server until the connection ends.
 pub async fn run(
     server: &str,
     path: &str,
     mut queue: Queue,
-    receive: impl Fn(Option<Message>),
+    report: impl Fn(Progress),
 ) -> Result<Infallible, LinkError> {
-    let (mut writer, mut reader) = platform::connect(&format!("{server}{path}"), server).await?;
-    receive(None);
+    let (mut writer, mut reader) =
+        platform::connect(&format!("{server}{path}"), server, || report(Progress::Reached)).await?;
+    report(Progress::Opened);
     // Reading goes on while a write waits, because the server may be waiting to write, too.
     let read = pin!(async {
         loop {
             for _ in 0..BURST_MAX {
-                receive(Some(reader.next().await?));
+                report(Progress::Received(reader.next().await?));
             }
             poll_fn(|context| Poll::Ready(context.waker().clone())).await.wake();
             futures::pending!();

@@ -77,6 +77,12 @@ impl Paths {
             + self.strangers.values().filter(|it| it.has_tunnel || Mutant::CountsStrangers.is_on()).count()
     }
 
+    /// Returns whether several tunnels wait for their first answer. One or two peers may just be frozen.
+    pub fn is_dialling(&self) -> bool {
+        let tunnels = self.peers.values().flat_map(|peer| peer.addresses.values());
+        tunnels.filter(|tunnel| tunnel.state == State::Connecting && tunnel.failures == 0).count() > 2
+    }
+
     /// Returns the number of nodes or strangers, whichever is greater.
     #[cfg(any(test, feature = "playtest"))]
     pub fn known(&self) -> usize {
@@ -237,7 +243,7 @@ impl Paths {
             return;
         };
         if is_caller {
-            peer.ask_for_call(CALL_GAP + CALL_GAP / 2, "losses hold up its connections");
+            peer.ask_for_call(CALL_GAP * 5 / 4, "losses hold up its connections");
         } else if let Some(address) = peer.next_address() {
             self.send(address, SignalBody::Lossy);
         }

@@ -21,6 +21,8 @@ const HUBS: usize = 2;
 pub struct Surroundings<'a> {
     /// The number of other nodes in the room.
     pub present: usize,
+    /// Whether this node is still opening its first tunnels in a crowd. What can wait does so.
+    pub is_arriving: bool,
     pub has_webrtc: bool,
     pub has_tunnels: bool,
     /// Returns whether a server or the game's transport carries tunnels to an address.
@@ -32,7 +34,7 @@ impl Paths {
     pub fn review(&mut self, clock: &mut Clock, around: &Surroundings) {
         self.expire(clock);
         self.greet(clock);
-        if around.has_tunnels {
+        if around.has_tunnels && !(around.is_arriving && self.plane == Plane::Bulk) {
             self.dial(clock, around);
         }
         if around.has_webrtc {
@@ -84,15 +86,16 @@ impl Paths {
         for (_, peer) in self.peers.range_mut(..self.own) {
             let wanted = peer.wanted_tunnels(around.relays);
             for (address, tunnel) in peer.addresses.iter_mut().filter(|(_, tunnel)| !tunnel.has_connection()) {
+                let timeout = DIAL_TIMEOUT[usize::from(is_crowd(around.present) && (around.relays)(*address))];
                 let (delay, reason) = match tunnel.state {
-                    State::Connecting => (DIAL_TIMEOUT.after(tunnel.failures), "no answer came"),
+                    State::Connecting => (timeout.after(tunnel.failures), "no answer came"),
                     State::Failed => (DIAL_AGAIN.after(tunnel.failures), "the backoff is over"),
                     _ => (Duration::ZERO, "no better tunnel is open"),
                 };
                 if wanted.contains(address) && clock.is_due(tunnel.since + delay) {
                     tunnel.failures += u32::from(tunnel.state == State::Connecting);
                     tunnel.set(clock.now, State::Connecting, reason);
-                    clock.wake_at(clock.now + DIAL_TIMEOUT.after(tunnel.failures));
+                    clock.wake_at(clock.now + timeout.after(tunnel.failures));
                     self.actions.push_back(Action::Dial(*address));
                 } else if !wanted.contains(address) && tunnel.state == State::Connecting {
                     tunnel.set(clock.now, State::Idle, "it is no longer needed");
@@ -134,19 +137,15 @@ impl Paths {
 /// Returns how long a call waits. Even an idle WebRTC connection wakes seven times a second, so a crowd makes few.
 fn call_delay(now: Moment, plane: Plane, peer: &Peer, is_hub: bool, around: &Surroundings) -> Duration {
     let has_relay = peer.addresses.keys().any(|address| (around.relays)(*address));
+    let (has_tunnel, is_crowd) = (peer.addresses.values().any(|it| it.has_connection()), is_crowd(around.present));
     match plane {
         _ if !around.has_tunnels || now < peer.busy_until || peer.is_connected() => Duration::ZERO,
-        Plane::Consensus if !has_relay || around.present <= 2 => Duration::ZERO,
-        // These may be the first of a crowd.
-        Plane::Consensus if is_hub || !is_crowd(around.present) => GREETINGS,
-        Plane::Bulk if !is_crowd(around.present) => {
-            if has_relay {
-                SETTLED_AFTER
-            } else {
-                Duration::ZERO
-            }
-        }
-        _ if peer.addresses.values().any(|tunnel| tunnel.has_connection()) => Duration::MAX,
+        _ if !has_relay && (plane == Plane::Consensus || !is_crowd) => Duration::ZERO,
+        // These may be the first of a crowd. Most greetings arrive before a tunnel opens, however late the server is.
+        Plane::Consensus if !is_crowd && has_tunnel => GREETINGS * u32::from(around.present > 2),
+        _ if !is_crowd => SETTLED_AFTER,
+        Plane::Consensus if is_hub && !around.is_arriving => SETTLED_AFTER,
+        _ if has_tunnel => Duration::MAX,
         // Nodes of a release without tunnels open none.
         _ => PATIENCE,
     }

@@ -38,7 +38,13 @@ impl Lab {
             let mut clock = Clock::new(self.now);
             self.paths.review(
                 &mut clock,
-                &Surroundings { present: 1, has_webrtc: true, has_tunnels: false, relays: &|_| false },
+                &Surroundings {
+                    present: 1,
+                    is_arriving: false,
+                    has_webrtc: true,
+                    has_tunnels: false,
+                    relays: &|_| false,
+                },
             );
             while let Some(action) = self.paths.poll() {
                 if let Action::Call(_, link, _) = action { calls.push(link) } else { self.actions.push(action) }

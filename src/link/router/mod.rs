@@ -17,7 +17,7 @@ use super::{
     meet::{Address, IceChoice, Server, ServerId, Servers, Step, nostr::Nostr},
     net::websocket::Message,
     paths::{Action, Paths, Peer, State, Surroundings},
-    timing::Clock,
+    timing::{Clock, is_crowd},
     tunnel::{TunnelId, Tunnels},
 };
 use crate::{
@@ -48,6 +48,8 @@ pub enum Input {
     Forwarded(Plane, NodeId, String),
     Rendezvous(Vec<String>),
     // From servers, the local network and the game's transport.
+    /// A server's machine has accepted the connection, although the server may be busy.
+    ServerReached(ServerId),
     ServerOpened(ServerId),
     ServerMessage(ServerId, Message),
     ServerLost(ServerId, LinkError),
@@ -180,6 +182,7 @@ impl Router {
             Input::StopSeeking(plane, node) => self.paths[plane as usize].stop_seeking(now, node),
             Input::Rendezvous(addresses) => self.servers.invite(&addresses),
             Input::LocalServers(local) => self.servers.local = local,
+            Input::ServerReached(server) => _ = self.servers.all.entry(server).and_modify(|it| it.was_reached = true),
             Input::ServerOpened(server) => self.open_server(server),
             Input::ServerLost(server, error) => self.lose_server(server, Some(error)),
             Input::TransportPeer { peer, is_connected } => self.set_transport_peer(peer, is_connected),
@@ -224,9 +227,12 @@ impl Router {
 
     fn review_paths(&mut self, plane: Plane, clock: &mut Clock) {
         let (present, has_webrtc, index) = (self.paths[0].present(), self.has_webrtc(), plane as usize);
+        let is_arriving = is_crowd(present) && self.paths[0].is_dialling();
         let relays = &|address| self.servers.relay_to(address);
-        self.paths[index]
-            .review(clock, &Surroundings { present, has_webrtc, has_tunnels: self.routing.has_services, relays });
+        self.paths[index].review(
+            clock,
+            &Surroundings { present, is_arriving, has_webrtc, has_tunnels: self.routing.has_services, relays },
+        );
         while let Some(action) = self.paths[index].poll() {
             match action {
                 Action::Send(address, signal) => _ = self.send_signal(plane, address, signal),

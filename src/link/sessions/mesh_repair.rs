@@ -104,9 +104,7 @@ impl Mesh {
         let lacking = |plane| {
             linked.range(..own).filter(move |(_, it)| it.lacks[plane as usize]).map(move |(node, _)| (plane, *node))
         };
-        let mut lacking: Vec<_> = lacking(Plane::Consensus).chain(lacking(Plane::Bulk)).collect();
-        // If there are too many, those that have the relay can wait.
-        lacking.sort_by_key(|(_, node)| linked[node].route == Route::Relay);
+        let lacking = lacking(Plane::Consensus).chain(lacking(Plane::Bulk));
         let wanted: BTreeSet<_> = unlinked.into_iter().chain(lacking).take(MISSING_MAX).collect();
         let found = self.missing.extract_if(.., |link, _| !wanted.contains(link));
         actions.extend(

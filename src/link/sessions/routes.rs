@@ -59,9 +59,7 @@ impl PeerSessions {
         let present = self.report().and_then(|report| report.present).unwrap_or(self.peers.len());
         if std::mem::replace(&mut self.is_crowd, is_crowd(present)) != self.is_crowd {
             tracing::debug!(present, "the room is now {}", if self.is_crowd { "a crowd" } else { "small" });
-        }
-        if self.is_crowd {
-            self.patient_until = self.now + SILENCE_MAX;
+            self.patient_until = if self.is_crowd { Moment::NEVER } else { self.now + SILENCE_MAX };
         }
     }
 
@@ -74,14 +72,12 @@ impl PeerSessions {
     pub(super) fn describe(&self, node: NodeId) -> Linked {
         let (peer, route) = (&self.peers[&node], self.route(node).unwrap_or_default());
         let working = |plane| peer.links_of(plane).iter().map(|it| &self.connections[it]).filter(|it| !it.is_stalled);
-        let lacks_webrtc = |plane| working(plane).all(|it| it.route.is_tunnel());
+        let lacks =
+            |plane| working(plane).all(|it| it.route.is_tunnel() && !(self.is_crowd && it.route == Route::Relay));
         // Calls to a frozen page would use up its connections.
         let is_awake =
             self.now < peer.stats.heard_at + STALLED_AFTER || (self.is_crowd && working(Plane::Consensus).count() > 0);
-        Linked {
-            route,
-            lacks: [route.is_tunnel() && is_awake && lacks_webrtc(Plane::Consensus), lacks_webrtc(Plane::Bulk)],
-        }
+        Linked { route, lacks: [route.is_tunnel() && is_awake && lacks(Plane::Consensus), lacks(Plane::Bulk)] }
     }
 
     /// Pings a proven connection, or gives it up, if that is due.

@@ -16,26 +16,22 @@ pub struct Background {
     runner: Option<Box<dyn Runner>>,
     /// A runner that works elsewhere isn't reminded before this.
     not_before: Moment,
-    due: Moment,
 }
 
 impl Background {
     pub fn new(runner: Option<Box<dyn Runner>>) -> Self {
-        Self { runner, not_before: Moment::ZERO, due: Moment::NEVER }
-    }
-
-    pub fn deadline(&self) -> Moment {
-        self.due
+        Self { runner, not_before: Moment::ZERO }
     }
 }
 
-pub fn run(clock: Res<Clock>, mut nodes: Query<(&mut Background, &Bridge)>) {
+pub fn run(mut clock: ResMut<Clock>, mut nodes: Query<(&mut Background, &Bridge)>) {
     for (background, bridge) in &mut nodes {
-        let Background { runner: Some(runner), not_before, due } = background.into_inner() else { continue };
-        *due = bridge.0.shared.waiting_since().map_or(Moment::NEVER, |since| (since + FRAME_PATIENCE).max(*not_before));
-        if *due <= clock.now {
+        let Background { runner: Some(runner), not_before } = background.into_inner() else { continue };
+        let due =
+            bridge.0.shared.waiting_since().map_or(Moment::NEVER, |since| (since + FRAME_PATIENCE).max(*not_before));
+        if due <= clock.now {
             *not_before = if runner.run() { clock.now } else { clock.now + FRAME_PATIENCE };
-            *due = *not_before;
         }
+        clock.wake_at(due.max(*not_before));
     }
 }

@@ -45,7 +45,6 @@ pub struct Broadcast {
     publisher: Option<Publisher>,
     /// The end of the previous feed, and when it is given up.
     farewell: Option<(Farewell, Moment)>,
-    due: Option<Moment>,
     /// The kinds of the game's whispers to everybody. Any other may be meant for this node alone.
     public_whispers: BTreeSet<u64>,
 }
@@ -65,10 +64,6 @@ impl Broadcast {
         if let Some(publisher) = self.publisher.as_mut().filter(|_| self.public_whispers.contains(&kind)) {
             publisher.whisper(now, from, kind, body.clone());
         }
-    }
-
-    pub fn deadline(&self) -> Moment {
-        self.due.unwrap_or(Moment::NEVER)
     }
 
     /// Turns the app's request into a setting that outranks all earlier ones.
@@ -143,7 +138,7 @@ fn editors(node: &Node, sessions: &PeerSessions) -> impl Iterator<Item = NodeId>
 }
 
 pub fn follow(
-    clock: Res<Clock>,
+    mut clock: ResMut<Clock>,
     mut nodes: Query<(&ConsensusNode, &Sessions, &Blobs, &Notices, &Reporter, &mut Broadcast, &mut ViewState)>,
 ) {
     for (ConsensusNode(node), sessions, blobs, notices, reporter, broadcast, mut view) in &mut nodes {
@@ -171,7 +166,7 @@ pub fn follow(
         let farewell = broadcast.farewell.as_mut().filter(|(_, until)| now < *until).and_then(|(it, _)| it.step(now));
         broadcast.farewell.take_if(|_| farewell.is_none());
         let publishing = broadcast.publisher.as_ref().map(Publisher::deadline);
-        broadcast.due = [farewell, publishing, Some(broadcast.notice_due)].into_iter().flatten().min();
+        clock.wake_at(farewell.into_iter().chain(publishing).fold(broadcast.notice_due, Moment::min));
         let (watchers, problem) = broadcast.state.status;
         view.audience = broadcast.link.as_ref().map(|(_, link)| Audience { link: link.clone(), watchers, problem });
     }

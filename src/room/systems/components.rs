@@ -30,6 +30,14 @@ const PRESENCE_TIMEOUT: Duration = Duration::from_millis(2_500);
 pub struct Clock {
     pub now: Moment,
     pub waker: Waker,
+    /// The earliest time that a system has asked for in this step.
+    pub next: Moment,
+}
+
+impl Clock {
+    pub fn wake_at(&mut self, at: Moment) {
+        self.next = self.next.min(at);
+    }
 }
 
 #[derive(Component)]

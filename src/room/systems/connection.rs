@@ -29,17 +29,12 @@ pub struct Contact {
     lost_since: Option<Moment>,
     has_connected: bool,
     join_timeout: Option<Duration>,
-    due: Moment,
 }
 
 impl Contact {
     pub fn new(now: Moment, join_timeout: Option<Duration>) -> Self {
         let connection = Connection::Connecting;
-        Self { connection, is_cut_off: false, lost_since: Some(now), has_connected: false, join_timeout, due: now }
-    }
-
-    pub fn deadline(&self) -> Moment {
-        self.due
+        Self { connection, is_cut_off: false, lost_since: Some(now), has_connected: false, join_timeout }
     }
 
     /// Returns how a node stands that has had no leader for `lost`. `heard` are the other editors that it hears.
@@ -64,10 +59,10 @@ fn is_member(node: &Node) -> bool {
     node.membership().members.contains_key(&node.id())
 }
 
-pub fn follow(clock: Res<Clock>, mut nodes: Query<(&ConsensusNode, &Sessions, &mut Contact, &mut Shutdown)>) {
+pub fn follow(mut clock: ResMut<Clock>, mut nodes: Query<(&ConsensusNode, &Sessions, &mut Contact, &mut Shutdown)>) {
     for (ConsensusNode(node), sessions, mut contact, mut shutdown) in &mut nodes {
         if node.leader().is_some() && is_member(node) {
-            (contact.connection, contact.due) = (Connection::Connected, Moment::NEVER);
+            contact.connection = Connection::Connected;
             (contact.lost_since, contact.has_connected, contact.is_cut_off) = (None, true, false);
             continue;
         }
@@ -81,7 +76,8 @@ pub fn follow(clock: Res<Clock>, mut nodes: Query<(&ConsensusNode, &Sessions, &m
         // Later changes come with a frame or a ping.
         let timeout = contact.join_timeout.filter(|_| !contact.has_connected);
         let is_settled = lost > OUTAGE_PATIENCE.max(timeout.unwrap_or_default());
-        contact.due = if is_settled { Moment::NEVER } else { clock.now + CHECK_INTERVAL };
+        let due = if is_settled { Moment::NEVER } else { clock.now + CHECK_INTERVAL };
+        clock.wake_at(due);
         if let Some(after) = timeout.filter(|timeout| lost >= *timeout) {
             shutdown.failure.get_or_insert(RoomError::TimedOut { after });
         }

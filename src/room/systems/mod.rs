@@ -120,7 +120,9 @@ pub(super) fn next_step(world: &World, entity: Entity) -> Option<Moment> {
     }
     let node = world.entity(entity);
     let (shutdown, blobs) = (get::<Shutdown>(node), get::<Blobs>(node).lock());
+    // Several systems change these components, so their deadlines are known only now.
     let due = [
+        world.resource::<Clock>().next,
         get::<ConsensusNode>(node).0.deadline(),
         blobs.deadline(),
         get::<Members>(node).deadline(),
@@ -130,10 +132,6 @@ pub(super) fn next_step(world: &World, entity: Entity) -> Option<Moment> {
         get::<Messages>(node).deadline(),
         get::<Expiry>(node).deadline(),
         get::<Comparison>(node).deadline(),
-        get::<Background>(node).deadline(),
-        get::<Contact>(node).deadline(),
-        #[cfg(feature = "webrtc")]
-        get::<Broadcast>(node).deadline(),
         get::<ViewState>(node).deadline(),
         shutdown.deadline(blobs.transfers.needed_until()),
     ];

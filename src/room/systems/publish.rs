@@ -201,7 +201,7 @@ mod tests {
         world.spawn((Bridge(room), ViewState::default()));
         let mut at = |time: Duration| {
             let now = Moment::ZERO + time;
-            world.insert_resource(Clock { now, waker: Waker::noop().clone() });
+            world.insert_resource(Clock { now, next: Moment::NEVER, waker: Waker::noop().clone() });
             world.run_system_once(wake_app).unwrap();
             let mut states = world.query::<&ViewState>();
             (wake_ups.0.load(Ordering::Relaxed), states.single(&world).unwrap().deadline())

@@ -129,7 +129,7 @@ class Public extends Machine {
         const relay = this.start(join(QUORUM_PYTHON, "../nostr-relay"), "-c", settings, "serve");
         // Its worker would outlive SIGKILL.
         onCleanUp(() => relay.kill("SIGQUIT"));
-        await until("its start", () => `${relay.errors} ${relay.lines}`.includes("startup complete"), () => relay.errors);
+        await until("its start", () => relay.errors.includes("Booting worker"), () => relay.errors);
         return Object.assign(relay, { url: `ws://${gunicorn.bind}` });
     }
 

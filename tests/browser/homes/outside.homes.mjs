@@ -42,10 +42,12 @@ test("a guest whose only way out is a proxy joins through it, or learns that it 
     const ada = await (await internet.device("ordinary")).whiteboard("--signal", host.url, ...(await drawing()));
     const [office, settings] = [await internet.home("blocking"), join(await folder(), "proxy.conf")];
     await writeFile(settings, "Port 3128\nListen 192.168.1.1\nBasicAuth bob secret\n");
-    office.start("tinyproxy", "-d", "-c", settings);
+    await office.start("tinyproxy", "-d", "-c", settings).until("its start", (line) => line.match(/Accepting/)?.[0]);
     const desk = office.device();
     desk.ip("route delete default");
-    await agreed(3, ada, await start(desk, ["env", "http_proxy=http://bob:secret@192.168.1.1:3128"], await ada.link()));
+    const bob = await start(desk, ["env", "http_proxy=http://bob:secret@192.168.1.1:3128"], await ada.link());
+    await bob.link();
+    await agreed(3, ada, bob);
     const check = desk.start("env", "http_proxy=192.168.1.1:3128", QUORUM_WHITEBOARD, "--check-connection", await ada.link());
     await check.until("the reason", (line) => line.match(/through this machine's proxy: HTTP status 407/)?.[0]);
 });
@@ -65,8 +67,10 @@ test("three people in one home meet at a relay that takes eight events a minute 
     const [server, home] = [await internet.server(), await internet.home("ordinary")];
     const online = ["--online", "--nostr-relay", (await server.strictNostrRelay()).url, "--ice-server", server.stun()];
     const boards = [await (await internet.device("ordinary")).whiteboard(...online, ...(await drawing()))];
-    for (let count = 0; count < 3; count++) boards.push(await home.device().whiteboard(await boards[0].link()));
-    await agreed(3, ...boards);
+    for (let count = 0; count < 3; count++) {
+        boards.push(await home.device().whiteboard(await boards[0].link()));
+        await agreed(3, ...boards);
+    }
     await hasRoutes(boards[0], "direct", "direct", "direct");
 });
 

@@ -75,8 +75,9 @@ pub struct Nostr {
     recent: VecDeque<(Moment, String)>,
     /// The events that were received, by sender and number.
     seen: BTreeMap<(PeerId, u64), Seen>,
-    /// The announcements to answer.
+    /// The announcements and greetings to answer, and when the next one may have its turn.
     answers: BTreeMap<PeerId, Answer>,
+    turn_at: Moment,
     /// When the path to each peer that has answered ends.
     answered: BTreeMap<PeerId, Moment>,
     /// Until when a peer that answered but couldn't be reached is assumed to be there.
@@ -99,6 +100,8 @@ struct Answer {
     announcement: Signal,
     due: Moment,
     is_postponed: bool,
+    /// Whether the peer has greeted this node, and so is worth a call.
+    is_greeting: bool,
 }
 
 impl Nostr {
@@ -114,6 +117,7 @@ impl Nostr {
             recent: VecDeque::new(),
             seen: BTreeMap::new(),
             answers: BTreeMap::new(),
+            turn_at: Moment::ZERO,
             answered: BTreeMap::new(),
             unreached_until: Moment::ZERO,
             is_alone: true,
@@ -181,20 +185,23 @@ impl Nostr {
     pub fn tick(&mut self, now: Moment, unix_time: u64, paths: &Paths, stun: &[String]) {
         self.tick_relays(now);
         if now >= self.announce_at {
-            let gap = ANNOUNCEMENT_GAPS.get(self.announcements).copied().filter(|_| self.is_alone);
+            let gap = ANNOUNCEMENT_GAPS.get(self.announcements).copied();
+            // Those who answered in vain may be within reach later.
+            let retry =
+                self.has_unreached(now).then(|| Backoff(PATIENCE / 2, HEAL_INTERVAL).after(self.announcements as u32));
+            let gap = gap.or(retry).filter(|_| self.is_alone);
             (self.announce_at, self.announcements) =
                 (now + gap.unwrap_or_else(|| heal_interval(&mut self.dice)), self.announcements + 1);
             self.outbox.push(now, None, self.greeting.clone());
         }
-        for (peer, answer) in self.answers.extract_if(.., |_, answer| answer.due <= now) {
-            if needs_answer(now, paths, &answer.announcement) {
-                self.outbox.push(now, Some(peer), self.greeting.clone());
-            }
-        }
+        self.answer(now, paths);
         for peer in self.answered.keys().filter(|peer| peer_at(paths, **peer).is_some_and(Peer::is_connected)) {
             self.outbox.drop_candidates(*peer);
         }
-        for (peer, _) in self.answered.extract_if(.., |_, end| *end <= now) {
+        // A second call to the same peer is less likely to succeed than a first one to another.
+        let is_short = !self.answers.is_empty() || now < self.outbox.has_reserve_at();
+        let gives_up = |id: PeerId| is_short && peer_at(paths, id).is_some_and(|it| it.webrtc.state == State::Failed);
+        for (peer, _) in self.answered.extract_if(.., |id, end| *end <= now || gives_up(*id)) {
             if peer_at(paths, peer).is_some_and(|it| !it.webrtc.has_connection() && it.webrtc.state != State::Closed) {
                 self.unreached_until = now + HEAL_INTERVAL;
             }
@@ -208,9 +215,39 @@ impl Nostr {
 
     /// Returns when [`tick`](Self::tick) is next due.
     pub fn deadline(&self) -> Moment {
-        let answers = self.answers.values().map(|answer| answer.due);
+        let answers = self.answers.values().map(|answer| answer.due.max(self.next_turn()));
         let others = self.relays.values().filter_map(Relay::deadline).chain(self.outbox.deadline());
         answers.chain(others).chain(self.answered.values().copied()).fold(self.announce_at, Moment::min)
+    }
+
+    /// Takes up one peer at a time, and only with enough events left to finish. If many arrive at once, answering all
+    /// would leave none for their calls.
+    fn answer(&mut self, now: Moment, paths: &Paths) {
+        self.answers.retain(|_, it| {
+            now < it.due || (now < it.due + HEAL_INTERVAL && needs_answer(now, paths, &it.announcement))
+        });
+        let due = self.answers.iter().filter(|(_, answer)| answer.due.max(self.next_turn()) <= now);
+        // Each node has its own order, so that they don't all answer the same peer.
+        let next = due
+            .max_by_key(|(peer, it)| (it.is_greeting, peer.0.as_u128() ^ self.events.own.0.as_u128()))
+            .map(|it| *it.0);
+        let Some((peer, answer)) = next.and_then(|peer| self.answers.remove_entry(&peer)) else { return };
+        self.turn_at = now + if self.answers.is_empty() { Duration::ZERO } else { CALL_TURN };
+        if answer.is_greeting {
+            self.deliver(now, peer, vec![answer.announcement]);
+        } else {
+            self.outbox.push(now, Some(peer), self.greeting.clone());
+        }
+    }
+
+    fn next_turn(&self) -> Moment {
+        self.turn_at.max(self.outbox.has_reserve_at())
+    }
+
+    fn deliver(&mut self, now: Moment, from: PeerId, signals: Vec<Signal>) {
+        self.answers.remove(&from);
+        self.answered.entry(from).or_insert(now + PATH_LIFETIME);
+        self.outputs.extend(signals.into_iter().map(|signal| Output::Signal(from, signal)));
     }
 
     fn tick_relays(&mut self, now: Moment) {
@@ -262,7 +299,9 @@ impl Nostr {
 /// Returns whether the node that announced itself is neither connected nor about to be.
 fn needs_answer(now: Moment, paths: &Paths, announcement: &Signal) -> bool {
     let known = paths.peers().get(&announcement.node).filter(|it| it.incarnation == Some(announcement.incarnation));
-    !known.is_some_and(|peer| peer.is_connected() || peer.is_connecting(now))
+    !known.is_some_and(|peer| {
+        peer.is_connected() || peer.is_connecting(now) || peer.addresses.values().any(|it| it.state == State::Open)
+    })
 }
 
 fn peer_at(paths: &Paths, id: PeerId) -> Option<&Peer> {

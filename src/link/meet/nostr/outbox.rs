@@ -82,6 +82,11 @@ impl Outbox {
         Some((to, signals))
     }
 
+    /// Returns when there are enough events for a greeting, a call, and another node's call.
+    pub(super) fn has_reserve_at(&self) -> Moment {
+        self.budget.available_at(3)
+    }
+
     pub(super) fn deadline(&self) -> Option<Moment> {
         let due = self.batches.values().map(|batch| batch.due).min()?;
         Some(due.max(self.budget.available_at(1)))

@@ -1,13 +1,17 @@
 //! How a node handles the messages of Nostr relays.
 
 use super::{
-    Answer, Nostr, Output, PATH_LIFETIME, RECENT, Seen,
+    Answer, Nostr, Output, RECENT, Seen,
     event::{Envelope, Opened},
     heal_interval, needs_answer,
     relay::Verdict,
 };
 use crate::{
-    link::{meet::Signal, net::websocket::printable, paths::Paths},
+    link::{
+        meet::{Signal, SignalBody},
+        net::websocket::printable,
+        paths::Paths,
+    },
     raft::{Moment, NodeId},
 };
 use matchbox_socket::PeerId;
@@ -105,10 +109,16 @@ impl Nostr {
             }
             Some(_) if self.answered.len() >= PEERS_MAX && !self.answered.contains_key(&from) => {}
             Some(_) => {
-                self.answers.remove(&from);
-                self.answered.entry(from).or_insert(now + PATH_LIFETIME);
                 self.outputs.push_back(Output::Stun(stun));
-                self.outputs.extend(signals.into_iter().map(|signal| Output::Signal(from, signal)));
+                let is_new = signals.len() == 1 && first.body == SignalBody::Here && needs_answer(now, paths, first);
+                if is_new && !self.answered.contains_key(&from) && self.answers.len() < PEERS_MAX {
+                    self.answers.insert(
+                        from,
+                        Answer { announcement: first.clone(), due: now, is_postponed: true, is_greeting: true },
+                    );
+                } else {
+                    self.deliver(now, from, signals);
+                }
             }
         }
     }
@@ -136,7 +146,7 @@ impl Nostr {
         }
         if self.answers.len() < PEERS_MAX {
             let due = now + self.dice.between(Duration::ZERO, (STAGGER * connected as u32).min(STAGGER_MAX));
-            self.answers.entry(from).or_insert(Answer { announcement, due, is_postponed: false });
+            self.answers.entry(from).or_insert(Answer { announcement, due, is_postponed: false, is_greeting: false });
         }
     }
 }

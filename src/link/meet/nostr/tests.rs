@@ -65,7 +65,7 @@ impl Lab {
         let (now, unix_time, Node { nostr, paths, .. }) = (self.now, self.unix_time(), &mut self.nodes[index]);
         paths.review(
             &mut Clock::new(now),
-            &Surroundings { present: 1, has_webrtc: true, has_tunnels: false, relays: &|_| false },
+            &Surroundings { present: 1, is_arriving: false, has_webrtc: true, has_tunnels: false, relays: &|_| false },
         );
         while let Some(action) = paths.poll() {
             match action {

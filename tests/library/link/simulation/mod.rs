@@ -130,7 +130,8 @@ fn a_direct_route_that_keeps_failing_is_tried_once_a_minute() {
 
 #[test]
 fn many_samples_on_a_lossy_line_get_connections_of_their_own_for_a_while() {
-    for (sender, bytes, loss, expected) in [(0, 800, 5, 2..4), (1, 800, 5, 2..4), (0, 800, 0, 1..2), (0, 150, 5, 1..2)] {
+    for (sender, bytes, loss, expected) in [(0, 800, 5, 2..4), (1, 800, 5, 2..4), (0, 800, 0, 1..2), (0, 150, 5, 1..2)]
+    {
         let (mut world, nodes) = room::<2>();
         world.net.udp_loss_percent = loss;
         for frame in 0..1_200 {
@@ -139,7 +140,11 @@ fn many_samples_on_a_lossy_line_get_connections_of_their_own_for_a_while() {
             _ = world.node(nodes[sender]).sessions.send(nodes[1 - sender], sample);
             world.run(50);
         }
-        assert!(expected.contains(&world.net.sent.values().filter(|sent| **sent > 40_000).count()), "{:?}", world.net.sent);
+        assert!(
+            expected.contains(&world.net.sent.values().filter(|sent| **sent > 40_000).count()),
+            "{:?}",
+            world.net.sent
+        );
         world.net.udp_loss_percent = 0;
         world.run(60_000);
         assert_eq!(world.net.calls.len(), 4, "each plane has one connection again");
