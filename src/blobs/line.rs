@@ -40,8 +40,8 @@ pub(super) struct Request {
 }
 
 impl Line {
-    pub fn new(now: Moment, is_tunnel: bool) -> Self {
-        let (window, (requests, expired, timeouts, paused_until)) = (Window::new(now, is_tunnel), Default::default());
+    pub fn new(now: Moment, window: Window) -> Self {
+        let (requests, expired, timeouts, paused_until) = Default::default();
         Self { is_open: true, window, requests, expired, silent_since: now, timeouts, paused_until }
     }
 
@@ -50,16 +50,21 @@ impl Line {
         self.window.free(self.requests.values().map(|request| request.pieces.count_ones()).sum())
     }
 
-    pub fn request(&mut self, now: Moment, number: u32, blob: BlobKey, chunk: u16, pieces: u16) {
+    /// Records a request. If the peer `has_choice` of a connection that works, its pieces don't wait long for this one.
+    pub fn request(&mut self, now: Moment, has_choice: bool, number: u32, blob: BlobKey, chunk: u16, pieces: u16) {
         if self.requests.is_empty() && self.timeouts == 0 {
             self.silent_since = now;
         }
-        let due = now + self.timeout();
+        let due = now + if has_choice { self.window.timeout() } else { self.timeout() };
         self.requests.insert(number, Request { blob, chunk, pieces, sent: now, due, is_answered: false });
     }
 
     pub fn has_request(&self, number: u32) -> bool {
         self.requests.contains_key(&number)
+    }
+
+    pub fn is_tunnel_in_use(&self, now: Moment) -> bool {
+        self.window.is_tunnel && now < self.silent_since + STALL
     }
 
     pub fn is_stalled(&self) -> bool {

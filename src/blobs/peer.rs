@@ -3,6 +3,7 @@
 use super::{
     line::{Line, Request},
     transfers::Turn,
+    window::Window,
 };
 use crate::{
     raft::Moment,
@@ -38,6 +39,8 @@ pub(super) struct Peer {
     last_request: u32,
     /// The number of pieces that would make up for WebRTC's recent losses.
     losses: u32,
+    /// The number of pieces that WebRTC has delivered.
+    delivered: u32,
 }
 
 impl Peer {
@@ -48,10 +51,11 @@ impl Peer {
             asked_at: None,
             has_lied: false,
             served: 0,
-            lines: [(0, Line::new(now, false))].into(),
+            lines: [(0, Line::new(now, Window::new(now)))].into(),
             usual: 0,
             last_request: 0,
             losses: 0,
+            delivered: 0,
         }
     }
 
@@ -80,14 +84,18 @@ impl Peer {
     pub fn set_lines(&mut self, now: Moment, lines: impl Iterator<Item = (u64, bool)>) {
         self.lines.values_mut().for_each(|line| line.is_open = false);
         for (index, (id, is_tunnel)) in lines.enumerate() {
-            self.lines.entry(id).or_insert_with(|| Line::new(now, is_tunnel)).is_open = true;
+            let window = self.lines[&self.usual].window.beside(now, is_tunnel);
+            self.lines.entry(id).or_insert_with(|| Line::new(now, window)).is_open = true;
             self.usual = if index == 0 { id } else { self.usual };
         }
         self.lines.retain(|id, line| line.is_open || *id == self.usual || line.deadline() != Moment::NEVER);
     }
 
     pub fn record_round_trip(&mut self, now: Moment, time: Duration) {
-        self.lines.entry(self.usual).and_modify(|line| line.window.record_round_trip(now, time));
+        // Consensus may have a shorter route than a tunnel.
+        if let Some(line) = self.lines.get_mut(&self.usual).filter(|line| !line.window.is_tunnel) {
+            line.window.record_round_trip(now, time);
+        }
     }
 
     /// Returns whether losses slow a download from this peer.
@@ -98,18 +106,25 @@ impl Peer {
     /// Returns a connection on which pieces can be requested now, and how many. Only the usual one is used while it
     /// delivers, because relays cost their operators traffic.
     pub fn free(&mut self, now: Moment) -> Option<(u64, u32)> {
-        let uses_all = self.is_lossy() || self.lines[&self.usual].is_stalled();
-        let has_choice = self.lines.values().any(|line| line.is_open && !line.is_stalled());
+        // A download that has begun on the relay stays there too, until WebRTC has shown how well it does.
+        let is_trial = self.delivered < PIECES_PER_LOSS && self.lines.values().any(|line| line.is_tunnel_in_use(now));
+        let uses_all = is_trial || self.is_lossy() || self.lines[&self.usual].is_stalled();
+        let has_choice = self.has_choice();
         let used = self.lines.iter_mut().filter(|(id, line)| line.is_open && (uses_all || **id == self.usual));
         let ready =
             used.filter(|(_, line)| !self.has_lied && !line.is_paused(now) && (!has_choice || line.has_rested(now)));
         ready.map(|(id, line)| (*id, line.free())).find(|(_, free)| *free > 0)
     }
 
+    fn has_choice(&self) -> bool {
+        self.lines.values().any(|line| line.is_open && !line.is_stalled())
+    }
+
     /// Records a request. Returns its number.
     pub fn request(&mut self, now: Moment, line: u64, blob: BlobKey, chunk: u16, pieces: u16) -> u32 {
         self.last_request = self.last_request.wrapping_add(1);
-        self.lines.entry(line).and_modify(|line| line.request(now, self.last_request, blob, chunk, pieces));
+        let has_choice = self.has_choice();
+        self.lines.entry(line).and_modify(|line| line.request(now, has_choice, self.last_request, blob, chunk, pieces));
         self.last_request
     }
 
@@ -130,6 +145,7 @@ impl Peer {
     pub fn hear(&mut self, now: Moment, number: u32, piece: u8) -> Option<(BlobKey, u16)> {
         let (answered, line) = self.lines.values_mut().find_map(|line| Some((line.hear(now, number, piece)?, line)))?;
         self.losses = self.losses.saturating_sub((!line.window.is_tunnel).into());
+        self.delivered = self.delivered.saturating_add((!line.window.is_tunnel).into());
         Some(answered)
     }
 

@@ -327,6 +327,8 @@ impl Transfers {
         if let Entry::Vacant(entry) = self.peers.entry(node) {
             entry.insert(Peer::new(now));
             self.seek_all(node);
+            // The peer may not have this node's proof yet.
+            self.seek_due = self.seek_due.min(now + REVIEW_INTERVAL);
             self.has_news = true;
         }
     }

@@ -30,7 +30,7 @@ const FASTEST_INTERVAL: Duration = Duration::from_secs(30);
 const TIMEOUT_MIN: Duration = Duration::from_millis(200);
 const TIMEOUT_MAX: Duration = Duration::from_secs(2);
 
-/// The window for requests to one peer.
+/// The window for requests on one connection.
 #[derive(Debug)]
 pub(super) struct Window {
     /// Whether TCP carries the pieces. It loses none, but holds all of them back while it sends one again.
@@ -59,9 +59,9 @@ pub(super) struct Window {
 }
 
 impl Window {
-    pub fn new(now: Moment, is_tunnel: bool) -> Self {
+    pub fn new(now: Moment) -> Self {
         Self {
-            is_tunnel,
+            is_tunnel: false,
             leap: Duration::ZERO,
             pieces: PIECES_FIRST,
             is_starting: true,
@@ -76,6 +76,11 @@ impl Window {
             jitter: Duration::ZERO,
             is_full: false,
         }
+    }
+
+    /// Returns the window for a further connection to the same peer.
+    pub fn beside(&self, now: Moment, is_tunnel: bool) -> Self {
+        Self { is_tunnel, smoothed: self.smoothed, ..Self::new(now) }
     }
 
     /// Returns how many pieces can be requested in addition to those under way. Waits until it is worth a message.
@@ -154,7 +159,7 @@ mod tests {
 
     /// Returns the window after a minute in which each answer takes `delay`, given the window and a random number.
     fn window_after_a_minute(delay: impl Fn(f32, u64) -> Duration) -> f32 {
-        let (mut window, mut dice) = (Window::new(Moment::ZERO, false), Dice::new(1));
+        let (mut window, mut dice) = (Window::new(Moment::ZERO), Dice::new(1));
         let mut now = Moment::ZERO;
         while now < Moment::ZERO + Duration::from_secs(60) {
             let answers = (window.pieces as u32 / PIECES_AT_ONCE).max(1);
@@ -200,14 +205,14 @@ mod tests {
 
     #[test]
     fn a_download_begins_without_filling_the_queues() {
-        let windows = windows_over_time(Window::new(Moment::ZERO, false), 100, 3_000);
+        let windows = windows_over_time(Window::new(Moment::ZERO), 100, 3_000);
         let largest = windows.iter().copied().fold(0.0, f32::max);
         assert!((100.0..150.0).contains(&largest), "{largest} pieces on a line that holds 100");
     }
 
     #[test]
     fn a_window_that_is_much_too_small_grows_quickly() {
-        let window = Window { is_starting: false, pieces: 50.0, ..Window::new(Moment::ZERO, false) };
+        let window = Window { is_starting: false, pieces: 50.0, ..Window::new(Moment::ZERO) };
         let reached = windows_over_time(window, 200, 10_000).iter().position(|pieces| *pieces >= 200.0);
         assert!(reached.is_some_and(|ms| ms < 5_000), "200 pieces after {reached:?} ms");
     }

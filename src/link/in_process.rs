@@ -19,7 +19,7 @@
 use super::{
     ChannelBinding, Lane, Link, LinkEvent, LinkId, NetworkReport, Plane, Rendezvous, ServerKind, ServerReport,
 };
-use crate::raft::{Moment, NodeId};
+use crate::raft::{Dice, Moment, NodeId};
 use bytes::Bytes;
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -62,7 +62,7 @@ pub struct Network(Arc<Mutex<State>>);
 impl Network {
     /// Creates an empty network with perfect conditions.
     pub fn new(seed: u64) -> Self {
-        Self(Arc::new(Mutex::new(State { random: seed, ..State::default() })))
+        Self(Arc::new(Mutex::new(State { random: Dice::new(seed), ..State::default() })))
     }
 
     /// Adds an endpoint and connects it to all living ones, on both planes.
@@ -236,7 +236,7 @@ impl Drop for Endpoint {
 #[derive(Default)]
 struct State {
     now: Moment,
-    random: u64,
+    random: Dice,
     counted: u64,
     endpoints: Vec<Inbox>,
     wires: BTreeMap<LinkId, Wire>,
@@ -314,7 +314,7 @@ impl State {
         let mut due = self.departure(&flight, conditions) + conditions.delay;
         let jitter = u64::try_from(conditions.jitter.as_nanos()).unwrap_or(u64::MAX);
         if jitter > 0 {
-            due = due + Duration::from_nanos(self.next_random() % jitter);
+            due = due + Duration::from_nanos(self.random.roll() % jitter);
         }
         while self.chance(conditions.loss_permille) {
             if !flight.reliable {
@@ -418,20 +418,11 @@ impl State {
     }
 
     fn chance(&mut self, permille: u16) -> bool {
-        permille > 0 && self.next_random() % 1_000 < u64::from(permille.min(999))
+        permille > 0 && self.random.roll() % 1_000 < u64::from(permille.min(999))
     }
 
     fn count(&mut self) -> u64 {
         self.counted += 1;
         self.counted
-    }
-
-    /// SplitMix64.
-    fn next_random(&mut self) -> u64 {
-        self.random = self.random.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut mixed = self.random;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
     }
 }

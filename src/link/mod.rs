@@ -279,21 +279,3 @@ pub trait Link: Send + 'static {
     /// Sets the waker to call when [`poll`](Self::poll) has an event.
     fn wake(&mut self, waker: Waker);
 }
-
-/// A wrong rule that the simulation has to notice.
-#[derive(Clone, Copy, Debug, PartialEq)]
-#[cfg_attr(not(feature = "webrtc"), allow(dead_code))]
-enum Mutant {
-    KeepsVisitors,
-    CountsStrangers,
-    StaysCrowd,
-}
-
-impl Mutant {
-    fn is_on(self) -> bool {
-        #[cfg(all(test, feature = "webrtc"))]
-        return simulation::MUTANT.get() == Some(self);
-        #[cfg(not(all(test, feature = "webrtc")))]
-        false
-    }
-}

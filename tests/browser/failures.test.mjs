@@ -209,3 +209,14 @@ test("a page waits for a board that nobody has open, and joins once somebody ope
     Native.start(["--headless", "--data", data]);
     await board.wait("the board", (status) => status.strokes === 1 && status.voters.includes(waiting.node));
 });
+
+test("a page asks again for settings that fail to arrive, and opens no board without them", async () => {
+    const [host, browser] = [await Host.start(), await chromium()];
+    const failing = (count) => (page) =>
+        page.evaluateOnNewDocument((left) => {
+            const real = globalThis.fetch;
+            globalThis.fetch = async (...args) => (`${args[0]}`.endsWith("config.json") && left-- > 0 ? new Response("", { status: 503 }) : real(...args));
+        }, count);
+    assert.match((await failure(await Board.open(browser, host.url, { prepare: failing(9) }))).text, /settings can't be fetched/);
+    await (await Board.open(browser, host.url, { prepare: failing(2) })).link();
+});

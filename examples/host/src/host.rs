@@ -94,12 +94,12 @@ impl Host {
             kept_rooms: Mutex::default(),
             ice: settings.ice,
             rendezvous: settings.rendezvous,
-            proxies: settings.proxies,
+            proxies: settings.proxies.max(settings.behind_proxy.into()),
         });
         let admin_address = admin.as_ref().map(|(_, address)| *address);
         let (stopping, servers) = (watch::Sender::new(false), Vec::new());
         let mut host = Self { address, admin_address, certificate, shared, stopping, servers, stun_server };
-        let limit = ClientLimit::new(settings.http_connections_per_address, settings.proxies);
+        let limit = ClientLimit::new(settings.http_connections_per_address, host.shared.proxies);
         host.serve(listener, admin.map(|(listener, _)| listener), &limit)?;
         if !settings.keep.is_empty() {
             let join = spawn_blocking(move || KeptRooms::join(settings.keep, &stun));
@@ -205,7 +205,8 @@ fn start_stun(settings: &Settings, listening: SocketAddr) -> Result<Option<StunS
 
 fn signaling(settings: &Settings, stun_server: Option<&StunServer>) -> Signaling {
     let (signaling, ice) = (Signaling::new(settings.limits), settings.ice.clone());
-    let signaling = signaling.behind_proxies(settings.proxies).origins(&settings.origins);
+    let signaling =
+        signaling.behind_proxies(settings.proxies.max(settings.behind_proxy.into())).origins(&settings.origins);
     let signaling = signaling.ice_servers(ice.renewal(), move |client| ice.servers(SystemTime::now(), client));
     let signaling = settings.relay.into_iter().fold(signaling, Signaling::relay);
     stun_server.map(|server| server.address().port()).into_iter().fold(signaling, Signaling::stun_port)

@@ -124,6 +124,10 @@ impl Server {
         self.socket = Socket::Waiting([Moment::NEVER; 2]);
     }
 
+    pub fn is_lost(&self) -> bool {
+        matches!(self.status, Rendezvous::Lost(_))
+    }
+
     pub fn relays(&self) -> bool {
         self.services.as_ref().is_some_and(|services| services.relays)
     }

@@ -85,15 +85,11 @@ impl Servers {
         let alone_since = self.alone_since.unwrap_or(Moment::NEVER);
         let [is_late, is_lonely, is_forlorn] =
             [SERVER_CHECK_TIMEOUT, LONELY_AFTER, PATIENCE].map(|it| clock.is_due(alone_since + it));
-        let have_failed = |kind, is_late: bool| {
-            let mut servers = self.on(Plane::Consensus).filter(|it| it.kind == kind).peekable();
-            servers.peek().is_some()
-                && servers.all(|it| matches!(it.status, Rendezvous::Lost(_)) || (is_late && !it.was_reached))
-        };
-        let failed = (have_failed(ServerKind::Nostr, false), have_failed(ServerKind::Signaling, is_late));
-        self.uses_spares |= is_lonely || failed.0;
+        let of = |kind| self.all.values().filter(move |it| it.plane == Plane::Consensus && it.kind == kind);
+        self.uses_spares |=
+            is_lonely || (of(ServerKind::Nostr).count() > 0 && of(ServerKind::Nostr).all(Server::is_lost));
         // Each query on the local network wakes every member, and every WebRTC connection that it has.
-        self.searches |= is_forlorn || failed.1;
+        self.searches |= is_forlorn || of(ServerKind::Signaling).any(|it| it.is_lost() || (is_late && !it.was_reached));
 
         let wanted = self.wanted();
         let is = |server: &Server, (url, kind): &(String, ServerKind)| server.url == *url && server.kind == *kind;
@@ -120,9 +116,7 @@ impl Servers {
         let has_spares = self.uses_spares && relays.clone().count() > 1 && relays.all(is_default_relay);
         let spares = PUBLIC_NOSTR_RELAYS.iter().filter(|_| has_spares).map(|url| (*url, ServerKind::Nostr));
         let own = self.local.own.iter().map(|url| (url.as_str(), ServerKind::Own));
-        let has_failed = |url: &String| {
-            self.on(Plane::Consensus).any(|it| it.url == *url && matches!(it.status, Rendezvous::Lost(_)))
-        };
+        let has_failed = |url: &String| self.on(Plane::Consensus).any(|it| it.url == *url && it.is_lost());
         let mut working = 0;
         let neighbours = self.local.neighbours.iter().take_while(|urls| {
             working += usize::from(!urls.iter().all(has_failed));

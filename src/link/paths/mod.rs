@@ -14,7 +14,7 @@ pub use peer::Peer;
 pub use review::Surroundings;
 
 use super::{
-    ChannelBinding, LinkId, Mutant, Plane,
+    ChannelBinding, LinkId, Plane,
     meet::{Address, Signal, SignalBody, Step},
     timing::*,
 };
@@ -289,5 +289,22 @@ impl Paths {
 
     fn send(&mut self, address: Address, body: SignalBody) {
         self.actions.push_back(Action::Send(address, self.signal(body)));
+    }
+}
+
+/// A wrong rule that the simulation has to notice.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Mutant {
+    KeepsVisitors,
+    CountsStrangers,
+    StaysCrowd,
+}
+
+impl Mutant {
+    fn is_on(self) -> bool {
+        #[cfg(test)]
+        return super::simulation::MUTANT.get() == Some(self);
+        #[cfg(not(test))]
+        false
     }
 }

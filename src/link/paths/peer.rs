@@ -1,9 +1,9 @@
 //! The record of one peer, and the rules for its paths.
 
-use super::{Path, State};
+use super::{Mutant, Path, State};
 use crate::{
     link::{
-        ChannelBinding, LinkId, Mutant, Plane,
+        ChannelBinding, LinkId, Plane,
         meet::{Address, CANDIDATES_MAX, Fingerprint, Step},
         timing::*,
     },

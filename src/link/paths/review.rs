@@ -1,9 +1,9 @@
 //! The decisions: whom to forget, greet, dial and call.
 
-use super::{Action, Paths, Peer, State};
+use super::{Action, Mutant, Paths, Peer, State};
 use crate::{
     link::{
-        Mutant, Plane,
+        Plane,
         meet::{Address, SignalBody},
         timing::*,
     },

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { afterEach, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Board, Host, agreed, chromium, cleanUp, onCleanUp, until } from "../lab.mjs";
+import { Board, Host, Native, agreed, chromium, cleanUp, folder, onCleanUp, until } from "../lab.mjs";
 import { all, assertNoPanic, countRoutes, drawing, peer, signalOf } from "./site.mjs";
 
 afterEach(cleanUp);
@@ -77,6 +77,24 @@ test("handshakes that stall or are abandoned end without a panic", async () => {
     await mend();
     await all(boards, "direct links", hasDirect(2));
     assertNoPanic(boards);
+});
+
+test("a peer that closes in the last step of a handshake shows only in the debug log", async () => {
+    drop(DATA);
+    const args = ["--headless", "--status-json", "--data", await folder(), ...signalOf(await Host.start())];
+    const first = new Native(process.env.QUORUM_WHITEBOARD, args, { RUST_LOG: "bevy_quorum::link=debug" });
+    const page = await (await chromium()).newPage();
+    await page.evaluateOnNewDocument(() => {
+        globalThis.RTCPeerConnection = class extends RTCPeerConnection {
+            constructor(settings) {
+                super(settings);
+                this.addEventListener("connectionstatechange", () => this.connectionState === "connected" && this.close());
+            }
+        };
+    });
+    await page.goto(await first.link());
+    await until("matchbox's complaint", () => first.errors.includes("Failed: Sender closed before channel was ready"), () => first.errors);
+    assertNoPanic([first]);
 });
 
 const SOAK = { skip: process.env.QUORUM_CROWDS !== "all" && "takes minutes; .ci/crowd runs it" };

@@ -8,9 +8,10 @@ mod log;
 mod random;
 #[path = "../../../support/seeds.rs"]
 mod seeds;
+mod servers;
 mod world;
 
-use super::{Mutant, Route};
+use super::{Route, paths::Mutant};
 use crate::{
     mutex::lock,
     raft::NodeId,
@@ -97,6 +98,7 @@ fn each_wrong_rule_is_noticed() {
     for (mutant, test, symptom) in cases {
         MUTANT.set(Some(mutant));
         let failure = catch_unwind(test).err().and_then(|panic| panic.downcast::<String>().ok());
+        MUTANT.set(None);
         assert!(failure.is_some_and(|text| text.contains(symptom)), "{mutant:?}");
     }
 }
