@@ -11,11 +11,16 @@ afterEach(cleanUp);
 
 const PICTURE = fileURLToPath(new URL("../../../assets/whiteboard.png", import.meta.url));
 
+function besideBusyLoop() {
+    new Program("sh", ["-c", "while :; do :; done"]);
+    return [];
+}
+
 for (const [count, where, server] of [
     [40, "with a host", async () => signalOf(await Host.start())],
     [12, "with a host", async () => signalOf(await Host.start())],
     [16, "without a server", () => []],
-    [40, "without a server, beside a busy loop", () => new Program("sh", ["-c", "while :; do :; done"]) && []],
+    [40, "without a server, beside a busy loop", besideBusyLoop],
 ]) {
     test(`${count} peers join, draw and agree ${where}`, async (context) => {
         const teacher = await peer(...(await server()), ...(await drawing(0, 5)));
