@@ -169,12 +169,13 @@ fn the_log_says_once_that_the_signaling_server_is_unreachable() {
     Log::start();
     let address = "ws://127.0.0.1:11";
     let mut player = Player::enter(Room::open(address));
-    player.run_until(|_, _| !Log::lines_with(address).is_empty());
+    player.run_until(|_, _| Log::lines_with(address).iter().any(|line| !line.starts_with("DEBUG")));
     for number in 0..10 {
         player.room().propose(&Note(number)).unwrap();
         player.run_until(|world, _| world.resource::<Notes>().0.len() as u32 == number + 1);
     }
-    let lines = Log::lines_with(address);
+    let mut lines = Log::lines_with(address);
+    lines.retain(|line| !line.starts_with("DEBUG"));
     assert!(lines.len() == 1 && lines[0].starts_with("WARN"), "{lines:?}");
 }
 
