@@ -42,7 +42,7 @@ pub enum Address {
 }
 
 impl Address {
-    /// Returns whether this node is told when the other one leaves the address.
+    /// Returns whether this node learns when the other one leaves the address.
     pub fn reports_leaving(self) -> bool {
         matches!(self, Self::Transport(_) | Self::Server(..))
     }

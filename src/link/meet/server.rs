@@ -107,6 +107,10 @@ impl Server {
 
     /// Plans the next connection. The delay is random, so that peers don't all reconnect at the same time.
     pub fn lose(&mut self, now: Moment, error: LinkError, dice: &mut Dice) {
+        // A socket that was given up may still report its end.
+        if matches!(self.socket, Socket::Waiting(_)) {
+            return;
+        }
         let ([soon, late], stable_after) =
             if self.kind == ServerKind::Nostr { (NOSTR_RECONNECT, MEMORY) } else { (RECONNECT, SETTLED_AFTER) };
         let lasted = if let Socket::Open { since, .. } = self.socket { Some(now - since) } else { None };

@@ -1,8 +1,12 @@
 //! Where a node looks for others. No socket is opened.
 
 use crate::{
-    link::{LinkError, Plane, Rendezvous, meet::Servers, timing::Clock},
-    raft::Moment,
+    link::{
+        LinkError, Plane, Rendezvous, ServerKind,
+        meet::{Server, Servers},
+        timing::Clock,
+    },
+    raft::{Dice, Moment},
     wire::{PUBLIC_NOSTR_RELAYS, nostr_address},
 };
 
@@ -39,4 +43,12 @@ fn a_busy_server_starts_no_search_and_a_dead_neighbour_takes_no_place() {
         .take(4)
         .for_each(|it| it.status = Rendezvous::Lost(LinkError::Gone { url: it.url.clone() }));
     assert_eq!((urls_at(&mut servers, 21).join(" ").as_str(), servers.searches), ("first a b c d", true));
+}
+
+#[test]
+fn a_relay_that_was_left_stays_so_when_its_socket_ends() {
+    let mut relay = Server::new(Plane::Consensus, String::new(), ServerKind::Nostr);
+    relay.leave();
+    relay.lose(Moment::ZERO, LinkError::Gone { url: String::new() }, &mut Dice::new(1));
+    assert!(!relay.connects(&mut Clock::new(Moment(u64::MAX / 2)), true));
 }
