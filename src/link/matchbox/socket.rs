@@ -96,6 +96,8 @@ impl Socket {
         let (mut socket, mut message_loop) = build(ice, Signals { requests: request, events });
         let (mut check, mut closed) = (Delay::new(CHECK_INTERVALS[0]).fuse(), Fuse::<Delay>::terminated());
         let (mut frames, mut relayed, mut is_open) = (stream::SelectAll::new(), None, false);
+        // matchbox closes the connection as soon as a channel has no sender, so these outlast the call's.
+        let mut senders = Vec::new();
         let reason = loop {
             let is_overdue = || {
                 cfg!(not(target_arch = "wasm32"))
@@ -110,6 +112,7 @@ impl Socket {
                         frames.push(receiver.map(move |(_, frame)| Input::Frame(link, lane, frame)).ready_chunks(BURST_MAX));
                         sender
                     });
+                    senders.extend(channels.clone());
                     shared.lock().calls.entry(link).and_modify(|call| call.channels = Some(channels));
                     shared.handle([Input::Connected(link)]);
                     is_open = true;
@@ -127,7 +130,8 @@ impl Socket {
                 () = closed => return,
             }
         };
-        shared.handle(reason.map(|reason| Input::Ended(link, reason)));
+        let last_frames = std::iter::from_fn(|| frames.next().now_or_never()?).flatten();
+        shared.handle(last_frames.chain(reason.map(|reason| Input::Ended(link, reason))));
         // Closing a handshake would make the peer's matchbox panic, unless the peer has given up too.
         if !is_open {
             Delay::new(CALL_TIMEOUT.0 + LINGER).await;

@@ -332,6 +332,30 @@ fn a_leaving_peer_says_goodbye() {
 }
 
 #[test]
+fn what_is_sent_just_before_closing_arrives() {
+    const FRAMES: usize = 100;
+    let signaling = Signaling::start();
+    let [mut closing, mut staying] = links(&signaling.config());
+    let (began, mut received) = (Instant::now(), 0);
+    loop {
+        assert!(began.elapsed() < TIMEOUT, "{received} frames have arrived");
+        if let Some(LinkEvent::Received { link, lane, frame }) = closing.poll() {
+            (0..FRAMES).for_each(|_| closing.send(link, lane, frame.clone()));
+            closing.close(link);
+        }
+        match staying.poll() {
+            Some(LinkEvent::Opened { link, plane: Plane::Consensus, .. }) => {
+                staying.send(link, Lane::Reliable, vec![1; 100].into());
+            }
+            Some(LinkEvent::Received { .. }) => received += 1,
+            Some(LinkEvent::Closed(_)) => break,
+            _ => thread::sleep(Duration::from_millis(5)),
+        }
+    }
+    assert_eq!(received, FRAMES);
+}
+
+#[test]
 fn an_abandoned_link_is_replaced() {
     let signaling = Signaling::start();
     let mut links: [_; 2] = links(&signaling.config());
