@@ -142,7 +142,7 @@ impl Args {
             pages: self.pages.or(other.pages),
             tls: self.tls.or(other.tls),
             admin: self.admin.or(other.admin),
-            behind_proxy: self.behind_proxy.or(other.behind_proxy),
+            behind_proxy: self.behind_proxy.or(self.proxies.map(|_| true)).or(other.behind_proxy),
             proxies: self.proxies.or(other.proxies),
             origin: or_if_empty(self.origin, other.origin),
             rendezvous: or_if_empty(self.rendezvous, other.rendezvous),
@@ -224,6 +224,21 @@ mod tests {
         let error = read("rooms = 7\nlisten = \"here\"\n").unwrap_err().to_string();
         assert!(error.contains("line 2") && error.contains("address"), "{error}");
         assert!(read("rooms = ").unwrap_err().to_string().contains("line 1"));
+    }
+
+    #[test]
+    fn flags_decide_how_many_proxies_are_trusted() {
+        for (flag, file, count) in [
+            ("--rooms=1", "", 0),
+            ("--rooms=1", "proxies = 2", 2),
+            ("--behind-proxy", "", 1),
+            ("--behind-proxy", "proxies = 2", 2),
+            ("--behind-proxy=false", "proxies = 2", 0),
+            ("--proxies=3", "behind_proxy = false", 3),
+        ] {
+            let both = Args::parse_from(["host", flag]).or(read(file).unwrap());
+            assert_eq!(crate::Settings::from_args(both).unwrap().trusted_proxies(), count, "{flag} with {file}");
+        }
     }
 
     #[test]

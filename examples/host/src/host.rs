@@ -87,6 +87,7 @@ impl Host {
         let (listener, address) = listen(settings.listen, "--listen")?;
         let admin = settings.admin.map(|address| listen(address, "--admin")).transpose()?;
         let (stun, stun_server) = (settings.ice.usable_stun(), start_stun(&settings, address)?);
+        let proxies = settings.trusted_proxies();
         let shared = Arc::new(Shared {
             pages,
             signaling: signaling(&settings, stun_server.as_ref()),
@@ -94,7 +95,7 @@ impl Host {
             kept_rooms: Mutex::default(),
             ice: settings.ice,
             rendezvous: settings.rendezvous,
-            proxies: settings.proxies.max(settings.behind_proxy.into()),
+            proxies,
         });
         let admin_address = admin.as_ref().map(|(_, address)| *address);
         let (stopping, servers) = (watch::Sender::new(false), Vec::new());
@@ -205,8 +206,7 @@ fn start_stun(settings: &Settings, listening: SocketAddr) -> Result<Option<StunS
 
 fn signaling(settings: &Settings, stun_server: Option<&StunServer>) -> Signaling {
     let (signaling, ice) = (Signaling::new(settings.limits), settings.ice.clone());
-    let signaling =
-        signaling.behind_proxies(settings.proxies.max(settings.behind_proxy.into())).origins(&settings.origins);
+    let signaling = signaling.behind_proxies(settings.trusted_proxies()).origins(&settings.origins);
     let signaling = signaling.ice_servers(ice.renewal(), move |client| ice.servers(SystemTime::now(), client));
     let signaling = settings.relay.into_iter().fold(signaling, Signaling::relay);
     stun_server.map(|server| server.address().port()).into_iter().fold(signaling, Signaling::stun_port)

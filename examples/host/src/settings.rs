@@ -40,7 +40,7 @@ pub struct Settings {
     pub tls: Option<(PathBuf, PathBuf)>,
     /// Whether a proxy in front of the host adds the clients' addresses to requests.
     pub behind_proxy: bool,
-    /// How many of them do so in a row.
+    /// How many of them do so in a row, if any does.
     pub proxies: usize,
     /// The origins of websites that may use the signaling server.
     pub origins: Vec<String>,
@@ -72,6 +72,11 @@ pub struct RoomToKeep {
 }
 
 impl Settings {
+    /// Returns how many entries of `X-Forwarded-For` are trusted.
+    pub fn trusted_proxies(&self) -> usize {
+        if self.behind_proxy { self.proxies } else { 0 }
+    }
+
     /// Validates flags together with the config file that they name.
     ///
     /// # Errors
@@ -88,8 +93,8 @@ impl Settings {
             listen: args.listen.unwrap_or(LISTEN.into()),
             admin: args.admin,
             tls: certificate_and_key(args.tls.clone())?,
-            behind_proxy: args.behind_proxy == Some(true) || args.proxies.is_some(),
-            proxies: args.proxies.map_or(args.behind_proxy.map_or(0, usize::from), Into::into),
+            behind_proxy: args.behind_proxy.unwrap_or(args.proxies.is_some()),
+            proxies: args.proxies.map_or(1, Into::into),
             origins: with_scheme(&args.origin, ["http://", "https://"])?,
             rendezvous: signaling_urls(&args.rendezvous)?,
             stun_listen: args.stun_listen,
