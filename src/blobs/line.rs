@@ -16,6 +16,8 @@ pub(super) struct Line {
     /// Whether the connection still takes requests.
     pub is_open: bool,
     pub window: Window,
+    /// The number of pieces that it has delivered.
+    pub delivered: u32,
     requests: BTreeMap<u32, Request>,
     /// Requests whose missing pieces count as lost. They may still arrive.
     expired: BTreeMap<u32, Request>,
@@ -42,7 +44,7 @@ pub(super) struct Request {
 impl Line {
     pub fn new(now: Moment, window: Window) -> Self {
         let (requests, expired, timeouts, paused_until) = Default::default();
-        Self { is_open: true, window, requests, expired, silent_since: now, timeouts, paused_until }
+        Self { is_open: true, window, delivered: 0, requests, expired, silent_since: now, timeouts, paused_until }
     }
 
     /// Returns how many pieces can be requested now.

@@ -39,8 +39,6 @@ pub(super) struct Peer {
     last_request: u32,
     /// The number of pieces that would make up for WebRTC's recent losses.
     losses: u32,
-    /// The number of pieces that WebRTC has delivered.
-    delivered: u32,
 }
 
 impl Peer {
@@ -55,7 +53,6 @@ impl Peer {
             usual: 0,
             last_request: 0,
             losses: 0,
-            delivered: 0,
         }
     }
 
@@ -107,8 +104,9 @@ impl Peer {
     /// delivers, because relays cost their operators traffic.
     pub fn free(&mut self, now: Moment) -> Option<(u64, u32)> {
         // A download that has begun on the relay stays there too, until WebRTC has shown how well it does.
-        let is_trial = self.delivered < PIECES_PER_LOSS && self.lines.values().any(|line| line.is_tunnel_in_use(now));
-        let uses_all = is_trial || self.is_lossy() || self.lines[&self.usual].is_stalled();
+        let usual = &self.lines[&self.usual];
+        let is_trial = usual.delivered < PIECES_PER_LOSS && self.lines.values().any(|line| line.is_tunnel_in_use(now));
+        let uses_all = is_trial || self.is_lossy() || usual.is_stalled();
         let has_choice = self.has_choice();
         let used = self.lines.iter_mut().filter(|(id, line)| line.is_open && (uses_all || **id == self.usual));
         let ready =
@@ -145,7 +143,7 @@ impl Peer {
     pub fn hear(&mut self, now: Moment, number: u32, piece: u8) -> Option<(BlobKey, u16)> {
         let (answered, line) = self.lines.values_mut().find_map(|line| Some((line.hear(now, number, piece)?, line)))?;
         self.losses = self.losses.saturating_sub((!line.window.is_tunnel).into());
-        self.delivered = self.delivered.saturating_add((!line.window.is_tunnel).into());
+        line.delivered = line.delivered.saturating_add(1);
         Some(answered)
     }
 
@@ -194,6 +192,21 @@ mod tests {
             peer.free(now).map(|(line, _)| line)
         };
         assert_eq!([|it| it % 1_000 == 0, |it| it % 100 == 0, |_| false].map(line_after), [Some(2), Some(1), Some(2)]);
+    }
+
+    #[test]
+    fn a_download_leaves_the_relay_only_after_each_new_connection_has_delivered() {
+        let (now, blob) = (Moment::ZERO, BlobKey { id: BlobId([0; 32]), length: 20_000 });
+        let mut peer = Peer::new(now);
+        for direct in [2, 3] {
+            peer.set_lines(now, [(direct, false), (1, true)].into_iter());
+            let leaves_after = (1..1_000).find(|_| {
+                let number = peer.request(now, direct, blob, 0, 1);
+                peer.hear(now, number, 0);
+                peer.free(now).is_some_and(|(line, _)| line == direct)
+            });
+            assert_eq!(leaves_after, Some(PIECES_PER_LOSS));
+        }
     }
 
     #[test]

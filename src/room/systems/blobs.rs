@@ -186,7 +186,8 @@ pub fn check_timers(clock: Res<Clock>, nodes: Query<(&Blobs, &Sessions, &Bridge)
         let mut sessions = sessions.lock();
         let nodes = sessions.bulk_linked().collect();
         transfers.set_peers(clock.now, &nodes);
-        for node in nodes {
+        let is_downloading = transfers.is_downloading();
+        for node in nodes.into_iter().filter(|_| is_downloading) {
             transfers.set_lines(clock.now, node, sessions.bulk_links(node));
             if transfers.is_lossy(node) {
                 sessions.add_connection(node, Plane::Bulk);
