@@ -55,6 +55,8 @@ pub enum SignalBody {
     Here,
     /// The sender asks its caller for a further connection. The releases never get this.
     Lossy,
+    /// The sender uses these STUN servers in place of the public ones. The releases ignore this.
+    Stun(Vec<String>),
     /// A step of one connection attempt.
     Attempt {
         /// The caller's number for the attempt.

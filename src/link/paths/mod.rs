@@ -140,7 +140,7 @@ impl Paths {
                 }
             }
             SignalBody::Lossy if is_caller => self.add_connection(now, node),
-            SignalBody::Lossy => {}
+            SignalBody::Lossy | SignalBody::Stun(_) => {}
             SignalBody::Attempt { number, step } => self.receive_step(now, node, address, number, step),
         }
     }

@@ -5,7 +5,7 @@ use crate::{
     link::{
         LinkError, LinkEvent, Plane, Rendezvous, ServerKind, forwarding,
         meet::{
-            Address, Event, Request, ServerId, Signal, SignalBody,
+            Address, Event, Request, ServerId, Signal, SignalBody, Step,
             nostr::{Nostr, Output},
             seal::{Route, Seal},
         },
@@ -169,9 +169,20 @@ impl Router {
     }
 
     fn receive_signal(&mut self, plane: Plane, address: Address, route: Route, sealed: &str) {
-        if let Some(signal) = Seal::new(&self.config.signal_key, plane).open(route, sealed) {
-            self.paths[plane as usize].receive(self.now, address, signal);
-            self.review_at = self.now;
+        let Some(signal) = Seal::new(&self.config.signal_key, plane).open(route, sealed) else { return };
+        match signal.body {
+            SignalBody::Stun(urls) if self.servers.is_online() => self.ice.hear(urls),
+            _ => self.paths[plane as usize].receive(self.now, address, signal),
+        }
+        self.review_at = self.now;
+    }
+
+    /// Names an online room's own STUN servers before a signal that may lead to a call. Nostr events always name them.
+    pub(super) fn tell_stun(&mut self, plane: Plane, address: Address, next: &SignalBody) {
+        let is_candidate = matches!(next, SignalBody::Attempt { step: Step::Candidate(_), .. });
+        let urls = self.ice.to_tell();
+        if self.servers.is_online() && !(is_candidate || urls.is_empty() || matches!(address, Address::Nostr(_))) {
+            self.send_signal(plane, address, self.paths[plane as usize].signal(SignalBody::Stun(urls)));
         }
     }
 

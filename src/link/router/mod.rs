@@ -235,7 +235,10 @@ impl Router {
         );
         while let Some(action) = self.paths[index].poll() {
             match action {
-                Action::Send(address, signal) => _ = self.send_signal(plane, address, signal),
+                Action::Send(address, signal) => {
+                    self.tell_stun(plane, address, &signal.body);
+                    self.send_signal(plane, address, signal);
+                }
                 Action::Call(node, link, offer) => self.call(plane, node, link, offer),
                 Action::Step(link, step) => self.commands.extend(self.filter(step).map(|it| Command::Step(link, it))),
                 Action::HangUp(link) => self.close(link, State::Failed, "the call was given up"),

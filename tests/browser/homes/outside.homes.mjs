@@ -55,7 +55,8 @@ test("a guest whose only way out is a proxy joins through it, or learns that it 
 test("a server is reached although all packets to its IPv6 address vanish, and learns the program's name", async () => {
     const internet = new Internet();
     const [server, device, hosts] = [await internet.server(), await internet.server(), join(await folder(), "hosts")];
-    const listener = server.start("node", "-e", "net.createServer((it) => it.pipe(process.stdout)).listen(80)");
+    const listener = server.start("node", "-e", "net.createServer((it) => it.pipe(process.stdout)).listen(80, () => console.log(1))");
+    await listener.until("its start", Number);
     device.ip("address add 2001:db8::2/64 dev wan nodad");
     await writeFile(hosts, `2001:db8::1 board.example\n${server.address} board.example\n`);
     await start(device, ["sh", "-c", `mount --bind ${hosts} /etc/hosts && exec "$@"`, "sh"], "--signal", "ws://board.example");
@@ -72,6 +73,17 @@ test("three people in one home meet at a relay that takes eight events a minute 
         await agreed(3, ...boards);
     }
     await hasRoutes(boards[0], "direct", "direct", "direct");
+});
+
+test("a guest who finds an online room through a neighbour learns its STUN server", async () => {
+    const internet = new Internet();
+    const [server, home] = [await internet.server(), await internet.home("ordinary")];
+    const relay = await server.nostrRelay();
+    const online = ["--online", "--nostr-relay", relay.url, "--ice-server", server.stun()];
+    const ada = await (await internet.device("ordinary")).whiteboard(...online, ...(await drawing()));
+    await agreed(3, ada, await home.device().whiteboard(await ada.link()));
+    await relay.kill();
+    await hasRoutes(await home.device().whiteboard(await ada.link()), "direct", "direct");
 });
 
 test("the check of servers tells those that work from those that don't", async () => {

@@ -45,7 +45,7 @@ impl Outbox {
             return;
         }
         let delay = match &signal.body {
-            SignalBody::Here | SignalBody::Lossy => Duration::ZERO,
+            SignalBody::Here | SignalBody::Lossy | SignalBody::Stun(_) => Duration::ZERO,
             SignalBody::Attempt { step, .. } if step.public_address().is_some() => LINGER,
             SignalBody::Attempt { .. } => GATHERING,
         };
