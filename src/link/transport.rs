@@ -13,7 +13,9 @@ use std::{
 ///
 /// The transport finds its peers and connects to them. The room encrypts the packets, checks invitations, and forwards
 /// for players that the transport doesn't connect. `playtest::check_transport` tests an implementation, and
-/// `examples/tcp` has one. Neither method may block.
+/// `examples/tcp` has one.
+///
+/// The room calls both methods from several threads, one at a time. They must neither block nor call the room.
 pub trait Transport: Send + 'static {
     /// Returns the next event. If there is none, the transport must wake `waker` once it has one.
     fn poll(&mut self, waker: &Waker) -> Option<TransportEvent>;

@@ -133,8 +133,10 @@ impl Driver {
             }
             Command::Write(server, message) => self.servers.get(&server)?.0.send(message),
             Command::Disconnect(server) => _ = self.servers.remove(&server),
-            // The call times out.
-            Command::Call { plane, .. } if self.call_counts[plane as usize] >= CALLS_MAX => {}
+            Command::Call { link, plane, .. } if self.call_counts[plane as usize] >= CALLS_MAX => {
+                let refusal = Input::Ended(link, format!("this node already has {CALLS_MAX} connections"));
+                self.spawn(plane, async move |shared| shared.handle([refusal]));
+            }
             Command::Call { link, plane, ice, offer, has_slow_signals } => {
                 let (call, socket) = socket::call(link, plane, offer, has_slow_signals);
                 self.calls.insert(link, call);

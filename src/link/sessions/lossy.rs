@@ -1,6 +1,8 @@
 //! Uses several connections to a peer at once. Each loss halves a WebRTC connection's rate, and some stop it for a second.
+//!
+//! The releases answer on one connection, and close the others.
 
-use super::{PeerSessions, membership::KNOWS_BRANCHES};
+use super::PeerSessions;
 use crate::{
     link::{LinkId, Plane, Route, parallel_max, timing::*},
     raft::NodeId,
@@ -13,7 +15,7 @@ impl PeerSessions {
     /// is a tunnel.
     pub(crate) fn bulk_links(&self, node: NodeId) -> impl Iterator<Item = (u64, bool)> {
         let usual = self.link_to(node, Plane::Bulk);
-        let all = usual.filter(|link| self.can_use_several(*link)).map(|_| self.peers[&node].links_of(Plane::Bulk));
+        let all = usual.filter(|link| !self.is_to_release(*link)).map(|_| self.peers[&node].links_of(Plane::Bulk));
         let is_useful =
             |link: &LinkId| !self.connections[link].is_stalled && self.connections[link].route != Route::Forwarded;
         let others = all.into_iter().flatten().copied().filter(move |link| Some(*link) != usual).filter(is_useful);
@@ -22,7 +24,7 @@ impl PeerSessions {
 
     /// Asks the link for a further WebRTC connection to a node. A crowd can't afford that.
     pub(crate) fn add_connection(&mut self, node: NodeId, plane: Plane) {
-        let Some(link) = self.link_to(node, plane).filter(|link| !self.is_crowd && self.can_use_several(*link)) else {
+        let Some(link) = self.link_to(node, plane).filter(|link| !self.is_crowd && !self.is_to_release(*link)) else {
             return;
         };
         let Some(peer) = self.peers.get_mut(&node).filter(|peer| self.now >= peer.adds_at[plane as usize]) else {
@@ -72,10 +74,5 @@ impl PeerSessions {
         };
         let (is_overdue, .., link) = peer.links_of(Plane::Consensus).iter().map(rank).min()?;
         (!(is_overdue && is_sample)).then_some(link)
-    }
-
-    /// The releases answer on one connection, and close the others.
-    fn can_use_several(&self, link: LinkId) -> bool {
-        self.connections[&link].theirs.as_ref().is_some_and(|theirs| theirs.hello.nonce.ends_with(KNOWS_BRANCHES))
     }
 }

@@ -59,13 +59,17 @@ impl PeerSessions {
 
     /// Closes a connection to a build that the room has left behind.
     pub(super) fn refuse_if_outdated(&mut self, link: LinkId) -> bool {
-        let theirs = self.connections.get(&link).and_then(|connection| connection.theirs.as_ref());
-        let is_outdated =
-            self.authority.has_branches && theirs.is_some_and(|it| !it.hello.nonce.ends_with(KNOWS_BRANCHES));
+        let is_outdated = self.authority.has_branches && self.is_to_release(link);
         if is_outdated {
             self.refuse(link, RefusalReason::Outdated);
         }
         is_outdated
+    }
+
+    /// Returns whether a connection leads to `d793ea7` or an earlier release.
+    pub(super) fn is_to_release(&self, link: LinkId) -> bool {
+        let theirs = self.connections.get(&link).and_then(|connection| connection.theirs.as_ref());
+        theirs.is_some_and(|it| !it.hello.nonce.ends_with(KNOWS_BRANCHES))
     }
 
     fn links(&self) -> Vec<LinkId> {
