@@ -55,6 +55,8 @@ struct Stranger {
     greetings: u32,
     /// Whether it has shown the room's key by opening a tunnel. A caller of `d793ea7` answers no greeting.
     has_tunnel: bool,
+    /// Which node it was until another run spoke as that node. If a store was copied, both are still running.
+    was: Option<NodeId>,
 }
 
 impl Paths {
@@ -73,8 +75,9 @@ impl Paths {
 
     /// Returns the number of other nodes that are in the room now.
     pub fn present(&self) -> usize {
+        let strangers = self.strangers.values().filter(|it| it.was.is_none());
         self.peers.values().filter(|peer| peer.is_present()).count()
-            + self.strangers.values().filter(|it| it.has_tunnel || Mutant::CountsStrangers.is_on()).count()
+            + strangers.filter(|it| it.has_tunnel || Mutant::CountsStrangers.is_on()).count()
     }
 
     /// Returns whether several tunnels wait for their first answer. One or two peers may just be frozen.
@@ -99,10 +102,10 @@ impl Paths {
         Signal { node: self.own, incarnation: self.incarnation, body }
     }
 
-    /// Records that somebody has arrived at an address.
-    pub fn meet(&mut self, now: Moment, address: Address) {
+    /// Records that somebody is at an address.
+    pub fn meet(&mut self, greet_at: Moment, address: Address) {
         if self.strangers.len() < REMOTES_MAX {
-            self.strangers.insert(address, Stranger { greet_at: now, greetings: 0, has_tunnel: false });
+            self.strangers.insert(address, Stranger { greet_at, greetings: 0, has_tunnel: false, was: None });
         }
     }
 
@@ -124,10 +127,13 @@ impl Paths {
         if node == self.own || is_forged {
             return;
         }
+        let (is_caller, was_greeted) = (node < self.own, self.strangers.contains_key(&address));
         if self.peers.get(&node).and_then(|peer| peer.incarnation).is_some_and(|known| known != incarnation) {
+            if was_greeted && !matches!(body, SignalBody::Here | SignalBody::Attempt { step: Step::Offer(_), .. }) {
+                return;
+            }
             self.forget(now, node, "it has restarted");
         }
-        let (is_caller, was_greeted) = (node < self.own, self.strangers.contains_key(&address));
         let is_known = self.peers.get(&node).is_some_and(|peer| peer.addresses.contains_key(&address));
         let Some(peer) = self.find(now, node, address) else { return };
         peer.incarnation = Some(incarnation);
@@ -281,9 +287,9 @@ impl Paths {
         tracing::debug!(peer = %node, plane = ?self.plane, "forgotten: {reason}");
         let unfinished = peer.call.filter(|_| peer.webrtc.state == State::Connecting);
         self.actions.extend(unfinished.map(|call| Action::HangUp(call.link)));
-        // Anybody on a game's transport could have repeated an old greeting.
-        for address in peer.addresses.into_keys().filter(|it| matches!(it, Address::Transport(_))) {
-            self.meet(now, address);
+        for address in peer.addresses.into_keys().filter(|it| it.reports_leaving()) {
+            self.meet(now + CALL_GAP * 2, address);
+            self.strangers.entry(address).and_modify(|stranger| stranger.was = Some(node));
         }
     }
 

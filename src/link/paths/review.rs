@@ -69,7 +69,10 @@ impl Paths {
     fn greet(&mut self, clock: &mut Clock) {
         let (now, greeting) = (clock.now, self.signal(SignalBody::Here));
         for (address, stranger) in self.strangers.iter_mut().filter(|(_, stranger)| !stranger.has_tunnel) {
-            while clock.is_due(stranger.greet_at) {
+            // Two runs would keep displacing each other. Only on a game's transport can the other one be a replay.
+            let successor = stranger.was.and_then(|node| self.peers.get(&node));
+            let waits = successor.is_some_and(|peer| peer.addresses.keys().any(|it| matches!(it, Address::Server(..))));
+            while !waits && clock.is_due(stranger.greet_at) {
                 stranger.greetings += 1;
                 stranger.greet_at = now + CALL_AGAIN.after(stranger.greetings);
                 self.actions.push_back(Action::Send(*address, greeting.clone()));

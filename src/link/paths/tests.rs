@@ -145,3 +145,21 @@ fn the_numbers_of_nodes_strangers_and_calls_are_limited() {
     assert_eq!((lab.paths.peers.len(), lab.paths.strangers.len()), (REMOTES_MAX, REMOTES_MAX));
     assert_eq!([0, 1, 1].map(|seconds| lab.run(seconds).len()), [4, 0, 4]);
 }
+
+#[test]
+fn of_two_copies_of_a_node_one_is_called_and_the_other_once_that_has_left() {
+    let mut lab = lab();
+    let first = lab.hear(0, CALLEE, SignalBody::Here)[0];
+    lab.paths.receive(lab.now, at(1), Signal { node: CALLEE, incarnation: 2, body: SignalBody::Here });
+    let second = lab.run(0)[0];
+    let late = SignalBody::Attempt { number: first.0, step: Step::Candidate(samples::candidate()) };
+    assert_eq!(lab.hear(0, CALLEE, late), []);
+    lab.paths.set_call(lab.now, CALLEE, second, State::Open, "");
+    lab.actions.clear();
+    assert_eq!((lab.run(100), lab.actions.len(), lab.paths.present()), (vec![], 0, 1));
+
+    lab.paths.lose(lab.now, |it| it == at(1), "");
+    lab.run(0);
+    assert_eq!(lab.hear(0, CALLEE, SignalBody::Here).len(), 1);
+    assert_eq!(lab.actions, [Action::Send(at(0), lab.paths.signal(SignalBody::Here))]);
+}
