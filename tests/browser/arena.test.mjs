@@ -1,4 +1,4 @@
-// A page and a native player fight each other in the arena.
+// A page and native players fight each other in the arena.
 
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
@@ -13,32 +13,40 @@ const VIEWPORT = { width: 640, height: 440, hasTouch: true };
 test("a page fights a native bot with keyboard, mouse and fingers", async () => {
     const host = await Host.start();
     const server = host.url.replace("http", "ws");
-    const native = new Program(ARENA, ["--headless", "--bots", "--server", server], { RUST_LOG: "error,arena=trace" });
+    const native = new Program(ARENA, ["--headless", "--server", server], { RUST_LOG: "error,arena=trace" });
     const hash = await until("the link", () => native.errors.match(/To join: .*(#[^']+)'/)?.[1], () => native.errors);
     const story = await Story.open(await chromium(), host.url, `arena/${hash}`, (page) => page.setViewport(VIEWPORT));
     const { keyboard, mouse, touchscreen } = story.page;
 
-    // The native player logs each committed hit, with the place at which it sees the shooter.
-    const hits = (by) => [...native.errors.matchAll(new RegExp(`${by} hits \\w+ from \\[(-?\\d+), (-?\\d+)\\]`, "g"))];
-    const hitsAgain = async (what, matches) => {
-        const before = hits("Rose").length;
-        const hasHit = () => hits("Rose").slice(before).some(([, x, y]) => matches(Number(x), Number(y)));
-        await until(what, hasHit, () => `${native.errors}\n${story.logs.join("\n")}`);
+    // The native player logs each committed hit and each shot, with the place at which it sees the shooter.
+    const logs = () => `${native.errors}\n${story.logs.join("\n")}`;
+    const logsNext = (what, pattern) => {
+        const before = native.errors.length;
+        return until(what, () => pattern.test(native.errors.slice(before)), logs);
     };
     await until("the arena", () => story.page.evaluate(() => document.body.dataset.stage === "running"));
-    await until("the bot to hit the page", () => hits("Sky").length > 0, () => native.errors);
-    assert.equal(hits("Rose").length, 0, "a page does nothing by itself");
-
-    // No starting place is on a wall, so a fighter gets there only by moving.
     await story.page.focus("#board");
+    await keyboard.down("Space");
+    await logsNext("a shot in the lobby", /fires/);
+    await keyboard.up("Space");
+
+    // A bot starts the fight. A slow page would hit it only by luck, so it leaves again.
+    const bot = new Program(ARENA, ["--headless", "--bots", `${host.url}/${hash}`]);
+    await logsNext("the bot to hit the page", /Lime hits Rose/);
+    await bot.kill();
+
+    // No starting place is on a wall, so a fighter gets there only by moving. No pillar hides the native player from there.
     for (const key of ["KeyW", "Space"]) await keyboard.down(key);
-    await hitsAgain("a hit from the upper wall", (_, y) => y > 325);
+    await Promise.all([
+        logsNext("a hit by the page", /Rose hits Sky/),
+        logsNext("a shot from the upper wall", /fires .* from \[\S+ 33\d\]/),
+    ]);
     for (const key of ["KeyW", "Space"]) await keyboard.up(key);
 
     const stick = await touchscreen.touchStart(150, 200);
     await stick.move(150, 300);
     const trigger = await touchscreen.touchStart(500, 300);
-    await hitsAgain("a hit from the lower wall", (_, y) => y < -325);
+    await logsNext("a shot from the lower wall", /fires .* from \[\S+ -33\d\]/);
     for (const finger of [stick, trigger]) await finger.end();
 
     // The mouse aims. Its places are below and above the arena, wherever the fighter is.

@@ -116,7 +116,7 @@ fn show_fired(
     if let Some((owner, shooter)) = copies.get(by).and_then(|copy| shooters.get(copy).ok())
         && owner.node() == fired.from
     {
-        trace!("{by} fires towards {direction:.2}");
+        trace!("{by} fires towards {direction:.2} from {:.0}", shooter.translation.xy());
         commands.spawn(bullet(by, false, shooter, direction.normalize_or(Vec2::X)));
     }
 }
