@@ -33,6 +33,7 @@ test("a page fights a native bot with keyboard, mouse and fingers", async () => 
     // A bot starts the fight. A slow page would hit it only by luck, so it leaves again.
     const bot = new Program(ARENA, ["--headless", "--bots", `${host.url}/${hash}`]);
     await logsNext("the bot to hit the page", /Lime hits Rose/);
+    assert.doesNotMatch(native.errors, /Rose hits/, "a page does nothing by itself");
     await bot.kill();
 
     // No starting place is on a wall, so a fighter gets there only by moving. No pillar hides the native player from there.
