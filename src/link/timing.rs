@@ -55,6 +55,8 @@ pub const DIAL_AGAIN: Backoff = Backoff(ms(250), MEMORY);
 pub const SETTLED_AFTER: Duration = ms(3_500);
 /// How long a newcomer takes to learn who is in the room.
 pub const GREETINGS: Duration = ms(1_000);
+/// How long a crowd's new tunnel makes do without WebRTC. Handshakes would take the time that newcomers need to catch up.
+pub const CATCHING_UP: Duration = ms(8_000);
 /// How long a node finds nobody before it also looks at spare relays.
 pub const LONELY_AFTER: Duration = ms(10_000);
 /// The timeout for connecting to a server and for writing to it, and the interval between pings to it.

@@ -9,7 +9,7 @@ use bevy::{
     ecs::schedule::SingleThreadedExecutor,
     prelude::*,
 };
-use bevy_quorum::prelude::AppWaker;
+use bevy_quorum::prelude::{AppWaker, Room};
 use std::{
     sync::{Arc, Condvar, Mutex, PoisonError},
     task::Wake,
@@ -18,6 +18,8 @@ use std::{
 
 /// The minimum time between two updates.
 const UPDATE_INTERVAL_MIN: Duration = Duration::from_millis(5);
+/// It grows with the room, because each update looks at every peer, and each peer causes updates.
+const UPDATE_INTERVAL_PER_PEER: Duration = Duration::from_millis(1);
 /// The maximum time between two updates.
 const UPDATE_INTERVAL_MAX: Duration = Duration::from_millis(50);
 /// It grows up to this while nothing wakes the app.
@@ -57,14 +59,16 @@ fn run(mut app: App, alarm: &Alarm) -> AppExit {
     for (_, schedule) in app.world_mut().resource_mut::<Schedules>().iter_mut() {
         schedule.set_executor(SingleThreadedExecutor::new());
     }
-    let mut woken = Instant::now();
+    let (mut woken, mut rooms) = (Instant::now(), app.world_mut().query::<&Room>());
     loop {
         let started = Instant::now();
         app.update();
         if let Some(exit) = app.should_exit() {
             return exit;
         }
-        std::thread::sleep(UPDATE_INTERVAL_MIN.saturating_sub(started.elapsed()));
+        let peers: u32 = rooms.iter(app.world()).map(|room| room.status().peers.len() as u32).sum();
+        let pause = (UPDATE_INTERVAL_PER_PEER * peers).clamp(UPDATE_INTERVAL_MIN, UPDATE_INTERVAL_MAX);
+        std::thread::sleep(pause.saturating_sub(started.elapsed()));
         let interval = (woken.elapsed() / 3).clamp(UPDATE_INTERVAL_MAX, IDLE_INTERVAL);
         if alarm.wait(interval.saturating_sub(started.elapsed())) {
             woken = Instant::now();

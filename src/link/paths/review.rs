@@ -141,13 +141,15 @@ impl Paths {
 fn call_delay(now: Moment, plane: Plane, peer: &Peer, is_hub: bool, around: &Surroundings) -> Duration {
     let has_relay = peer.addresses.keys().any(|address| (around.relays)(*address));
     let (has_tunnel, is_crowd) = (peer.addresses.values().any(|it| it.has_connection()), is_crowd(around.present));
+    let is_new = has_relay && peer.addresses.values().any(|it| it.state == State::Open && now < it.since + CATCHING_UP);
     match plane {
-        _ if !around.has_tunnels || now < peer.busy_until || peer.is_connected() => Duration::ZERO,
+        _ if !around.has_tunnels || peer.is_connected() => Duration::ZERO,
+        _ if now < peer.busy_until => CATCHING_UP * u32::from(is_crowd && is_new),
         _ if !has_relay && (plane == Plane::Consensus || !is_crowd) => Duration::ZERO,
         // These may be the first of a crowd. Most greetings arrive before a tunnel opens, however late the server is.
         Plane::Consensus if !is_crowd && has_tunnel => GREETINGS * u32::from(around.present > 2),
         _ if !is_crowd => SETTLED_AFTER,
-        Plane::Consensus if is_hub && !around.is_arriving => SETTLED_AFTER,
+        Plane::Consensus if is_hub && !around.is_arriving => CATCHING_UP,
         _ if has_tunnel => Duration::MAX,
         // Nodes of a release without tunnels open none.
         _ => PATIENCE,
