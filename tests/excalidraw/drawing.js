@@ -133,4 +133,16 @@ async function render(svg) {
     return toBase64(await (await canvas.convertToBlob()).arrayBuffer());
 }
 
-window.excalidraw = { draw, open, ink, render };
+/**
+ * Returns a file with labelled shapes, whose lines Excalidraw has broken.
+ * @param {any[]} shapes
+ * @returns {Promise<string>}
+ */
+async function label(shapes) {
+    // A picture loads the fonts. Excalidraw would keep the widths that it has measured without them, so the size differs.
+    const texts = shapes.map(({ label }) => ({ ...label, type: "text", x: 0, y: 0, fontSize: 7 }));
+    await picture(convertToExcalidrawElements(texts), {});
+    return serializeAsJSON(convertToExcalidrawElements(shapes), {}, {}, "local");
+}
+
+window.excalidraw = { draw, open, ink, render, label };

@@ -41,6 +41,11 @@ export class Excalidraw {
         return this.#call("open", file, `drawing.${ending}`, MEDIA_TYPES[ending]);
     }
 
+    /** Returns the text of a file with these labelled shapes. */
+    label(shapes) {
+        return this.#call("label", shapes);
+    }
+
     /** Returns how the browser shows an SVG file. */
     render(svg) {
         return this.#call("render", svg);

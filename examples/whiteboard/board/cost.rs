@@ -10,7 +10,7 @@ pub const COST_MAX: u64 = 60_000;
 const PIECE_VERTICES: u64 = 7;
 /// The maximum number of straight pieces per curve.
 const PIECES_MAX: u64 = 64;
-/// The maximum number of dashes or dots in a line. Longer lines have longer ones.
+/// The most dashes or dots that count towards a line's cost. If it has more, they are drawn with fewer corners.
 pub const DASHES_MAX: u64 = 120;
 /// The most points that a line gets so that it looks drawn by hand.
 pub const SKETCH_POINTS_MAX: u64 = 48;
@@ -45,6 +45,11 @@ pub fn line_cost(line: &Stroke, style: LineStyle, is_sketchy: bool) -> u64 {
     let shortest = 6 * STEPS_PER_PX as u64 + u64::from(line.width_steps());
     let dashes = (lengths.sum::<u64>() / shortest + 1).min(DASHES_MAX);
     cost + 2 * dashes * circle(u64::from(line.width_steps()))
+}
+
+/// Returns how many vertices all dashes of a long line may take. Elements take up to three times their cost.
+pub fn dash_vertices_max(width: u16) -> u64 {
+    5 * DASHES_MAX * circle(width.into())
 }
 
 /// Returns the approximate number of vertices of a circle. It needs about 14 √r, with the radius in pixels, and a grid

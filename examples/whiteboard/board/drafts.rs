@@ -55,6 +55,7 @@ impl Drafts {
     pub fn add(&mut self, room: &Room, id: ElementId, drawn: &Drawn, continued: bool) -> Result<(), ProposeError> {
         if let Kind::Shape(kind) = drawn.kind {
             let Drawn { area, look, ref text, .. } = *drawn;
+            let look = if room.goes_on() { look } else { look.for_older_builds() };
             let (mut text, route, holds) = (text.clone(), drawn.route.clone(), Some(drawn.holds));
             // A route can take most of the command.
             let rest = Append::split_off(id, &mut text, if route.is_some() { PIECE_BYTES / 3 } else { PIECE_BYTES });

@@ -13,6 +13,8 @@ use std::{borrow::Cow, sync::Arc};
 
 /// How far a head that isn't part of the line reaches from its end, in board pixels.
 const HEAD_PX: f32 = 20.0;
+/// How much larger than [`Content::size_at_most`] a text can be in Excalidraw's fonts.
+const EXCALIDRAW_SIZE: f32 = 1.15;
 /// The approximate number of vertices of hatching.
 const HATCHING_COST: u64 = 1_500;
 
@@ -176,7 +178,7 @@ impl Drawn {
 
     /// Returns the approximate number of vertices that the element takes.
     pub fn cost(&self) -> u64 {
-        self.outline_cost() + self.text.as_ref().map_or(0, Content::cost)
+        self.outline_cost() + self.text.as_ref().map_or(0, Content::cost) * self.look.shown_typeface().cost_factor()
     }
 
     /// Returns the same without text.
@@ -253,11 +255,30 @@ impl Drawn {
             }
         }
         if let Some(label) = self.text.as_ref().filter(|_| self.is_line()) {
-            let size = label.size_at_most() * self.look.text_px();
-            let size = if self.area.turn == 0 { size } else { Vec2::splat(size.length()) };
+            let mut size = label.size_at_most() * self.look.text_px();
+            if self.look.shown_typeface().is_excalidraws() {
+                let (whole, width) = (size * EXCALIDRAW_SIZE, self.label_width_max());
+                // Of two broken lines in a row, one is at least half full.
+                size =
+                    if whole.x <= width { whole } else { Vec2::new(width, whole.y * (2.0 * whole.x / width).ceil()) };
+            }
             bounds = bounds.union(Rect::from_center_size(self.label_center(), size));
         }
         bounds.inflate(self.line.reach() + name)
+    }
+
+    /// Returns the rectangle around the element's area, and around the bends of a line.
+    pub fn extent(&self) -> Rect {
+        let bends = (self.is_line() && self.route.is_some()).then(|| self.corners());
+        bends.into_iter().flatten().fold(self.area.bounds(), |all, bend| all.union_point(bend))
+    }
+
+    /// Returns at which width the label of a line breaks, in board pixels.
+    pub fn label_width_max(&self) -> f32 {
+        match self.look.shown_typeface().is_excalidraws() {
+            true => (0.7 * self.extent().width()).max(11.0 * self.look.text_px()),
+            false => f32::INFINITY,
+        }
     }
 
     /// Returns what an arrow has at its start and at its tip.

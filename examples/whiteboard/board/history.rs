@@ -29,6 +29,10 @@ pub(super) fn keep(
     Ok(())
 }
 
+/// Tells the others that its author has restored an earlier moment. It changes nothing.
+#[derive(Serialize, Deserialize, Portable)]
+pub struct AnnounceRestore;
+
 /// Strokes that are older than the history, because the first release kept none. Only a [`rerun`] knows this command.
 #[derive(Serialize, Deserialize, Portable)]
 pub struct Prologue(pub Vec<(ElementId, Ink)>);
@@ -52,11 +56,12 @@ fn add_prologue(
     Ok(())
 }
 
-/// Returns `false` for names, the fields of files, spared texts and the binding of stored lines, which nobody sees happen.
+/// Returns `false` for the commands that don't change the picture.
 pub fn is_step(command: &ArchivedCommand) -> bool {
     command.open::<Introduce>().is_none()
         && command.open::<KeepFields>().is_none()
         && command.open::<MoreFields>().is_none()
         && command.open::<Adopt>().is_none()
         && command.open::<SpareText>().is_none()
+        && command.open::<AnnounceRestore>().is_none()
 }

@@ -71,9 +71,39 @@ pub enum Align {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Typeface {
+    /// The first three are the fonts of stored boards. The others are Excalidraw's, and break lines as it does.
     Hand,
     Sans,
     Mono,
+    /// Excalifont in an element that looks drawn by hand, and otherwise Nunito.
+    Matching,
+    Excalifont,
+    Nunito,
+    Cascadia,
+    Virgil,
+    Helvetica,
+    ComicShanns,
+    LilitaOne,
+}
+
+impl Typeface {
+    /// Returns the nearest one that older builds know.
+    pub fn for_older_builds(self) -> Self {
+        match self {
+            Self::Hand | Self::Excalifont | Self::Virgil => Self::Hand,
+            Self::Mono | Self::Cascadia | Self::ComicShanns => Self::Mono,
+            Self::Sans | Self::Matching | Self::Nunito | Self::Helvetica | Self::LilitaOne => Self::Sans,
+        }
+    }
+
+    pub fn is_excalidraws(self) -> bool {
+        self != self.for_older_builds()
+    }
+
+    /// Returns how many times as many vertices its letters take as [`Content::cost`](super::Content::cost) says.
+    pub fn cost_factor(self) -> u64 {
+        1 + u64::from(self.is_excalidraws())
+    }
 }
 
 /// What an arrow has at one end.
@@ -144,6 +174,25 @@ impl Look {
             LookChange::EndHead(self.end_head),
             LookChange::Bends(self.bends),
         ]
+    }
+
+    /// Returns the typeface of the letters, even if nobody has chosen one.
+    pub fn shown_typeface(&self) -> Typeface {
+        match (self.typeface, self.is_sketchy) {
+            (None, true) => Typeface::Hand,
+            (None, false) => Typeface::Sans,
+            (Some(Typeface::Matching), true) => Typeface::Excalifont,
+            (Some(Typeface::Matching), false) => Typeface::Nunito,
+            (Some(chosen), _) => chosen,
+        }
+    }
+
+    /// Returns the nearest look that `d793ea7` can decode. It may share any board that doesn't go on without a majority.
+    pub fn for_older_builds(self) -> Self {
+        let (shown, usual) = (self.shown_typeface(), Self { typeface: None, ..self }.shown_typeface());
+        let nearest = Some(shown.for_older_builds()).filter(|nearest| *nearest != usual);
+        let typeface = if shown.is_excalidraws() { nearest } else { self.typeface };
+        Self { typeface, bends: self.bends.filter(|bends| *bends != Bends::RoundCorners), ..self }
     }
 
     /// Returns the width of the line in board pixels.

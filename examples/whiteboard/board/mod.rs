@@ -47,7 +47,7 @@ pub use area::Area;
 pub use changes::Version;
 pub use commands::{AddShape, AddStroke, Reapply, Redo, Revert, Undo};
 pub use connection::{Adopt, AdoptedLabel, Connection, Hold, Holds};
-pub use cost::{DASHES_MAX, SKETCH_POINTS_MAX};
+pub use cost::{DASHES_MAX, SKETCH_POINTS_MAX, dash_vertices_max};
 pub use drafts::Drafts;
 pub use drawn::{Appearance, Drawn, Kind};
 pub use editor::Ink;
@@ -74,6 +74,8 @@ pub use state::Board;
 #[cfg(test)]
 pub use stroke::COORDINATE_MAX;
 pub use stroke::{Point, Rgb, STEPS_PER_PX, Stroke, StrokeError, steps};
+#[cfg(target_arch = "wasm32")]
+pub use text::TAB;
 pub use text::{Content, LINE_HEIGHT, TEXT_BYTES_MAX, Text};
 pub use ties::{Binding, GROUPS_MAX, Groups, Ties};
 pub use whispers::{Cursor, DRAGGED_PART_MAX, Dragged, LivePiece, LiveStroke, LiveText, PIECE_POINTS_MAX};
@@ -140,6 +142,7 @@ impl Plugin for BoardPlugin {
             .add_command(commands::redo)
             .add_command(person::introduce)
             .add_command(history::keep)
+            .add_command(|_: In<Decided<history::AnnounceRestore>>| Ok(()))
             .add_command(upgrade::upgrade)
             .add_whisper::<Cursor>()
             .add_whisper::<LivePiece>()

@@ -39,6 +39,8 @@ pub enum Bends {
     Curved,
     /// All segments stay horizontal or vertical.
     Elbows,
+    /// Rounds the corners of a diamond.
+    RoundCorners,
 }
 
 impl Route {

@@ -4,7 +4,7 @@
 //! outlines, too, so only integers are involved.
 
 use super::{
-    Area, Look, Route, Stroke, StrokeError,
+    Area, Bends, Look, Route, Stroke, StrokeError,
     stroke::{COORDINATE_MAX, Point, STEPS_PER_PX},
 };
 use bevy::prelude::*;
@@ -74,7 +74,7 @@ impl ShapeKind {
             Self::Rectangle => rectangle(area.upright(), look.has_sharp_corners),
             Self::Frame | Self::Polygon => rectangle(area.upright(), true),
             Self::Ellipse => ellipse(area.upright()),
-            Self::Diamond => diamond(area.upright()),
+            Self::Diamond => diamond(area.upright(), look.bends == Some(Bends::RoundCorners)),
             Self::Line => vec![from, to],
             Self::Arrow => with_head(vec![from, to], &[from, to], look.width),
             // This line isn't drawn.
@@ -131,12 +131,19 @@ fn ellipse(Area { x, y, width, height, .. }: Area) -> Vec<Point> {
     points
 }
 
-fn diamond(Area { x, y, width, height, .. }: Area) -> Vec<Point> {
+fn diamond(Area { x, y, width, height, .. }: Area, has_round_corners: bool) -> Vec<Point> {
     let (middle_x, middle_y) = (x + width / 2, y + height / 2);
     let corners = [(x + width, middle_y), (middle_x, y + height), (x, middle_y), (middle_x, y)];
     let corners = corners.map(|(x, y)| Point { x, y });
     let start = Point { x: i32::midpoint(middle_x, x + width), y: i32::midpoint(y, middle_y) };
-    with_sharp_corners(start, &corners, start)
+    if !has_round_corners {
+        return with_sharp_corners(start, &corners, start);
+    }
+    let near =
+        |corner: Point, to: Point| Point { x: corner.x + (to.x - corner.x) / 3, y: corner.y + (to.y - corner.y) / 3 };
+    let bend =
+        |at: usize| [near(corners[at], corners[(at + 3) % 4]), corners[at], near(corners[at], corners[(at + 1) % 4])];
+    [start].into_iter().chain((0..4).flat_map(bend)).chain([start]).collect()
 }
 
 /// Adds a head to the end of a line. Its size depends on the length of the arrow, which runs through `points`.

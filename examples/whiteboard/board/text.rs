@@ -18,7 +18,7 @@ const HAN_COST: u64 = 130;
 /// The same for an emoji.
 const EMOJI_COST: u64 = 400;
 /// What replaces a tab.
-const TAB: &str = "    ";
+pub const TAB: &str = "    ";
 
 /// What an element says, and which command last changed that. A text fills its area, which its author has measured.
 /// Inside a shape, each app breaks the text into lines itself, with the same result.

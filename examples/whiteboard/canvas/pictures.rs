@@ -3,7 +3,7 @@
 use super::{Depths, depth::Depth, footprint::Footprint, picture_loader::PictureLoader, uncommitted::Uncommitted};
 use crate::editor::SeenBoard;
 use crate::{
-    board::{Board, Drawn, ElementId, Record},
+    board::{Board, Drawn, ElementId, FileFields, Record},
     drawing::{bounds, clip},
     editor::{Shown, View},
     formats::visible_part,
@@ -30,8 +30,14 @@ pub struct SpriteOf {
 }
 
 /// The part of its file that a picture shows, as shares of the width and height. Reading it takes too long for each frame.
-#[derive(Component, Clone, Copy)]
-pub struct Part(Rect);
+#[derive(Component, Clone)]
+pub struct Part(Rect, Option<FileFields>);
+
+impl Part {
+    fn of(Record { fields, .. }: &Record) -> Self {
+        Self(fields.as_ref().and_then(visible_part).unwrap_or(Rect::new(0.0, 0.0, 1.0, 1.0)), fields.clone())
+    }
+}
 
 pub fn draw_pictures(
     sprites: Query<(Entity, &SpriteOf, &Part, &Sprite, &Transform)>,
@@ -53,8 +59,7 @@ pub fn draw_pictures(
             let may_load = !is_loading && pixels < PIXELS_MAX;
             if let Some(file) = record.file.as_ref().filter(|file| may_load && !downloads.contains(&file.id())) {
                 let image = assets.load(PictureLoader::path(file));
-                let part = record.fields.as_ref().and_then(visible_part).unwrap_or(Rect::new(0.0, 0.0, 1.0, 1.0));
-                commands.spawn((of, Part(part), Sprite::from_image(image), Footprint::NOWHERE));
+                commands.spawn((of, Part::of(record), Sprite::from_image(image), Footprint::NOWHERE));
                 is_loading = true;
             }
             continue;
@@ -65,7 +70,13 @@ pub fn draw_pictures(
         };
         pixels += image.size_f32().element_product();
         let depth = uncommitted.pictures.get(&id).copied().unwrap_or_else(|| depths.of((record.level, id)));
-        let (new, place, footprint) = placed(old.clone(), &record.drawn, *part, image, depth);
+        let mut visible = part.0;
+        // The fields come in a later command than the picture.
+        if part.1 != record.fields {
+            visible = Part::of(record).0;
+            commands.entity(entity).insert(Part::of(record));
+        }
+        let (new, place, footprint) = placed(old.clone(), &record.drawn, visible, image, depth);
         if (new.custom_size, new.color, new.rect, place) != (old.custom_size, old.color, old.rect, *old_place) {
             commands.entity(entity).insert((new, place, footprint));
         }
@@ -90,13 +101,7 @@ fn in_sight<'a>(sight: Rect, board: &'a Board, shown: &'a Shown) -> Vec<(SpriteO
 }
 
 /// Gives a sprite the place, size and opacity of its element, and crops it to its frame.
-fn placed(
-    sprite: Sprite,
-    drawn: &Drawn,
-    Part(part): Part,
-    image: &Image,
-    depth: Depth,
-) -> (Sprite, Transform, Footprint) {
+fn placed(sprite: Sprite, drawn: &Drawn, part: Rect, image: &Image, depth: Depth) -> (Sprite, Transform, Footprint) {
     let (Drawn { area, look, .. }, visible) = (drawn, clip::visible_area(drawn));
     let (middle, (from, to)) = (area.turn_point(visible.center()), area.corners());
     // A negative scale mirrors the picture.

@@ -1,11 +1,14 @@
 //! Fits areas to the texts in them. Handlers can't do that, because they don't measure text.
 
-use super::letters::{Font, PADDING_PX, label_share, share_before};
-use crate::board::{Area, Drawn, Kind, LINE_HEIGHT, Look, STEPS_PER_PX, ShapeKind};
+use super::letters::{Font, label_share, share_before};
+use crate::board::{Area, Drawn, Kind, Look, STEPS_PER_PX, ShapeKind};
 use bevy::math::{Rect, Vec2};
 
 /// The font size of a new frame's name, in board pixels.
 pub const FRAME_TEXT_PX: f32 = 14.0;
+/// The name and the colour of a frame unless somebody chooses others.
+pub const FRAME_NAME: &str = "Frame";
+pub const FRAME_COLOR: crate::board::Rgb = [0xbb; 3];
 
 /// The text inside a shape.
 #[derive(Clone, Copy)]
@@ -25,12 +28,12 @@ impl<'a> Label<'a> {
     pub fn size(self, area: Area) -> Vec2 {
         let (font, font_size) = (Font::of(&self.look), self.look.text_px());
         let width = font.label_width(self.text, font_size, self.kind, area.px());
-        Vec2::new(width, font.wrapped(self.text, width / font_size).len() as f32 * LINE_HEIGHT * font_size)
+        Vec2::new(width, font.wrapped(self.text, width / font_size).len() as f32 * font.line_height() * font_size)
     }
 
     /// Returns the top of the lines, if they are this tall.
     pub fn top(self, area: Rect, height: f32) -> f32 {
-        let free = area.height() * label_share(self.kind) - 2.0 * PADDING_PX - height;
+        let free = area.height() * label_share(self.kind) - 2.0 * Font::of(&self.look).padding() - height;
         area.center().y - height / 2.0 + free.max(0.0) * (share_before(self.look.vertical_align) - 0.5)
     }
 }
@@ -64,7 +67,8 @@ pub fn around_text(area: Area, text: &str, look: &Look, font_size: f32) -> Optio
 
 /// Returns the area of a shape that is tall enough for the text inside it, as far as the board reaches.
 pub fn around_label(area: Area, label: Label, growth: Growth) -> Area {
-    let missing_px = (label.size(area).y + 2.0 * PADDING_PX) / label_share(label.kind) - area.px().height();
+    let missing_px =
+        (label.size(area).y + 2.0 * Font::of(&label.look).padding()) / label_share(label.kind) - area.px().height();
     let missing = (missing_px * STEPS_PER_PX).round().max(0.0) as i32;
     let (by, fixed) = if growth == Growth::Up { (-missing, area.px().max) } else { (missing, area.px().min) };
     let grown = match (area.height < 0) == (growth == Growth::Up) {
@@ -83,6 +87,7 @@ fn pinned(before: Area, after: Area, point: Vec2) -> Option<Area> {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+    use crate::{board::LINE_HEIGHT, drawing::letters::PADDING_PX};
 
     #[test]
     fn a_shape_grows_at_one_side_and_stays_mirrored() {

@@ -1,6 +1,10 @@
 //! Hit testing: what the eraser touches, and what lies under the pointer.
 
-use super::{bounds, clip, paint::layout, polyline};
+use super::{
+    bounds, clip,
+    paint::{label_area, layout},
+    polyline,
+};
 use crate::board::{
     Drawn, ElementId, Kind, Record, Stroke,
     path::{self, Dab},
@@ -41,7 +45,7 @@ fn visible_way(drawn: &Drawn, from: Vec2, to: Vec2, radius: f32) -> Option<[Vec2
 
 /// Returns whether the way between two points crosses the label of an arrow or a line.
 fn crosses_label(drawn: &Drawn, from: Vec2, to: Vec2) -> bool {
-    drawn.is_line() && layout(drawn).is_some_and(|label| polyline::shares_inside(from, to, label.bounds()).is_some())
+    label_area(drawn).is_some_and(|label| polyline::shares_inside(from, to, label).is_some())
 }
 
 /// Returns the note or filled shape whose inside is visible at a point, if the eraser may erase it.

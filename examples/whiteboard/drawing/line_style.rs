@@ -7,11 +7,16 @@ use super::{
     polyline::{self, length, straight_pieces},
     tessellation,
 };
-use crate::board::{DASHES_MAX, Drawn, Head, LineStyle, Look, SKETCH_POINTS_MAX, path::Segment, shaft};
+use crate::board::{
+    DASHES_MAX, Drawn, Head, LineStyle, Look, SKETCH_POINTS_MAX, dash_vertices_max, path::Segment, shaft,
+};
 use bevy::math::{Rect, Vec2};
+use std::f32::consts::PI;
 
 /// The length of a dash in board pixels.
 const DASH_PX: f32 = 8.0;
+/// The fewest corners of a dash or a dot. A line that is too long even for these has longer dashes.
+const DASH_CORNERS_MIN: u64 = 6;
 /// The space between two dots, without the width of the line.
 const DOT_GAP_PX: f32 = 6.0;
 /// Smaller dots would hardly be visible. These have as much ink as those of a thin line in Excalidraw.
@@ -93,23 +98,49 @@ impl Outline {
         polyline::points(&line)
     }
 
-    /// Tessellates the outline of a shape whose line has this width.
-    pub fn triangles(&self, width: f32, tolerance: f32) -> Triangles {
+    /// Tessellates the outline of a shape with this look, as a line of this width.
+    pub fn triangles(&self, look: &Look, width: f32, tolerance: f32) -> Triangles {
+        let dashes =
+            |part: &Part| part.dashes.map(|(dash, gap)| split(&polyline::exact(&part.points), dash, dash + gap));
+        let dashes: Vec<_> = self.parts.iter().map(dashes).collect();
+        let count = dashes.iter().flatten().flatten().count() as u64;
+        let visible = (PI * (width.max(DOT_MIN_PX) / tolerance).sqrt() / 2.0) as u64 + 2;
+        let corners =
+            (count > DASHES_MAX).then(|| (dash_vertices_max(look.width) / count).min(visible).max(DASH_CORNERS_MIN));
         let mut all = Triangles::new();
         let mut add = |triangles| tessellation::append(&mut all, &triangles, |at| at);
         self.areas.iter().for_each(|area| add(tessellation::inside(area, tolerance)));
-        for part in &self.parts {
+        for (part, dashes) in self.parts.iter().zip(dashes) {
             let width = part.width(width);
-            match part.dashes {
+            match dashes {
                 None => add(tessellation::line(&part.points, &[], width, tolerance)),
-                Some((dash, gap)) => {
-                    let dashes = split(&polyline::exact(&part.points), dash, dash + gap);
-                    dashes.iter().for_each(|dash| add(tessellation::tessellate(dash, width, tolerance)));
+                Some(dashes) => {
+                    for dash in dashes {
+                        let simple = corners.and_then(|corners| straight_dash(&dash, width, corners as u32));
+                        add(simple.unwrap_or_else(|| tessellation::tessellate(&dash, width, tolerance)));
+                    }
                 }
             }
         }
         all
     }
+}
+
+/// Returns a dash or a dot with at most this many corners. Returns `None` if it bends noticeably.
+fn straight_dash(dash: &[Segment], width: f32, corners: u32) -> Option<Triangles> {
+    let points: Vec<Vec2> =
+        dash.iter().map(|(Segment::Start(at) | Segment::Line(at) | Segment::Curve(_, at))| (*at).into()).collect();
+    let (from, to, half) = (*points.first()?, *points.last()?, corners / 2);
+    let side = (to - from).normalize_or(Vec2::X).perp() * width / 2.0;
+    // The halves of a dot would otherwise share two corners.
+    let step = PI / (half - u32::from(from != to)) as f32;
+    let cap = |end: Vec2, side: Vec2| {
+        (0..half).map(move |nth| (end + Vec2::from_angle(nth as f32 * step).rotate(side)).to_array())
+    };
+    (length(&points) <= 1.02 * from.distance(to)).then(|| Triangles {
+        vertices: cap(from, side).chain(cap(to, -side)).collect(),
+        indices: (2..2 * half).flat_map(|corner| [0, corner - 1, corner]).collect(),
+    })
 }
 
 /// Returns the parts that draw a line in a style, outside a gap. Drawn by hand, each curve has this many pieces.
@@ -137,13 +168,15 @@ fn styled(points: Vec<(f32, f32)>, look: &Look, gap: Option<Rect>, pieces: u16) 
 /// if the line is too short for two dashes.
 fn pattern(points: &[(f32, f32)], look: &Look) -> Option<(f32, f32)> {
     let (length, width) = (length(&polyline::exact(points)), look.width_px());
-    if look.line == LineStyle::Dotted {
-        let count = (length / (DOT_GAP_PX + width)).round().min(DASHES_MAX as f32 - 1.0);
-        return (count >= 1.0).then_some((0.0, length / count));
+    let count_max = (dash_vertices_max(look.width) / DASH_CORNERS_MIN) as f32;
+    let dots = (length / (DOT_GAP_PX + width)).round();
+    // Dots that lie further apart would hardly be seen.
+    if look.line == LineStyle::Dotted && dots <= count_max {
+        return (dots >= 1.0).then_some((0.0, length / dots));
     }
     // Round ends make each dash longer by the line's width. So a dash and the line's width are half a period.
     let last = if points.first() == points.last() { 0.0 } else { 0.5 };
-    let count = ((length + last * width) / (2.0 * DASH_PX + width) - last).round().min(DASHES_MAX as f32 - 1.0);
+    let count = ((length + last * width) / (2.0 * DASH_PX + width) - last).round().min(count_max);
     let period = (length + last * width) / (count + last);
     let dash = (period - width) / 2.0;
     (count >= 1.0).then_some((dash, period - dash))
@@ -153,7 +186,16 @@ fn pattern(points: &[(f32, f32)], look: &Look) -> Option<(f32, f32)> {
 fn split(line: &[Vec2], dash: f32, period: f32) -> Vec<Vec<Segment>> {
     let is_closed = line.first() == line.last();
     let count = (length(line) / period + 0.01) as usize + usize::from(!is_closed);
-    (0..count.max(1)).map(|number| number as f32 * period).map(|from| part(line, from, from + dash)).collect()
+    let (mut rest, mut walked) = (line, 0.0);
+    let dashes = (0..count.max(1)).map(|number| number as f32 * period).map(|from| {
+        while let [first, second, _, ..] = rest
+            && walked + first.distance(*second) < from
+        {
+            (rest, walked) = (&rest[1..], walked + first.distance(*second));
+        }
+        part(rest, from - walked, from - walked + dash)
+    });
+    dashes.collect()
 }
 
 /// Returns the path of a line between two distances from its beginning.

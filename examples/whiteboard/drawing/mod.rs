@@ -20,6 +20,6 @@ pub mod tessellation;
 mod tests;
 pub mod theme;
 
-pub use fit::{FRAME_TEXT_PX, font_size};
+pub use fit::{FRAME_COLOR, FRAME_NAME, FRAME_TEXT_PX, font_size};
 pub use paint::{Layer, bounds, triangles};
 pub use tessellation::Triangles;

@@ -61,9 +61,14 @@ pub fn triangles(drawn: &Drawn) -> Vec<(Triangles, Layer)> {
 pub fn layers(drawn: &Drawn, tolerance: f32) -> Vec<Painted> {
     let layers = inside(drawn, tolerance).into_iter().chain(line(drawn, tolerance));
     let layers = layers.map(|(triangles, layer)| Painted { triangles, layer, stems: None });
-    let mut layers: Vec<_> = layers.chain(text(drawn, tolerance)).collect();
-    for Painted { triangles, stems, .. } in &mut layers {
-        if drawn.area.turn != 0 {
+    let mut layers: Vec<_> = layers.collect();
+    let label = drawn.is_line().then_some(layers.len());
+    layers.extend(text(drawn, tolerance));
+    for (index, Painted { triangles, stems, .. }) in layers.iter_mut().enumerate() {
+        if drawn.area.turn != 0 && label == Some(index) {
+            let by = drawn.label_center() - drawn.area.turn_back(drawn.label_center());
+            triangles.vertices.iter_mut().for_each(|at| *at = (Vec2::from(*at) + by).to_array());
+        } else if drawn.area.turn != 0 {
             triangles.vertices.iter_mut().for_each(|at| *at = drawn.area.turn_point(Vec2::from(*at)).to_array());
             stems.iter_mut().for_each(|stems| stems.turn(drawn.area.angle()));
         }
@@ -89,7 +94,7 @@ fn line(drawn: &Drawn, tolerance: f32) -> Option<(Triangles, Layer)> {
     let triangles = match drawn.kind {
         Kind::Stroke => tessellation::line(&line.points().collect::<Vec<_>>(), line.pressures(), width, tolerance),
         Kind::Shape(ShapeKind::Text) | Kind::Picture => return None,
-        Kind::Shape(_) => Outline::of(drawn).triangles(width, tolerance),
+        Kind::Shape(_) => Outline::of(drawn).triangles(&drawn.look, width, tolerance),
     };
     let is_widened = width > line.width();
     Some((triangles, if is_widened { Layer::Faint(color, (line.width() / width).sqrt()) } else { Layer::Ink(color) }))
@@ -132,7 +137,7 @@ fn visible_width(width: f32, tolerance: f32) -> f32 {
     if is_hairline { width.max((1.25 * HAIRLINE * tolerance).min(HAIRLINE_PX_MAX)) } else { width }
 }
 
-/// Lays out what an element says, before its area is turned.
+/// Lays out what an element says, before its area is turned. A line's label then moves along, but stays upright.
 pub fn layout(drawn: &Drawn) -> Option<Layout<'_>> {
     let (Drawn { look, .. }, Kind::Shape(kind)) = (drawn, drawn.kind) else { return None };
     let (text, font, size, area) = (drawn.text.as_ref()?.as_str(), Font::of(look), look.text_px(), drawn.area.px());
@@ -140,7 +145,7 @@ pub fn layout(drawn: &Drawn) -> Option<Layout<'_>> {
         ShapeKind::Text => font.inside(text, area).aligned(look.text_align, area.min.x, area.max.x),
         ShapeKind::Frame => font.above(text, size, area),
         _ if kind.is_line() => {
-            let lines = font.around(text, size, drawn.area.turn_back(drawn.label_center()));
+            let lines = font.centered(text, size, drawn.area.turn_back(drawn.label_center()), drawn.label_width_max());
             let Rect { min, max } = lines.bounds();
             lines.aligned(look.text_align, min.x, max.x)
         }
@@ -155,8 +160,14 @@ pub fn layout(drawn: &Drawn) -> Option<Layout<'_>> {
 
 /// Returns the part of an arrow or a line that its label keeps free, before its area is turned.
 pub(super) fn label_gap(drawn: &Drawn) -> Option<Rect> {
-    let label = drawn.is_line().then(|| layout(drawn))??;
-    Some(label.bounds().inflate(GAP_PX + drawn.line.width() / 2.0))
+    Some(label_area(drawn)?.inflate(GAP_PX + drawn.line.width() / 2.0))
+}
+
+/// Returns the rectangle around the label of a line, before the line is turned.
+pub(super) fn label_area(drawn: &Drawn) -> Option<Rect> {
+    let label = drawn.is_line().then(|| layout(drawn))??.bounds();
+    let (size, turn) = (label.size(), Vec2::from_angle(drawn.area.angle()).abs());
+    Some(Rect::from_center_size(label.center(), size * turn.x + Vec2::new(size.y, size.x) * turn.y))
 }
 
 /// Returns a rectangle around what an element's frame leaves visible of it.

@@ -14,7 +14,7 @@ const REACH_PX: f32 = 8.0;
 /// The same inside an empty shape, unless the arrow comes from outside.
 const DEPTH_PX: f32 = 32.0;
 /// The distance between a shape and an arrow that has been shortened for it.
-const GAP_PX: f32 = 6.0;
+pub(super) const GAP_PX: f32 = 6.0;
 /// The maximum number of times that a shape is compared with an end, so that a crowded board can't freeze the window.
 const SHAPE_COMPARISONS_MAX: usize = 20_000_000;
 /// The number of comparisons that take as long as following the outline of a shape.
@@ -61,15 +61,17 @@ impl<'a> Holders<'a> {
     }
 }
 
-/// Binds these ends of a line to the shapes there. An arrow that leads into a shape with a fill or a text stops outside.
+/// Binds these ends of a line to the shapes there. An arrow that leads into a shape stops outside, unless the
+/// shape only surrounds other things.
 pub fn connected(line: Drawn, ends: &[End], board: &Board, shown: &Shown) -> Drawn {
     let (found, corners) = (holds(&line, board, shown), line.corners());
     let (neighbours, before) = ([corners[1], corners[corners.len() - 2]], line.area.ends());
     let mut after = before;
     for end in ends.iter().map(|end| *end as usize).filter(|_| line.kind == Kind::Shape(ShapeKind::Arrow)) {
         let shape = found[end].and_then(|hold| shown.get(board, hold.shape)).map(|record| &record.drawn);
-        let edge =
-            shape.filter(|it| hit::has_solid_inside(it)).and_then(|it| hit::exit(it, before[end], neighbours[end]));
+        let edge = shape
+            .filter(|it| stops_arrows(it, before[end], board, shown))
+            .and_then(|it| hit::exit(it, before[end], neighbours[end]));
         after[end] = edge.map_or(before[end], |edge| edge.move_towards(neighbours[end], GAP_PX));
     }
     // Between overlapping shapes, nothing would be left of it.
@@ -83,6 +85,16 @@ pub fn connected(line: Drawn, ends: &[End], board: &Board, shown: &Shown) -> Dra
         line.holds[end] = found[end].and_then(|hold| Hold::new(hold.shape, hold.seen, at[end], from[end]));
     }
     line
+}
+
+/// An empty shape stops them too, because its label usually comes later. An end on its outline stays there.
+fn stops_arrows(shape: &Drawn, end: Vec2, board: &Board, shown: &Shown) -> bool {
+    let (area, end) = (shape.area.bounds(), shape.area.turn_back(end));
+    let is_inside = |other: &Drawn| other.area != shape.area && hit::encloses(area, other.area.bounds());
+    hit::has_solid_inside(shape)
+        || !shape.is_solid()
+            && !hit::touches(&shape.line, end, end, REACH_PX)
+            && !shown.unsorted(board).any(|(_, other)| is_inside(&other.drawn))
 }
 
 /// Proposes new areas as one action. If `continued`, that is the previous one.

@@ -17,7 +17,9 @@ const FRAMES_MAX: usize = 100;
 pub enum Locked {
     /// For copies and pictures.
     Included,
-    /// For changes.
+    /// For movements: a locked frame stays, but any other takes its locked elements along.
+    Carried,
+    /// For other changes.
     Excluded,
 }
 
@@ -34,7 +36,8 @@ pub fn with_contents(
 /// Returns the elements that lie in selected frames, each with the smallest of the frames around it.
 ///
 /// If something in a frame is selected, too, the frame counts as empty: the person has chosen what belongs together. So a
-/// duplicate that covers the original takes only its own elements with it.
+/// duplicate that covers the original takes only its own elements with it. Locked elements can't be chosen, and always belong
+/// to it.
 pub fn contents(
     selected: &BTreeSet<ElementId>,
     locked: Locked,
@@ -48,15 +51,19 @@ pub fn contents(
     let is_whole = |(frame, area): &(ElementId, Rect)| {
         !records.iter().any(|(id, record)| id != frame && encloses(*area, record.drawn.area.bounds()))
     };
-    let mut frames: Vec<_> = frames.filter(is_whole).collect();
+    let mut frames: Vec<_> = frames.map(|frame| (frame.0, frame.1, is_whole(&frame))).collect();
     if frames.is_empty() {
         return BTreeMap::new();
     }
-    frames.sort_by(|(_, a), (_, b)| a.size().element_product().total_cmp(&b.size().element_product()));
-    let others = shown.elements(board).into_iter().filter(|(id, record)| counts(record) && !selected.contains(id));
+    frames.sort_by(|(_, a, _), (_, b, _)| a.size().element_product().total_cmp(&b.size().element_product()));
+    let others = shown
+        .elements(board)
+        .into_iter()
+        .filter(|(id, record)| if record.ties.is_locked { locked != Locked::Excluded } else { !selected.contains(id) });
     let inside = others.filter_map(|(id, record)| {
         let bounds = record.drawn.area.bounds();
-        let (frame, _) = frames.iter().find(|(frame, area)| {
+        let mut frames = frames.iter().filter(|(.., is_whole)| *is_whole || record.ties.is_locked);
+        let (frame, ..) = frames.find(|(frame, area, _)| {
             encloses(*area, bounds) || record.drawn.clip.is_some() && record.drawn.frame == Some(*frame)
         })?;
         Some((id, *frame))

@@ -40,6 +40,8 @@ pub struct Draft {
     pub font_size: f32,
     pub look: Look,
     pub typed: String,
+    /// Whether the field has yet to select its text, so that typing replaces it.
+    pub selects_all: bool,
     /// The shape around the text, if any.
     shape: Option<(ShapeKind, Area)>,
     /// The element's area, once it is on the board.
@@ -76,6 +78,7 @@ impl Draft {
             font_size,
             look,
             typed,
+            selects_all: false,
             shape: None,
             placed: None,
             saved: None,
@@ -90,7 +93,7 @@ impl Draft {
         let drawn = &shown.get(board, id)?.drawn;
         let typed = drawn.text.as_ref().map(|text| text.as_str().to_owned()).unwrap_or_default();
         let empty = Self::new(id, Vec2::ZERO, font_size(drawn)?, drawn.look);
-        let mut draft = Self { saved: Content::tidied(&typed), typed, ..empty };
+        let mut draft = Self { saved: Content::tidied(&typed), typed, selects_all: drawn.is_frame(), ..empty };
         draft.follow(drawn);
         Some(draft)
     }

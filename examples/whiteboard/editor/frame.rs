@@ -30,11 +30,13 @@ pub const HANDLES: [Handle; 8] = [
 impl SelectionFrame {
     /// Returns the box around these elements, or `None` if there are none.
     pub fn around<'a>(elements: impl IntoIterator<Item = &'a Record>) -> Option<Self> {
-        let areas: Vec<_> = elements.into_iter().map(|record| record.drawn.area).collect();
-        if let [area] = areas[..] {
-            return Some(Self(area.upright()));
+        let elements: Vec<_> = elements.into_iter().map(|record| &record.drawn).collect();
+        if let [one] = elements[..]
+            && one.extent() == one.area.bounds()
+        {
+            return Some(Self(one.area.upright()));
         }
-        let bounds = areas.into_iter().map(Area::bounds).reduce(|all, area| all.union(area))?;
+        let bounds = elements.into_iter().map(Drawn::extent).reduce(|all, area| all.union(area))?;
         Area::between(bounds.min, bounds.max).map(Self)
     }
 

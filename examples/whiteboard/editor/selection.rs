@@ -40,7 +40,7 @@ impl Selection {
 
     /// Returns the smallest rectangle around the selected elements, in board pixels.
     pub fn bounds(&self, board: &Board, shown: &Shown) -> Option<Rect> {
-        let areas = self.ids.iter().filter_map(|id| Some(shown.get(board, *id)?.drawn.area.bounds()));
+        let areas = self.ids.iter().filter_map(|id| Some(shown.get(board, *id)?.drawn.extent()));
         areas.reduce(|all, area| all.union(area))
     }
 

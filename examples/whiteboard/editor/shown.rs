@@ -1,7 +1,7 @@
 //! The board as this person sees it: the committed elements, with their own drafts and everybody's drags applied on top.
 
 use super::SeenBoard;
-use super::{People, Writing};
+use super::{People, Writing, elbows};
 use crate::{
     board::{Area, Board, Content, Drafts, Drawn, ElementId, Preview, Record, Rgb, Version},
     drawing::theme::ERASING_OPACITY,
@@ -129,6 +129,20 @@ impl Shown {
         self.moving.extend(aimed);
     }
 
+    /// Shows the ways that the elbow arrows of dragged shapes will take.
+    fn add_detours(&mut self, board: &Board, dragged: &BTreeMap<ElementId, Area>) {
+        let follows = |line: &Drawn| line.holds.iter().flatten().any(|hold| dragged.contains_key(&hold.shape));
+        let lines = self
+            .moving
+            .iter()
+            .filter(|(id, it)| !dragged.contains_key(id) && elbows::is_elbow(&it.drawn) && follows(&it.drawn));
+        let shapes = elbows::Shapes::new(board, self);
+        let detours = lines.take(elbows::ARROWS_MAX).filter_map(|(id, line)| Some((*id, shapes.detour(&line.drawn)?)));
+        for (id, detour) in detours.collect::<Vec<_>>() {
+            self.moving.entry(id).and_modify(|line| line.drawn = detour);
+        }
+    }
+
     fn with_changes<'a>(
         &'a self,
         committed: impl Iterator<Item = (ElementId, &'a Record)>,
@@ -180,6 +194,7 @@ pub fn update_shown(
         shown.aim_moving(&board, &copied);
         let moved = shown.moving.keys().filter(|id| !copied.contains(id));
         shown.hidden = shown.preview.hidden.iter().chain(moved).chain(rewritten.keys()).copied().collect();
+        shown.add_detours(&board, &moved_to);
         shown.rewritten = rewritten;
         shown.moved_to = moved_to;
     }

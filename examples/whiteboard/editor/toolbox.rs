@@ -60,6 +60,8 @@ pub struct Toolbox {
     pub is_read_only: bool,
     /// This person may or wants only to watch, so only the hand works.
     pub only_watches: bool,
+    /// Whether the board may be shared with [older builds](Look::for_older_builds).
+    pub has_older_builds: bool,
 }
 
 impl Default for Toolbox {
@@ -75,6 +77,7 @@ impl Default for Toolbox {
             space_held: false,
             is_read_only: false,
             only_watches: false,
+            has_older_builds: true,
         }
     }
 }

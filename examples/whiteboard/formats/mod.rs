@@ -4,6 +4,7 @@ mod colors;
 pub mod draw_file;
 pub mod embedded;
 mod excalidraw;
+mod image_options;
 mod json;
 mod open;
 pub mod picture_file;
@@ -11,11 +12,12 @@ mod png;
 mod scene;
 mod svg;
 
-pub use excalidraw::{Difference, Loss, visible_part, write_clipboard};
+pub use excalidraw::{Difference, Link, Loss, for_older_builds, is_transparent, visible_part, write_clipboard};
+pub use image_options::ImageOptions;
 pub use open::{Contents, OpenError, open};
 #[cfg(not(target_arch = "wasm32"))]
 pub use open::{FILE_BYTES_MAX, read_file};
-pub use png::shrinkage;
+pub use png::{SCALE as PNG_SCALE, shrinkage};
 pub use scene::{Item, Scene, counted, renumber};
 
 use crate::{board::Rgb, drawing};
@@ -61,26 +63,37 @@ impl Format {
     }
 
     /// Returns a file with these elements, which are ordered from bottom to top.
-    pub async fn write_on(self, items: &[Item], background: Option<Rgb>) -> Result<Vec<u8>, String> {
-        match self {
-            Self::Excalidraw => Ok(excalidraw::write(items, background).into_bytes()),
-            Self::Svg => Ok(svg::write(items, background).into_bytes()),
-            Self::Png => {
-                let image = png::write(items, background, png::SIDE_MAX_PX).await?;
-                Ok(embedded::add_to_png(image, &excalidraw::write(items, background)))
-            }
+    pub async fn write_on(
+        self,
+        items: &[Item],
+        background: Option<Rgb>,
+        options: ImageOptions,
+    ) -> Result<Vec<u8>, String> {
+        if self == Self::Excalidraw {
+            return Ok(excalidraw::write(items, background).into_bytes());
         }
+        let drawing = (!options.omits_drawing).then(|| excalidraw::write(items, background));
+        let (items, paper) = options.apply(items, background);
+        if self == Self::Svg {
+            return Ok(svg::write(&items, paper, options.scale.unwrap_or(1.0), drawing.as_deref()).into_bytes());
+        }
+        let image = png::write(&items, paper, options.scale.unwrap_or(png::SCALE), png::SIDE_MAX_PX).await?;
+        Ok(match drawing {
+            Some(drawing) => embedded::add_to_png(image, &drawing),
+            None => image,
+        })
     }
 
     #[cfg(test)]
     pub async fn write(self, items: &[Item]) -> Result<Vec<u8>, String> {
-        self.write_on(items, None).await
+        self.write_on(items, None, ImageOptions::default()).await
     }
 }
 
 /// Returns a small PNG picture of these elements, without the drawing inside.
-pub async fn preview(items: &[Item], background: Option<Rgb>) -> Result<Vec<u8>, String> {
-    png::write(items, background, png::PREVIEW_SIDE_MAX_PX).await
+pub async fn preview(items: &[Item], background: Option<Rgb>, options: ImageOptions) -> Result<Vec<u8>, String> {
+    let (items, paper) = options.apply(items, background);
+    png::write(&items, paper, png::SCALE, png::PREVIEW_SIDE_MAX_PX).await
 }
 
 fn bounds(items: &[Item]) -> Option<Rect> {

@@ -16,8 +16,8 @@ use tiny_skia::{
     Transform,
 };
 
-/// The number of pixels per board pixel.
-const SCALE: f32 = 2.0;
+/// The usual number of pixels per board pixel.
+pub const SCALE: f32 = 2.0;
 /// Below this scale, ordinary texts can't be read.
 const LEGIBLE_SCALE: f32 = 0.4;
 /// The largest width or height of a picture. Larger boards are drawn smaller. Pages have less memory.
@@ -36,14 +36,15 @@ pub fn shrinkage(items: &[Item]) -> Option<String> {
     })
 }
 
-/// Returns a PNG picture of these elements, which are ordered from bottom to top.
-pub async fn write(items: &[Item], background: Option<Rgb>, side_max_px: f32) -> Result<Vec<u8>, String> {
+/// Returns a PNG picture of these elements, which are ordered from bottom to top. Without paper, it is transparent.
+pub async fn write(items: &[Item], paper: Option<Rgb>, scale: f32, side_max_px: f32) -> Result<Vec<u8>, String> {
     let frame = frame(items);
-    let scale = SCALE.min(side_max_px / frame.size().max_element());
+    let scale = scale.min(side_max_px / frame.size().max_element());
     let size = (frame.size() * scale).ceil().clamp(Vec2::ONE, Vec2::splat(side_max_px));
     let mut canvas = Pixmap::new(size.x as u32, size.y as u32).ok_or("the picture is too large")?;
-    let [red, green, blue] = background.unwrap_or([0xff; 3]);
-    canvas.fill(Color::from_rgba8(red, green, blue, 255));
+    if let Some([red, green, blue]) = paper {
+        canvas.fill(Color::from_rgba8(red, green, blue, 255));
+    }
     let transform = Transform::from_translate(-frame.min.x, -frame.min.y).post_scale(scale, scale);
     // Copies of a picture often follow each other.
     let mut latest: Option<(&Bytes, Option<Pixmap>)> = None;

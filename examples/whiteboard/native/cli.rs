@@ -1,7 +1,10 @@
 //! The command line.
 
 use super::errors::Failure;
-use crate::{editor::sharing::Sharing, formats::Format};
+use crate::{
+    editor::sharing::Sharing,
+    formats::{Format, ImageOptions},
+};
 use bevy_quorum::wire::Invitation;
 use clap::Parser;
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
@@ -84,6 +87,21 @@ pub struct Arguments {
     /// Saves the board, then exits. The ending decides on the format: .excalidraw, .png or .svg
     #[arg(long, value_name = "FILE", value_parser = export, conflicts_with = "screenshot")]
     pub export: Option<(PathBuf, Format)>,
+    /// Exports only the frame with this name, and what is inside it
+    #[arg(long, value_name = "NAME", requires = "export")]
+    pub frame: Option<String>,
+    /// Exports an image without a background
+    #[arg(long, requires = "export")]
+    pub transparent: bool,
+    /// Exports an image in the colours of the dark theme
+    #[arg(long, requires = "export")]
+    pub dark: bool,
+    /// The exported image's pixels for each of the board's, from 0.1 to 8; by default 2 for PNG and 1 for SVG
+    #[arg(long, value_name = "FACTOR", requires = "export", value_parser = scale)]
+    pub scale: Option<f32>,
+    /// Exports an image without the editable drawing, which also has what is covered
+    #[arg(long, requires = "export")]
+    pub without_drawing: bool,
     /// Adds a PNG, JPEG, WebP, GIF or SVG picture to the board; can be repeated
     #[arg(long, value_name = "FILE")]
     pub paste: Vec<PathBuf>,
@@ -116,6 +134,11 @@ impl Arguments {
     /// Returns whether a script waits for the program, so that nobody would read a dialog.
     pub fn is_for_script(&self) -> bool {
         self.board_only || self.screenshot.is_some() || self.export.is_some()
+    }
+
+    pub fn image_options(&self) -> ImageOptions {
+        let is_transparent = self.transparent.then_some(true);
+        ImageOptions { omits_drawing: self.without_drawing, is_transparent, is_dark: self.dark, scale: self.scale }
     }
 
     /// Returns how to share the board. A link that came from a page goes on leading there.
@@ -161,6 +184,10 @@ fn export(path: &str) -> Result<(PathBuf, Format), &'static str> {
     let path = PathBuf::from(path);
     let format = path.extension().and_then(|ending| Format::of_ending(ending.to_str()?));
     Ok((path, format.ok_or("its ending must be .excalidraw, .png or .svg")?))
+}
+
+fn scale(text: &str) -> Result<f32, &'static str> {
+    text.parse().ok().filter(|scale| (0.1..=8.0).contains(scale)).ok_or("it must be a number from 0.1 to 8")
 }
 
 fn seconds(text: &str) -> Result<Duration, String> {

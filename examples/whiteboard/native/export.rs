@@ -2,8 +2,8 @@
 
 use super::errors::Failure;
 use crate::{
-    board::{Board, Drafts},
-    editor::Shown,
+    board::{Board, Drafts, ElementId},
+    editor::{Locked, Shown, with_contents},
     formats::{Format, counted},
     transfer::{
         Reason, Save, Saved,
@@ -32,6 +32,8 @@ const NOBODY: &str = "this device doesn't have the board, and nobody who has it 
 pub struct ExportPlugin {
     pub path: PathBuf,
     pub format: Format,
+    /// The name of the only frame to export.
+    pub frame: Option<String>,
 }
 
 /// What the board lacks of the files on the command line.
@@ -42,6 +44,7 @@ pub struct Gaps(pub Vec<String>);
 struct Target {
     path: PathBuf,
     format: Format,
+    frame: Option<String>,
     is_saving: bool,
     /// When the room was last able to make progress.
     last_hope: Instant,
@@ -51,8 +54,8 @@ struct Target {
 
 impl Plugin for ExportPlugin {
     fn build(&self, app: &mut App) {
-        let (path, format) = (self.path.clone(), self.format);
-        app.insert_resource(Target { path, format, is_saving: false, last_hope: Instant::now(), refusal: None })
+        let (path, format, frame) = (self.path.clone(), self.format, self.frame.clone());
+        app.insert_resource(Target { path, format, frame, is_saving: false, last_hope: Instant::now(), refusal: None })
             .init_resource::<Gaps>()
             .add_observer(note_refusal)
             .add_systems(Update, (begin, finish).chain().after(draw_next));
@@ -102,7 +105,21 @@ fn begin(
         shown.preview = drafts.preview(&board, me);
         shown.forget_drags();
     }
-    requests.write(Save { format: target.format, reason: Reason::Export, only: BTreeSet::new() });
+    match target.frame.as_ref().map_or(Ok(BTreeSet::new()), |name| frame_with_contents(name, &board, &shown)) {
+        Ok(only) => _ = requests.write(Save { format: target.format, reason: Reason::Export, only }),
+        Err(reason) => exit_with(Some(Failure::Export { path: target.path.clone(), reason }), &mut exit),
+    }
+}
+
+fn frame_with_contents(name: &str, board: &Board, shown: &Shown) -> Result<BTreeSet<ElementId>, String> {
+    let frames = shown.unsorted(board).filter(|(_, record)| record.drawn.is_frame());
+    let named = frames.filter(|(_, frame)| frame.drawn.text.as_ref().is_some_and(|text| text.as_str() == name));
+    let named: BTreeSet<_> = named.map(|(id, _)| id).collect();
+    match named.len() {
+        0 => Err(format!("the board has no frame named {name:?}")),
+        1 => Ok(with_contents(&named, Locked::Included, board, shown)),
+        count => Err(format!("{count} frames are named {name:?}; rename the one to export")),
+    }
 }
 
 fn finish(

@@ -80,7 +80,7 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
         (Some(_), false) => {}
     }
     if let Some((path, format)) = args.export.clone() {
-        app.add_plugins(ExportPlugin { path, format });
+        app.insert_resource(args.image_options()).add_plugins(ExportPlugin { path, format, frame: args.frame.clone() });
     }
     if args.broadcast {
         app.add_observer(sharing::broadcast_at_start);

@@ -70,7 +70,7 @@ pub fn show(
                 field(ui, WIDTH_PX);
                 widgets::primary_button(ui, tokens, Icon::Check, "Done")
             };
-            if done.clicked() {
+            if done.clicked() || name.is_confirmed() {
                 *asking = Asking::Over;
                 // Stores the name, so that nobody is asked again.
                 myself.set_changed();

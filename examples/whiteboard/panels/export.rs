@@ -1,11 +1,11 @@
 //! The dialog that shows what an export will look like, and offers its formats.
 
-use super::{icons::Icon, widgets};
+use super::{controls, icons::Icon, widgets};
 use crate::{
     board::Board,
     drawing::theme::Theme,
     editor::{Command, Locked, Open, Selection, Shown, with_contents},
-    formats::Format,
+    formats::{Format, ImageOptions, PNG_SCALE},
     transfer::{Reason, Save, Saved},
 };
 use bevy::prelude::*;
@@ -22,7 +22,8 @@ pub enum Preview {
     #[default]
     Closed,
     Waiting,
-    Ready(TextureHandle),
+    /// The picture, and whether it is transparent.
+    Ready(TextureHandle, bool),
     Failed(String),
 }
 
@@ -31,7 +32,7 @@ pub fn show(
     (theme, mut open, selection): (Res<Theme>, ResMut<Open>, Res<Selection>),
     (board, shown): (Res<Board>, Res<Shown>),
     (mut saves, mut saved, mut commands): (MessageWriter<Save>, MessageReader<Saved>, MessageWriter<Command>),
-    mut preview: Local<Preview>,
+    (mut preview, mut options): (Local<Preview>, ResMut<ImageOptions>),
 ) -> Result {
     let file = saved.read().filter(|saved| saved.request.reason == Reason::Preview).last();
     if *open != Open::Export {
@@ -45,16 +46,16 @@ pub fn show(
         *preview = Preview::Waiting;
     } else if let Some(Saved { file, .. }) = file {
         let picture = file.clone().and_then(|file| texture(context, &file));
-        *preview =
-            picture.map_or_else(|reason| Preview::Failed(format!("There is no preview: {reason}")), Preview::Ready);
+        *preview = picture.unwrap_or_else(|reason| Preview::Failed(format!("There is no preview: {reason}")));
     }
     let (title, save): (_, fn(Format) -> Command) = match selection.is_empty() {
         true => ("Export the board", Command::Save),
         false => ("Export the selection", Command::SaveSelected),
     };
-    let mut chosen = None;
+    let (mut chosen, before) = (None, *options);
     let stays = widgets::dialog(context, tokens, title, WIDTH_PX, |ui| {
         picture(ui, &preview);
+        choices(ui, &mut options, matches!(*preview, Preview::Ready(_, true)));
         ui.horizontal_wrapped(|ui| {
             if widgets::primary_button(ui, tokens, Icon::Picture, "Save as PNG").clicked() {
                 chosen = Some(save(Format::Png));
@@ -68,6 +69,10 @@ pub fn show(
             }
         });
     });
+    if (options.is_dark, options.is_transparent) != (before.is_dark, before.is_transparent) {
+        *preview = Preview::Closed;
+        context.request_repaint();
+    }
     if !stays || chosen.is_some() {
         *open = Open::Nothing;
         commands.write_batch(chosen);
@@ -75,16 +80,45 @@ pub fn show(
     Ok(())
 }
 
-fn texture(context: &egui::Context, png: &[u8]) -> Result<TextureHandle, String> {
+fn choices(ui: &mut Ui, options: &mut ImageOptions, looks_transparent: bool) {
+    ui.spacing_mut().item_spacing = egui::vec2(8.0, 8.0);
+    ui.horizontal_wrapped(|ui| {
+        let is_transparent = options.is_transparent.unwrap_or(looks_transparent);
+        if is_switched(ui, is_transparent, "Transparent") {
+            options.is_transparent = Some(!is_transparent);
+        }
+        options.is_dark ^= is_switched(ui, options.is_dark, "Dark");
+        for (scale, label) in [(1.0, "1×"), (2.0, "2×"), (3.0, "3×")] {
+            let button = ui.radio(options.scale.unwrap_or(PNG_SCALE) == scale, label);
+            controls::name(&button, label);
+            options.scale = button.clicked().then_some(scale).or(options.scale);
+        }
+    });
+    options.omits_drawing ^= is_switched(ui, !options.omits_drawing, "Include the editable drawing");
+    ui.small(match options.omits_drawing {
+        true => "A PNG picture has only what you see. SVG and Excalidraw files still have what is covered.",
+        false => "Anybody with the picture can open it on a board, and see what is covered.",
+    });
+}
+
+fn is_switched(ui: &mut Ui, mut is_on: bool, label: &str) -> bool {
+    let switch = ui.checkbox(&mut is_on, label);
+    controls::name(&switch, label);
+    switch.changed()
+}
+
+fn texture(context: &egui::Context, png: &[u8]) -> Result<Preview, String> {
     let pixels = image::load_from_memory(png).map_err(|error| error.to_string())?.into_rgba8();
     let image = ColorImage::from_rgba_unmultiplied([pixels.width() as usize, pixels.height() as usize], &pixels);
-    Ok(context.load_texture("export", image, TextureOptions::LINEAR))
+    Ok(Preview::Ready(context.load_texture("export", image, TextureOptions::LINEAR), pixels[(0, 0)][3] == 0))
 }
 
 fn picture(ui: &mut Ui, preview: &Preview) {
-    let size = egui::vec2(ui.available_width(), HEIGHT_PX.min(ui.ctx().content_rect().height() / 2.5));
+    let size = egui::vec2(ui.available_width(), HEIGHT_PX.min(ui.ctx().content_rect().height() / 3.0));
     match preview {
-        Preview::Ready(texture) => ui.add_sized(size, egui::Image::new(texture).max_size(size)),
+        Preview::Ready(texture, _) => {
+            ui.add_sized(size, egui::Image::new(texture).max_size(size).bg_fill(egui::Color32::GRAY))
+        }
         Preview::Failed(reason) => ui.add_sized(size, egui::Label::new(reason)),
         Preview::Closed | Preview::Waiting => {
             ui.ctx().request_repaint_after(std::time::Duration::from_millis(100));

@@ -18,12 +18,8 @@ pub fn fonts() -> FontDefinitions {
     let names = |font: Font| {
         font.faces().iter().map(|face| face.name().to_owned()).filter(|name| font_data.contains_key(name)).collect()
     };
-    let families = BTreeMap::from([
-        (FontFamily::Proportional, names(Font::Plain)),
-        (FontFamily::Monospace, names(Font::Plain)),
-        (family(Font::Handwriting), names(Font::Handwriting)),
-        (family(Font::Mono), names(Font::Mono)),
-    ]);
+    let families = Font::all().map(|font| (family(font), names(font)));
+    let families = families.chain([(FontFamily::Monospace, names(Font::Plain))]).collect();
     FontDefinitions { font_data, families }
 }
 

@@ -20,6 +20,7 @@ pub enum Icon {
     Note,
     Picture,
     Laser,
+    Link,
     Bin,
     /// Moves elements up or down in the stack, by one or all the way.
     Up,
@@ -71,6 +72,7 @@ pub fn paint(painter: &Painter, center: Pos2, icon: Icon, color: Color32) {
             pen.dot((3.4, -3.4), 2.6);
             pen.lines(&[&[(0.4, -0.4), (-6.8, 6.8)], &[(3.4, -7.6), (3.4, -7.4)], &[(7.4, -3.4), (7.6, -3.4)]]);
         }
+        Icon::Link => pen.lines(&[&[(-4.0, 4.0), (4.0, -4.0)], &[(-2.0, -4.0), (4.0, -4.0), (4.0, 2.0)]]),
         Icon::Bin => pen.bin(),
         Icon::Up => pen.vertical_arrow(-1.0, false),
         Icon::Down => pen.vertical_arrow(1.0, false),

@@ -20,6 +20,7 @@ mod going_on;
 mod help;
 mod icons;
 mod join_notice;
+mod links;
 mod member_action;
 mod menu;
 mod name;
@@ -98,7 +99,7 @@ impl Plugin for PanelsPlugin {
                 EguiPrimaryContextPass,
                 (
                     (apply_theme, close_when_drawing, switch_panels),
-                    (arrow_targets::show, selection::show, cursors::show).chain(),
+                    (links::show.run_if(is_present), arrow_targets::show, selection::show, cursors::show).chain(),
                     welcome::show.run_if(are_shown).run_if(is_present),
                     (
                         menu::show_button,

@@ -28,6 +28,11 @@ impl NameField {
         });
     }
 
+    /// Returns whether this person has just pressed Enter in the field.
+    pub fn is_confirmed(&self) -> bool {
+        self.0.is_confirmed
+    }
+
     /// Call this while the panel around the field is closed.
     pub fn hide(&mut self) {
         self.0.hide();
@@ -37,15 +42,18 @@ impl NameField {
 #[cfg(not(target_arch = "wasm32"))]
 mod field {
     use crate::{board::NAME_BYTES_MAX, drawing::theme::Tokens};
-    use bevy_egui::egui::{Margin, TextEdit, Ui};
+    use bevy_egui::egui::{Key, Margin, TextEdit, Ui};
     use bevy_quorum::prelude::AppWaker;
 
     #[derive(Default)]
-    pub struct Field(Option<String>);
+    pub struct Field {
+        typed: Option<String>,
+        pub is_confirmed: bool,
+    }
 
     impl Field {
         pub fn show(&mut self, ui: &mut Ui, tokens: &Tokens, name: &str, _: Option<&AppWaker>) -> Option<String> {
-            let typed = self.0.get_or_insert_with(|| name.to_owned());
+            let typed = self.typed.get_or_insert_with(|| name.to_owned());
             let field = TextEdit::singleline(typed)
                 .char_limit(NAME_BYTES_MAX)
                 .desired_width(f32::INFINITY)
@@ -54,15 +62,16 @@ mod field {
             let response = ui.add(field);
             crate::panels::controls::name(&response, "Your name");
             let changed = response.changed().then(|| typed.clone());
+            self.is_confirmed = response.lost_focus() && ui.input(|input| input.key_pressed(Key::Enter));
             if response.lost_focus() {
                 // The next frame shows the applied name.
-                self.0 = None;
+                self.typed = None;
             }
             changed
         }
 
         pub fn hide(&mut self) {
-            self.0 = None;
+            self.typed = None;
         }
     }
 }
@@ -85,6 +94,7 @@ mod field {
     #[derive(Default)]
     pub struct Field {
         shown: bool,
+        pub is_confirmed: bool,
     }
 
     impl Field {
@@ -98,6 +108,7 @@ mod field {
                 ui.scroll_to_rect(rect, None);
             }
             text_field::place(rect, ui.clip_rect(), tokens);
+            self.is_confirmed = text_field::take_confirmation();
             text_field::text()
         }
 

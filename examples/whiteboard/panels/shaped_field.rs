@@ -4,7 +4,7 @@
 //! and this module draws the letters, the caret and the selection with the board's layout.
 
 use crate::{
-    board::{Align, LINE_HEIGHT, STEPS_PER_PX},
+    board::{Align, STEPS_PER_PX},
     drawing::letters::{Font, Layout, is_right_to_left},
     editor::{Draft, Field},
 };
@@ -77,13 +77,16 @@ impl ShapedField {
         }
         painter.add(self.mesh(&layout));
         let top = layout.caret(caret);
-        painter.vline(top.x, top.y..=top.y + LINE_HEIGHT * self.font_px, Stroke::new(1.5, self.color));
+        painter.vline(top.x, top.y..=top.y + self.font.line_height() * self.font_px, Stroke::new(1.5, self.color));
         response
     }
 
     fn size(&self, text: &str) -> Vec2 {
         let Some(width) = self.width else { return self.font.measure(text) * self.font_px };
-        Vec2::new(width, self.font.wrapped(text, width / self.font_px).len() as f32 * LINE_HEIGHT * self.font_px)
+        Vec2::new(
+            width,
+            self.font.wrapped(text, width / self.font_px).len() as f32 * self.font.line_height() * self.font_px,
+        )
     }
 
     fn layout<'a>(&self, text: &'a str, corner: Vec2) -> Layout<'a> {
@@ -97,7 +100,7 @@ impl ShapedField {
 
     /// Returns the place in the text that the pointer is on.
     fn nearest(&self, layout: &Layout, offsets: &[usize], pointer: Pos2) -> CCursor {
-        let top = Vec2::new(pointer.x, pointer.y - LINE_HEIGHT * self.font_px / 2.0);
+        let top = Vec2::new(pointer.x, pointer.y - self.font.line_height() * self.font_px / 2.0);
         let distance = |index: &usize| {
             let distance = (layout.caret(offsets[*index]) - top).abs();
             (FloatOrd(distance.y), FloatOrd(distance.x))

@@ -2,6 +2,7 @@
 
 use super::widgets;
 use crate::{
+    board::may_draw,
     drawing::theme::Theme,
     editor::{Command, Toolbox},
 };
@@ -18,11 +19,11 @@ const PADDING_PX: i8 = 7;
 
 pub fn show(
     mut contexts: EguiContexts,
-    rooms: Query<&RoomState>,
+    rooms: Query<(&Room, &RoomState)>,
     (theme, toolbox): (Res<Theme>, Res<Toolbox>),
     mut commands: MessageWriter<Command>,
 ) -> Result {
-    let has_failed = rooms.iter().any(|state| matches!(state, RoomState::Failed(_)));
+    let has_failed = rooms.iter().any(|(_, state)| matches!(state, RoomState::Failed(_)));
     if !toolbox.only_watches || has_failed {
         return Ok(());
     }
@@ -32,7 +33,7 @@ pub fn show(
     widgets::panel_in_row(context, theme.tokens(), "watching", edge, 1, |ui| {
         Frame::new().inner_margin(Margin::symmetric(PADDING_PX, 2)).show(ui, |ui| {
             ui.set_max_width(width);
-            if !toolbox.is_read_only {
+            if !toolbox.is_read_only || !rooms.iter().all(|(room, _)| may_draw(room)) {
                 ui.add(Label::new(MAY_ONLY_WATCH).wrap());
                 return;
             }

@@ -16,7 +16,10 @@ use crate::{
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
-    egui::{Align, Area, EventFilter, FontId, Frame, Id, Key, Modifiers, Order, TextEdit, Ui, pos2},
+    egui::{
+        Align, Area, EventFilter, FontId, Frame, Id, Key, Modifiers, Order, TextEdit, Ui, pos2,
+        text::{CCursor, CCursorRange},
+    },
 };
 
 /// The smallest font on the screen, so that people can see what they write when the board is far away.
@@ -43,8 +46,15 @@ pub fn show(mut contexts: EguiContexts, (paper, view): (Res<Paper>, Res<View>), 
     let field = area.show(context, |ui| sheet.show(ui, show_field).inner);
     draft.set_typed(typed, &mut writer.notice);
     field.inner.request_focus();
+    if std::mem::take(&mut draft.selects_all) {
+        let mut state = TextEdit::load_state(context, field.inner.id).unwrap_or_default();
+        state
+            .cursor
+            .set_char_range(Some(CCursorRange::two(CCursor::new(0), CCursor::new(draft.typed.chars().count()))));
+        state.store(context, field.inner.id);
+    }
     // Otherwise, these keys would take the focus away.
-    let keys = EventFilter { escape: true, horizontal_arrows: true, vertical_arrows: true, tab: false };
+    let keys = EventFilter { escape: true, horizontal_arrows: true, vertical_arrows: true, tab: true };
     context.memory_mut(|memory| memory.set_focus_lock_filter(field.inner.id, keys));
     let is_done =
         context.input_mut(|input| input.key_pressed(Key::Escape) || input.consume_key(Modifiers::COMMAND, Key::Enter));
@@ -67,6 +77,7 @@ fn text_edit(typed: &mut String, id: Id, width: Option<f32>, align: Option<board
         .desired_width(width.unwrap_or(f32::INFINITY))
         .horizontal_align(align)
         .desired_rows(1)
+        .lock_focus(true)
         // One more than fits, so that the draft notices and says so.
         .char_limit(TEXT_BYTES_MAX + 1)
         .frame(Frame::NONE)

@@ -32,6 +32,7 @@ pub struct TimeLapse(pub Option<Viewing>);
 pub fn plugin(app: &mut App) {
     app.init_resource::<Past>()
         .init_resource::<TimeLapse>()
+        .add_observer(restore::announce)
         .add_observer(|loaded: On<BlobLoaded>, mut lapse: ResMut<TimeLapse>| {
             lapse.0.iter_mut().for_each(|viewing| viewing.receive(loaded.blob, Some(&loaded.bytes)));
         })

@@ -2,8 +2,8 @@
 
 use super::TimeLapse;
 use crate::{
-    board::{Board, Drafts, ElementId, Picture, Record},
-    editor::{Notice, Past},
+    board::{Board, Drafts, ElementId, Picture, Record, history::AnnounceRestore},
+    editor::{Notice, Past, arrivals::Names},
     transfer::draw_queue::is_backed_up,
 };
 use bevy::{prelude::*, window::RequestRedraw};
@@ -54,6 +54,7 @@ impl Restoring {
         has_file: impl Fn(&Blob) -> bool,
         (room, drafts): (&Room, &mut Drafts),
     ) -> Result<bool, ProposeError> {
+        let had_begun = self.has_begun;
         let mut waiting = match self.waiting.take() {
             Some(waiting) => waiting,
             None => self.begin((then, now), unexplained, (room, drafts))?,
@@ -66,6 +67,9 @@ impl Restoring {
             } else {
                 self.has_begun |= drafts.restore(room, id, record, now.get(id), self.has_begun)?;
             }
+        }
+        if self.has_begun && !had_begun && room.goes_on() {
+            room.propose(&AnnounceRestore)?;
         }
         Ok(self.waiting.insert(waiting).is_empty())
     }
@@ -100,4 +104,11 @@ pub fn propose(
         Err(error) => notice.show(format!("That moment can't be restored: {error}")),
     }
     (lapse.0, past.0) = (None, None);
+}
+
+/// Says who has restored a moment, because much of the drawing may have vanished.
+pub fn announce(restore: On<Committed<AnnounceRestore>>, names: Names, mut notice: ResMut<Notice>) {
+    if let Some(name) = names.list([restore.author]).filter(|_| restore.own.is_none() && !restore.replayed) {
+        notice.show(format!("An earlier moment was restored by {name}. The time-lapse still has the later ones"));
+    }
 }

@@ -4,7 +4,7 @@ use super::copies::Copies;
 use crate::editor::draft;
 use crate::{
     board::Drafts,
-    editor::{Notice, Selection, Tool, Toolbox, View},
+    editor::{Notice, Pointer, Selection, Tool, Toolbox, View},
     formats::{self, Difference, Scene},
     transfer::{
         dropped_files::{FileDrag, check_size},
@@ -77,13 +77,13 @@ pub fn add_picture(loaded: On<BlobLoaded>, mut clipboard: ResMut<Clipboard>, mut
     }
 }
 
-/// Adds what this person has pasted, in the middle of the window.
+/// Adds what this person has pasted, at the pointer.
 pub fn paste(
     mut pasted: MessageReader<FileDrag>,
     (mut selection, mut drafts, mut toolbox): (ResMut<Selection>, ResMut<Drafts>, ResMut<Toolbox>),
     (mut clipboard, view, mut notice): (ResMut<Clipboard>, Res<View>, ResMut<Notice>),
     (rooms, window): (Query<&Room>, Single<&Window, With<PrimaryWindow>>),
-    waker: Option<Res<AppWaker>>,
+    (pointer, waker): (Res<Pointer>, Option<Res<AppWaker>>),
 ) {
     let Some(room) = rooms.iter().next().filter(|_| !toolbox.only_watches) else { return pasted.clear() };
     let mut ready = Vec::new();
@@ -100,10 +100,11 @@ pub fn paste(
         }
     }
     while let Some(scene) = clipboard.pasted.pop(&mut notice, waker.as_deref()) {
+        let scene = if room.goes_on() { scene } else { formats::for_older_builds(scene) };
         ready.push(scene.items.into_iter().collect());
     }
     for copies in ready {
-        let middle = view.to_board(window.size() / 2.0);
+        let middle = view.to_board(pointer.position.unwrap_or(window.size() / 2.0));
         let by = copies.bounds().map_or(Vec2::ZERO, |bounds| middle - bounds.center());
         if copies.add(by, room, &mut drafts, &mut selection, &mut notice) {
             toolbox.tool = Tool::Select;

@@ -19,7 +19,10 @@ impl Desk {
         let mut party = Party::new(1, |app| {
             app.add_plugins(BoardPlugin).add_message::<FileDrag>().add_observer(add_picture);
             app.init_resource::<Clipboard>().init_resource::<Notice>().init_resource::<DrawQueue>();
-            app.init_resource::<Selection>().init_resource::<Toolbox>().init_resource::<View>();
+            app.init_resource::<Selection>()
+                .init_resource::<Pointer>()
+                .init_resource::<Toolbox>()
+                .init_resource::<View>();
             app.add_systems(Update, (paste, draw_next).chain());
             app.world_mut().spawn((Window::default(), PrimaryWindow));
         })

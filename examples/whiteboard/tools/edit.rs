@@ -4,15 +4,18 @@ use super::{Write, clipboard::Clipboard, copies::Copies};
 use crate::editor::Direction;
 use crate::{
     board::{
-        Area, Board, Change, Drafts, Drawn, ElementId, LookChange, Rank, Record, Restack, Revise, StackPosition, steps,
+        Area, Bends, Board, Change, Drafts, Drawn, ElementId, LookChange, Rank, Record, Restack, Revise, StackPosition,
+        steps,
     },
     drawing::{
         fit::{self, Growth, Label},
         font_size, hit,
     },
     editor::{
-        Alignment, Axis, Command, Locked, Notice, Selection, Shown, Toolbox, align, arrows::propose_places,
-        contents::contents, with_contents,
+        Alignment, Axis, Command, Locked, Notice, Selection, Shown, Toolbox, align,
+        contents::contents,
+        elbows::{self, propose_moves},
+        with_contents,
     },
 };
 use bevy::prelude::*;
@@ -172,6 +175,11 @@ impl Edit<'_> {
             Change::Group(group) => record.ties.group != group,
             Change::Lock(is_locked) => record.ties.is_locked != is_locked,
             Change::Look(_) if record.ties.is_locked => false,
+            Change::Look(LookChange::Bends(_))
+                if record.drawn.bends() == Bends::RoundCorners && !record.drawn.is_line() =>
+            {
+                false
+            }
             Change::Look(change) => {
                 let styled = record.drawn.styled(change.apply(record.drawn.look));
                 styled.is_ok_and(|styled| styled.look != record.drawn.look)
@@ -207,7 +215,7 @@ impl Edit<'_> {
 
     fn flip(&mut self, axis: Axis) -> Result<(), ProposeError> {
         let Some(frame) = self.selection.bounds(self.board, self.shown) else { return Ok(()) };
-        let inside = contents(self.selection.ids(), Locked::Excluded, self.board, self.shown).into_keys();
+        let inside = contents(self.selection.ids(), Locked::Carried, self.board, self.shown).into_keys();
         let ids = self.unlocked().map(|(id, _)| id).chain(inside);
         let areas = ids.filter_map(|id| Some((id, align::flipped(&self.record(id)?.drawn, frame, axis)?))).collect();
         self.place(areas, false)
@@ -216,7 +224,7 @@ impl Edit<'_> {
     /// Moves elements by these distances, with what is inside frames.
     fn move_all(&mut self, offsets: &BTreeMap<ElementId, Vec2>, continued: bool) -> Result<(), ProposeError> {
         let moving = offsets.keys().copied().collect();
-        let inside = contents(&moving, Locked::Excluded, self.board, self.shown).into_iter();
+        let inside = contents(&moving, Locked::Carried, self.board, self.shown).into_iter();
         let all: BTreeMap<_, _> =
             inside.map(|(id, frame)| (id, offsets[&frame])).chain(offsets.iter().map(|(id, by)| (*id, *by))).collect();
         let before: BTreeMap<_, _> = all.keys().filter_map(|id| Some((*id, self.area(id)?))).collect();
@@ -225,7 +233,7 @@ impl Edit<'_> {
     }
 
     fn place(&mut self, areas: Vec<(ElementId, Area)>, continued: bool) -> Result<(), ProposeError> {
-        propose_places(areas, |id| self.shown.settled(self.board, id), continued, self.drafts, self.room)
+        propose_moves(areas.into_iter().collect(), continued, (self.board, self.shown), self.drafts, self.room)
     }
 
     /// Changes how the selected elements look. Texts have another size in another font.
@@ -234,7 +242,14 @@ impl Edit<'_> {
             LookChange::Sketchy(_) | LookChange::Typeface(_) => self.fit_texts(font_size, change),
             _ => BTreeMap::new(),
         };
-        self.restyle_and_place(change, resized)
+        self.restyle_and_place(change, resized)?;
+        if change != LookChange::Bends(Some(Bends::Elbows)) {
+            return Ok(());
+        }
+        let lines = self.unlocked().filter(|(_, it)| it.drawn.is_line() && it.drawn.bends() != Bends::Elbows);
+        let lines =
+            lines.filter_map(|(id, it)| Some((id, it.drawn.styled(change.apply(it.drawn.look)).ok()?))).collect();
+        elbows::propose_detours(lines, &BTreeMap::new(), (self.board, self.shown), self.drafts, self.room)
     }
 
     fn resize_text(&mut self, size: f32) -> Result<(), ProposeError> {

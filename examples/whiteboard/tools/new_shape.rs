@@ -1,11 +1,11 @@
 //! Draws a shape between the point where the pointer is pressed and the one where it is released. After a click,
 //! a line goes on from click to click.
 
-use crate::drawing::FRAME_TEXT_PX;
+use crate::drawing::{FRAME_COLOR, FRAME_NAME, FRAME_TEXT_PX};
 use crate::editor::{NewShape, Sketch};
 use crate::{
-    board::{Area, Board, Content, Drafts, Drawn, ElementId, Kind, Look, Rgb, ShapeKind, steps},
-    editor::{Modifiers, Motion, Pointer, Selection, Shown, Tool, Toolbox, View, arrows},
+    board::{Area, Board, Content, Drafts, Drawn, ElementId, Kind, Look, ShapeKind, steps},
+    editor::{Modifiers, Motion, Pointer, Selection, Shown, Tool, Toolbox, View, arrows, elbows},
 };
 use crate::{
     board::{End, ROUTE_POINTS_MAX},
@@ -22,8 +22,6 @@ const CLOSE_PX: f32 = 8.0;
 /// With Shift, lines have angles that are multiples of this.
 const ANGLE_STEP: f32 = PI / 12.0;
 
-const FRAME_NAME: &str = "Frame";
-const FRAME_COLOR: Rgb = [0xbb; 3];
 const FRAME_WIDTH_PX: f32 = 2.0;
 
 /// Draws a shape while the pointer is pressed. When it is released, proposes the shape and selects it.
@@ -154,7 +152,10 @@ impl Sketch {
     /// Binds the ends of a line to the shapes there.
     fn connect(&mut self, board: &Board, shown: &Shown) {
         if self.drawn.is_line() && self.connected.as_ref() != Some(&self.drawn) {
-            self.drawn = arrows::connected(self.drawn.clone(), &End::BOTH, board, shown);
+            self.drawn = match elbows::is_elbow(&self.drawn) && self.clicked.is_empty() {
+                true => elbows::Shapes::new(board, shown).connected(self.drawn.clone(), &End::BOTH),
+                false => arrows::connected(self.drawn.clone(), &End::BOTH, board, shown),
+            };
             self.drawn.aim(|id| shown.get(board, id).map(|record| &record.drawn));
             self.connected = Some(self.drawn.clone());
         }

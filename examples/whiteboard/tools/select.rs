@@ -10,11 +10,11 @@ use crate::{
     editor::{
         HANDLES, Handle, Locked, Modifiers, Motion, Notice, Pointer, Selection, SelectionFrame, Shown, Tool, Toolbox,
         View,
-        arrows::propose_places,
+        contents::contents,
+        elbows::propose_moves,
         line_handles::{LineHandle, selected_line},
         selection::{enclosed, with_groups},
         snap::Targets,
-        with_contents,
     },
 };
 use bevy::{prelude::*, window::PrimaryWindow};
@@ -67,6 +67,8 @@ pub struct Drag {
     from: Vec2,
     /// The areas when the pointer was pressed.
     areas: BTreeMap<ElementId, Area>,
+    /// The elements that move with their frames, even if they are locked.
+    carried: BTreeSet<ElementId>,
     targets: Option<Targets>,
     /// The pointer's latest position and the keys held then, once it has begun to drag.
     latest: Option<(Vec2, Held)>,
@@ -208,7 +210,7 @@ impl Hands<'_> {
         }
         let frame = self.selection.frame(self.board, self.shown).filter(|_| line.is_none());
         if let Some(grip) = frame.and_then(|frame| handle_at(frame, at, zoom, is_finger)) {
-            return self.begin(grip, at, self.selection.ids());
+            return self.begin(grip, at, BTreeSet::new());
         }
         let mut elements = self.shown.elements(self.board);
         elements.retain(|(_, record)| !record.ties.is_locked);
@@ -236,18 +238,18 @@ impl Hands<'_> {
                 return Gesture::Lasso { is_rectangle: !held.has_lasso, before: self.selection.ids().clone() };
             }
         };
-        let ids = with_contents(self.selection.ids(), Locked::Excluded, self.board, self.shown);
-        self.begin(Grip::Move { copies: held.alt, click }, at, &ids)
+        let carried = contents(self.selection.ids(), Locked::Carried, self.board, self.shown);
+        self.begin(Grip::Move { copies: held.alt, click }, at, carried.into_keys().collect())
     }
 
-    /// Begins to drag those of the elements that aren't locked.
-    fn begin(&self, grip: Grip, from: Vec2, ids: &BTreeSet<ElementId>) -> Gesture {
+    /// Begins to drag the selected elements that aren't locked, and those that they carry.
+    fn begin(&self, grip: Grip, from: Vec2, carried: BTreeSet<ElementId>) -> Gesture {
         let area = |id: &ElementId| {
-            let record = self.shown.get(self.board, *id).filter(|record| !record.ties.is_locked)?;
+            let record = self.shown.get(self.board, *id).filter(|it| !it.ties.is_locked || carried.contains(id))?;
             Some((*id, record.drawn.area))
         };
-        let areas = ids.iter().filter_map(area).collect();
-        Gesture::Drag(Drag { grip, from, areas, targets: None, latest: None, proposal: self.drafts.latest() })
+        let areas = self.selection.ids().union(&carried).filter_map(area).collect();
+        Gesture::Drag(Drag { grip, from, areas, carried, targets: None, latest: None, proposal: self.drafts.latest() })
     }
 
     fn drag(&mut self, gesture: &mut Gesture, to: Vec2, zoom: f32, held: Held) {
@@ -330,7 +332,8 @@ impl Hands<'_> {
         held: Held,
     ) -> BTreeMap<ElementId, Area> {
         let is_single = drag.areas.len() == 1;
-        let has = |kind| drag.areas.keys().filter_map(|id| self.present(*id)).any(|record| record.drawn.kind == kind);
+        let has =
+            |kind| drag.areas.keys().filter_map(|id| self.present(drag, *id)).any(|record| record.drawn.kind == kind);
         // Stretching would distort letters, and a turned element in a box around several.
         let would_distort =
             has(Kind::Shape(ShapeKind::Text)) || !is_single && drag.areas.values().any(|area| area.turn != 0);
@@ -352,12 +355,12 @@ impl Hands<'_> {
     /// Returns the new areas. `change` gets each element's area at the press, and the element as it is now, so that it
     /// can keep what others have changed in the meantime.
     fn changed(&self, drag: &Drag, change: impl Fn(Area, &Record) -> Option<Area>) -> BTreeMap<ElementId, Area> {
-        drag.areas.iter().filter_map(|(id, before)| Some((*id, change(*before, self.present(*id)?)?))).collect()
+        drag.areas.iter().filter_map(|(id, before)| Some((*id, change(*before, self.present(drag, *id)?)?))).collect()
     }
 
     /// Returns an element, unless somebody has erased or locked it.
-    fn present(&self, id: ElementId) -> Option<&Record> {
-        self.shown.settled(self.board, id).filter(|record| !record.ties.is_locked)
+    fn present(&self, drag: &Drag, id: ElementId) -> Option<&Record> {
+        self.shown.settled(self.board, id).filter(|record| !record.ties.is_locked || drag.carried.contains(&id))
     }
 
     /// Returns by how much dragged elements have to move to snap to others. Shows the lines that explain it. The targets
@@ -416,8 +419,7 @@ impl Hands<'_> {
     /// Proposes new places for elements.
     fn place(&mut self, areas: BTreeMap<ElementId, Area>) {
         let Some(room) = self.room else { return };
-        let present = |id| self.shown.settled(self.board, id).filter(|record| !record.ties.is_locked);
-        if let Err(error) = propose_places(areas, present, false, self.drafts, room) {
+        if let Err(error) = propose_moves(areas, false, (self.board, self.shown), self.drafts, room) {
             self.notice.show(format!("Can't move this: {error}."));
         }
     }

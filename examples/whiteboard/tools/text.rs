@@ -3,8 +3,8 @@
 use super::select::REACH_PX;
 use crate::editor::{Draft, Writer};
 use crate::{
-    board::{Drafts, Drawn, ElementId, LINE_HEIGHT, Look, LookChange, Record, steps},
-    drawing::hit,
+    board::{Drafts, Drawn, ElementId, Look, LookChange, Record, steps},
+    drawing::{hit, letters::Font},
     editor::{Command, Motion, Notice, Open, People, Pointer, Tool, View},
 };
 use bevy::prelude::*;
@@ -86,7 +86,7 @@ pub fn write(
         },
         (None, Write::At(at)) => {
             let (font_size, look) = (toolbox.text_size(), Look { fill: None, ..toolbox.look });
-            let corner = at - Vec2::new(0.0, font_size * LINE_HEIGHT / 2.0);
+            let corner = at - Vec2::new(0.0, font_size * Font::of(&look).line_height() / 2.0);
             Draft::new(ElementId::random(), corner, font_size, look)
         }
     };

@@ -4,7 +4,7 @@ use super::pictures::SceneQueue;
 use crate::{
     board::{AddPicture, Board, Drafts, ElementId, Rgb, Stroke},
     editor::Notice,
-    formats::{Item, Scene, counted, picture_file::extension, renumber},
+    formats::{Item, Scene, counted, for_older_builds, picture_file::extension, renumber},
 };
 use bevy::prelude::*;
 use bevy_quorum::{prelude::*, raft::Blocked};
@@ -183,9 +183,9 @@ pub fn draw_next(
     if queue.is_empty() && drafts.is_empty() && !queue.proposed.is_empty() {
         queue.count_refused(&board, &mut notice);
     }
-    // Only a board that has arrived can be known to be empty.
+    // Only a board that has arrived can be known to be empty, or to be shared with older builds.
     let is_arriving = !room.is_caught_up() && (room.status().voters.len() <= 1 || room.status().leader.is_some());
-    while !(is_arriving && queue.files.has_background())
+    while !(is_arriving && (queue.files.has_background() || !room.goes_on()))
         && let Some(mut scene) = queue.files.pop(&mut notice, waker.as_deref())
     {
         let is_empty = room.is_caught_up() && board.is_empty() && drafts.is_empty() && queue.waiting.is_empty();
@@ -193,7 +193,7 @@ pub fn draw_next(
             // This replaces the notice about the file, so it repeats the warning.
             notice.show(scene.warning().map_or(OTHER_BACKGROUND.into(), |it| format!("{it} {OTHER_BACKGROUND}")));
         }
-        queue.add_prepared(scene);
+        queue.add_prepared(if room.goes_on() { scene } else { for_older_builds(scene) });
     }
     queue.drop_undone(&drafts, &mut notice);
     queue.warn_if_stalled(room, &mut notice);

@@ -29,6 +29,9 @@ pub enum FileDrag {
     Pasted(String),
     /// The person wants to paste, but the system's clipboard can't be read.
     PasteDenied,
+    /// The next file comes from the clipboard.
+    #[cfg_attr(not(target_arch = "wasm32"), allow(dead_code))]
+    PastingFile,
 }
 
 /// Where events wait that don't come from a system: a browser's, and the files that somebody has chosen.
@@ -105,12 +108,15 @@ fn read_files(
     mut is_over: ResMut<FileOverBoard>,
     (mut queue, mut pictures, mut opened): (ResMut<DrawQueue>, ResMut<PictureQueue>, ResMut<Opened>),
     mut notice: ResMut<Notice>,
+    mut is_pasting: Local<bool>,
     toolbox: Option<Res<Toolbox>>,
 ) {
     let can_draw = can_draw(toolbox);
     for file in files.read() {
         is_over.set_if_neq(FileOverBoard(*file == FileDrag::Over));
+        *is_pasting |= *file == FileDrag::PastingFile;
         let FileDrag::Dropped(contents) = file else { continue };
+        let is_pasted = std::mem::take(&mut *is_pasting);
         if !can_draw {
             notice.show("You can't add files while you only watch");
             continue;
@@ -127,7 +133,7 @@ fn read_files(
             Ok(Contents::Strokes(strokes)) if strokes.len() == 1 => ("1 stroke".to_owned(), Scene::from_iter(strokes)),
             Ok(Contents::Strokes(strokes)) => (format!("{} strokes", strokes.len()), Scene::from_iter(strokes)),
             Ok(Contents::Picture) => {
-                pictures.push(contents.clone());
+                pictures.push(contents.clone(), is_pasted);
                 continue;
             }
             Err(error) => {

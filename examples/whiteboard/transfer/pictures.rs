@@ -38,6 +38,8 @@ pub struct PictureQueue {
     waiting: VecDeque<Vec<u8>>,
     job: Job<Result<PictureFile, PictureError>>,
     refused: usize,
+    /// Whether the latest one has come from the clipboard.
+    is_pasted: bool,
 }
 
 impl FromIterator<Vec<u8>> for PictureQueue {
@@ -47,7 +49,8 @@ impl FromIterator<Vec<u8>> for PictureQueue {
 }
 
 impl PictureQueue {
-    pub fn push(&mut self, file: Vec<u8>) {
+    pub fn push(&mut self, file: Vec<u8>, is_pasted: bool) {
+        self.is_pasted = is_pasted;
         self.waiting.push_back(file);
     }
 
@@ -148,7 +151,7 @@ pub fn paste(
 ) {
     if commands.read().any(|command| *command == Command::Paste) {
         if let Ok(file) = pasted() {
-            return queue.push(file);
+            return queue.push(file, true);
         }
         match arboard::Clipboard::new().and_then(|mut clipboard| clipboard.get_text()) {
             Ok(text) => _ = texts.write(FileDrag::Pasted(text)),
@@ -175,23 +178,25 @@ pub fn adding() -> ScheduleConfigs<ScheduleSystem> {
     add_next.after(ToolSystems::Act)
 }
 
-/// Prepares the waiting pictures one after another, adds them in the middle of the window, and selects them.
+/// Prepares the waiting pictures one after another, adds them, and selects them. A pasted one lands at the
+/// pointer, and others in the middle of the window.
 fn add_next(
     mut queue: ResMut<PictureQueue>,
     rooms: Query<&Room>,
     (view, window): (Option<Res<View>>, Query<&Window, With<PrimaryWindow>>),
     (mut drafts, mut notice): (ResMut<Drafts>, ResMut<Notice>),
     (selection, toolbox): (Option<ResMut<Selection>>, Option<ResMut<Toolbox>>),
-    waker: Option<Res<AppWaker>>,
+    (pointer, waker): (Option<Res<crate::editor::Pointer>>, Option<Res<AppWaker>>),
 ) {
     let Some(room) = rooms.single().ok().filter(|room| !queue.is_empty() && room.status().node.is_some()) else {
         return;
     };
     let view = view.map_or_else(View::default, |view| *view);
     let window = window.single().map_or(WINDOW_PX, Window::size);
+    let at = pointer.and_then(|pointer| pointer.position).filter(|_| queue.is_pasted).unwrap_or(window / 2.0);
     if let Some(prepared) = queue.job.take() {
         let prepared = prepared.map_err(|error| error.to_string());
-        match (prepared.and_then(|file| add(&mut drafts, room, file, view, window)), selection.zip(toolbox)) {
+        match (prepared.and_then(|file| add(&mut drafts, room, file, view, [window, at])), selection.zip(toolbox)) {
             (Ok(id), Some((mut selection, mut toolbox))) => {
                 selection.replace([id]);
                 toolbox.tool = Tool::Select;
@@ -210,10 +215,16 @@ fn add_next(
     }
 }
 
-fn add(drafts: &mut Drafts, room: &Room, file: PictureFile, view: View, window: Vec2) -> Result<ElementId, String> {
+fn add(
+    drafts: &mut Drafts,
+    room: &Room,
+    file: PictureFile,
+    view: View,
+    [window, at]: [Vec2; 2],
+) -> Result<ElementId, String> {
     let PictureFile { bytes, size } = file;
     let scale = (window * SHARE_MAX / size).min_element().min(1.0);
-    let middle = Rect::from_center_size(view.to_board(window / 2.0), size * scale / view.zoom);
+    let middle = Rect::from_center_size(view.to_board(at), size * scale / view.zoom);
     let area = Area::between(middle.min, middle.max).ok_or("there is no space for it here")?;
     let drawn = Drawn::picture(area, Look::PICTURE).map_err(|error| error.to_string())?;
     let (id, kind) = (ElementId::random(), extension(&bytes));

@@ -4,7 +4,7 @@ use crate::{
     board::{Board, ElementId, Kind, ShapeKind},
     drawing::{fonts::File, letters::Font},
     editor::{CanvasSystems, Shown, arrows},
-    formats::{self, Format, Item},
+    formats::{self, Format, ImageOptions, Item},
     platform::job::Job,
 };
 use bevy::prelude::*;
@@ -82,6 +82,7 @@ impl Plugin for SavePlugin {
     fn build(&self, app: &mut App) {
         app.init_resource::<Saving>()
             .init_resource::<Writer>()
+            .init_resource::<ImageOptions>()
             .init_resource::<Shown>()
             .add_message::<Save>()
             .add_message::<Saved>()
@@ -139,6 +140,7 @@ fn finish(
     mut saving: ResMut<Saving>,
     (board, shown): (Res<Board>, Res<Shown>),
     (mut writer, waker): (ResMut<Writer>, Option<Res<AppWaker>>),
+    options: Res<ImageOptions>,
     mut saved: MessageWriter<Saved>,
 ) {
     if !writer.0.is_idle() {
@@ -168,11 +170,17 @@ fn finish(
     });
     let (items, missing): (Vec<_>, _) =
         items.partition(|item| item.drawn.kind != Kind::Picture || item.picture.is_some());
-    let (missing, background) = (missing.len(), shown.background(&board));
+    let (missing, background, mut options) = (missing.len(), shown.background(&board), *options);
+    if !request.only.is_empty() && !options.is_dark {
+        // Only a file's first element knows its background.
+        let with_fields = shown.elements(&board).into_iter().filter(|(_, record)| record.fields.is_some());
+        let all: Vec<Item> = with_fields.map(|(_, record)| record.into()).collect();
+        options.is_transparent.get_or_insert_with(|| formats::is_transparent(&all, background));
+    }
     writer.0.start(waker.as_deref(), async move {
         let file = match request.reason {
-            Reason::Preview => formats::preview(&items, background).await,
-            _ => request.format.write_on(&items, background).await,
+            Reason::Preview => formats::preview(&items, background, options).await,
+            _ => request.format.write_on(&items, background, options).await,
         };
         let remark = (request.format == Format::Png).then(|| formats::shrinkage(&items)).flatten();
         Saved { file, request, missing, remark }

@@ -32,6 +32,7 @@ fn listen(inbox: Res<Inbox>) {
     events::listen(&window, "paste", move |event: ClipboardEvent| {
         let Some(pasted) = event.clipboard_data() else { return };
         if contains_files(&pasted) {
+            inbox.push(FileDrag::PastingFile);
             read(&inbox, pasted.files());
         } else if !text_field::has_focus()
             && let Ok(text) = pasted.get_data("text/plain")

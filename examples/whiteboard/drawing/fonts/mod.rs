@@ -1,9 +1,9 @@
-//! The fonts: Inter for the panels and texts, Patrick Hand for texts that look written by hand, JetBrains Mono for code,
-//! Noto Emoji, Noto Sans for other scripts, and Symbola for other symbols. `OFL.txt` and `Symbola.txt` have their licences.
+//! The fonts: Excalidraw's for texts, Inter for the panels, and Inter, Patrick Hand and JetBrains Mono for the texts of stored
+//! boards. Noto and Symbola have other scripts and symbols. The text files in this folder have the licences.
 //!
 //! A page contains the fonts in `fetched/` without their outlines, and fetches those when it has to draw them. So every
-//! device can measure every text at once, with the same result. `cut.py` writes these files. The others were cut with
-//! fontTools, too:
+//! device can measure every text at once, with the same result. `cut.py` writes these files and `BoardPlain.ttf`. The
+//! others were cut with fontTools, too:
 //!
 //! ```text
 //! pyftsubset Inter-Regular.ttf --layout-features=kern,mark,mkmk,ccmp,locl --no-hinting --drop-tables+=STAT,gasp \
@@ -33,6 +33,13 @@ macro_rules! fetched {
 static SOURCES: LazyLock<[Source; Face::ALL.len()]> = LazyLock::new(|| {
     let embedded = |name, file: &'static [u8]| Source::new(name, file, File::Here(file));
     [
+        embedded("BoardPlain", include_bytes!("BoardPlain.ttf")),
+        fetched!("BoardHand"),
+        fetched!("BoardCode"),
+        fetched!("BoardSketch"),
+        fetched!("BoardGrotesque"),
+        fetched!("BoardComic"),
+        fetched!("BoardHeading"),
         fetched!("JetBrainsMono"),
         embedded("Patrick Hand", include_bytes!("PatrickHand-Regular.ttf")),
         embedded("Inter", include_bytes!("Inter-Regular.ttf")),
@@ -45,12 +52,21 @@ static SOURCES: LazyLock<[Source; Face::ALL.len()]> = LazyLock::new(|| {
         fetched!("NotoSansDevanagari"),
         fetched!("NotoSansThai"),
         fetched!("Symbola"),
+        fetched!("NotoSansSigns"),
+        fetched!("NotoSansMath"),
     ]
 });
 
 /// One of the fonts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Face {
+    Nunito,
+    Excalifont,
+    Cascadia,
+    Virgil,
+    Helvetica,
+    ComicShanns,
+    LilitaOne,
     Mono,
     PatrickHand,
     Inter,
@@ -65,6 +81,9 @@ pub enum Face {
     Devanagari,
     Thai,
     Symbols,
+    /// Raised and lowered letters, fractions, phonetics and ancient Greek.
+    Signs,
+    Mathematics,
 }
 
 /// The state of the file that has a font's outlines.
@@ -93,7 +112,14 @@ impl Source {
 
 impl Face {
     /// All fonts. From Inter on, they are searched for a letter in this order.
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 21] = [
+        Self::Nunito,
+        Self::Excalifont,
+        Self::Cascadia,
+        Self::Virgil,
+        Self::Helvetica,
+        Self::ComicShanns,
+        Self::LilitaOne,
         Self::Mono,
         Self::PatrickHand,
         Self::Inter,
@@ -106,6 +132,8 @@ impl Face {
         Self::Devanagari,
         Self::Thai,
         Self::Symbols,
+        Self::Signs,
+        Self::Mathematics,
     ];
 
     pub fn name(self) -> &'static str {

@@ -1,7 +1,7 @@
 //! Finds the places of a text's letters, for the native text field. Positions in the text are byte offsets.
 
 use super::Layout;
-use crate::board::LINE_HEIGHT;
+
 use bevy::math::{Rect, Vec2};
 use std::ops::Range;
 
@@ -28,7 +28,7 @@ impl Layout<'_> {
         self.rows.iter().flat_map(move |row| {
             row.line.glyphs.iter().filter(|glyph| part.contains(&(row.start + glyph.source))).map(|glyph| {
                 let corner = row.corner + Vec2::new(glyph.left, 0.0) * self.scale;
-                Rect::from_corners(corner, corner + Vec2::new(glyph.width, LINE_HEIGHT) * self.scale)
+                Rect::from_corners(corner, corner + Vec2::new(glyph.width, self.font.line_height()) * self.scale)
             })
         })
     }

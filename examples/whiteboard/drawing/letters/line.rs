@@ -3,7 +3,7 @@
 use super::{
     Font,
     cache::{Cache, lock},
-    shaping,
+    excalidraw, shaping,
 };
 use crate::drawing::fonts::Face;
 use bevy::math::Vec2;
@@ -33,6 +33,8 @@ pub struct Glyph {
     pub source: usize,
     pub left: f32,
     pub width: f32,
+    /// How much of the width is due to the letter before.
+    pub kerning: f32,
     /// How far the outline is moved, for example to put a mark above its letter.
     pub offset: Vec2,
     #[cfg_attr(target_arch = "wasm32", expect(dead_code, reason = "browsers draw the caret"))]
@@ -53,14 +55,20 @@ impl Line {
             return shaping::shape(font, text, is_right_to_left);
         }
         let mut line = Self { glyphs: Vec::with_capacity(text.len()), width: 0.0 };
+        let mut before = None;
         for (source, letter) in text.char_indices() {
-            line.push(font.letter(letter), source, Vec2::ZERO, false);
+            let (found, width) = font.letter(letter);
+            let is_kerned = font == Font::Excalidraw(found.face) && width > 0.0;
+            let pair = std::mem::replace(&mut before, is_kerned.then_some(letter)).filter(|_| is_kerned);
+            let kerning = pair.map_or(0.0, |before| excalidraw::kerning(found.face, [before, letter]));
+            line.push((found, width + kerning), source, Vec2::X * kerning, false);
+            line.glyphs.last_mut().into_iter().for_each(|glyph| glyph.kerning = kerning);
         }
         Arc::new(line)
     }
 
     pub fn push(&mut self, (letter, width): (Letter, f32), source: usize, offset: Vec2, is_right_to_left: bool) {
-        self.glyphs.push(Glyph { letter, source, left: self.width, width, offset, is_right_to_left });
+        self.glyphs.push(Glyph { letter, source, left: self.width, width, kerning: 0.0, offset, is_right_to_left });
         self.width += width;
     }
 }
@@ -75,6 +83,9 @@ impl Font {
             let found = self.faces().iter().find_map(|&face| Some(Letter { face, glyph: face.glyph(letter)? }));
             let unknown = || Letter { face: Face::Inter, glyph: Face::Inter.glyph(BOX).unwrap_or(GlyphId::NOTDEF) };
             let found = found.unwrap_or_else(unknown);
+            if self == Self::Excalidraw(found.face) {
+                return ((found, excalidraw::width(found.face, &[letter])), 1);
+            }
             let metrics = found.face.metrics().glyph_metrics(Size::new(1.0), LocationRef::default());
             ((found, metrics.advance_width(found.glyph).unwrap_or(0.5)), 1)
         })

@@ -4,6 +4,7 @@ mod breaks;
 mod cache;
 #[cfg(not(target_arch = "wasm32"))]
 mod caret;
+mod excalidraw;
 mod line;
 mod outlines;
 mod shaping;
@@ -43,16 +44,44 @@ pub enum Font {
     Handwriting,
     /// All letters are equally wide.
     Mono,
+    /// One of Excalidraw's fonts, with its kerning, its distances and its rules for breaking lines.
+    Excalidraw(Face),
 }
 
 impl Font {
     pub fn of(look: &Look) -> Self {
-        match look.typeface {
-            Some(Typeface::Mono) => Self::Mono,
-            Some(Typeface::Hand) => Self::Handwriting,
-            None if look.is_sketchy => Self::Handwriting,
-            Some(Typeface::Sans) | None => Self::Plain,
+        match look.shown_typeface() {
+            Typeface::Mono => Self::Mono,
+            Typeface::Hand => Self::Handwriting,
+            Typeface::Sans => Self::Plain,
+            Typeface::Nunito | Typeface::Matching => Self::Excalidraw(Face::Nunito),
+            Typeface::Excalifont => Self::Excalidraw(Face::Excalifont),
+            Typeface::Cascadia => Self::Excalidraw(Face::Cascadia),
+            Typeface::Virgil => Self::Excalidraw(Face::Virgil),
+            Typeface::Helvetica => Self::Excalidraw(Face::Helvetica),
+            Typeface::ComicShanns => Self::Excalidraw(Face::ComicShanns),
+            Typeface::LilitaOne => Self::Excalidraw(Face::LilitaOne),
         }
+    }
+
+    /// Returns every font.
+    pub fn all() -> impl Iterator<Item = Self> {
+        let others = Face::ALL.into_iter().filter(|face| *face < Face::Mono).map(Self::Excalidraw);
+        [Self::Plain, Self::Handwriting, Self::Mono].into_iter().chain(others)
+    }
+
+    /// Returns the distance between two lines, as a share of the font size.
+    pub fn line_height(self) -> f32 {
+        if let Self::Excalidraw(face) = self { excalidraw::line_height(face) } else { LINE_HEIGHT }
+    }
+
+    fn baseline(self) -> f32 {
+        if let Self::Excalidraw(face) = self { excalidraw::baseline(face) } else { BASELINE }
+    }
+
+    /// Returns the space between a shape's line and the text inside it, in board pixels.
+    pub fn padding(self) -> f32 {
+        if let Self::Excalidraw(_) = self { excalidraw::PADDING_PX } else { PADDING_PX }
     }
 
     /// Returns the font's own file.
@@ -61,6 +90,7 @@ impl Font {
             Self::Plain => Face::Inter,
             Self::Handwriting => Face::PatrickHand,
             Self::Mono => Face::Mono,
+            Self::Excalidraw(face) => face,
         }
     }
 
@@ -78,37 +108,36 @@ impl Font {
 
     /// Returns whether a page may have to fetch a file before it can draw a text.
     pub fn may_fetch(self, text: &str) -> bool {
-        self == Self::Mono || !text.is_ascii()
+        !matches!(self.face(), Face::Inter | Face::PatrickHand | Face::Nunito) || !text.is_ascii()
     }
 
     /// Returns the size of a text, as a multiple of the font size.
     pub fn measure(self, text: &str) -> Vec2 {
-        size(&self.rows(text, None))
+        size(self, &self.rows(text, None))
     }
 
     /// Lays out a text that fills an area, in board pixels.
     pub fn inside(self, text: &str, area: Rect) -> Layout<'_> {
         let rows = self.rows(text, None);
-        let scale = area.size() / size(&rows);
+        let scale = area.size() / size(self, &rows);
         let left = |row: &Row| if row.is_right_to_left { area.max.x - row.line.width * scale.x } else { area.min.x };
-        Layout::new(rows, scale, area.min.y, left)
+        Layout::new(self, rows, scale, area.min.y, left)
     }
 
     /// Lays out a text around a point, broken into lines of this width. All lengths are in board pixels.
     pub fn centered(self, text: &str, font_size: f32, center: Vec2, width: f32) -> Layout<'_> {
         let rows = self.rows(text, Some(width / font_size));
-        let top = center.y - size(&rows).y * font_size / 2.0;
-        Layout::new(rows, Vec2::splat(font_size), top, |row| center.x - row.line.width * font_size / 2.0)
-    }
-
-    /// Lays out a text around a point, without breaking its lines.
-    pub fn around(self, text: &str, font_size: f32, center: Vec2) -> Layout<'_> {
-        self.centered(text, font_size, center, f32::INFINITY)
+        let top = center.y - size(self, &rows).y * font_size / 2.0;
+        Layout::new(self, rows, Vec2::splat(font_size), top, |row| center.x - row.line.width * font_size / 2.0)
     }
 
     /// Returns how wide the lines inside a shape may be, in board pixels. A long word may reach beyond the part that is
     /// meant for text, so that it isn't broken.
     pub fn label_width(self, text: &str, font_size: f32, kind: ShapeKind, area: Rect) -> f32 {
+        if let Self::Excalidraw(_) = self {
+            let inner = area.width() * label_share(kind);
+            return if inner < area.width() { inner.round() } else { inner } - 2.0 * self.padding();
+        }
         let [usual, full] = [label_share(kind), 1.0].map(|share| area.width() * share - 2.0 * PADDING_PX);
         if usual == full {
             return full;
@@ -125,7 +154,7 @@ impl Font {
             first.line = Line::new(self, &format!("{}…", first.text), first.is_right_to_left);
             rows.truncate(1);
         }
-        Layout::new(rows, Vec2::splat(font_size), area.min.y - LINE_HEIGHT * font_size, |_| area.min.x)
+        Layout::new(self, rows, Vec2::splat(font_size), area.min.y - LINE_HEIGHT * font_size, |_| area.min.x)
     }
 
     /// Breaks a text into lines that are at most this wide, as a multiple of the font size. Longer words are broken, too.
@@ -150,6 +179,9 @@ impl Font {
                 Row { text, start, line, is_right_to_left, corner: Vec2::ZERO }
             };
             match width_max {
+                Some(width) if matches!(self, Self::Excalidraw(_)) => {
+                    rows.extend(excalidraw::lines(paragraph, &whole, width).into_iter().map(row))
+                }
                 Some(width) => rows.extend(breaks::lines(paragraph, &whole, width).into_iter().map(row)),
                 None => rows.push(row(0..paragraph.len())),
             }
@@ -180,8 +212,8 @@ struct Row<'a> {
     corner: Vec2,
 }
 
-fn size(rows: &[Row]) -> Vec2 {
-    Vec2::new(rows.iter().map(|row| row.line.width).fold(0.2, f32::max), rows.len() as f32 * LINE_HEIGHT)
+fn size(font: Font, rows: &[Row]) -> Vec2 {
+    Vec2::new(rows.iter().map(|row| row.line.width).fold(0.2, f32::max), rows.len() as f32 * font.line_height())
 }
 
 /// Returns the share of the free space that lies before an aligned text.
@@ -205,17 +237,18 @@ pub struct TextLine<'a> {
 
 /// A text on the board.
 pub struct Layout<'a> {
+    font: Font,
     rows: Vec<Row<'a>>,
     /// The font size in both directions, in board pixels.
     scale: Vec2,
 }
 
 impl<'a> Layout<'a> {
-    fn new(mut rows: Vec<Row<'a>>, scale: Vec2, top: f32, left: impl Fn(&Row) -> f32) -> Self {
+    fn new(font: Font, mut rows: Vec<Row<'a>>, scale: Vec2, top: f32, left: impl Fn(&Row) -> f32) -> Self {
         for (number, row) in rows.iter_mut().enumerate() {
-            row.corner = Vec2::new(left(row), top + number as f32 * LINE_HEIGHT * scale.y);
+            row.corner = Vec2::new(left(row), top + number as f32 * font.line_height() * scale.y);
         }
-        Self { rows, scale }
+        Self { font, rows, scale }
     }
 
     /// Aligns the lines between two places on the `x` axis. Without an alignment, they stay where they are.
@@ -238,7 +271,7 @@ impl<'a> Layout<'a> {
         self.rows.iter().map(|row| TextLine {
             text: row.text,
             left: row.corner.x,
-            baseline: row.corner.y + BASELINE * self.scale.y,
+            baseline: row.corner.y + self.font.baseline() * self.scale.y,
             width: row.line.width * self.scale.x,
             is_right_to_left: row.is_right_to_left,
         })
@@ -255,7 +288,7 @@ impl<'a> Layout<'a> {
     }
 
     fn area_of(&self, row: &Row) -> Rect {
-        Rect::from_corners(row.corner, row.corner + Vec2::new(row.line.width, LINE_HEIGHT) * self.scale)
+        Rect::from_corners(row.corner, row.corner + Vec2::new(row.line.width, self.font.line_height()) * self.scale)
     }
 
     /// Returns the letters' triangles. Requests the fonts that haven't arrived, and draws placeholders for their letters.
@@ -276,7 +309,7 @@ impl<'a> Layout<'a> {
                     continue;
                 };
                 for glyph in run {
-                    let pen = Vec2::new(glyph.left, BASELINE) + glyph.offset;
+                    let pen = Vec2::new(glyph.left, self.font.baseline()) + glyph.offset;
                     let place = |at| row.corner + (pen + at) * self.scale;
                     outlines::append((&mut triangles, &mut stems), file, glyph.letter, doublings, place);
                 }
@@ -308,8 +341,8 @@ impl<'a> Layout<'a> {
 
     fn add_bar(&self, triangles: &mut Triangles, row: &Row, glyphs: &[Glyph], height: f32) {
         let Some((first, last)) = glyphs.first().zip(glyphs.last()) else { return };
-        let (left, right, top) = (first.left, last.left + last.width, BASELINE - height);
-        let corners = [(left, top), (right, top), (right, BASELINE), (left, BASELINE)];
+        let (left, right, top) = (first.left, last.left + last.width, self.font.baseline() - height);
+        let corners = [(left, top), (right, top), (right, self.font.baseline()), (left, self.font.baseline())];
         let index = triangles.vertices.len() as u32;
         triangles.vertices.extend(corners.map(|at| (row.corner + Vec2::from(at) * self.scale).to_array()));
         triangles.indices.extend([0, 1, 2, 0, 2, 3].map(|corner| index + corner));

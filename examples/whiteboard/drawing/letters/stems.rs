@@ -69,7 +69,7 @@ mod tests {
     #[test]
     fn a_stem_grows_on_both_sides_and_is_at_least_as_wide_as_assumed() {
         for font in [Font::Plain, Font::Handwriting, Font::Mono] {
-            let (letter, stems) = font.around("l", 20.0, Vec2::ZERO).letters_with_stems(0.2);
+            let (letter, stems) = font.centered("l", 20.0, Vec2::ZERO, f32::INFINITY).letters_with_stems(0.2);
             assert_eq!(letter.vertices.len(), stems.outwards.len());
             let width_at_middle = |growth: f32| {
                 let at = |corner: u32| {

@@ -83,10 +83,14 @@ fn no_letter_is_more_expensive_than_estimated() {
     });
     let mut count = 0;
     for letter in letters.filter_map(|letter| Content::tidied(&letter.to_string())) {
-        for font in [Font::Plain, Font::Handwriting, Font::Mono] {
+        for font in Font::all() {
             let vertices =
                 font.inside(letter.as_str(), Rect::new(0.0, 0.0, 20.0, 20.0)).letters(EXACT).vertices.len() as u64;
-            assert!(vertices <= 3 * letter.cost(), "{letter:?} has {vertices} vertices");
+            let typeface = if matches!(font, Font::Excalidraw(_)) { Typeface::Matching } else { Typeface::Sans };
+            assert!(
+                vertices <= 3 * typeface.cost_factor() * letter.cost(),
+                "{letter:?} has {vertices} vertices in {font:?}"
+            );
         }
         count += 1;
     }
@@ -105,7 +109,11 @@ fn emoji_are_drawn_and_missing_letters_are_found() {
 
 #[test]
 fn common_symbols_are_drawn_in_every_font() {
-    for font in [Font::Plain, Font::Handwriting, Font::Mono] {
+    for font in Font::all() {
+        assert_eq!(
+            font.first_missing("H₂O aₙ 10⁻³ eⁱ ℝℕℤℚℂ ⅓ ⌊x⌋ ⇌ ⟨v\u{20d7}⟩ ⩽ 𝑥 ℏ ℃ Å ‰ ″ [ˈθɪŋkə] ἀρχή Қазақ nǐ ₽"),
+            None
+        );
         assert_eq!(font.first_missing("✅ ⚙ ✏ 🗑 🚢 ✓ ⇒ ≤ ★ ⌘ ┌─┐"), None);
     }
 }
@@ -163,7 +171,7 @@ fn hostile_texts_lose_no_letters_and_stay_within_their_cost() {
     for text in hostile_texts() {
         assert!(vertices(&text).len() as u64 <= 3 * Content::tidied(&text).unwrap().cost(), "{text:?}");
         let visible = |text: &str| text.replace(char::is_whitespace, "");
-        assert_eq!(visible(&Font::Plain.wrapped(&text, 2.0).concat()), visible(&text));
+        Font::all().for_each(|font| assert_eq!(visible(&font.wrapped(&text, 2.0).concat()), visible(&text)));
         Font::Plain.above(&text, 20.0, Rect::new(0.0, 0.0, 50.0, 50.0)).bars();
     }
 }

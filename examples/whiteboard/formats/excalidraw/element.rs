@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     board::{Align, Area, Content, Drawn, LineStyle, Look, ShapeKind, Typeface, steps},
-    drawing::{FRAME_TEXT_PX, letters::Font},
+    drawing::{FRAME_COLOR, FRAME_NAME, FRAME_TEXT_PX, fit, letters::Font},
     formats::json::Object,
 };
 use bevy::math::{Rot2, Vec2};
@@ -29,7 +29,9 @@ pub fn drawn(element: &Object) -> Option<Vec<Drawn>> {
 
 fn frame(element: &Object) -> Option<Drawn> {
     let look = Look { text_size: steps(FRAME_TEXT_PX), is_sketchy: false, ..style::look(element, 1.0) };
-    let name = element.text("name").and_then(|name| Content::tidied(&name));
+    let name = element.text("name").and_then(|name| Content::tidied(&name)).or_else(|| Content::tidied(FRAME_NAME));
+    // Excalidraw draws every frame grey, but saves the usual colour of lines.
+    let look = if matches!(look.color, style::INK | [0, 0, 0]) { Look { color: FRAME_COLOR, ..look } } else { look };
     Drawn::shape(ShapeKind::Frame, area(element)?, look, name).ok()
 }
 
@@ -41,12 +43,12 @@ fn text(element: &Object) -> Option<Drawn> {
     };
     let align = ACROSS.read(element, "textAlign").unwrap_or(Align::Start);
     let look = Look {
-        is_sketchy: typeface == Typeface::Hand,
-        typeface: Some(typeface).filter(|it| *it == Typeface::Mono),
+        is_sketchy: typeface.for_older_builds() == Typeface::Hand,
+        typeface: Some(typeface),
         text_align: Some(align).filter(|it| *it != Align::Start),
         ..look
     };
-    // The board's letters are a bit wider or narrower. Blank lines at the end are gone.
+    // The file's box may have another size than its letters. Blank lines at the end are gone.
     let font_size = style::font_size(element);
     let size = Font::of(&look).measure(text.as_str()) * font_size;
     let lines = element.text("text")?.split('\n').count() as f32;
@@ -96,4 +98,12 @@ pub fn picture(element: &Object) -> Option<Drawn> {
 fn area(element: &Object) -> Option<Area> {
     let [x, y, width, height] = ["x", "y", "width", "height"].map(|name| number(element, name, 0.0));
     Some(Area::between(Vec2::new(x, y), Vec2::new(x + width, y + height))?.turned_to(number(element, "angle", 0.0)))
+}
+
+/// Returns an element with a look that [older builds](Look::for_older_builds) know.
+pub fn for_older_builds(drawn: &Drawn) -> Option<Drawn> {
+    let older = drawn.styled(drawn.look.for_older_builds()).ok()?;
+    let Some(text) = drawn.text.as_ref().filter(|_| drawn.is_solid()) else { return Some(older) };
+    let area = fit::around_text(drawn.area, text.as_str(), &older.look, fit::font_size(drawn)?);
+    older.placed(area.unwrap_or(drawn.area)).ok()
 }

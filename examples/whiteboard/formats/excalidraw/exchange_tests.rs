@@ -45,14 +45,17 @@ fn drawn_here() -> Vec<Drawn> {
     let area = Area::between(Vec2::new(-10.0, 20.0), Vec2::new(190.5, 120.0)).unwrap();
     let backwards = Area::between(Vec2::new(50.0, 60.0), Vec2::new(-30.0, 10.0)).unwrap();
     let shape = |kind, area, look, text| Drawn::shape(kind, area, look, Content::tidied(text)).unwrap();
+    let look = Look { typeface: Some(Typeface::Matching), ..look };
     let text = |look: Look, text| {
-        let area = Area::between(Vec2::ZERO, Font::of(&look).measure(text) * 28.0).unwrap();
+        let look = Look { typeface: Some(look.shown_typeface()), ..look };
+        let area = Area::between(Vec2::ZERO, Font::of(&look).measure(text) * 40.0).unwrap();
         shape(ShapeKind::Text, area, look, text)
     };
     let styled = Look { line: LineStyle::Dotted, is_sketchy: true, opacity: 50, fill_style: FillStyle::Zigzag, ..look };
     let labelled =
-        Look { label_color: Some([9; 3]), typeface: Some(Typeface::Mono), vertical_align: Align::End, ..look };
-    let heads = Look { start_head: Some(Head::Many), end_head: Some(Head::None), ..look };
+        Look { label_color: Some([9; 3]), typeface: Some(Typeface::Cascadia), vertical_align: Align::End, ..look };
+    let heads =
+        Look { start_head: Some(Head::Many), end_head: Some(Head::None), typeface: Some(Typeface::Nunito), ..look };
     let pen = (0..20).map(|at| ((f32::from(at) * 5.0, f32::from(at).powi(2)), Pressure(40 + at * 7)));
     vec![
         shape(ShapeKind::Rectangle, area.turned_to(1.0), Look { fill_opacity: 40, ..look }, ""),
@@ -75,7 +78,8 @@ fn what_was_drawn_on_the_board_can_be_saved_and_opened_again() {
     assert_eq!((scene.items.len(), scene.warning()), (items.len(), None));
     scene.items.iter().zip(&items).for_each(|(opened, item)| assert_eq!(opened.drawn, item.drawn));
     assert_eq!(save(&scene.items), saved);
-    let by_hand = saved.iter().find(|it| it["text"] == "By hand").unwrap()["width"].as_f64().unwrap();
+    let stored = Drawn { look: items[6].drawn.look.for_older_builds(), ..items[6].drawn.clone() };
+    let by_hand = save(&[stored.into()])[0]["width"].as_f64().unwrap();
     assert!(by_hand > f64::from(items[6].drawn.area.px().width()) * 1.4, "Excalidraw's letters need more space");
 }
 

@@ -99,7 +99,7 @@ impl Form {
     }
 
     fn with_text(self, drawn: &Drawn) -> Self {
-        let (family, _) = super::style::family(super::style::typeface_of(&drawn.look));
+        let (family, _) = super::style::family(drawn.look.shown_typeface());
         self.with(drawn.text.as_ref().map_or("", |text| text.as_str())).with(&family.to_string())
     }
 

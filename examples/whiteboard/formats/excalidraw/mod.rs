@@ -3,6 +3,7 @@
 //! `read` turns elements into the board's, and `own` turns them back. `kept` records where the result differs from the
 //! file, so that `write` can restore everything that nobody has edited.
 
+mod background;
 mod differences;
 mod earlier;
 mod element;
@@ -13,6 +14,7 @@ mod kept;
 mod kept_tests;
 mod library;
 mod lines;
+mod link;
 mod names;
 mod own;
 mod points;
@@ -20,9 +22,11 @@ mod read;
 mod style;
 mod write;
 
+pub use background::is_transparent;
 pub use differences::{Difference, Loss};
 pub use kept::visible_part;
-pub use read::read;
+pub use link::Link;
+pub use read::{for_older_builds, read};
 pub use write::{write, write_clipboard};
 
 use std::f32::consts::FRAC_PI_2;

@@ -2,7 +2,7 @@
 
 use crate::{
     board::ElementId,
-    drawing::hit::encloses,
+    drawing::hit::{encloses, overlap},
     formats::{Item, json},
 };
 use bevy::math::Rect;
@@ -88,7 +88,10 @@ impl Names {
         let bounds = drawn.area.bounds();
         let all = || self.frames.iter().filter(|(frame, _)| !drawn.is_frame() && encloses(*frame, bounds));
         let around = || all().find(|(_, place)| Some(place) > self.places.get(id)).or_else(|| all().next_back());
-        drawn.frame.and_then(|frame| self.element(frame)).or_else(|| Some(self.item(around()?.1)))
+        // Excalidraw would hide an element that has left its frame.
+        let own = drawn.frame.and_then(|frame| self.places.get(&frame));
+        let has_left = self.frames.iter().any(|(area, place)| Some(place) == own && !overlap(*area, drawn.bounds()));
+        own.filter(|_| !has_left).map(|place| self.item(*place)).or_else(|| Some(self.item(around()?.1)))
     }
 }
 

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     board::{Align, Area, Bends, Drawn, Hold, Kind, ShapeKind},
-    drawing::{font_size, paint::layout},
+    drawing::{font_size, letters::Font, paint::layout},
     formats::{Item, colors::hex, json::Object},
 };
 use bevy::math::{Rect, Rot2, Vec2};
@@ -46,6 +46,9 @@ pub fn element<'a>(item: &Item, place: usize, names: &'a Names) -> Object<'a> {
         Kind::Shape(ShapeKind::Frame) => element.set("name", text),
         Kind::Shape(ShapeKind::Rectangle) if !drawn.look.has_sharp_corners => {
             element.set_json("roundness", r#"{"type":3}"#);
+        }
+        Kind::Shape(ShapeKind::Diamond) if drawn.bends() == Bends::RoundCorners => {
+            element.set_json("roundness", r#"{"type":2}"#);
         }
         Kind::Shape(_) => {}
         Kind::Picture => {
@@ -142,7 +145,7 @@ fn place(element: &mut Object, corner: Vec2, size: Vec2, angle: f32) {
 
 /// Widens the box, because Excalidraw doesn't show the letters that it has no space for. The aligned edge stays.
 fn write_text(element: &mut Object, drawn: &Drawn, lines: &str, area: Area, [across, down]: [Align; 2]) {
-    let (family, widening) = style::family(style::typeface_of(&drawn.look));
+    let (family, widening) = style::family(drawn.look.shown_typeface());
     let size = area.px().size() * Vec2::new(widening, 1.0);
     let shift = Vec2::new(side(across) * (area.px().width() - size.x) / 2.0, 0.0);
     place(element, area.px().center() + Rot2::radians(area.angle()) * shift - size / 2.0, size, area.angle());
@@ -154,7 +157,7 @@ fn write_text(element: &mut Object, drawn: &Drawn, lines: &str, area: Area, [acr
     element.set("verticalAlign", DOWN.name(down));
     element.set_json("containerId", "null");
     element.set("autoResize", true);
-    element.set_json("lineHeight", "1.25");
+    element.set_number("lineHeight", Font::of(&drawn.look).line_height());
 }
 
 /// The points are saved as they lie on the board, because Excalidraw would turn them about another centre.

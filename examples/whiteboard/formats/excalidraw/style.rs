@@ -1,13 +1,13 @@
 //! Excalidraw's names for the parts of a look.
 
 use crate::{
-    board::{Align, FillStyle, Head, LineStyle, Look, Rgb, STEPS_PER_PX, Typeface, steps},
+    board::{Align, Bends, FillStyle, Head, LineStyle, Look, Rgb, STEPS_PER_PX, Typeface, steps},
     formats::{colors::css_color, json::Object},
 };
 
 /// The colour of a transparent line around nothing. People can still find it.
 const FAINT: Rgb = [0xe9, 0xec, 0xef];
-const INK: Rgb = [0x1e; 3];
+pub const INK: Rgb = [0x1e; 3];
 /// The widest line, in grid steps.
 const WIDTH_MAX: f32 = 2_000.0;
 
@@ -81,6 +81,8 @@ pub fn look(element: &Object, widening: f32) -> Look {
         line: LINES.read(element, "strokeStyle").unwrap_or_default(),
         is_sketchy: number(element, "roughness", 1.0) > 0.0,
         has_sharp_corners: element.says("type", "rectangle") && !is_round(element),
+        bends: (element.says("type", "diamond") && is_round(element)).then_some(Bends::RoundCorners),
+        typeface: Some(Typeface::Matching),
         ..plain
     }
 }
@@ -97,13 +99,9 @@ pub fn with_label(look: Look, label: &Object) -> Look {
         text_align: Some(ACROSS.read(label, "textAlign").unwrap_or(Align::Middle)).filter(|it| *it != Align::Middle),
         vertical_align: DOWN.read(label, "verticalAlign").unwrap_or(Align::Middle),
         label_color: Some(color(label, "strokeColor").map_or(INK, |(color, _)| color)).filter(|it| *it != look.color),
-        typeface: Some(typeface(label)).filter(|it| *it != typeface_of(&look)),
+        typeface: Some(typeface(label)),
         ..look
     }
-}
-
-pub fn typeface_of(look: &Look) -> Typeface {
-    look.typeface.unwrap_or(if look.is_sketchy { Typeface::Hand } else { Typeface::Sans })
 }
 
 /// The earliest files have a `font`, such as `20px Virgil`, instead of a size and a family.
@@ -114,9 +112,13 @@ pub fn font_size(text: &Object) -> f32 {
 
 pub fn typeface(text: &Object) -> Typeface {
     match text.number("fontFamily").map(|family| family as u32) {
-        None | Some(1 | 5) => Typeface::Hand,
-        Some(3 | 8) => Typeface::Mono,
-        Some(_) => Typeface::Sans,
+        None | Some(1) => Typeface::Virgil,
+        Some(2 | 9) => Typeface::Helvetica,
+        Some(3) => Typeface::Cascadia,
+        Some(5) => Typeface::Excalifont,
+        Some(7) => Typeface::LilitaOne,
+        Some(8) => Typeface::ComicShanns,
+        Some(_) => Typeface::Nunito,
     }
 }
 
@@ -125,7 +127,13 @@ pub fn family(typeface: Typeface) -> (u8, f32) {
     match typeface {
         Typeface::Hand => (5, 1.5),
         Typeface::Sans => (6, 1.1),
-        Typeface::Mono => (3, 1.0),
+        Typeface::Virgil => (1, 1.0),
+        Typeface::Helvetica => (2, 1.0),
+        Typeface::Mono | Typeface::Cascadia => (3, 1.0),
+        Typeface::Excalifont => (5, 1.0),
+        Typeface::Nunito | Typeface::Matching => (6, 1.0),
+        Typeface::LilitaOne => (7, 1.0),
+        Typeface::ComicShanns => (8, 1.0),
     }
 }
 

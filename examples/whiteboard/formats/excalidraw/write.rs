@@ -1,10 +1,10 @@
 //! Writes Excalidraw files.
 
 use super::{
-    KIND, earlier,
+    KIND, background, earlier,
     kept::{self, Form},
     names::Names,
-    own, style,
+    own,
 };
 use crate::{
     board::Rgb,
@@ -31,19 +31,15 @@ pub fn write_clipboard(items: &[Item]) -> String {
 
 /// Returns a file with these elements, which are ordered from bottom to top.
 pub fn write(items: &[Item], background: Option<Rgb>) -> String {
-    let of_file = |item: &Item| match item.fields.as_ref()?.as_str() {
-        fields if fields.starts_with('[') => earlier::scene(&earlier::parts(item)),
-        _ => kept::parts(item).get(kept::SCENE).map(str::to_owned),
-    };
-    let (kept, mut scene) = (items.iter().find_map(of_file).unwrap_or_default(), Object::default());
+    let (kept, mut scene) = (kept_settings(items), Object::default());
     let kept = Object::parse(&kept).unwrap_or_default();
     scene.set("type", KIND);
     scene.set("version", 2);
     scene.set("source", "bevy_quorum");
     kept.fields().filter(|(name, _)| is_setting(name)).for_each(|(name, value)| scene.set_json(name, value));
     let mut settings = kept.object("appState");
-    if kept.get("appState").is_none() || background_of(&settings) != background {
-        settings.set("viewBackgroundColor", hex(background.unwrap_or([0xff; 3])));
+    if kept.get("appState").is_none() || !background::is_unchanged(&settings, background) {
+        settings.set(background::FIELD, hex(background.unwrap_or([0xff; 3])));
     }
     scene.set_json("appState", settings.to_json());
     with_elements(&scene, items)
@@ -54,11 +50,13 @@ pub fn is_setting(name: &str) -> bool {
     !matches!(name, "type" | "version" | "source" | "elements" | "files")
 }
 
-/// Returns the background in a file's `appState`, unless it is white.
-pub fn background_of(settings: &Object) -> Option<Rgb> {
-    let (color, opacity) = style::color(settings, "viewBackgroundColor")?;
-    let on_white = color.map(|part| 255 - (u16::from(255 - part) * u16::from(opacity) / 100) as u8);
-    Some(on_white).filter(|color| *color != [0xff; 3])
+/// Returns the fields of the first file that any of these elements came from.
+pub fn kept_settings(items: &[Item]) -> String {
+    let of_file = |item: &Item| match item.fields.as_ref()?.as_str() {
+        fields if fields.starts_with('[') => earlier::scene(&earlier::parts(item)),
+        _ => kept::parts(item).get(kept::SCENE).map(str::to_owned),
+    };
+    items.iter().find_map(of_file).unwrap_or_default()
 }
 
 fn with_elements(scene: &Object, items: &[Item]) -> String {

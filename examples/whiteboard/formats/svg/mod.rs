@@ -6,7 +6,7 @@ mod path;
 mod tests;
 mod text;
 
-use super::{Item, colors::hex, embedded, excalidraw, frame, picture_file::media_type, visible_part};
+use super::{Item, colors::hex, embedded, frame, picture_file::media_type, visible_part};
 use crate::{
     board::{Area, Drawn, Rgb},
     drawing::marks::{Mark, Pen, marks},
@@ -16,10 +16,10 @@ use bevy::math::{Rect, Vec2};
 use bytes::Bytes;
 use std::fmt::{self, Write};
 
-/// Returns an SVG image of these elements, which are ordered from bottom to top.
-pub fn write(items: &[Item], background: Option<Rgb>) -> String {
+/// Returns an SVG image of these elements, which are ordered from bottom to top. Without paper, it is transparent.
+pub fn write(items: &[Item], paper: Option<Rgb>, scale: f32, drawing: Option<&str>) -> String {
     let mut image = Image::default();
-    image.write(items, background).expect("a string takes any text");
+    image.write(items, paper, scale, drawing).expect("a string takes any text");
     image.svg
 }
 
@@ -33,17 +33,19 @@ struct Image {
 }
 
 impl Image {
-    fn write(&mut self, items: &[Item], background: Option<Rgb>) -> fmt::Result {
+    fn write(&mut self, items: &[Item], paper: Option<Rgb>, scale: f32, drawing: Option<&str>) -> fmt::Result {
         let (Vec2 { x, y }, Vec2 { x: width, y: height }) = (frame(items).min, frame(items).size());
+        let (across, down) = (width * scale, height * scale);
         writeln!(
             self.svg,
-            "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width:.2}\" height=\"{height:.2}\" \
+            "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{across:.2}\" height=\"{down:.2}\" \
              viewBox=\"{x:.2} {y:.2} {width:.2} {height:.2}\" stroke-linecap=\"round\" stroke-linejoin=\"round\" \
              fill=\"none\" fill-rule=\"evenodd\">"
         )?;
-        self.svg += &embedded::svg_metadata(&excalidraw::write(items, background));
-        let color = hex(background.unwrap_or([0xff; 3]));
-        writeln!(self.svg, r#"<rect x="{x:.2}" y="{y:.2}" width="100%" height="100%" fill="{color}"/>"#)?;
+        self.svg.extend(drawing.map(embedded::svg_metadata));
+        if let Some(color) = paper.map(hex) {
+            writeln!(self.svg, r#"<rect x="{x:.2}" y="{y:.2}" width="100%" height="100%" fill="{color}"/>"#)?;
+        }
         items.iter().try_for_each(|item| self.element(item))?;
         self.letters.write_fonts(&mut self.svg)?;
         writeln!(self.svg, "</svg>")

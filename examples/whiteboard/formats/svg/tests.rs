@@ -22,8 +22,11 @@ fn rendered(svg: &str, width: u32, height: u32) -> Pixmap {
 
 /// Asserts that at most this percentage of the pixels with ink differs clearly from the PNG picture.
 fn assert_like_png(items: &[Item], percent: usize) {
-    let png = Pixmap::decode_png(&bevy::tasks::block_on(png::write(items, None, png::SIDE_MAX_PX)).unwrap()).unwrap();
-    let svg = rendered(&write(items, None), png.width(), png.height());
+    let png = Pixmap::decode_png(
+        &bevy::tasks::block_on(png::write(items, Some([255; 3]), png::SCALE, png::SIDE_MAX_PX)).unwrap(),
+    )
+    .unwrap();
+    let svg = rendered(&write(items, Some([255; 3]), 1.0, None), png.width(), png.height());
     let pairs = || png.pixels().iter().zip(svg.pixels()).filter(|(_, pixel)| pixel.is_opaque());
     let inked = pairs().filter(|(png, _)| png.green() < 200).count();
     let differing = pairs().filter(|(png, svg)| png.green().abs_diff(svg.green()) > 128).count();
@@ -58,7 +61,7 @@ fn strokes_with_pressure_look_as_in_a_png_picture() {
 #[test]
 fn texts_stay_text_and_bring_their_letters() {
     let items = items(json!([{ "type": "text", "text": "</text><script>\nÄ & é", "fontSize": 40, "fontFamily": 5 }]));
-    let svg = write(&items, None);
+    let svg = String::from_utf8(bevy::tasks::block_on(crate::formats::Format::Svg.write(&items)).unwrap()).unwrap();
     assert!(svg.contains(">&lt;/text&gt;&lt;script&gt;</text>") && !svg.contains("<script"));
     assert!(svg.len() < 15_000, "{} bytes", svg.len());
     assert_like_png(&items, 10);

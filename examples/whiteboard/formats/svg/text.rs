@@ -25,7 +25,12 @@ impl Letters {
     pub fn write(&mut self, svg: &mut String, drawn: &Drawn) -> fmt::Result {
         let Some(layout) = layout(drawn) else { return Ok(()) };
         let (font, size, color) = (Font::of(&drawn.look), layout.font_size().y, hex(text_color(drawn)));
-        write!(svg, r#"<g class="{}" font-size="{size:.2}" fill="{color}">"#, generic_family(font))?;
+        write!(svg, r#"<g class="{}" font-size="{size:.2}" fill="{color}""#, class(font))?;
+        if drawn.is_line() && drawn.area.turn != 0 {
+            let (degrees, middle) = (-drawn.area.angle().to_degrees(), layout.bounds().center());
+            write!(svg, r#" transform="rotate({degrees:.3} {} {})""#, middle.x, middle.y)?;
+        }
+        svg.push('>');
         for line in layout.lines().filter(|line| !line.text.trim().is_empty()) {
             self.0.entry(font).or_default().extend(line.text.chars());
             let (x, direction) = match line.is_right_to_left {
@@ -51,7 +56,7 @@ impl Letters {
             }
             let (faces, generic) = (faces.iter().filter(|face| used.contains(face)), generic_family(*font));
             let families: String = faces.map(|face| format!("'{}',", face.name())).collect();
-            write!(svg, ".{generic}{{font-family:{families}{generic}}}")?;
+            write!(svg, ".{}{{font-family:{families}{generic}}}", class(*font))?;
         }
         for (face, letters) in letters_of {
             let Some(file) = font_file::with_letters(face, &letters) else { continue };
@@ -62,11 +67,15 @@ impl Letters {
     }
 }
 
+fn class(font: Font) -> &'static str {
+    if let Font::Excalidraw(face) = font { face.name() } else { generic_family(font) }
+}
+
 fn generic_family(font: Font) -> &'static str {
-    match font {
-        Font::Plain => "sans-serif",
-        Font::Handwriting => "cursive",
-        Font::Mono => "monospace",
+    match font.face() {
+        Face::PatrickHand | Face::Excalifont | Face::Virgil => "cursive",
+        Face::Mono | Face::Cascadia | Face::ComicShanns => "monospace",
+        _ => "sans-serif",
     }
 }
 

@@ -1,13 +1,18 @@
 //! A browser text field with one or more lines, placed over the canvas. It supports input methods, phone keyboards, and
 //! everything else that people expect. The board doesn't see the keys typed in it.
 
-use crate::{board::Align, drawing::theme::Tokens, editor::Field, platform::browser::document};
+use crate::{
+    board::{Align, TAB},
+    drawing::theme::Tokens,
+    editor::Field,
+    platform::browser::document,
+};
 use bevy_egui::egui::{Color32, Pos2, Rect};
 use bevy_quorum::prelude::AppWaker;
 use js_sys::Reflect;
 use std::cell::Cell;
 use wasm_bindgen::{JsCast, JsValue, closure::Closure};
-use web_sys::{Document, HtmlElement, KeyboardEvent, PointerEvent};
+use web_sys::{Document, HtmlElement, HtmlTextAreaElement, KeyboardEvent, PointerEvent};
 
 const ID: &str = "text-field";
 /// The code of every key that an input method handles.
@@ -16,6 +21,8 @@ const COMPOSING_KEY_CODE: u32 = 229;
 thread_local! {
     /// The part of the canvas that people can press without leaving the field.
     static KEEPS_FOCUS: Cell<Option<Rect>> = const { Cell::new(None) };
+    /// Whether Enter has ended the typing.
+    static IS_CONFIRMED: Cell<bool> = const { Cell::new(false) };
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -51,7 +58,7 @@ pub fn place(rect: Rect, visible: Rect, tokens: &Tokens) {
 
 /// Moves the field to where its text will be on the board, and gives it the same look. `place` is on the screen, and
 /// `font` is written as in CSS.
-pub fn place_on_board(place: Field, height_max: f32, font: &str, [color, paper]: [Color32; 2]) {
+pub fn place_on_board(place: Field, height_max: f32, (font, has_kerning): (&str, bool), [color, paper]: [Color32; 2]) {
     let Field { corner, width, align, is_opaque } = place;
     let align = align.map_or("start", |align| match align {
         Align::Start => "left",
@@ -80,7 +87,7 @@ pub fn place_on_board(place: Field, height_max: f32, font: &str, [color, paper]:
         ("outline", "none".to_owned()),
         ("padding", "0".to_owned()),
         ("resize", "none".to_owned()),
-        ("font-kerning", "none".to_owned()),
+        ("font-kerning", if has_kerning { "normal" } else { "none" }.to_owned()),
         ("white-space", if width.is_some() { "pre-wrap" } else { "pre" }.to_owned()),
     ] {
         let _ = style.set_property(property, &value);
@@ -121,6 +128,15 @@ pub fn focus() {
     }
 }
 
+pub fn select_all() {
+    text_area().iter().for_each(HtmlTextAreaElement::select);
+}
+
+/// Returns whether the person has pressed Enter since the last call.
+pub fn take_confirmation() -> bool {
+    IS_CONFIRMED.take()
+}
+
 /// Removes the field and returns the focus to the board.
 pub fn close() {
     keep_focus_over(None);
@@ -141,6 +157,7 @@ fn create(
     let name = if lines == Lines::One { "input" } else { "textarea" };
     let field: HtmlElement = document.create_element(name)?.unchecked_into();
     field.set_id(ID);
+    IS_CONFIRMED.set(false);
     Reflect::set(&field, &"value".into(), &text.into())?;
     for (name, value) in [
         ("aria-label", label),
@@ -167,7 +184,12 @@ fn create(
         let is_done = event.key() == "Escape" || event.key() == "Enter" && ends_text;
         // In an input method, Enter may only end a word. Safari reports that key after the composition has ended.
         if is_done && !event.is_composing() && event.key_code() != COMPOSING_KEY_CODE {
+            IS_CONFIRMED.set(event.key() == "Enter");
             focus_board();
+        }
+        if let Some(area) = text_area().filter(|_| event.key() == "Tab" && !event.is_composing()) {
+            event.prevent_default();
+            let _ = indent(&area, event.shift_key());
         }
     });
     let wake = Closure::<dyn Fn()>::new(move || {
@@ -195,6 +217,25 @@ pub fn leave_on_press(press: PointerEvent) {
     if !KEEPS_FOCUS.get().is_some_and(|part| part.contains(at)) {
         focus_board();
     }
+}
+
+/// Types a tab, or removes one from the beginning of the line.
+fn indent(area: &HtmlTextAreaElement, is_backwards: bool) -> Result<(), JsValue> {
+    let caret = area.selection_start()?.unwrap_or(0);
+    if is_backwards {
+        let text: Vec<_> = area.value().encode_utf16().collect();
+        let line =
+            text.iter().take(caret as usize).rposition(|unit| *unit == u16::from(b'\n')).map_or(0, |end| end + 1);
+        let spaces = text[line..].iter().take(TAB.len()).take_while(|unit| **unit == u16::from(b' ')).count();
+        area.set_range_text_with_start_and_end("", line as u32, (line + spaces) as u32)?;
+    } else {
+        area.set_range_text_with_start_and_end_and_mode(TAB, caret, caret, "end")?;
+    }
+    area.dispatch_event(&web_sys::Event::new("input")?).map(drop)
+}
+
+fn text_area() -> Option<HtmlTextAreaElement> {
+    field()?.dyn_into().ok()
 }
 
 fn focus_board() {

@@ -74,12 +74,20 @@ pub fn show(
     let font = Font::of(&draft.look);
     font.request(&draft.typed);
     let families: String = font.faces().iter().map(|face| format!("'{}', ", face.name())).collect();
-    let font = format!("{font_px}px/1.25 {families}sans-serif");
+    let style = format!("{font_px}px/{} {families}sans-serif", font.line_height());
     let height_max = visible_rows().map_or(f32::MAX, |rows| (rows.end - field.corner.y).max(font_px));
-    text_field::place_on_board(field, height_max, &font, [color, to_egui(paper.color())]);
+    text_field::place_on_board(
+        field,
+        height_max,
+        (&style, matches!(font, Font::Excalidraw(_))),
+        [color, to_egui(paper.color())],
+    );
     // Phones scroll to a field when it gets the focus, so it has to be in its place.
     if open.replace(draft.id).is_none() {
         text_field::focus();
+    }
+    if std::mem::take(&mut draft.selects_all) {
+        text_field::select_all();
     }
     if !text_field::has_focus() {
         writer.finish();

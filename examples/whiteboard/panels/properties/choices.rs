@@ -1,8 +1,8 @@
 //! What the properties panel offers and shows as chosen: the look of new elements, or what the selected ones have in common.
 
 use crate::{
-    board::{Align, Area, Drawn, Kind, Look, LookChange, Record, Rgb, ShapeKind, Typeface, steps},
-    drawing::{font_size, letters::Font},
+    board::{Align, Area, Drawn, Kind, Look, LookChange, Record, Rgb, ShapeKind, steps},
+    drawing::font_size,
     editor::{Draft, Tool, Toolbox},
 };
 
@@ -108,11 +108,8 @@ impl Choices {
 
 /// Returns a look with the typeface and alignment that an element has even if nobody has chosen them.
 fn as_shown(kind: Kind, look: Look) -> Look {
-    let typeface = match Font::of(&look) {
-        Font::Plain => Typeface::Sans,
-        Font::Handwriting => Typeface::Hand,
-        Font::Mono => Typeface::Mono,
-    };
+    // One button stands for all typefaces of a kind.
+    let typeface = look.shown_typeface().for_older_builds();
     let usual = if kind == Kind::Shape(ShapeKind::Text) { Align::Start } else { Align::Middle };
     Look { typeface: Some(typeface), text_align: look.text_align.or(Some(usual)), ..look }
 }
@@ -143,6 +140,7 @@ fn applies(part: LookChange, kind: Kind, look: &Look, has_text: bool) -> bool {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+    use crate::board::Typeface;
     use crate::board::{Content, Head};
 
     const LOOK: Look = Look::plain([1; 3], 16);

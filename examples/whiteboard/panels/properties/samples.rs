@@ -113,7 +113,7 @@ impl Sample {
     fn bends(&self, bends: Bends) {
         match bends {
             Bends::Sharp => self.line(LINE_PX, [(-8.0, 6.0), (8.0, -6.0)]),
-            Bends::Curved => {
+            Bends::Curved | Bends::RoundCorners => {
                 let angles = (0_u8..=8).map(|step| f32::from(step) / 16.0 * std::f32::consts::PI);
                 self.line(LINE_PX, angles.map(|angle| (8.0 - 15.0 * angle.cos(), 6.0 - 12.0 * angle.sin())));
             }

@@ -17,6 +17,8 @@ mod support;
 #[cfg(unix)]
 mod apart;
 #[cfg(unix)]
+mod first_hour;
+#[cfg(unix)]
 mod playtest;
 #[cfg(unix)]
 mod relayed;
@@ -81,6 +83,11 @@ fn trials() -> Vec<Trial> {
         tools::a_shape_that_somebody_deletes_during_a_drag_stays_deleted_and_can_return,
         playtest::the_fight_goes_on_when_the_leader_is_killed_with_its_button,
         apart::work_that_cannot_be_added_opens_as_a_copy,
+        first_hour::each_step_of_the_time_lapse_looks_like_a_fresh_picture_of_it,
+        first_hour::a_guest_gives_a_name_and_the_owner_learns_of_his_restore,
+        first_hour::a_viewer_is_not_offered_to_draw_again,
+        first_hour::a_link_opens_on_a_click_and_the_dialog_leaves_the_drawing_out,
+        first_hour::white_ink_on_a_transparent_background_can_be_seen,
         windows::three_windows_show_the_same_strokes,
     });
     trials.extend(tests! { input_method: tools::people_write_with_dead_keys_an_input_method_and_the_clipboard, });

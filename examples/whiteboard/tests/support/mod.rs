@@ -83,3 +83,8 @@ pub fn wait_for_agreement(party: &[&Whiteboard]) -> Status {
         thread::sleep(Duration::from_millis(20));
     }
 }
+
+/// Returns the path of a drawing in `first_hour/`.
+pub fn first_hour(name: &str) -> std::path::PathBuf {
+    format!("{}/tests/support/first_hour/{name}.excalidraw", env!("CARGO_MANIFEST_DIR")).into()
+}

@@ -26,7 +26,7 @@ impl Lab {
         world.resource::<Shown>().pictures(world.resource()).any(|(_, record)| record.file.is_some())
     }
 
-    fn save(&mut self) -> Saved {
+    pub(super) fn save(&mut self) -> Saved {
         let mut cursor = MessageCursor::<Saved>::default();
         self.world().write_message(Save { format: Format::Excalidraw, reason: Reason::Download, only: default() });
         // The file is written on another thread, so much virtual time may pass.

@@ -19,7 +19,7 @@ enum Work {
 }
 
 impl Lab {
-    fn going_on(seed: u64) -> Self {
+    pub(super) fn going_on(seed: u64) -> Self {
         let party = Party::new(seed, whiteboard).frame(2 * FRAME).without_restores();
         let mut party = party.rooms(|room| room.go_on(apart::rule()));
         party.gather::<3>();
@@ -39,7 +39,7 @@ impl Lab {
         self
     }
 
-    fn rewrite(&mut self, id: ElementId, text: &str) -> &mut Self {
+    pub(super) fn rewrite(&mut self, id: ElementId, text: &str) -> &mut Self {
         self.select(&[id]).run(Command::Write).write(text).stop_writing()
     }
 

@@ -16,7 +16,7 @@ impl Lab {
         (lab, [left, right, arrow])
     }
 
-    fn selected(&mut self) -> ElementId {
+    pub(super) fn selected(&mut self) -> ElementId {
         *self.get::<Selection>().ids().first().unwrap()
     }
 

@@ -38,7 +38,7 @@ fn an_arrow_follows_an_empty_shape_on_a_filled_one() {
 }
 
 #[test]
-fn a_new_arrow_stops_at_the_edges_of_filled_shapes_and_is_attached_there() {
+fn a_new_arrow_stops_at_the_edges_of_shapes_and_is_attached_there() {
     let (mut lab, left) = Lab::with_box();
     let [right, overlapping] = [500, 650].map(|x| lab.add(ShapeKind::Ellipse, [x, 100, x + 200, 200]));
     let draw = |lab: &mut Lab, from, to| {
@@ -46,7 +46,7 @@ fn a_new_arrow_stops_at_the_edges_of_filled_shapes_and_is_attached_there() {
         let id = *lab.get::<Selection>().ids().first().unwrap();
         (id, lab.area(id).ends().map(|end| end.x.round()))
     };
-    assert_eq!(draw(&mut lab, 200, 600).1, [200.0, 600.0], "the shapes are empty");
+    assert_eq!(draw(&mut lab, 200, 600).1, [306.0, 494.0], "the shapes are empty");
     lab.run(Command::Undo).select(&[left, right, overlapping]).run(Command::Look(LookChange::Fill(Some([9; 3]))));
     assert_eq!([draw(&mut lab, 150, 250).1, draw(&mut lab, 600, 750).1], [[150.0, 250.0], [600.0, 750.0]]);
     lab.run(Command::Take(Tool::Shape(ShapeKind::Arrow))).press((200, 130));

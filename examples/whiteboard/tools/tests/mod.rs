@@ -6,6 +6,7 @@ mod apart;
 mod connections;
 mod diagrams;
 mod extremes;
+mod first_hour;
 mod gestures;
 mod slow_frames;
 mod texts;

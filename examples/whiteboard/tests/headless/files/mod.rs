@@ -1,5 +1,6 @@
 //! Opens and saves files on the command line. `cases/` has a small drawing for each way in which that can go wrong.
 
+mod image_options;
 mod pictures;
 mod refusals;
 mod saving;
@@ -28,10 +29,15 @@ struct Export {
 impl Export {
     /// Adds a file to a new board with this flag, and saves the board in the format with this ending.
     fn of(flag: &str, file: &Path, ending: &str) -> Self {
+        Self::with(&[], flag, file, ending)
+    }
+
+    /// Does the same with further options.
+    fn with(options: &[&str], flag: &str, file: &Path, ending: &str) -> Self {
         let lab = Lab::new();
         let saved = lab.path(&format!("saved.{ending}"));
         let arguments = ["--signal", lab.url(), flag, file.to_str().unwrap(), "--export", saved.to_str().unwrap()];
-        let (code, messages) = lab.whiteboard("board", &arguments).end();
+        let (code, messages) = lab.whiteboard("board", &[&arguments, options].concat()).end();
         Self { code, messages, file: fs::read(saved).unwrap_or_default() }
     }
 

@@ -50,7 +50,7 @@ const SIGHTS: [(&str, &[Sight]); 11] = [
     ("09-thin-dots", &[("dots", [20, 0, 800, 40], WHITE, 90..100)]),
     ("11-colour-names", &[("the black box", [5, 5, 115, 25], [0; 3], 95..101), ("chalk", [38, 33, 80, 50], WHITE, 5..50)]),
     // A missing letter would cause a warning.
-    ("12-symbols", &[("the gear", [66, 8, 82, 22], INK, 20..90)]),
+    ("12-symbols", &[("the gear", [89, 6, 105, 20], INK, 20..90)]),
     ("14-frame-does-not-clip", &[("the ellipse", [170, 130, 195, 160], [0xff, 0xc9, 0xc9], 95..101)]),
 ];
 
@@ -75,7 +75,9 @@ fn a_frame_hides_what_sticks_out() {
 fn code_has_a_fixed_width() {
     let svg = Export::of("--open", &case("10-code-font"), "svg").flawless("the code");
     let svg = String::from_utf8(svg).unwrap();
-    assert_eq!(svg.matches(r#"textLength="120.0""#).count(), 6, "every line has ten letters: {svg}");
+    // Cascadia and Comic Shanns have different widths.
+    let lines = ["117.2", "110.0"].map(|width| svg.matches(&format!(r#"textLength="{width}""#)).count());
+    assert_eq!(lines, [3, 3], "every line has ten letters: {svg}");
 }
 
 #[test]

@@ -8,6 +8,7 @@ use crate::board::{
     ElementId, End, Introduce, KeepFields, LivePiece, LiveText, Look, MoreFields, Person, Place, PlaceEnd, Property,
     PutPicture, Reapply, Redo, Restack, Revert, Revise, Rewrite, ShapeKind, StackPosition, Undo,
     apart::{EraseSeen, SpareText, TakeBack},
+    history::AnnounceRestore,
     together::{Outlook, SELECTED_MAX, Selected},
 };
 use bevy::prelude::*;
@@ -70,6 +71,7 @@ pub fn commands() -> Vec<MessageType> {
         }),
         command::<Revert, 0>(|_| bytes(Revert)),
         command::<Reapply, 0>(|_| bytes(Reapply)),
+        command::<AnnounceRestore, 0>(|_| bytes(AnnounceRestore)),
         command::<TakeBack, 0>(|any| {
             let aspects = (0..8).flat_map(|_| [0_u8, 1, 3, 4].map(|aspect| (any.id(), aspect)));
             let step = Vec::from_iter(aspects);

@@ -1,0 +1,56 @@
+//! The links of a file's elements.
+
+use super::kept::VALUES;
+use crate::{board::FileFields, formats::json::Object};
+
+/// Longer addresses are kept for the file, but not shown.
+const ADDRESS_BYTES_MAX: usize = 2_048;
+
+/// Where an element leads. Anybody on the board may have written it.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Link {
+    pub address: String,
+    /// Whether Excalidraw shows that page inside the element.
+    pub is_embedded: bool,
+}
+
+impl Link {
+    pub fn of(fields: &FileFields) -> Option<Self> {
+        let kept = Object::parse(Some(fields.as_str()).filter(|fields| fields.contains("\"link\":\""))?)?;
+        let values = kept.object(VALUES);
+        let address = values.text("link")?.trim().to_owned();
+        let is_embedded = values.says("type", "embeddable") || values.says("type", "iframe");
+        (1..=ADDRESS_BYTES_MAX).contains(&address.len()).then_some(Self { address, is_embedded })
+    }
+
+    /// Returns the address to open, in plain ASCII. Returns `None` unless it is a web page or a mail address.
+    pub fn target(&self) -> Option<String> {
+        let lowercase = self.address.to_ascii_lowercase();
+        let is_allowed = ["http://", "https://", "mailto:"].iter().any(|scheme| lowercase.starts_with(scheme));
+        let escaped = |byte: u8| match byte.is_ascii_graphic() && !b"\"<>\\^`{|}".contains(&byte) {
+            true => char::from(byte).to_string(),
+            false => format!("%{byte:02X}"),
+        };
+        is_allowed.then(|| self.address.bytes().map(escaped).collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_pages_and_mail_addresses_open() {
+        let target = |address: &str| Link { address: address.into(), is_embedded: false }.target();
+        for address in
+            ["javascript:alert(1)", "file:///etc/passwd", "data:text/html,x", "--help", "/bin/sh", "httpx://a"]
+        {
+            assert_eq!(target(address), None, "{address}");
+        }
+        assert_eq!(target("mailto:a@example.com").as_deref(), Some("mailto:a@example.com"));
+        assert_eq!(
+            target("HTTPS://example.com/ä \"\n?a=%20").as_deref(),
+            Some("HTTPS://example.com/%C3%A4%20%22%0A?a=%20")
+        );
+    }
+}

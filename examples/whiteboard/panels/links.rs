@@ -1,0 +1,77 @@
+//! The badges of elements with links. A click on a badge opens its link.
+
+use super::{
+    icons::{self, Icon},
+    widgets,
+};
+use crate::{
+    board::{Board, ElementId, FileFields},
+    drawing::{self, theme::Theme},
+    editor::{Notice, Shown, View},
+    formats::Link,
+    platform::open_link,
+};
+use bevy::prelude::*;
+use bevy_egui::{
+    EguiContexts,
+    egui::{self, Area, CursorIcon, FontId, Id, LayerId, Order, Sense, text::LayoutJob, vec2},
+};
+use std::collections::BTreeMap;
+
+const BADGE_PX: f32 = 22.0;
+/// The maximum number of badges in the window.
+const BADGES_MAX: usize = 100;
+
+pub fn show(
+    mut contexts: EguiContexts,
+    (theme, view, board, shown): (Res<Theme>, Res<View>, Res<Board>, Res<Shown>),
+    changed: Query<(&ElementId, &FileFields), Changed<FileFields>>,
+    mut links: Local<BTreeMap<ElementId, Link>>,
+    mut notice: ResMut<Notice>,
+) -> Result {
+    links.extend(changed.iter().filter_map(|(id, fields)| Some((*id, Link::of(fields)?))));
+    if board.is_changed() {
+        links.retain(|id, _| board.get(*id).is_some());
+    }
+    let (context, tokens) = (&*contexts.ctx_mut()?, theme.tokens());
+    let window = context.content_rect();
+    let in_sight = links.iter().filter_map(|(id, link)| {
+        let bounds = drawing::bounds(&shown.get(&board, *id)?.drawn);
+        let area = egui::Rect::from([bounds.min, bounds.max].map(|at| egui::Pos2::from(view.to_screen(at).to_array())));
+        (window.intersects(area) && area.size().max_elem() >= BADGE_PX).then_some((link, area))
+    });
+    let id = |number: usize| Id::new(("link", number));
+    let is_under_panel = |at| {
+        let layer = context.layer_id_at(at).filter(|layer| layer.order == Order::Middle);
+        layer.is_some_and(|layer| (0..BADGES_MAX).all(|number| id(number) != layer.id))
+    };
+    for (number, (link, area)) in in_sight.take(BADGES_MAX).enumerate() {
+        // The corner itself has a handle while the element is selected.
+        let corner = area.right_top() + vec2(0.5, -1.0) * BADGE_PX;
+        // A badge would otherwise cover the panels that are older than it.
+        if [-1.0, BADGE_PX + 1.0].into_iter().any(|by| is_under_panel(corner + vec2(by, by))) {
+            continue;
+        }
+        let badge = Area::new(id(number)).order(Order::Middle).fixed_pos(corner).constrain(false);
+        badge.fade_in(false).show(context, |ui| {
+            let (rect, response) = ui.allocate_exact_size(egui::Vec2::splat(BADGE_PX), Sense::click());
+            ui.painter().rect_filled(rect, 6.0, tokens.selected);
+            icons::paint(ui.painter(), rect.center(), Icon::Link, tokens.accent);
+            super::controls::name(&response, "Open the link");
+            if link.is_embedded {
+                let font = FontId::proportional(widgets::TEXT_PX);
+                let text = LayoutJob::simple_singleline(link.address.clone(), font, tokens.weak_text);
+                let text = widgets::shortened(ui, text, area.width() - widgets::PANEL_GAP_PX);
+                let painter = context.layer_painter(LayerId::background());
+                painter.galley(area.center() - text.size() / 2.0, text, tokens.weak_text);
+            }
+            if response.on_hover_cursor(CursorIcon::PointingHand).on_hover_text(&link.address).clicked() {
+                let target = link.target().ok_or_else(|| "it isn't a web page or a mail address".to_owned());
+                if let Err(reason) = target.and_then(|target| open_link(&target)) {
+                    notice.show(format!("This link can't be opened: {reason}"));
+                }
+            }
+        });
+    }
+    Ok(())
+}
