@@ -96,8 +96,9 @@ fn a_guest_of_the_third_release_draws_while_the_owner_goes_on_and_loses_nothing_
         };
         let (file, ada) = (ten_strokes(&lab), old("Ada", &["--signal", lab.url()]));
         let (draw, bob) = (["--draw", file.as_ref()], old("Bob", &[&ada.invitation(), "--draw", file.as_ref()]));
-        all_have(10, &[&ada, &bob]);
         [&ada, &bob].iter().for_each(|one| _ = one.wait("two voters", |status| status.voters.len() == 2));
+        // Bob proposes his name only once he has caught up, so it may come after his strokes.
+        all_have(10, &[&ada, &bob]);
         if leaves_last {
             _ = ada.leave()
         } else {
