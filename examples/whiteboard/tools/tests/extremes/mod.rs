@@ -284,7 +284,9 @@ fn people_can_write_in_texts_of_any_size() {
                 window: WINDOW,
             };
             let typed = &trial.lab.send(press).wait().get::<Writing>().0.as_ref().unwrap().typed;
-            assert_eq!(*typed, format!("{text}x"), "{drawn:?}");
+            // Typing replaces a frame's name.
+            let kept = if kind == ShapeKind::Frame { "" } else { text };
+            assert_eq!(*typed, format!("{kept}x"), "{drawn:?}");
             trial.lab.stop_writing();
         }
     }
