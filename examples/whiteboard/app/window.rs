@@ -5,6 +5,7 @@ use crate::platform::waker;
 use crate::time_lapse;
 use crate::transfer;
 use crate::{
+    board::Title,
     canvas::CanvasPlugin,
     drawing::theme::Theme,
     editor::{CanvasSystems, NewShape, PenTip, People, Pointer, Toolbox, Writing, loading::LoadingPlugin},
@@ -12,7 +13,11 @@ use crate::{
     presence::PresencePlugin,
     recent::BoardsPlugin,
     tools::ToolsPlugin,
-    transfer::{draw_queue, dropped_files::DroppedFilesPlugin},
+    transfer::{
+        draw_queue,
+        dropped_files::{DroppedFilesPlugin, DroppedFilesSystems},
+        library::keep_library,
+    },
 };
 use bevy::{
     prelude::*,
@@ -99,7 +104,8 @@ impl Plugin for WindowPlugin {
                     drop_needless_events.after(EguiPreUpdateSet::ProcessInput).before(EguiPreUpdateSet::BeginPass),
                 )
                 .add_systems(Update, follow_window_theme.before(CanvasSystems::Draw))
-                .add_systems(Update, (settle, transfer::request.after(CanvasSystems::Draw), transfer::download));
+                .add_systems(Update, (settle, transfer::request.after(CanvasSystems::Draw), transfer::download))
+                .add_systems(Update, (keep_library.after(DroppedFilesSystems), show_title));
         }
         if let Some(picture) = &self.picture {
             app.add_plugins(PicturePlugin { picture: picture.clone(), board_only: self.board_only });
@@ -131,6 +137,16 @@ fn choose_budget(rooms: Query<&Room>, time: Res<Time<Real>>, mut budget: ResMut<
     };
     // The last frame's commands count, too. So this approaches the time that everything else takes.
     budget.0 = (time.delta() / 2).clamp(APPLY_BUDGET, longest);
+}
+
+fn show_title(titles: Query<&Title>, mut window: Single<&mut Window, With<PrimaryWindow>>) {
+    let title =
+        titles.iter().next().map_or_else(|| "Whiteboard".to_owned(), |title| format!("{} – Whiteboard", title.0));
+    if window.title != title {
+        #[cfg(target_arch = "wasm32")]
+        crate::platform::browser::document::document().inspect(|page| page.set_title(&title));
+        window.title = title;
+    }
 }
 
 fn idle() -> UpdateMode {

@@ -3,8 +3,8 @@
 
 use super::{
     AddPicture, AddShape, AddStroke, Append, Assign, Board, Change, Content, Drawn, ElementId, FileFields, Groups,
-    KeepFields, Kind, LookChange, MoreFields, Place, PlaceEnd, PutPicture, Reapply, Record, Redo, Restack, Revert,
-    Revise, Rewrite, Rgb, Undo,
+    KeepFields, Kind, LookChange, MoreFields, Place, PlaceEnd, PutPicture, Reapply, Record, Redo, Reroute, Restack,
+    Revert, Revise, Rewrite, Rgb, Undo,
     apart::{EraseSeen, SpareText, TakeBack},
     append::PIECE_BYTES,
     edits::{self, Edit},
@@ -109,7 +109,8 @@ impl Drafts {
             }
             self.tie(room, id, then.groups, then.ties.is_locked)?;
             self.keep_fields(room, then.fields.iter().map(|fields| (id, fields.clone())).collect())?;
-            self.edit(room, [Assign { id, properties: vec![Property::Level(then.level)], continued: true }])?;
+            let rest = then.extras.chosen().chain([Property::Level(then.level)]);
+            self.edit(room, rest.map(|property| Assign { id, properties: vec![property], continued: true }))?;
             return Ok(true);
         };
         let value = |record: &Record, aspect| Some(record.property(aspect)?.0);
@@ -355,6 +356,7 @@ pub(super) fn follow_proposals(app: &mut App) {
         edit::<Restack>,
         edit::<Rewrite>,
         edit::<Assign>,
+        edit::<Reroute>,
         edit::<Append>,
     ] {
         add(app);

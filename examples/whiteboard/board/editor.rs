@@ -6,8 +6,8 @@
 
 use super::{
     AddPicture, AddShape, AddStroke, Adopt, Align, Appearance, Background, Binding, Connection, Drawn, ElementId,
-    FileFields, KeepFields, Layer, LookChange, Mark, MoreFields, Origin, Picture, Placement, Shape, ShapeKind, Stroke,
-    Style, Text, Typeface,
+    Extras, FileFields, KeepFields, Layer, LookChange, Mark, MoreFields, Origin, Picture, Placement, Shape, ShapeKind,
+    Stroke, Style, Text, Typeface,
     apart::SpareText,
     codec,
     connection::Remains,
@@ -24,7 +24,7 @@ use serde::{Deserialize, Serialize};
 
 /// The maximum number of elements that a board shows.
 pub const ELEMENTS_MAX: u32 = 100_000;
-/// The maximum size of a board's encoded strokes and [`FileFields`] in bytes, including those of erased elements.
+/// The maximum size of a board's encoded strokes, links and [`FileFields`] in bytes, including those of erased elements.
 pub const BOARD_BYTES_MAX: u32 = 32 * 1024 * 1024;
 /// The maximum cost of all shown elements. It suffices for a board that is full of ordinary ones.
 pub const BOARD_COST_MAX: u64 = 200_000_000;
@@ -55,7 +55,7 @@ pub struct Artist(pub NodeId);
 pub struct Totals {
     /// The number of shown elements.
     pub shown: u32,
-    /// The size of all encoded strokes and [`FileFields`].
+    /// The size of all encoded strokes, links and [`FileFields`].
     pub bytes: u32,
     /// What all shown elements cost to draw.
     pub cost: u64,
@@ -79,6 +79,7 @@ pub type BoardParams<'w, 's> = (
         Shared<'w, 's, &'static mut Layer>,
         Shared<'w, 's, &'static mut Text>,
         Shared<'w, 's, &'static mut Binding>,
+        Shared<'w, 's, &'static mut Extras>,
     ),
     (
         Shared<'w, 's, &'static mut Connection>,
@@ -108,7 +109,7 @@ impl<'w, 's> Editor<'w, 's> {
         let (
             room,
             (ids, originals, fields),
-            (marks, placements, styles, layers, texts, bindings),
+            (marks, placements, styles, layers, texts, bindings, extras),
             (connections, backgrounds, identities, remains, files),
             (people, timelines),
             (page_ids, pages),
@@ -125,6 +126,7 @@ impl<'w, 's> Editor<'w, 's> {
             layers,
             texts,
             bindings,
+            extras,
             connections,
             backgrounds,
             identities,

@@ -133,6 +133,31 @@ impl Edit for Assign {
     }
 }
 
+/// Gives an arrow another way between two shapes, unless somebody has bound it elsewhere. Older builds don't know this.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
+pub struct Reroute {
+    pub between: [Option<ElementId>; 2],
+    pub way: Assign,
+}
+
+impl Edit for Reroute {
+    fn changes(&self, elements: &dyn Elements, index: LogIndex) -> Vec<(ElementId, Property)> {
+        let holds = End::BOTH.map(|end| Some(elements.property(self.way.id, Aspect::Hold(end))?.0));
+        let shapes = holds
+            .each_ref()
+            .map(|it| if let Some(Property::Hold(_, Some(hold))) = it { Some(hold.shape) } else { None });
+        if shapes == self.between {
+            return self.way.changes(elements, index);
+        }
+        // A change without effect keeps the command from being rejected.
+        holds.into_iter().flatten().map(|hold| (self.way.id, hold)).collect()
+    }
+
+    fn is_continued(&self) -> bool {
+        self.way.continued
+    }
+}
+
 /// Moves elements, or changes their size.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
 pub struct Place {

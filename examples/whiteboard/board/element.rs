@@ -1,9 +1,10 @@
 //! What strokes, shapes and pictures have in common: an id, a place, a level, and the properties that commands change.
 
-use super::{Area, Content, End, Groups, Hold, Look, LookChange, Rgb, Route, Ties, stored};
+use super::{ADDRESS_BYTES_MAX, Area, Content, Crop, End, Groups, Hold, Look, LookChange, Rgb, Route, Ties, stored};
 use bevy::prelude::Component;
 use bevy_quorum::{prelude::Portable, raft::LogIndex};
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// An element's id. Its author chooses it at random, so the element has an id before it is committed.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Portable)]
@@ -111,6 +112,9 @@ pub enum Property {
     Route(Option<Box<Route>>),
     /// The colour behind the drawing. It belongs to [`ElementId::BOARD`].
     Background(Option<Rgb>),
+    /// This and the next one are [`Extras`](super::Extras).
+    Link(Option<Arc<str>>),
+    Crop(Option<Crop>),
 }
 
 /// The name of a [`Property`].
@@ -131,6 +135,8 @@ pub enum Aspect {
     Hold(End),
     Route,
     Background,
+    Link,
+    Crop,
 }
 
 impl Aspect {
@@ -138,7 +144,7 @@ impl Aspect {
     pub fn all() -> impl Iterator<Item = Self> {
         let [start, tip] = [End::Start, End::Tip].map(Self::Hold);
         let whole = [Self::Text, Self::Area, Self::Level, Self::Groups, Self::Locked, Self::Frame, start, tip];
-        whole.into_iter().chain([Self::Route]).chain((0..Look::PARTS).map(Self::LookPart))
+        whole.into_iter().chain([Self::Route, Self::Link, Self::Crop]).chain((0..Look::PARTS).map(Self::LookPart))
     }
 }
 
@@ -159,6 +165,8 @@ impl Property {
             Self::Hold(end, _) => Aspect::Hold(*end),
             Self::Route(_) => Aspect::Route,
             Self::Background(_) => Aspect::Background,
+            Self::Link(_) => Aspect::Link,
+            Self::Crop(_) => Aspect::Crop,
         }
     }
 
@@ -168,6 +176,7 @@ impl Property {
             Self::Area(area) => area.is_valid(),
             Self::Hold(_, hold) => hold.is_none_or(|hold| hold.is_valid()),
             Self::Route(route) => route.as_ref().is_none_or(|route| route.is_valid()),
+            Self::Link(Some(link)) => link.len() <= ADDRESS_BYTES_MAX,
             Self::Look(_) | Self::Ties(_) => false,
             _ => true,
         }

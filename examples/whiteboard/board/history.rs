@@ -1,7 +1,7 @@
 //! The board's history: all commands since it was created, so that a time-lapse can show how it was drawn.
 
 use super::{
-    Adopt, BoardPlugin, ElementId, Ink, KeepFields, Mark, MoreFields, apart::SpareText, editor::Totals,
+    Adopt, BoardPlugin, ElementId, Ink, KeepFields, Mark, MoreFields, Rename, apart::SpareText, editor::Totals,
     person::Introduce,
 };
 use bevy::prelude::*;
@@ -62,6 +62,7 @@ pub fn is_step(command: &ArchivedCommand) -> bool {
         && command.open::<KeepFields>().is_none()
         && command.open::<MoreFields>().is_none()
         && command.open::<Adopt>().is_none()
+        && command.open::<Rename>().is_none()
         && command.open::<SpareText>().is_none()
         && command.open::<AnnounceRestore>().is_none()
 }

@@ -15,6 +15,7 @@ mod drawn;
 mod editor;
 mod edits;
 mod element;
+mod extras;
 mod file_fields;
 pub mod history;
 mod kept_texts;
@@ -37,6 +38,7 @@ mod stored;
 mod stroke;
 mod text;
 mod ties;
+mod title;
 pub mod together;
 mod undo;
 mod upgrade;
@@ -51,8 +53,9 @@ pub use cost::{DASHES_MAX, SKETCH_POINTS_MAX, dash_vertices_max};
 pub use drafts::Drafts;
 pub use drawn::{Appearance, Drawn, Kind};
 pub use editor::Ink;
-pub use edits::{Assign, Change, End, Place, PlaceEnd, Restack, Revise, Rewrite, StackPosition};
+pub use edits::{Assign, Change, End, Place, PlaceEnd, Reroute, Restack, Revise, Rewrite, StackPosition};
 pub use element::{Background, ElementId, Layer, Level, Mark, Placement, Property};
+pub use extras::{ADDRESS_BYTES_MAX, Crop, Extras};
 pub use file_fields::{FIELDS_BYTES_MAX, FileFields, KeepFields, MoreFields};
 pub use look::{Align, FillStyle, Head, LineStyle, Look, LookChange, Style, Typeface};
 pub use permission::{may_draw, may_manage};
@@ -78,6 +81,7 @@ pub use stroke::{Point, Rgb, STEPS_PER_PX, Stroke, StrokeError, steps};
 pub use text::TAB;
 pub use text::{Content, LINE_HEIGHT, TEXT_BYTES_MAX, Text};
 pub use ties::{Binding, GROUPS_MAX, Groups, Ties};
+pub use title::{Rename, TITLE_BYTES_MAX, Title};
 pub use whispers::{Cursor, DRAGGED_PART_MAX, Dragged, LivePiece, LiveStroke, LiveText, PIECE_POINTS_MAX};
 #[cfg(test)]
 pub use {connection::Remains, undo::UNDO_MAX};
@@ -109,6 +113,8 @@ impl Plugin for BoardPlugin {
             .replicate::<FileFields>()
             .replicate::<Connection>()
             .replicate::<connection::Remains>()
+            .replicate::<Extras>()
+            .replicate::<Title>()
             .replicate::<Background>()
             .replicate::<Mark>()
             .replicate::<history::Chapter>()
@@ -130,6 +136,7 @@ impl Plugin for BoardPlugin {
             .add_command(commands::keep_fields)
             .add_command(commands::edit::<Assign>)
             .add_command(commands::edit::<Append>)
+            .add_command(commands::edit::<Reroute>)
             .add_command(commands::put_picture)
             .add_command(commands::more_fields)
             .add_command(commands::adopt)
@@ -141,6 +148,7 @@ impl Plugin for BoardPlugin {
             .add_command(commands::undo)
             .add_command(commands::redo)
             .add_command(person::introduce)
+            .add_command(title::rename)
             .add_command(history::keep)
             .add_command(|_: In<Decided<history::AnnounceRestore>>| Ok(()))
             .add_command(upgrade::upgrade)

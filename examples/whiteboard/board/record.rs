@@ -3,8 +3,8 @@
 #[cfg(test)]
 use super::Stroke;
 use super::{
-    Appearance, Area, Binding, Connection, Content, Drawn, ElementId, FileFields, Groups, Ink, Layer, Level, Look,
-    Mark, Picture, Placement, Route, Shape, Style, Text, Ties,
+    Appearance, Area, Binding, Connection, Content, Drawn, ElementId, Extras, FileFields, Groups, Ink, Layer, Level,
+    Look, Mark, Picture, Placement, Route, Shape, Style, Text, Ties,
     drawn::{Kind, Origin},
     element::{Aspect, Property},
     stored,
@@ -19,6 +19,7 @@ pub type Components = (
     &'static Mark,
     (Option<&'static Placement>, Option<&'static Style>, Option<&'static Layer>, Option<&'static Text>),
     (Option<&'static Binding>, Option<&'static Blob>, Option<&'static FileFields>, Option<&'static Connection>),
+    Option<&'static Extras>,
 );
 
 /// The place of a drawn element in the stack. Of two elements on the same level, the one with the lower id is below.
@@ -36,6 +37,7 @@ pub struct Record {
     pub file: Option<Blob>,
     /// What only an Excalidraw file needs.
     pub fields: Option<FileFields>,
+    pub extras: Extras,
     /// What commands have stored about a line. [`Self::drawn`] has its ends where its shapes are.
     line: Option<Box<StoredLine>>,
     writers: Writers,
@@ -76,21 +78,36 @@ pub struct Parts<'a> {
     pub file: Option<&'a Blob>,
     pub fields: Option<&'a FileFields>,
     pub connection: Option<&'a Connection>,
+    pub extras: Option<&'a Extras>,
 }
 
 impl<'a> Parts<'a> {
     pub fn of(components: ROQueryItem<'a, '_, Components>) -> Option<Self> {
-        let (id, originals, mark, (placement, style, layer, text), (binding, file, fields, connection)) = components;
+        let (id, originals, mark, (placement, style, layer, text), (binding, file, fields, connection), extras) =
+            components;
         let origin = Origin::of(originals)?;
         let (placement, style, layer, binding) = (placement.copied(), style.copied(), layer.copied(), binding.copied());
-        Some(Self { id: *id, origin, mark: *mark, placement, style, layer, text, binding, file, fields, connection })
+        Some(Self {
+            id: *id,
+            origin,
+            mark: *mark,
+            placement,
+            style,
+            layer,
+            text,
+            binding,
+            file,
+            fields,
+            connection,
+            extras,
+        })
     }
 
     /// Returns an element as it is added, without the optional parts.
     pub fn new(id: ElementId, origin: Origin<'a>) -> Self {
         let mark = Mark { shown: true, writer: origin.index() };
-        let (placement, style, layer, text, binding, file, fields, connection) = Default::default();
-        Self { id, origin, mark, placement, style, layer, text, binding, file, fields, connection }
+        let (placement, style, layer, text, binding, file, fields, connection, extras) = Default::default();
+        Self { id, origin, mark, placement, style, layer, text, binding, file, fields, connection, extras }
     }
 
     /// Hashes what commands have stored. Properties that an element doesn't use add nothing, so a stored board keeps its
@@ -113,6 +130,7 @@ impl<'a> Parts<'a> {
             drawn.holds,
         );
         parts.extend((more != Default::default()).then(|| format!("{more:?}")));
+        parts.extend(self.extras.into_iter().flat_map(Extras::chosen).map(|extra| format!("{extra:?}")));
         // No separators are needed: a stroke's encoding marks its own end.
         match self.origin {
             Origin::Ink(ink) => drop(hasher.update(&ink.encoded)),
@@ -153,8 +171,8 @@ impl Record {
             _ => None,
         };
         let (file, fields, writers, hash) = (file.cloned(), fields.cloned(), parts.writers(), parts.hash(&drawn));
-        let (ties, groups) = (binding.ties(), binding.groups);
-        Some(Self { drawn, level, ties, groups, file, fields, line, mark: *mark, writers, changed: 0, hash })
+        let (ties, groups, extras) = (binding.ties(), binding.groups, parts.extras.cloned().unwrap_or_default());
+        Some(Self { drawn, level, ties, groups, file, fields, extras, line, mark: *mark, writers, changed: 0, hash })
     }
 
     #[cfg(test)]
@@ -168,6 +186,7 @@ impl Record {
         // Adopting a line doesn't change its writers.
         let text = parts.text.and_then(|text| text.content.as_ref());
         self.writers == parts.writers()
+            && self.extras == parts.extras.cloned().unwrap_or_default()
             && self
                 .line
                 .as_ref()
@@ -240,6 +259,7 @@ impl Record {
             Aspect::Hold(_) | Aspect::Route => {
                 self.line.as_ref()?.connection.clone().unwrap_or_default().property(aspect)
             }
+            Aspect::Link | Aspect::Crop => self.extras.property(aspect),
             Aspect::Text if self.drawn.can_have_text() => (Property::Text(self.drawn.text.clone()), written),
             Aspect::Text | Aspect::Background => return None,
         })
@@ -285,6 +305,7 @@ impl Record {
                 self.drawn.holds = connection.holds;
                 line.connection = Some(connection);
             }
+            Property::Link(_) | Property::Crop(_) => self.extras.set(property, writer),
             Property::Background(_) => {}
             Property::Text(text) => {
                 if let Some(drawn) = self.drawn.saying(text) {

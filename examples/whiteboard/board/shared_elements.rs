@@ -1,8 +1,8 @@
 //! The shared entities of a board's elements, as handlers read and change them.
 
 use super::{
-    Appearance, Area, Background, Binding, Connection, Content, Drawn, ElementId, FileFields, Ink, Layer, Level, Look,
-    Mark, Origin, Picture, Placement, Shape, Style, Text,
+    Appearance, Area, Background, Binding, Connection, Content, Drawn, ElementId, Extras, FileFields, Ink, Layer,
+    Level, Look, Mark, Origin, Picture, Placement, Shape, Style, Text,
     connection::Remains,
     editor::{BOARD_BYTES_MAX, BOARD_COST_MAX, ELEMENTS_MAX, Totals},
     element::{Aspect, Elements, Property},
@@ -31,6 +31,7 @@ pub struct SharedElements<'w, 's> {
     pub layers: Shared<'w, 's, &'static mut Layer>,
     pub texts: Shared<'w, 's, &'static mut Text>,
     pub bindings: Shared<'w, 's, &'static mut Binding>,
+    pub extras: Shared<'w, 's, &'static mut Extras>,
     pub connections: Shared<'w, 's, &'static mut Connection>,
     pub backgrounds: Shared<'w, 's, &'static mut Background>,
     pub identities: Shared<'w, 's, &'static ElementId>,
@@ -75,6 +76,10 @@ impl SharedElements<'_, '_> {
 
     fn binding(&self, entity: SharedId) -> Binding {
         self.bindings.get(entity).ok().copied().unwrap_or_default()
+    }
+
+    fn extras(&self, entity: SharedId) -> Extras {
+        self.extras.get(entity).ok().cloned().unwrap_or_default()
     }
 
     /// Returns `None` unless the element is a line.
@@ -174,6 +179,7 @@ impl SharedElements<'_, '_> {
                 }
                 let fields = self.fields.get(entity).map_or(0, |fields| fields.as_str().len());
                 self.totals.bytes -= (ink.map_or(0, |ink| ink.encoded.len()) + fields) as u32;
+                self.totals.bytes -= self.extras(entity).bytes();
                 self.room.despawn(entity);
             }
         }
@@ -203,6 +209,7 @@ impl Elements for SharedElements<'_, '_> {
                 self.binding(entity).property(aspect)
             }
             Aspect::Hold(_) | Aspect::Route => self.connection(entity)?.property(aspect),
+            Aspect::Link | Aspect::Crop => self.extras(entity).property(aspect),
             Aspect::Background => return None,
             Aspect::Text => match (self.texts.get(entity), origin()?) {
                 (Ok(text), _) => (Property::Text(text.content.clone()), text.writer),
@@ -246,6 +253,13 @@ impl Elements for SharedElements<'_, '_> {
                 let Some(connection) = self.connection(entity).map(|it| it.with(&property, writer)) else { return };
                 self.count_change(entity, Changed::Connection(&connection));
                 put(&mut self.connections, &mut self.room, entity, connection);
+            }
+            Property::Link(_) | Property::Crop(_) => {
+                let mut extras = self.extras(entity);
+                self.totals.bytes -= extras.bytes();
+                extras.set(property, writer);
+                self.totals.bytes += extras.bytes();
+                put(&mut self.extras, &mut self.room, entity, extras);
             }
             Property::Background(_) => {}
         }

@@ -1,7 +1,7 @@
 //! The board as this app shows it: all elements, and what each person can undo. It follows the room's shared entities.
 
 use super::{
-    Background, Binding, Connection, ElementId, FileFields, Layer, Mark, Placement, Rgb, Style, Text,
+    Background, Binding, Connection, ElementId, Extras, FileFields, Layer, Mark, Placement, Rgb, Style, Text,
     changes::{Changes, Version},
     editor::Artist,
     pages::{Page, PageId},
@@ -274,6 +274,7 @@ pub(super) fn follow_entities(app: &mut App) {
         .add_observer(update::<Binding>)
         .add_observer(update::<FileFields>)
         .add_observer(update::<Connection>)
+        .add_observer(update::<Extras>)
         .add_observer(|set: On<Insert, Background>, backgrounds: Query<&Background>, mut board: ResMut<Board>| {
             board.background = backgrounds.get(set.entity).copied().unwrap_or_default();
         })

@@ -28,7 +28,12 @@ impl Groups {
     }
 
     pub fn outermost(&self) -> Option<u64> {
-        self.as_slice().first().copied()
+        self.at(0)
+    }
+
+    /// Returns the group inside the first `depth` ones.
+    pub fn at(&self, depth: usize) -> Option<u64> {
+        self.as_slice().get(depth).copied()
     }
 
     /// Adds a group inside the first `depth` ones.

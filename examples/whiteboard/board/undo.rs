@@ -130,6 +130,7 @@ impl Entry {
     fn text_bytes(&self) -> usize {
         match self {
             Self::Touch(Touch { before: Property::Text(Some(text)), .. }) => text.as_str().len(),
+            Self::Touch(Touch { before: Property::Link(Some(link)), .. }) => link.len(),
             Self::Touch(_) => 0,
             Self::Page { text_bytes, .. } => *text_bytes as usize,
         }

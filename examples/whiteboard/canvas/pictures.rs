@@ -3,10 +3,10 @@
 use super::{Depths, depth::Depth, footprint::Footprint, picture_loader::PictureLoader, uncommitted::Uncommitted};
 use crate::editor::SeenBoard;
 use crate::{
-    board::{Board, Drawn, ElementId, FileFields, Record},
+    board::{Board, Crop, Drawn, ElementId, FileFields, Record},
     drawing::{bounds, clip},
     editor::{Shown, View},
-    formats::visible_part,
+    formats::shown_part,
 };
 use bevy::{
     asset::LoadState,
@@ -31,11 +31,11 @@ pub struct SpriteOf {
 
 /// The part of its file that a picture shows, as shares of the width and height. Reading it takes too long for each frame.
 #[derive(Component, Clone)]
-pub struct Part(Rect, Option<FileFields>);
+pub struct Part(Rect, Option<FileFields>, Option<Crop>);
 
 impl Part {
-    fn of(Record { fields, .. }: &Record) -> Self {
-        Self(fields.as_ref().and_then(visible_part).unwrap_or(Rect::new(0.0, 0.0, 1.0, 1.0)), fields.clone())
+    fn of(record: &Record) -> Self {
+        Self(shown_part(record), record.fields.clone(), record.extras.crop)
     }
 }
 
@@ -72,9 +72,10 @@ pub fn draw_pictures(
         let depth = uncommitted.pictures.get(&id).copied().unwrap_or_else(|| depths.of((record.level, id)));
         let mut visible = part.0;
         // The fields come in a later command than the picture.
-        if part.1 != record.fields {
-            visible = Part::of(record).0;
-            commands.entity(entity).insert(Part::of(record));
+        if part.1 != record.fields || part.2 != record.extras.crop {
+            let part = Part::of(record);
+            visible = part.0;
+            commands.entity(entity).insert(part);
         }
         let (new, place, footprint) = placed(old.clone(), &record.drawn, visible, image, depth);
         if (new.custom_size, new.color, new.rect, place) != (old.custom_size, old.color, old.rect, *old_place) {

@@ -15,6 +15,7 @@ pub mod marks;
 pub mod paint;
 pub mod paper;
 mod polyline;
+mod reading_order;
 pub mod tessellation;
 #[cfg(test)]
 mod tests;
@@ -22,4 +23,5 @@ pub mod theme;
 
 pub use fit::{FRAME_COLOR, FRAME_NAME, FRAME_TEXT_PX, font_size};
 pub use paint::{Layer, bounds, triangles};
+pub use reading_order::in_reading_order;
 pub use tessellation::Triangles;

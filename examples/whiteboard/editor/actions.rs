@@ -1,8 +1,8 @@
-//! The table of actions. Keys, menus, buttons and the help all read it.
+//! The table of actions. Keys, menus, buttons, the command palette and the help all read it.
 
-use super::{Alignment, Axis, Command as C, Direction, Open, Tool};
+use super::{Alignment, Axis, Command as C, Direction, Open, Question, Tool};
 use crate::{board::ShapeKind, formats::Format};
-use bevy::math::Vec2;
+use bevy::math::{IVec2, Vec2};
 
 /// A command, its name in menus and tooltips, and its keys. Modifiers come first, in the order Ctrl, Alt, Shift.
 struct Action(C, &'static str, &'static [&'static str]);
@@ -52,6 +52,8 @@ const ROWS: &[Row] = &[
     Row("Select freely", &[Action(C::SwitchLasso, "Select with a lasso", &[])], "Alt drag"),
     Row("Select everything", &[Action(C::SelectAll, "Select everything", &["Ctrl A"])], ""),
     Row("Add to the selection", &[], "Shift click"),
+    Row("Select inside a group", &[], "double click, Ctrl click"),
+    Row("Search", &[Action(C::Toggle(Open::Search), "Search the board", &["Ctrl F"])], ""),
     Row(
         "Copy, cut, paste",
         &[
@@ -61,6 +63,27 @@ const ROWS: &[Row] = &[
         ],
         "",
     ),
+    Row(
+        "Copy, paste the style",
+        &[
+            Action(C::CopyStyle, "Copy the style", &["Ctrl Alt C"]),
+            Action(C::PasteStyle, "Paste the style", &["Ctrl Alt V"]),
+        ],
+        "",
+    ),
+    Row("Link", &[Action(C::Toggle(Open::Ask(Question::Link)), "Link…", &["Ctrl K"])], ""),
+    Row("Crop a picture", &[Action(C::Crop, "Crop the picture", &[])], "double click"),
+    Row(
+        "Next box",
+        &[
+            Action(C::Grow(IVec2::NEG_X), "Next box to the left", &["Ctrl Left"]),
+            Action(C::Grow(IVec2::X), "Next box to the right", &["Ctrl Right"]),
+            Action(C::Grow(IVec2::NEG_Y), "Next box above", &["Ctrl Up"]),
+            Action(C::Grow(IVec2::Y), "Next box below", &["Ctrl Down"]),
+        ],
+        "",
+    ),
+    Row("Library of shapes", &[Action(C::Toggle(Open::Library), "Library", &["Alt L"])], ""),
     Row("Duplicate", &[Action(C::Duplicate, "Duplicate", &["Ctrl D"])], "Alt drag"),
     Row("Delete", &[Action(C::Delete, "Delete", &["Delete", "Backspace"])], ""),
     Row("Move in a straight line", &[], "Shift drag"),
@@ -147,9 +170,19 @@ const ROWS: &[Row] = &[
         ],
         "",
     ),
+    Row("Save to another file", &[Action(C::SaveAs, "Save as…", &["Ctrl Shift S"])], ""),
     Row("Copy as a picture", &[Action(C::CopyPicture, "Copy as a picture", &["Alt Shift C"])], ""),
     Row("Invite other people", &[Action(C::Toggle(Open::Share), "Share", &["Ctrl I"])], ""),
     Row("Ask everybody to follow you", &[Action(C::Present, "Ask others to follow", &["Alt P"])], ""),
+    Row("Present the frames", &[Action(C::Slideshow, "Present the frames", &["Alt Shift P"])], ""),
+    Row(
+        "Next, previous slide",
+        &[
+            Action(C::TurnSlide(1), "Next slide", &["PageDown"]),
+            Action(C::TurnSlide(-1), "Previous slide", &["PageUp"]),
+        ],
+        "",
+    ),
     Row("Time-lapse", &[Action(C::TimeLapse, "Time-lapse", &["Alt T"])], ""),
     Row("Light or dark", &[Action(C::SwitchTheme, "Light or dark", &["Alt Shift D"])], ""),
     Row("Dots behind the drawing", &[Action(C::SwitchGrid, "Dots behind the drawing", &["Ctrl '"])], ""),
@@ -157,6 +190,7 @@ const ROWS: &[Row] = &[
     Row("Only look around", &[Action(C::SwitchReadOnly, "Only look around", &["Alt R"])], ""),
     Row("Sizes and positions", &[Action(C::SwitchNumbers, "Sizes and positions", &["Alt /"])], ""),
     Row("Menu", &[Action(C::Toggle(Open::MainMenu), "Menu", &[])], "right click, or a long press"),
+    Row("Find a command", &[Action(C::Toggle(Open::Commands), "Find a command", &["Ctrl /", "Ctrl P"])], ""),
     Row("This list", &[Action(C::Toggle(Open::Help), "Keyboard shortcuts", &["?"])], ""),
     Row(
         "",
@@ -168,6 +202,11 @@ const ROWS: &[Row] = &[
             Action(C::Save(Format::Svg), "Save as SVG", &[]),
             Action(C::SaveSelected(Format::Png), "Save as a picture", &[]),
             Action(C::SaveSelected(Format::Svg), "Save as SVG", &[]),
+            Action(C::Save(Format::Pdf), "Save as PDF", &[]),
+            Action(C::Toggle(Open::Ask(Question::BoardName)), "Rename this board…", &[]),
+            Action(C::Toggle(Open::Ask(Question::Color)), "Type a colour…", &[]),
+            Action(C::Toggle(Open::Ask(Question::Fill)), "Type a fill…", &[]),
+            Action(C::Toggle(Open::Ask(Question::ShapeName)), "Add to the library…", &[]),
             Action(C::Toggle(Open::Boards), "Your boards", &[]),
             Action(C::Toggle(Open::Export), "Export with a preview…", &[]),
         ],
@@ -194,6 +233,16 @@ impl C {
     pub fn keys(self) -> &'static str {
         actions().find(|action| action.0 == self).and_then(|action| action.2.first()).unwrap_or(&"")
     }
+}
+
+/// Returns the commands whose names contain all typed words. Names that begin with them come first.
+pub fn matching(typed: &str) -> Vec<C> {
+    let is_offered =
+        |command: &C| !matches!(command, C::Nudge(_) | C::Close | C::SaveSelected(_) | C::Toggle(Open::Commands));
+    let offered = actions().map(|action| action.0).filter(is_offered);
+    let mut found: Vec<_> = offered.filter(|command| super::search::has_words(command.label(), typed)).collect();
+    found.sort_by_key(|command| !command.label().to_lowercase().starts_with(&typed.to_lowercase()));
+    found
 }
 
 /// Returns the lines of the help: what people can do, and how.

@@ -34,12 +34,20 @@ pub enum Command {
     Save(Format),
     /// Saves the selected elements to a file.
     SaveSelected(Format),
+    /// Asks where to save the board from now on.
+    SaveAs,
     /// Copies the selected elements, or the board, as a picture for other programs.
     CopyPicture,
     /// Moves the selected elements by a distance in board pixels.
     Nudge(Vec2),
     /// Continues a nudge while the key repeats. One undo takes back the whole movement.
     KeepNudging(Vec2),
+    /// Adds the next box of a flowchart in this direction.
+    Grow(IVec2),
+    CopyStyle,
+    PasteStyle,
+    /// Lets the handles of the selected picture crop it, or stops that.
+    Crop,
     Restack(Direction),
     Align(Alignment),
     /// Mirrors the selected elements from left to right, or from top to bottom.
@@ -79,6 +87,10 @@ pub enum Command {
     TimeLapse,
     /// Asks everybody to follow this person's view, or stops that.
     Present,
+    /// Presents the frames as slides, or stops that.
+    Slideshow,
+    /// Goes this many slides forward.
+    TurnSlide(isize),
     /// Opens a dialog, or closes it if it is open.
     Toggle(Open),
     /// Abandons what the pointer is doing, closes the open dialog, or drops the selection.
@@ -90,6 +102,8 @@ impl Command {
     pub fn is_for_drawing(self) -> bool {
         match self {
             Self::Take(tool) => tool != Tool::Hand,
+            Self::Toggle(Open::Ask(_) | Open::Library) => true,
+            Self::SaveAs | Self::Slideshow | Self::TurnSlide(_) => false,
             Self::ZoomIn | Self::ZoomOut | Self::ZoomReset | Self::ZoomToFit | Self::ZoomToSelection => false,
             Self::SwitchTheme | Self::SwitchGrid | Self::SwitchPanels | Self::SwitchReadOnly | Self::SwitchNumbers => {
                 false

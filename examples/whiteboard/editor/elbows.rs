@@ -8,7 +8,7 @@ use super::{
     line_handles::{changes, through},
 };
 use crate::{
-    board::{Area, Assign, Bends, Board, Drafts, Drawn, ElementId, End, Hold, Kind, Record, ShapeKind},
+    board::{Area, Assign, Bends, Board, Drafts, Drawn, ElementId, End, Hold, Kind, Look, Record, Reroute, ShapeKind},
     drawing::hit,
 };
 use bevy::prelude::*;
@@ -50,6 +50,21 @@ impl<'a> Shapes<'a> {
         }
         let routed = self.routed(&Drawn { holds, ..line.clone() }, after);
         routed.unwrap_or_else(|| arrows::connected(line, ends, self.board, self.shown))
+    }
+
+    /// Leads an elbow arrow from a shape to another one that lies in a direction. That one needn't be on the board yet.
+    pub fn joining(&self, look: Look, shapes: [(ElementId, &Drawn); 2], direction: IVec2) -> Option<Drawn> {
+        let port = |shape: &Drawn, out: IVec2| {
+            let area = shape.area.bounds();
+            Some(Port { at: on_outline(shape, area.center(), area.center() + out.as_vec2())?, side: Some((area, out)) })
+        };
+        let ports = [port(shapes[0].1, direction)?, port(shapes[1].1, -direction)?];
+        let way = detour::find(ports, self.obstacles()).unwrap_or_else(|| ports.map(|port| port.at).into());
+        let line =
+            Drawn::shape(ShapeKind::Arrow, Area::default(), Look { bends: Some(Bends::Elbows), ..look }, None).ok()?;
+        let holds = [(0, 1), (1, way.len() - 2)]
+            .map(|(end, next)| Hold::new(shapes[end].0, shapes[end].1.area, ports[end].at, way[next]));
+        Some(Drawn { holds, ..through(&line, &way)? })
     }
 
     /// Returns an elbow arrow with another way if it touches a shape. Otherwise, it keeps the bends that somebody has chosen.
@@ -94,7 +109,7 @@ impl<'a> Shapes<'a> {
     }
 
     /// A text is no obstacle, because people put texts on arrows.
-    fn obstacles(&self) -> &[Rect] {
+    pub fn obstacles(&self) -> &[Rect] {
         self.obstacles.get_or_init(|| {
             let resting = self.shown.unsorted(self.board).filter(|(id, _)| !self.moved.contains_key(id));
             let all = resting.map(|(_, record)| record).chain(self.moved.values()).map(|record| &record.drawn);
@@ -123,12 +138,12 @@ pub fn propose_moves(
         Some((*id, present(*id).filter(|it| it.drawn.can_hold() && it.drawn.area != *area)?.placed(*area)?))
     });
     let moved: BTreeMap<_, _> = moved.collect();
-    let shapes = Shapes { moved: &moved, ..Shapes::new(board, shown) };
+    let is_moved = |line: &Drawn| line.holds.iter().flatten().any(|hold| moved.contains_key(&hold.shape));
     let ids: BTreeSet<_> =
-        moved.keys().flat_map(|id| board.followers(*id)).filter(|id| !areas.contains_key(id)).collect();
-    let lines = ids
-        .into_iter()
-        .filter_map(|id| Some((id, present(id).filter(|it| is_elbow(&it.drawn))?.aimed(|other| shapes.get(other)))));
+        moved.keys().flat_map(|id| board.followers(*id)).chain(shown.preview.shown.keys().copied()).collect();
+    let lines = ids.into_iter().filter(|id| !areas.contains_key(id)).filter_map(|id| Some((id, present(id)?)));
+    let lines =
+        lines.filter(|(_, it)| is_elbow(&it.drawn) && is_moved(&it.drawn)).map(|(id, it)| (id, it.aimed(|_| None)));
     propose_detours(lines.take(ARROWS_MAX).collect(), &moved, (board, shown), drafts, room)
 }
 
@@ -144,9 +159,12 @@ pub fn propose_detours(
     let detours = lines.into_iter().take(ARROWS_MAX).filter_map(|(id, mut line)| {
         line.aim(|other| shapes.get(other).map(|shape| &shape.drawn));
         let properties = changes(shown.settled(board, id)?, &shapes.detour(&line)?, None);
-        (!properties.is_empty()).then_some(Assign { id, properties, continued: true })
+        (!properties.is_empty()).then_some(Reroute {
+            between: line.holds.map(|it| Some(it?.shape)),
+            way: Assign { id, properties, continued: true },
+        })
     });
-    drafts.edit(room, detours)
+    if room.goes_on() { drafts.edit(room, detours) } else { drafts.edit(room, detours.map(|it| it.way)) }
 }
 
 /// Returns the direction of a rectangle's side that faces a point.

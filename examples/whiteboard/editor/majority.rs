@@ -1,6 +1,6 @@
 //! Detects when a majority has been missing for so long that people may want to continue without it.
 
-use crate::board::{Drafts, apart::PATIENCE};
+use crate::board::{Drafts, Rename, Title, apart::PATIENCE};
 use bevy::prelude::*;
 use bevy_quorum::{prelude::*, raft::NodeId, replicate::RoomCopy};
 use std::{collections::BTreeSet, time::Duration};
@@ -9,19 +9,31 @@ use web_time::Instant;
 /// How long people wait before the whiteboard offers to continue.
 const WAIT: Duration = Duration::from_secs(20);
 
-/// A request to continue the board as a new one without the other people, or one of its copies.
+/// A request for a new board that begins with this one's drawing, but without its people.
 #[derive(Message, Clone, Debug, Default)]
-pub struct ContinueAsNew(pub Option<RoomCopy>);
+pub enum ContinueAsNew {
+    /// It takes this board's place.
+    #[default]
+    Alone,
+    Duplicate,
+    /// It has the work that a meeting has left out.
+    Copy(RoomCopy),
+}
 
-/// On a new board: the old one, if that has to be closed once the new one is open.
+/// What is left to do once a new board is open.
 #[derive(Component)]
-pub struct Replaces(Option<Entity>);
+pub enum Handover {
+    Nothing,
+    Close(Entity),
+    Rename,
+}
 
 impl ContinueAsNew {
-    pub fn successor(&self, (old, room): (Entity, &Room), server: &str) -> (Room, Replaces) {
-        match &self.0 {
-            Some(copy) => (room.open_copy(copy, server), Replaces(Some(old))),
-            None => (Room::continue_as_new(old, server), Replaces(None)),
+    pub fn successor(&self, (old, room): (Entity, &Room), server: &str) -> (Room, Handover) {
+        match self {
+            Self::Alone => (Room::continue_as_new(old, server), Handover::Nothing),
+            Self::Duplicate => (Room::continue_as_new(old, server), Handover::Rename),
+            Self::Copy(copy) => (room.open_copy(copy, server), Handover::Close(old)),
         }
     }
 }
@@ -60,7 +72,7 @@ impl Plugin for MajorityPlugin {
         app.init_resource::<MajorityLoss>()
             .init_resource::<StoredIn>()
             .add_message::<ContinueAsNew>()
-            .add_systems(Update, (watch, close_replaced));
+            .add_systems(Update, (watch, hand_over));
     }
 }
 
@@ -74,13 +86,25 @@ fn watch(rooms: Query<(&Room, &RoomState)>, mut loss: ResMut<MajorityLoss>) {
     }
 }
 
-fn close_replaced(mut rooms: Query<(&mut Replaces, &RoomState)>, mut drafts: ResMut<Drafts>, mut commands: Commands) {
-    for (mut replaces, state) in &mut rooms {
-        if let Some(old) = replaces.0.take_if(|_| matches!(state, RoomState::Open)) {
-            commands.entity(old).despawn();
-            // They stay in the old board's store.
-            *drafts = Drafts::default();
+fn hand_over(
+    mut rooms: Query<(&mut Handover, &Room, &RoomState)>,
+    titles: Query<&Title>,
+    mut drafts: ResMut<Drafts>,
+    mut commands: Commands,
+) {
+    for (mut handover, room, _) in rooms.iter_mut().filter(|(.., state)| matches!(state, RoomState::Open)) {
+        match *handover {
+            Handover::Close(old) => {
+                commands.entity(old).despawn();
+                // They stay in the old board's store.
+                *drafts = Drafts::default();
+            }
+            Handover::Rename if room.goes_on() && room.is_caught_up() => {
+                _ = room.propose(&Rename::copy_of(titles.iter().next()))
+            }
+            _ => continue,
         }
+        *handover = Handover::Nothing;
     }
 }
 

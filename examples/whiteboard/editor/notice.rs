@@ -8,6 +8,8 @@ use bevy_quorum::{
 };
 use web_time::Instant;
 
+/// Why a board that may be shared with older builds lacks something.
+pub const OLDER_BUILDS: &str = "That works once the owner has met everybody on this board with an updated whiteboard";
 const RESCUED: &str = "Your text couldn't stay on the board. It is in your clipboard";
 
 /// Adds the [`Notice`], and tells this person when the room doesn't take one of their changes.

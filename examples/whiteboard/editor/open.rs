@@ -39,14 +39,44 @@ pub enum Open {
     DeleteCopy(u32),
     /// Says that nobody, or too few people, have the board open.
     NotOpenYet,
+    Search,
+    /// The command palette.
+    Commands,
+    Library,
+    Ask(Question),
+}
+
+/// What a dialog with one text field asks for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Question {
+    BoardName,
+    Link,
+    Color,
+    Fill,
+    /// The name of a new shape in the library.
+    ShapeName,
 }
 
 impl Open {
+    /// Returns whether this has a text field that takes all keys.
+    pub fn takes_keys(self) -> bool {
+        matches!(self, Self::Search | Self::Commands | Self::Library | Self::Ask(_))
+    }
+
     /// Returns whether this dialog dims the board and takes all clicks.
     pub fn covers_board(self) -> bool {
         !matches!(
             self,
-            Self::Nothing | Self::Status | Self::Palette | Self::People | Self::Person(_) | Self::Menu | Self::MainMenu
+            Self::Nothing
+                | Self::Status
+                | Self::Palette
+                | Self::People
+                | Self::Person(_)
+                | Self::Menu
+                | Self::MainMenu
+                | Self::Search
+                | Self::Library
+                | Self::Commands
         )
     }
 }

@@ -1,11 +1,12 @@
 //! Which elements are selected.
 
-use super::{Guide, SelectionFrame, Shown};
+use super::{Guide, Notice, OLDER_BUILDS, SelectionFrame, Shown};
 use crate::{
     board::{Board, ElementId},
     drawing::hit,
 };
 use bevy::prelude::*;
+use bevy_quorum::prelude::Room;
 use std::collections::BTreeSet;
 
 /// The elements that this person has selected.
@@ -16,6 +17,7 @@ pub struct Selection {
     pub lasso: Vec<Vec2>,
     /// The lines to which the selected elements snap.
     pub guides: Vec<Guide>,
+    is_cropping: bool,
 }
 
 impl Selection {
@@ -28,13 +30,19 @@ impl Selection {
     }
 
     pub fn replace(&mut self, ids: impl IntoIterator<Item = ElementId>) {
-        self.ids = ids.into_iter().collect();
+        (self.ids, self.is_cropping) = (ids.into_iter().collect(), false);
     }
 
-    /// Adds an element, or removes it if it is selected.
-    pub fn toggle(&mut self, id: ElementId) {
-        if !self.ids.remove(&id) {
-            self.ids.insert(id);
+    /// Returns the picture that the handles crop instead of stretching it.
+    pub fn cropped(&self) -> Option<ElementId> {
+        self.ids.first().copied().filter(|_| self.is_cropping)
+    }
+
+    /// Selects a picture for cropping, or ends that. Says so if the board can't.
+    pub fn switch_cropping(&mut self, picture: ElementId, room: &Room, notice: &mut Notice) {
+        (self.is_cropping, self.ids) = (self.cropped().is_none() && room.goes_on(), [picture].into());
+        if !room.goes_on() {
+            notice.show(OLDER_BUILDS);
         }
     }
 

@@ -12,3 +12,8 @@ pub fn css_color(text: &str) -> Option<(Rgb, u8)> {
 pub fn hex([red, green, blue]: Rgb) -> String {
     format!("#{red:02x}{green:02x}{blue:02x}")
 }
+
+/// Reads a colour that somebody has typed, also without its `#`.
+pub fn typed_color(text: &str) -> Option<(Rgb, u8)> {
+    css_color(text).or_else(|| css_color(&format!("#{text}")))
+}

@@ -1,4 +1,4 @@
-//! Boards as files: Excalidraw's format, SVG, and PNG.
+//! Boards as files: Excalidraw's format, SVG, PNG and PDF.
 
 mod colors;
 pub mod draw_file;
@@ -6,18 +6,24 @@ pub mod embedded;
 mod excalidraw;
 mod image_options;
 mod json;
+pub mod library;
 mod open;
+mod pdf;
 pub mod picture_file;
 mod png;
 mod scene;
 mod svg;
 
-pub use excalidraw::{Difference, Link, Loss, for_older_builds, is_transparent, visible_part, write_clipboard};
+pub use colors::typed_color;
+pub use excalidraw::{
+    Difference, Link, Loss, drop_transparency, fields_of, for_older_builds, is_transparent, shown_part, visible_part,
+    write_clipboard,
+};
 pub use image_options::ImageOptions;
 pub use open::{Contents, OpenError, open};
 #[cfg(not(target_arch = "wasm32"))]
 pub use open::{FILE_BYTES_MAX, read_file};
-pub use png::{SCALE as PNG_SCALE, shrinkage};
+pub use pdf::read_pdf;
 pub use scene::{Item, Scene, counted, renumber};
 
 use crate::{board::Rgb, drawing};
@@ -37,13 +43,16 @@ pub enum Format {
     Excalidraw,
     Svg,
     Png,
+    Pdf,
 }
 
 impl Format {
     /// Returns the format of a file with this ending.
     #[cfg(not(target_arch = "wasm32"))]
     pub fn of_ending(ending: &str) -> Option<Self> {
-        [Self::Excalidraw, Self::Svg, Self::Png].into_iter().find(|format| format.ending().eq_ignore_ascii_case(ending))
+        [Self::Excalidraw, Self::Svg, Self::Png, Self::Pdf]
+            .into_iter()
+            .find(|format| format.ending().eq_ignore_ascii_case(ending))
     }
 
     pub fn ending(self) -> &'static str {
@@ -51,6 +60,7 @@ impl Format {
             Self::Excalidraw => "excalidraw",
             Self::Svg => "svg",
             Self::Png => "png",
+            Self::Pdf => "pdf",
         }
     }
 
@@ -59,6 +69,7 @@ impl Format {
             Self::Excalidraw => excalidraw::MEDIA_TYPE,
             Self::Svg => "image/svg+xml",
             Self::Png => "image/png",
+            Self::Pdf => "application/pdf",
         }
     }
 
@@ -72,8 +83,11 @@ impl Format {
         if self == Self::Excalidraw {
             return Ok(excalidraw::write(items, background).into_bytes());
         }
-        let drawing = (!options.omits_drawing).then(|| excalidraw::write(items, background));
+        let drawing = (!options.omits_drawing && self != Self::Pdf).then(|| excalidraw::write(items, background));
         let (items, paper) = options.apply(items, background);
+        if self == Self::Pdf {
+            return pdf::write(&items, paper, options.scale.unwrap_or(1.0)).await;
+        }
         if self == Self::Svg {
             return Ok(svg::write(&items, paper, options.scale.unwrap_or(1.0), drawing.as_deref()).into_bytes());
         }
@@ -84,6 +98,15 @@ impl Format {
         })
     }
 
+    /// Returns what people should know about a file with these elements, without a full stop.
+    pub fn remark(self, items: &[Item], options: ImageOptions) -> Option<String> {
+        match self {
+            Self::Png => png::shrinkage(items, options.scale),
+            Self::Pdf => pdf::omissions(items),
+            Self::Excalidraw | Self::Svg => None,
+        }
+    }
+
     #[cfg(test)]
     pub async fn write(self, items: &[Item]) -> Result<Vec<u8>, String> {
         self.write_on(items, None, ImageOptions::default()).await
@@ -91,9 +114,14 @@ impl Format {
 }
 
 /// Returns a small PNG picture of these elements, without the drawing inside.
-pub async fn preview(items: &[Item], background: Option<Rgb>, options: ImageOptions) -> Result<Vec<u8>, String> {
+pub async fn preview(
+    items: &[Item],
+    background: Option<Rgb>,
+    options: ImageOptions,
+    side_px: f32,
+) -> Result<Vec<u8>, String> {
     let (items, paper) = options.apply(items, background);
-    png::write(&items, paper, png::SCALE, png::PREVIEW_SIDE_MAX_PX).await
+    png::write(&items, paper, png::SCALE, side_px).await
 }
 
 fn bounds(items: &[Item]) -> Option<Rect> {

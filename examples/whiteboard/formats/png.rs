@@ -22,13 +22,12 @@ pub const SCALE: f32 = 2.0;
 const LEGIBLE_SCALE: f32 = 0.4;
 /// The largest width or height of a picture. Larger boards are drawn smaller. Pages have less memory.
 pub const SIDE_MAX_PX: f32 = if cfg!(target_arch = "wasm32") { 4096.0 } else { 8192.0 };
-pub const PREVIEW_SIDE_MAX_PX: f32 = 640.0;
 
-/// Returns a warning without a full stop if a picture of these elements is scaled far down.
-pub fn shrinkage(items: &[Item]) -> Option<String> {
+/// Returns a warning without a full stop if a picture of these elements is scaled far down, or below the chosen scale.
+pub fn shrinkage(items: &[Item], chosen_scale: Option<f32>) -> Option<String> {
     let side = frame(items).size().max_element();
     let percent = 100.0 * SIDE_MAX_PX / side;
-    (percent < 100.0 * LEGIBLE_SCALE).then(|| {
+    (percent < 100.0 * chosen_scale.unwrap_or(LEGIBLE_SCALE)).then(|| {
         format!(
             "The drawing spans {side:.0} pixels, so the picture is scaled down to {percent:.1} %. \
              For the details, save a selection, or save as SVG"
@@ -134,12 +133,8 @@ fn oriented(triangles: &Triangles) -> impl Iterator<Item = [[f32; 2]; 3]> + '_ {
     })
 }
 
-/// Returns `None` if the picture is damaged. Then the board doesn't show it, either.
 async fn decode(file: &[u8]) -> Result<Option<Pixmap>, PictureError> {
-    let mut picture = match picture_file::decode(file).await {
-        Err(PictureError::Damaged(_) | PictureError::UnknownFormat | PictureError::TooComplex) => return Ok(None),
-        decoded => decoded?,
-    };
+    let Some(mut picture) = picture_file::decode_if_intact(file).await? else { return Ok(None) };
     for image::Rgba([red, green, blue, alpha]) in picture.pixels_mut() {
         let color = ColorU8::from_rgba(*red, *green, *blue, *alpha).premultiply();
         (*red, *green, *blue) = (color.red(), color.green(), color.blue());

@@ -2,7 +2,7 @@
 
 use super::{Difference, Loss};
 use crate::board::{Drawn, ElementId, FileFields, Groups, Record, Rgb, Stroke, Ties};
-use bevy::math::Rect;
+use bevy::math::{Rect, Vec2};
 use bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -11,6 +11,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 pub struct Scene {
     pub items: Vec<Item>,
     pub background: Option<Rgb>,
+    /// Whether these are the pages of a document, which have no place of their own.
+    pub is_document: bool,
     /// What looks different on the board.
     pub differences: BTreeSet<Difference>,
     /// The number of elements that won't be saved as they came, for each reason.
@@ -64,6 +66,14 @@ pub struct Item {
     pub picture: Option<Bytes>,
 }
 
+impl Item {
+    /// Moves the element by a distance in board pixels. Returns `None`, and leaves it, if it would be off the board.
+    pub fn shift(&mut self, by: Vec2) -> Option<()> {
+        self.drawn = self.drawn.placed(self.drawn.area.moved_to(self.drawn.area.corners().0 + by)?).ok()?;
+        Some(())
+    }
+}
+
 impl From<Drawn> for Item {
     fn from(drawn: Drawn) -> Self {
         let (ties, groups, fields, picture) = Default::default();
@@ -74,7 +84,12 @@ impl From<Drawn> for Item {
 /// A record doesn't know its id, so the item gets a new one.
 impl From<&Record> for Item {
     fn from(record: &Record) -> Self {
-        Self { ties: record.ties, groups: record.groups, fields: record.fields.clone(), ..record.drawn.clone().into() }
+        Self {
+            ties: record.ties,
+            groups: record.groups,
+            fields: super::fields_of(record),
+            ..record.drawn.clone().into()
+        }
     }
 }
 

@@ -80,11 +80,11 @@ pub struct Arguments {
     /// "pressures":[…], a pen pressure from 0 to 1 for each point
     #[arg(long, value_name = "FILE")]
     pub draw: Option<PathBuf>,
-    /// Adds a drawing to the board: an Excalidraw file or library, an Obsidian note, or a PNG or SVG image with a drawing
-    /// inside
+    /// Adds a drawing to the board: an Excalidraw file, an Obsidian note, a PNG or SVG image with a drawing inside, or the
+    /// pages of a PDF document. A library goes into the window's panel of shapes
     #[arg(long, value_name = "FILE")]
     pub open: Option<PathBuf>,
-    /// Saves the board, then exits. The ending decides on the format: .excalidraw, .png or .svg
+    /// Saves the board, then exits. The ending decides on the format: .excalidraw, .png, .svg or .pdf
     #[arg(long, value_name = "FILE", value_parser = export, conflicts_with = "screenshot")]
     pub export: Option<(PathBuf, Format)>,
     /// Exports only the frame with this name, and what is inside it
@@ -96,7 +96,7 @@ pub struct Arguments {
     /// Exports an image in the colours of the dark theme
     #[arg(long, requires = "export")]
     pub dark: bool,
-    /// The exported image's pixels for each of the board's, from 0.1 to 8; by default 2 for PNG and 1 for SVG
+    /// The exported image's pixels for each of the board's, from 0.1 to 8; by default 2 for PNG and otherwise 1
     #[arg(long, value_name = "FACTOR", requires = "export", value_parser = scale)]
     pub scale: Option<f32>,
     /// Exports an image without the editable drawing, which also has what is covered
@@ -125,10 +125,16 @@ pub struct Arguments {
 impl Arguments {
     /// Parses the command line of this process. `--help` and `--version` print their text and end the process.
     pub fn read() -> Result<Self, Failure> {
-        Self::try_parse().map_err(|error| match error.kind() {
+        let args = Self::try_parse().map_err(|error| match error.kind() {
             clap::error::ErrorKind::DisplayHelp | clap::error::ErrorKind::DisplayVersion => error.exit(),
             _ => usage(&error),
-        })
+        })?;
+        if matches!(args.export, Some((_, Format::Excalidraw))) && args.image_options() != ImageOptions::default() {
+            return Err(Failure::Usage(
+                "--transparent, --dark, --scale and --without-drawing need a .png, .svg or .pdf file".into(),
+            ));
+        }
+        Ok(args)
     }
 
     /// Returns whether a script waits for the program, so that nobody would read a dialog.
@@ -183,7 +189,7 @@ fn is_page(text: &str) -> bool {
 fn export(path: &str) -> Result<(PathBuf, Format), &'static str> {
     let path = PathBuf::from(path);
     let format = path.extension().and_then(|ending| Format::of_ending(ending.to_str()?));
-    Ok((path, format.ok_or("its ending must be .excalidraw, .png or .svg")?))
+    Ok((path, format.ok_or("its ending must be .excalidraw, .png, .svg or .pdf")?))
 }
 
 fn scale(text: &str) -> Result<f32, &'static str> {

@@ -45,7 +45,7 @@ pub struct Successor {
     folder: Folder,
     /// Started by `--continue-as-new`: the process ends on failure, because nobody is there to choose again.
     by_command_line: bool,
-    /// Whether it only shows a copy, so that the old board remains the one to return to.
+    /// Whether it is a copy or a duplicate, so that the old board remains the one to return to.
     is_copy: bool,
 }
 
@@ -67,10 +67,14 @@ fn begin(
     let servers = servers(&continuation, room, &mut commands);
     match (folder, servers.split_first()) {
         (Ok(folder), Some((first, others))) => {
-            let (room, replaces) = request.successor((old, room), first);
+            let (room, handover) = request.successor((old, room), first);
             let room = room.store(folder.path()).go_on(crate::board::apart::rule());
             let room = others.iter().fold(room, Room::also_at);
-            commands.spawn((room, replaces, Successor { folder, by_command_line, is_copy: request.0.is_some() }));
+            commands.spawn((
+                room,
+                handover,
+                Successor { folder, by_command_line, is_copy: !matches!(request, ContinueAsNew::Alone) },
+            ));
         }
         (Err(error), _) => notice.show(format!("The board can't be continued: {error}")),
         (_, None) => {}

@@ -3,7 +3,6 @@
 use super::errors::Failure;
 use crate::recent;
 use bevy_quorum::{storage::DiskStorage, wire::ClusterId};
-use directories::ProjectDirs;
 use std::{
     fmt, fs, io,
     net::SocketAddr,
@@ -97,8 +96,7 @@ impl fmt::Display for Folder {
 }
 
 fn default_path(joined: Option<ClusterId>) -> Result<PathBuf, Failure> {
-    let project = ProjectDirs::from("", "", "bevy_quorum whiteboard").ok_or(Failure::NoFolder)?;
-    let boards = project.data_local_dir();
+    let boards = crate::platform::own_folder().ok_or(Failure::NoFolder)?;
     Ok(match joined {
         Some(cluster) => boards.join(cluster.to_string()),
         None => boards.join("mine"),

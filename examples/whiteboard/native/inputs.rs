@@ -21,6 +21,8 @@ pub struct Inputs {
     /// What the board can't show or keep of the opened file.
     pub warning: Option<String>,
     pub gaps: Gaps,
+    /// A file for the window's panel of shapes.
+    pub library: Option<Vec<u8>>,
 }
 
 impl Inputs {
@@ -28,33 +30,45 @@ impl Inputs {
         let draw = |path: &PathBuf| strokes(path).map_err(|error| Failure::DrawFile { path: path.clone(), error });
         let paste =
             |path: &PathBuf| pictures::read(path).map_err(|error| Failure::Picture { path: path.clone(), error });
-        let open = |path: &PathBuf| scene(path).map_err(|error| Failure::Scene { path: path.clone(), error });
+        let open = |path: &PathBuf| scene(path, args).map_err(|error| Failure::Scene { path: path.clone(), error });
         let mut elements = DrawQueue::of_strokes(args.draw.as_ref().map(draw).transpose()?.unwrap_or_default());
         let pictures = args.paste.iter().map(paste).collect::<Result<_, _>>()?;
-        let scene = args.open.as_ref().map(open).transpose()?.unwrap_or_default();
-        let (opened, warning) = (Opened(scene.bounds()), scene.warning());
+        let (scene, library) = args.open.as_ref().map(open).transpose()?.unwrap_or_default();
+        let (opened, warning) = (Opened(scene.bounds().filter(|_| !scene.is_document)), scene.warning());
         if let Some((path, warning)) = args.open.as_ref().zip(warning.as_ref()) {
             eprintln!("whiteboard: {}: {warning}", path.display());
         }
         let gaps = scene.losses.iter().filter(|(loss, _)| loss.is_gap()).map(|(loss, count)| loss.sentence(*count));
         let gaps = Gaps(gaps.collect());
         elements.add_scene(scene);
-        Ok(Self { elements, pictures, opened, warning, gaps })
+        Ok(Self { elements, pictures, opened, warning, gaps, library })
     }
 }
 
-fn scene(path: &Path) -> Result<Scene, OpenError> {
-    match formats::open(&formats::read_file(path, FILE_BYTES_MAX)?)? {
-        Contents::Scene(scene) => Ok(scene),
-        Contents::Strokes(strokes) => Ok(Scene::from_iter(strokes)),
-        Contents::Picture => Err(OpenError::OtherKind(ONLY_A_PICTURE)),
-    }
+/// Returns what goes onto the board, and what goes into the library. Scripts get a library's shapes side by side.
+fn scene(path: &Path, args: &Arguments) -> Result<(Scene, Option<Vec<u8>>), OpenError> {
+    let file = formats::read_file(path, FILE_BYTES_MAX)?;
+    let scene = match formats::open(&file) {
+        Ok(Contents::Library(_)) if !args.headless && !args.is_for_script() => {
+            return Ok((Scene::default(), Some(file)));
+        }
+        Ok(Contents::Library(_)) => formats::read(&file)?,
+        Err(OpenError::Library(_)) if args.headless || args.is_for_script() => formats::read(&file)?,
+        Ok(Contents::Scene(scene)) => scene,
+        Ok(Contents::Strokes(strokes)) => Scene::from_iter(strokes),
+        Ok(Contents::Pdf) => bevy::tasks::block_on(formats::read_pdf(file))?,
+        Ok(Contents::Picture) => return Err(OpenError::OtherKind(ONLY_A_PICTURE)),
+        Err(error) => return Err(error),
+    };
+    Ok((scene, None))
 }
 
 fn strokes(path: &Path) -> Result<Vec<Stroke>, OpenError> {
     match formats::open(&formats::read_file(path, FILE_BYTES_MAX)?)? {
         Contents::Strokes(strokes) => Ok(strokes),
-        Contents::Scene(_) => Err(OpenError::OtherKind("a drawing, not a list of strokes; add it with --open")),
+        Contents::Scene(_) | Contents::Library(_) | Contents::Pdf => {
+            Err(OpenError::OtherKind("a drawing, not a list of strokes; add it with --open"))
+        }
         Contents::Picture => Err(OpenError::OtherKind(ONLY_A_PICTURE)),
     }
 }

@@ -20,12 +20,19 @@ use crate::{
     app::{screenshot, window},
     board::{self, BoardPlugin},
     editor::Notice,
-    transfer::SavePlugin,
+    platform::pdf_worker,
+    transfer::{
+        SavePlugin,
+        dropped_files::{FileDrag, Inbox},
+    },
 };
 use bevy::prelude::*;
 
 /// Runs the whiteboard with the options on the command line.
 pub fn main() -> std::process::ExitCode {
+    if std::env::args_os().nth(1).is_some_and(|flag| flag == pdf_worker::FLAG) {
+        return pdf_worker::serve();
+    }
     // Each WebRTC connection takes several sockets. Small rooms also work if this fails.
     let _ = rlimit::increase_nofile_limit(8_192);
     match run() {
@@ -40,7 +47,7 @@ fn run() -> Result<AppExit, errors::Failure> {
     if let Some(link) = &args.check_connection {
         return check_connection::run(link, &args);
     }
-    let inputs::Inputs { elements, pictures, opened, warning, gaps } = inputs::Inputs::read(&args)?;
+    let inputs::Inputs { elements, pictures, opened, warning, gaps, library } = inputs::Inputs::read(&args)?;
     let setup = setup::Setup::prepare(&args)?;
 
     let mut app = App::new();
@@ -52,6 +59,9 @@ fn run() -> Result<AppExit, errors::Failure> {
     if let Some(warning) = warning.filter(|_| !args.headless) {
         let show = move |mut notice: ResMut<Notice>| notice.show(&warning);
         app.add_systems(Startup, show);
+    }
+    if let Some(file) = library {
+        app.world().resource::<Inbox>().push(FileDrag::Dropped(Ok(file)));
     }
     if args.measure {
         app.add_plugins(measure::MeasurePlugin);

@@ -38,19 +38,15 @@ pub fn show(
         _ => return Ok(()),
     };
     let tokens = theme.tokens();
-    let (mut confirmed, mut cancelled) = (false, false);
+    let mut answer = None;
     let stays = widgets::dialog(contexts.ctx_mut()?, tokens, question.title, 430.0, |ui| {
         ui.label(question.text);
         ui.add_space(8.0);
         fact(ui, tokens, Icon::Alert, question.consequence);
         ui.add_space(10.0);
-        ui.horizontal(|ui| {
-            ui.spacing_mut().item_spacing.x = 8.0;
-            confirmed = widgets::primary_button(ui, tokens, Icon::Check, question.button).clicked();
-            cancelled = widgets::secondary_button(ui, tokens, "Cancel").clicked();
-        });
+        answer = widgets::confirmation(ui, tokens, question.button);
     });
-    if let (true, Some(room)) = (confirmed, participants.room()) {
+    if let (Some(true), Some(room)) = (answer, participants.room()) {
         let requested = match *open {
             Open::Remove(node) => participants.nodes_of(node).into_iter().try_for_each(|node| room.remove(node)),
             Open::DeleteCopy(number) => {
@@ -61,7 +57,7 @@ pub fn show(
         };
         report(requested, room, &mut notice);
     }
-    if confirmed || cancelled || !stays {
+    if answer.is_some() || !stays {
         commands.write(question.next);
     }
     Ok(())

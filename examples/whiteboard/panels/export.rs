@@ -5,7 +5,7 @@ use crate::{
     board::Board,
     drawing::theme::Theme,
     editor::{Command, Locked, Open, Selection, Shown, with_contents},
-    formats::{Format, ImageOptions, PNG_SCALE},
+    formats::{Format, ImageOptions},
     transfer::{Reason, Save, Saved},
 };
 use bevy::prelude::*;
@@ -60,9 +60,12 @@ pub fn show(
             if widgets::primary_button(ui, tokens, Icon::Picture, "Save as PNG").clicked() {
                 chosen = Some(save(Format::Png));
             }
-            for (label, command) in
-                [("SVG", save(Format::Svg)), ("Excalidraw", save(Format::Excalidraw)), ("Copy", Command::CopyPicture)]
-            {
+            for (label, command) in [
+                ("SVG", save(Format::Svg)),
+                ("PDF", save(Format::Pdf)),
+                ("Excalidraw", save(Format::Excalidraw)),
+                ("Copy", Command::CopyPicture),
+            ] {
                 if widgets::secondary_button(ui, tokens, label).clicked() {
                     chosen = Some(command);
                 }
@@ -88,15 +91,13 @@ fn choices(ui: &mut Ui, options: &mut ImageOptions, looks_transparent: bool) {
             options.is_transparent = Some(!is_transparent);
         }
         options.is_dark ^= is_switched(ui, options.is_dark, "Dark");
-        for (scale, label) in [(1.0, "1×"), (2.0, "2×"), (3.0, "3×")] {
-            let button = ui.radio(options.scale.unwrap_or(PNG_SCALE) == scale, label);
-            controls::name(&button, label);
-            options.scale = button.clicked().then_some(scale).or(options.scale);
+        for (scale, label) in [(None, "Usual size"), (Some(1.0), "1×"), (Some(2.0), "2×"), (Some(3.0), "3×")] {
+            controls::name(&ui.radio_value(&mut options.scale, scale, label), label);
         }
     });
     options.omits_drawing ^= is_switched(ui, !options.omits_drawing, "Include the editable drawing");
     ui.small(match options.omits_drawing {
-        true => "A PNG picture has only what you see. SVG and Excalidraw files still have what is covered.",
+        true => "A PNG picture has only what you see. The other formats still have what is covered.",
         false => "Anybody with the picture can open it on a board, and see what is covered.",
     });
 }
@@ -108,9 +109,14 @@ fn is_switched(ui: &mut Ui, mut is_on: bool, label: &str) -> bool {
 }
 
 fn texture(context: &egui::Context, png: &[u8]) -> Result<Preview, String> {
+    let image = decode_preview(png)?;
+    let is_transparent = image.pixels[0].a() == 0;
+    Ok(Preview::Ready(context.load_texture("export", image, TextureOptions::LINEAR), is_transparent))
+}
+
+pub fn decode_preview(png: &[u8]) -> Result<ColorImage, String> {
     let pixels = image::load_from_memory(png).map_err(|error| error.to_string())?.into_rgba8();
-    let image = ColorImage::from_rgba_unmultiplied([pixels.width() as usize, pixels.height() as usize], &pixels);
-    Ok(Preview::Ready(context.load_texture("export", image, TextureOptions::LINEAR), pixels[(0, 0)][3] == 0))
+    Ok(ColorImage::from_rgba_unmultiplied([pixels.width() as usize, pixels.height() as usize], &pixels))
 }
 
 fn picture(ui: &mut Ui, preview: &Preview) {

@@ -65,7 +65,7 @@ pub fn offer_copy(
         deletes = widgets::quiet_button(ui, tokens, "Delete the copy…").clicked();
     });
     if opens {
-        requests.write(ContinueAsNew(Some(copy.clone())));
+        requests.write(ContinueAsNew::Copy(copy.clone()));
     } else if deletes {
         commands.write(Command::Toggle(Open::DeleteCopy(copy.number())));
     }

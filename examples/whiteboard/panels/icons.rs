@@ -21,6 +21,10 @@ pub enum Icon {
     Picture,
     Laser,
     Link,
+    Frame,
+    Library,
+    Previous,
+    Next,
     Bin,
     /// Moves elements up or down in the stack, by one or all the way.
     Up,
@@ -73,6 +77,15 @@ pub fn paint(painter: &Painter, center: Pos2, icon: Icon, color: Color32) {
             pen.lines(&[&[(0.4, -0.4), (-6.8, 6.8)], &[(3.4, -7.6), (3.4, -7.4)], &[(7.4, -3.4), (7.6, -3.4)]]);
         }
         Icon::Link => pen.lines(&[&[(-4.0, 4.0), (4.0, -4.0)], &[(-2.0, -4.0), (4.0, -4.0), (4.0, 2.0)]]),
+        Icon::Frame => {
+            [-4.2, 4.2].into_iter().for_each(|at| pen.lines(&[&[(at, -7.4), (at, 7.4)], &[(-7.4, at), (7.4, at)]]))
+        }
+        Icon::Library => {
+            pen.closed(&[(0.0, -4.4), (7.4, -6.0), (7.4, 4.8), (0.0, 6.4), (-7.4, 4.8), (-7.4, -6.0)]);
+            pen.line(&[(0.0, -4.4), (0.0, 6.4)]);
+        }
+        Icon::Previous => pen.line(&[(2.6, -5.6), (-3.0, 0.0), (2.6, 5.6)]),
+        Icon::Next => pen.line(&[(-2.6, -5.6), (3.0, 0.0), (-2.6, 5.6)]),
         Icon::Bin => pen.bin(),
         Icon::Up => pen.vertical_arrow(-1.0, false),
         Icon::Down => pen.vertical_arrow(1.0, false),

@@ -5,10 +5,10 @@ use super::{
     widgets,
 };
 use crate::{
-    board::{Board, ElementId, FileFields},
+    board::{Board, ElementId, Extras, FileFields},
     drawing::{self, theme::Theme},
     editor::{Notice, Shown, View},
-    formats::Link,
+    formats::{Link, fields_of},
     platform::open_link,
 };
 use bevy::prelude::*;
@@ -25,11 +25,14 @@ const BADGES_MAX: usize = 100;
 pub fn show(
     mut contexts: EguiContexts,
     (theme, view, board, shown): (Res<Theme>, Res<View>, Res<Board>, Res<Shown>),
-    changed: Query<(&ElementId, &FileFields), Changed<FileFields>>,
+    changed: Query<&ElementId, Or<(Changed<FileFields>, Changed<Extras>)>>,
     mut links: Local<BTreeMap<ElementId, Link>>,
     mut notice: ResMut<Notice>,
 ) -> Result {
-    links.extend(changed.iter().filter_map(|(id, fields)| Some((*id, Link::of(fields)?))));
+    for id in &changed {
+        links.remove(id);
+        links.extend(board.get(*id).and_then(fields_of).and_then(|fields| Some((*id, Link::of(&fields)?))));
+    }
     if board.is_changed() {
         links.retain(|id, _| board.get(*id).is_some());
     }

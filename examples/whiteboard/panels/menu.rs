@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     drawing::theme::{Theme, Tokens},
-    editor::{Axis, Command, Direction, Open, Screen, Selection, Tool},
+    editor::{Axis, Command, Direction, Open, Question, Screen, Selection, Tool},
     formats::Format,
     tools::MenuPosition,
 };
@@ -32,6 +32,12 @@ const SELECTED: Groups = &[
     &[Command::Flip(Axis::Across), Command::Flip(Axis::Down), Command::Group, Command::Ungroup, Command::Lock],
     &[Command::CopyPicture, Command::SaveSelected(Format::Png), Command::SaveSelected(Format::Svg)],
     &[Command::Delete],
+    &[
+        Command::CopyStyle,
+        Command::PasteStyle,
+        Command::Toggle(Open::Ask(Question::Link)),
+        Command::Toggle(Open::Ask(Question::ShapeName)),
+    ],
 ];
 /// The entries for the board itself.
 const BOARD: Groups = &[
@@ -54,8 +60,16 @@ const MAIN: Groups = &[
 ];
 
 /// Its entries that people need least. They are farthest from the button.
-const RARE: &[Command] =
-    &[Command::Toggle(Open::Export), Command::TimeLapse, Command::Present, Command::Toggle(Open::Palette)];
+const RARE: Groups = &[
+    &[Command::Toggle(Open::Export), Command::TimeLapse, Command::Present, Command::Toggle(Open::Palette)],
+    &[
+        Command::SaveAs,
+        Command::Slideshow,
+        Command::Toggle(Open::Library),
+        Command::Toggle(Open::Search),
+        Command::Toggle(Open::Commands),
+    ],
+];
 
 /// Shows the button in the corner of a wide window. On phones, it is in the toolbar.
 pub fn show_button(
@@ -103,8 +117,8 @@ pub fn show(
         Screen::Phone => Align2::RIGHT_BOTTOM,
         Screen::Sideways => Align2::LEFT_BOTTOM,
     };
-    if *open == Open::MainMenu {
-        groups.insert(if edge == Align2::RIGHT_BOTTOM { 0 } else { groups.len() }, RARE);
+    for rare in RARE.iter().filter(|_| *open == Open::MainMenu) {
+        groups.insert(if edge == Align2::RIGHT_BOTTOM { 0 } else { groups.len() }, rare);
     }
     let area = match *open {
         Open::MainMenu => area.anchor(edge, -edge.to_sign() * beside_button),

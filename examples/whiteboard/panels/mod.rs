@@ -1,12 +1,14 @@
 //! The panels that float over the board, with one file per panel.
 
 mod arrow_targets;
+mod ask;
 mod ask_name;
 mod avatars;
 mod boards;
 mod bring_back;
 #[cfg(target_arch = "wasm32")]
 pub mod browser;
+mod commands;
 mod confirm;
 mod continue_board;
 pub mod controls;
@@ -20,6 +22,8 @@ mod going_on;
 mod help;
 mod icons;
 mod join_notice;
+mod library;
+mod line_field;
 mod links;
 mod member_action;
 mod menu;
@@ -31,6 +35,8 @@ mod numbers;
 mod participants;
 mod people;
 mod properties;
+mod results;
+mod search;
 mod selection;
 #[cfg(not(target_arch = "wasm32"))]
 mod shaped_field;
@@ -120,6 +126,7 @@ impl Plugin for PanelsPlugin {
                     // Closes its text field before another panel opens one.
                     (ask_name::show, writing::show).chain(),
                     (people::show, boards::show, share::show, help::show, export::show, menu::show),
+                    (search::show, commands::show, library::show, ask::show),
                     (
                         confirm::show,
                         continue_board::show,

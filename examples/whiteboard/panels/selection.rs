@@ -4,7 +4,7 @@ use crate::{
     board::Board,
     drawing::theme::Theme,
     editor::{
-        Guide, HANDLES, Selection, SelectionFrame, Shown, Tool, Toolbox, View,
+        Guide, HANDLES, Selection, SelectionFrame, Shown, Tool, Toolbox, View, crop,
         line_handles::{LineHandle, selected_line},
     },
     tools::{TURN_HANDLE, TURN_HANDLE_PX},
@@ -52,6 +52,18 @@ pub fn show(
                 }
                 _ => painter.circle(on_screen(at), HANDLE_PX / 2.0 + 1.0, tokens.canvas, line),
             };
+        }
+    } else if let Some(picture) = selection.cropped().and_then(|id| shown.get(&board, id))
+        && let Some(frame) = selection.frame(&board, &shown)
+    {
+        painter.add(Shape::closed_line(crop::whole_outline(picture).map(on_screen).into(), (1.0, tokens.weak_text)));
+        outline(frame, 0.0, line);
+        for handle in HANDLES {
+            painter.rect_filled(
+                bevy_egui::egui::Rect::from_pos(on_screen(frame.at(handle, 0.0))).expand(0.7 * HANDLE_PX),
+                0.0,
+                tokens.accent,
+            );
         }
     } else if let Some(frame) = selection.frame(&board, &shown) {
         outline(frame, GAP_PX, line);

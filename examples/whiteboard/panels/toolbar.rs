@@ -20,8 +20,13 @@ use bevy_egui::{
 /// The width of the toolbar in a wide window.
 pub const WIDTH_PX: f32 = TOOLS.len() as f32 * (widgets::BUTTON_PX + GAP_PX) - GAP_PX + widgets::FRAME_WIDTH_PX;
 const GAP_PX: f32 = 4.0;
-/// Narrower windows offer pictures only in the menu.
-const PICTURES_FROM_PX: f32 = 1000.0;
+/// Narrower windows offer these only in the menu.
+const FURTHER: [(Command, Icon); 3] = [
+    (Command::ChooseFile, Icon::Picture),
+    (Command::Take(Tool::Frame), Icon::Frame),
+    (Command::Toggle(Open::Library), Icon::Library),
+];
+const FURTHER_FROM_PX: f32 = 1000.0;
 
 const TOOLS: [(Tool, Icon); 12] = [
     (Tool::Hand, Icon::Hand),
@@ -72,9 +77,9 @@ pub fn show(
     let tokens = theme.tokens();
     let context = contexts.ctx_mut()?;
     let is_phone = widgets::is_phone(context);
-    let has_pictures = !is_phone && context.content_rect().width() >= PICTURES_FROM_PX;
-    // The tools are centred, and the button for pictures is beside them.
-    let beside = if has_pictures { widgets::BUTTON_PX + GAP_PX } else { 0.0 };
+    let further = if context.content_rect().width() >= FURTHER_FROM_PX { &FURTHER[..] } else { &[] };
+    // The usual tools are centred, and the further buttons are beside them.
+    let beside = further.len() as f32 * (widgets::BUTTON_PX + GAP_PX);
     let (edge, left) = match Screen::of(context) {
         Screen::Desktop => (Align2::CENTER_TOP, space_for_people(context, beside) - beside / 2.0),
         Screen::Phone => (Align2::CENTER_BOTTOM, 0.0),
@@ -83,26 +88,18 @@ pub fn show(
     widgets::panel_at(context, tokens, "toolbar", edge, vec2(-left, 0.0), |ui| {
         ui.horizontal(|ui| {
             ui.spacing_mut().item_spacing.x = if is_phone { 0.0 } else { GAP_PX };
-            for (tool, icon) in TOOLS.into_iter().filter(|(tool, _)| !is_phone || is_on_phones(*tool, &toolbox)) {
-                let state = match tool {
-                    _ if toolbox.active() == tool => ButtonState::Selected,
-                    _ => ButtonState::enabled_if(!toolbox.only_watches),
-                };
-                if widgets::icon_button(ui, tokens, Face::of(Command::Take(tool), icon), state) {
-                    commands.write(Command::Take(tool));
+            let tools = TOOLS.into_iter().filter(|(tool, _)| !is_phone || is_on_phones(*tool, &toolbox));
+            for (command, icon) in tools.map(|(tool, icon)| (Command::Take(tool), icon)).chain(further.iter().copied())
+            {
+                let is_selected = [Command::Take(toolbox.active()), Command::Toggle(*open)].contains(&command);
+                let state =
+                    if is_selected { ButtonState::Selected } else { ButtonState::enabled_if(!toolbox.only_watches) };
+                if widgets::icon_button(ui, tokens, Face::of(command, icon), state) {
+                    commands.write(command);
                 }
             }
             if is_phone {
                 menu::button(ui, tokens, *open, &mut commands);
-            } else if has_pictures
-                && widgets::icon_button(
-                    ui,
-                    tokens,
-                    Face::of(Command::ChooseFile, Icon::Picture),
-                    ButtonState::enabled_if(!toolbox.only_watches),
-                )
-            {
-                commands.write(Command::ChooseFile);
             }
         });
     });

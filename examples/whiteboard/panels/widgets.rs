@@ -17,6 +17,7 @@ use std::sync::Arc;
 
 pub const TEXT_PX: f32 = 13.0;
 const SMALL_TEXT_PX: f32 = 11.5;
+const SIDE_PANEL_PX: f32 = 300.0;
 /// The smallest distance between two panels.
 pub const PANEL_GAP_PX: f32 = 8.0;
 /// The width that a panel adds to its content.
@@ -275,20 +276,50 @@ pub fn dialog(context: &Context, tokens: &Tokens, title: &str, width: f32, add: 
     let clicked_cross = card.show(context, |ui| {
         frame(tokens).corner_radius(CornerRadius::same(14)).inner_margin(Margin::same(22)).show(ui, |ui| {
             ui.set_width(width);
-            let row = vec2(width, height(ui));
-            let clicked = ui.allocate_ui_with_layout(row, egui::Layout::left_to_right(egui::Align::Center), |ui| {
-                ui.label(RichText::new(title).heading());
-                let right = egui::Layout::right_to_left(egui::Align::Center);
-                let face = Face::of(crate::editor::Command::Close, Icon::Close);
-                ui.with_layout(right, |ui| icon_button(ui, tokens, face, ButtonState::Enabled)).inner
-            });
+            let clicked = title_row(ui, tokens, title);
             ui.add_space(6.0);
             scrolling(ui, window.height() - AROUND_DIALOG_PX, |ui| {
                 ui.set_min_width(width);
                 add(ui);
             });
-            clicked.inner
+            clicked
         })
     });
     !(clicked_beside.inner || clicked_cross.inner.inner)
+}
+
+/// Shows a panel at the top right that leaves the board in sight. Returns `false` once its close button is clicked.
+pub fn side_panel(context: &Context, tokens: &Tokens, title: &str, add: impl FnOnce(&mut Ui)) -> bool {
+    let top = MARGIN_PX + if is_phone(context) { 0.0 } else { row_px(context) };
+    let panel = area(title, Align2::RIGHT_TOP, vec2(-MARGIN_PX, top)).order(Order::Foreground).show(context, |ui| {
+        frame(tokens).inner_margin(Margin::same(10)).show(ui, |ui| {
+            ui.set_width(SIDE_PANEL_PX);
+            let clicked = title_row(ui, tokens, title);
+            add(ui);
+            clicked
+        })
+    });
+    !panel.inner.inner
+}
+
+/// Returns whether the close button was clicked.
+fn title_row(ui: &mut Ui, tokens: &Tokens, title: &str) -> bool {
+    let row = vec2(ui.available_width(), height(ui));
+    let clicked = ui.allocate_ui_with_layout(row, egui::Layout::left_to_right(egui::Align::Center), |ui| {
+        ui.label(RichText::new(title).heading());
+        let right = egui::Layout::right_to_left(egui::Align::Center);
+        let face = Face::of(crate::editor::Command::Close, Icon::Close);
+        ui.with_layout(right, |ui| icon_button(ui, tokens, face, ButtonState::Enabled)).inner
+    });
+    clicked.inner
+}
+
+/// Shows a button that confirms something, and one that cancels it. Returns which of them was clicked.
+pub fn confirmation(ui: &mut Ui, tokens: &Tokens, label: &str) -> Option<bool> {
+    let row = ui.horizontal(|ui| {
+        ui.spacing_mut().item_spacing.x = 8.0;
+        let is_confirmed = primary_button(ui, tokens, Icon::Check, label).clicked();
+        (secondary_button(ui, tokens, "Cancel").clicked() || is_confirmed).then_some(is_confirmed)
+    });
+    row.inner
 }

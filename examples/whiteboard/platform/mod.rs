@@ -3,13 +3,21 @@
 #[cfg(target_arch = "wasm32")]
 pub mod browser;
 mod clipboard;
-mod download;
+pub mod download;
 pub mod job;
+pub mod library_store;
 pub mod log;
 mod open_link;
+pub mod pdf_worker;
 mod waker;
 
 pub use clipboard::{Clip, Clipboard};
-pub use download::download;
+
 pub use open_link::open_link;
 pub use waker::waker;
+
+/// Returns the folder for this person's boards and their library.
+#[cfg(not(target_arch = "wasm32"))]
+pub fn own_folder() -> Option<std::path::PathBuf> {
+    Some(directories::ProjectDirs::from("", "", "bevy_quorum whiteboard")?.data_local_dir().to_owned())
+}

@@ -9,7 +9,7 @@ use crate::{
         ElementId, may_draw,
         together::{Outlook, Sight},
     },
-    editor::{Command, Notice, People, Pointer, View, ZOOM_RANGE},
+    editor::{Command, Notice, People, Pointer, View, ZOOM_RANGE, slides::Slideshow},
 };
 use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_quorum::prelude::*;
@@ -54,6 +54,14 @@ impl Following {
         }
         self.decline(leader, people);
         self.part = Part::Follows { leader, was_asked: request_of(people, leader).is_some(), view: None };
+    }
+
+    /// Asks everybody to follow, unless this person has asked already.
+    pub fn present(&mut self) {
+        if !self.is_presenting() {
+            // A counter would repeat itself after a restart, and people wouldn't be asked again.
+            self.part = Part::Presents(ElementId::random().0 as u32);
+        }
     }
 
     /// Stops following or presenting.
@@ -104,8 +112,7 @@ pub fn present(
         if following.is_presenting() {
             following.stop();
         } else if rooms.iter().all(may_draw) {
-            // A counter would repeat itself after a restart, and people wouldn't be asked again.
-            following.part = Part::Presents(ElementId::random().0 as u32);
+            following.present();
         } else {
             notice.show("Only people who can draw can ask everybody to follow them");
         }
@@ -146,7 +153,7 @@ pub fn follow(
 }
 
 /// Returns the view in which a window shows all of `sight`, as far as the zoom allows.
-fn fitted(sight: Rect, window: Vec2) -> View {
+pub fn fitted(sight: Rect, window: Vec2) -> View {
     let zoom = (window / sight.size().max(Vec2::ONE)).min_element().clamp(ZOOM_RANGE.0, ZOOM_RANGE.1);
     View { corner: sight.center() - window / 2.0 / zoom, zoom }
 }
@@ -154,12 +161,16 @@ fn fitted(sight: Rect, window: Vec2) -> View {
 pub fn send(
     (rooms, people, following, view): (Query<&Room>, Res<People>, Res<Following>, Res<View>),
     window: Single<&Window, With<PrimaryWindow>>,
+    show: Res<Slideshow>,
     mut pacer: Pacer<Outlook>,
 ) {
     let me = rooms.iter().find_map(|room| room.status().node);
     let is_watched = following.leader().is_none() && me.is_some_and(|me| people.followers(me).next().is_some());
+    // A window of another shape can show the slide larger than this whole window.
+    let slide = show.0.map(|slide| slide.sight).filter(|sight| fitted(*sight, window.size()) == *view);
     pacer.keep_up(Outlook {
-        sight: is_watched.then(|| Sight::of(Rect::from_corners(view.corner, view.to_board(window.size())))),
+        sight: is_watched
+            .then(|| Sight::of(slide.unwrap_or(Rect::from_corners(view.corner, view.to_board(window.size()))))),
         follows: following.leader(),
         request: if let Part::Presents(request) = following.part { Some(request) } else { None },
     });

@@ -5,6 +5,7 @@ mod drags;
 mod following;
 mod pacer;
 mod selections;
+mod slideshow;
 #[cfg(test)]
 mod together_tests;
 
@@ -43,6 +44,7 @@ impl Plugin for PresencePlugin {
     fn build(&self, app: &mut App) {
         app.init_resource::<People>()
             .init_resource::<Following>()
+            .init_resource::<crate::editor::slides::Slideshow>()
             .add_observer(following::receive)
             .add_observer(selections::receive)
             .add_observer(receive_cursor)
@@ -55,7 +57,7 @@ impl Plugin for PresencePlugin {
             .add_systems(
                 Update,
                 (
-                    (clean_up, following::present, following::follow)
+                    (clean_up, following::present, slideshow::present, following::follow)
                         .chain()
                         .after(ToolSystems::Act)
                         .before(CanvasSystems::Draw),

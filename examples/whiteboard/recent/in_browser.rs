@@ -1,7 +1,7 @@
 //! The cards of boards in this browser, for all boards of this site.
 
 use super::{Card, board_of, newest_first};
-use crate::platform::browser::address;
+use crate::platform::browser::{address, message, storage};
 use bevy_quorum::prelude::{Invitation, Room};
 use web_sys::Storage;
 
@@ -32,6 +32,13 @@ pub fn list(_: &Here) -> Vec<Card> {
 /// Removes a board that can't be opened any more.
 pub fn forget(link: &str) {
     let _ = store(without(link));
+}
+
+/// Deletes this browser's copies of a board.
+pub async fn delete(link: String) -> Result<(), String> {
+    let board = board_of(&link).map_err(|error| error.to_string())?;
+    storage::delete_board(&board.to_string()).await.map_err(message)?;
+    store(without(&link))
 }
 
 /// Returns the link of the board that was open last, unless this tab wants a new one.

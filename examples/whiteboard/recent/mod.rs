@@ -12,10 +12,10 @@ use in_browser as store;
 use on_disk as store;
 #[cfg(not(target_arch = "wasm32"))]
 pub use on_disk::{BoardFolder, last_opened};
-pub use store::{Here, list};
+pub use store::{Here, delete, list, place};
 
 use crate::{
-    board::{Board, Kind, Rgb, ShapeKind, Stroke, Version},
+    board::{Board, Kind, Rgb, ShapeKind, Stroke, Title, Version},
     drawing::font_size,
     editor::{CanvasSystems, Open, People, loading::Loading},
 };
@@ -50,6 +50,15 @@ pub fn board_of(link: &str) -> Result<ClusterId, InvitationError> {
     link.parse::<OutdatedLink>().map(|link| link.cluster()).or_else(|_| Ok(link.parse::<Invitation>()?.cluster))
 }
 
+/// Whether the browser hasn't promised to keep this site's data.
+#[derive(Resource, Default)]
+pub struct MayBeDeleted(pub bool);
+
+impl MayBeDeleted {
+    pub const WARNING: &str =
+        "This browser may delete your boards, for example when space runs out. Save important ones to files.";
+}
+
 /// A request to open another board.
 #[derive(Message, Clone, Debug)]
 pub struct OpenBoard(pub String);
@@ -58,7 +67,7 @@ pub struct OpenBoard(pub String);
 pub struct Card {
     /// The board's folder, or on a page its link.
     pub place: String,
-    /// What the largest text on the board says.
+    /// The board's name, or else what its largest text says.
     #[serde(default)]
     pub title: Option<String>,
     /// Some of the other people.
@@ -81,24 +90,26 @@ pub struct BoardsPlugin;
 impl Plugin for BoardsPlugin {
     fn build(&self, app: &mut App) {
         // The tools open the list before the canvas is drawn, and its panel reads the cards in the same frame.
-        app.add_message::<OpenBoard>().add_systems(Update, remember.after(CanvasSystems::Draw));
+        app.add_message::<OpenBoard>()
+            .init_resource::<MayBeDeleted>()
+            .add_systems(Update, remember.after(CanvasSystems::Draw));
     }
 }
 
 fn remember(
     rooms: Query<&Room>,
-    here: store::Here,
+    (here, titles): (store::Here, Query<&Title>),
     (board, people, loading, open): (Res<Board>, Res<People>, Res<Loading>, Res<Open>),
-    mut saved: Local<Option<(String, Version, Instant)>>,
+    mut saved: Local<Option<(String, Option<Title>, Version, Instant)>>,
 ) {
     let Some(room) = rooms.iter().next().filter(|room| loading.is_done() && !room.is_watcher()) else { return };
     let Some(place) = store::place(room, &here) else { return };
-    let interval = if open.is_changed() && *open == Open::Boards { Duration::ZERO } else { INTERVAL };
-    let is_current = saved.as_ref().is_some_and(|(known, version, when)| {
-        *known == place && (*version == board.version() || when.elapsed() < interval)
+    let (name, opens_list) = (titles.iter().next(), open.is_changed() && *open == Open::Boards);
+    let is_current = saved.as_ref().is_some_and(|(known, known_name, version, when)| {
+        (known, known_name.as_ref()) == (&place, name) && (*version == board.version() || when.elapsed() < INTERVAL)
     });
-    // Nobody looks for an empty board.
-    if is_current || board.is_empty() {
+    // Nobody looks for an empty board without a name.
+    if is_current && !opens_list || board.is_empty() && name.is_none() {
         return;
     }
     let mut names = people.names_without(room.status().node);
@@ -107,13 +118,13 @@ fn remember(
         place: place.clone(),
         people: names,
         opened: now(),
-        title: title(&board),
+        title: name.map(|name| name.0.clone()).or_else(|| title(&board)),
         lines: small_picture(&lines(&board)),
     };
     if let Err(error) = store::save(&card) {
         warn!("can't add this board to the list of boards: {error}");
     }
-    *saved = Some((place, board.version(), Instant::now()));
+    *saved = Some((place, name.cloned(), board.version(), Instant::now()));
 }
 
 fn now() -> u64 {
@@ -163,7 +174,7 @@ fn corners(stroke: &Stroke) -> Vec<Vec2> {
 }
 
 impl Card {
-    /// Returns the board's largest text, or who else is there.
+    /// Returns the board's name or largest text, or who else is there.
     pub fn title(&self) -> String {
         if let Some(title) = &self.title {
             return title.clone();

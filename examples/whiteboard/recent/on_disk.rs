@@ -12,6 +12,9 @@ use std::{
 const CARD_FILE: &str = "card.json";
 /// The file in a board's folder that is locked while the board is open.
 const LOCK_FILE: &str = "room.lock";
+/// What else a board keeps in its folder. With `--data`, people may have their own files there.
+const FILES: [&str; 4] = ["room.redb", "listen", "continued", CARD_FILE];
+const FOLDERS: [&str; 2] = ["blobs", "version-2"];
 /// Larger files aren't read.
 const CARD_BYTES_MAX: u64 = 256 * 1024;
 
@@ -39,6 +42,22 @@ pub fn list(here: &Here) -> Vec<Card> {
 pub fn last_opened(boards: &Path) -> Option<PathBuf> {
     let card = cards_in(boards).into_iter().next()?;
     Some(card.place.into())
+}
+
+/// Deletes this machine's copy of a board.
+pub async fn delete(place: String) -> Result<(), String> {
+    let folder = Path::new(&place);
+    let lock = File::open(folder.join(LOCK_FILE)).ok();
+    lock.iter().try_for_each(File::try_lock).map_err(|_| "it is open in another window")?;
+    let folders = FOLDERS.iter().map(|name| fs::remove_dir_all(folder.join(name)));
+    let results = FILES.iter().map(|name| fs::remove_file(folder.join(name))).chain(folders);
+    if let Some(error) = results.filter_map(Result::err).find(|error| error.kind() != io::ErrorKind::NotFound) {
+        return Err(error.to_string());
+    }
+    drop(lock);
+    // This fails if anything else is in the folder.
+    let _ = fs::remove_file(folder.join(LOCK_FILE)).and_then(|()| fs::remove_dir(folder));
+    Ok(())
 }
 
 fn cards_in(boards: &Path) -> Vec<Card> {
@@ -79,5 +98,12 @@ mod tests {
         let lock = File::create(root.path().join("b").join(LOCK_FILE)).unwrap();
         lock.lock().unwrap();
         assert_eq!(last_opened(root.path()).unwrap(), root.path().join("a"), "b is open in another window");
+        let delete = |name| bevy::tasks::block_on(delete(root.path().join(name).display().to_string()));
+        fs::write(root.path().join("a/notes.txt"), "mine").unwrap();
+        assert_eq!([delete("a"), delete("b")], [Ok(()), Err("it is open in another window".to_owned())]);
+        assert_eq!(
+            ["a/card.json", "a/notes.txt", "b/card.json"].map(|it| root.path().join(it).exists()),
+            [false, true, true]
+        );
     }
 }

@@ -27,6 +27,8 @@ pub struct Clipboard {
     loading: BTreeSet<BlobId>,
     /// What this person has pasted from elsewhere.
     pasted: SceneQueue,
+    /// Where in the window that belongs, if not at the pointer.
+    place: Option<Vec2>,
 }
 
 impl Clipboard {
@@ -88,8 +90,9 @@ pub fn paste(
     let Some(room) = rooms.iter().next().filter(|_| !toolbox.only_watches) else { return pasted.clear() };
     let mut ready = Vec::new();
     for event in pasted.read() {
+        clipboard.place = if let FileDrag::Placed(_, at) = event { Some(*at) } else { None };
         match event {
-            FileDrag::Pasted(text) if !clipboard.texts.contains(text) => {
+            FileDrag::Pasted(text) | FileDrag::Placed(text, _) if !clipboard.texts.contains(text) => {
                 if let Some(scene) = Clipboard::elements(text, &toolbox, &mut notice) {
                     clipboard.pasted.push(scene);
                 }
@@ -104,7 +107,7 @@ pub fn paste(
         ready.push(scene.items.into_iter().collect());
     }
     for copies in ready {
-        let middle = view.to_board(pointer.position.unwrap_or(window.size() / 2.0));
+        let middle = view.to_board(clipboard.place.or(pointer.position).unwrap_or(window.size() / 2.0));
         let by = copies.bounds().map_or(Vec2::ZERO, |bounds| middle - bounds.center());
         if copies.add(by, room, &mut drafts, &mut selection, &mut notice) {
             toolbox.tool = Tool::Select;

@@ -90,8 +90,8 @@ impl Copies {
     /// Returns the new elements. What would be off the board is left out. An end whose shape isn't copied becomes loose.
     fn try_add(&self, by: Vec2, room: &Room, drafts: &mut Drafts) -> Result<Vec<ElementId>, Box<dyn Error>> {
         let moved = self.0.iter().filter_map(|Copied { item, file }| {
-            let area = item.drawn.area.moved_to(item.drawn.area.corners().0 + by)?;
-            Some((Item { drawn: item.drawn.placed(area).ok()?, ..item.clone() }, file.clone()))
+            let mut item = item.clone();
+            item.shift(by).map(|()| (item, file.clone()))
         });
         let (items, files): (Vec<_>, Vec<_>) = moved.unzip();
         let (mut added, mut kept, mut shared) = (Vec::new(), Vec::new(), HashMap::new());

@@ -1,21 +1,15 @@
 //! The commands that change the selected elements.
 
-use super::{Write, clipboard::Clipboard, copies::Copies};
+use super::{Write, clipboard::Clipboard, copies::Copies, restyle::style_of};
 use crate::editor::Direction;
 use crate::{
     board::{
-        Area, Bends, Board, Change, Drafts, Drawn, ElementId, LookChange, Rank, Record, Restack, Revise, StackPosition,
-        steps,
+        Area, Bends, Board, Change, Drafts, ElementId, LookChange, Rank, Record, Restack, Revise, StackPosition, steps,
     },
-    drawing::{
-        fit::{self, Growth, Label},
-        font_size, hit,
-    },
+    drawing::hit,
     editor::{
-        Alignment, Axis, Command, Locked, Notice, Selection, Shown, Toolbox, align,
-        contents::contents,
-        elbows::{self, propose_moves},
-        with_contents,
+        Alignment, Axis, Command, Locked, Notice, Selection, Shown, Toolbox, align, contents::contents,
+        elbows::propose_moves, groups, with_contents,
     },
 };
 use bevy::prelude::*;
@@ -28,12 +22,12 @@ const DUPLICATE_OFFSET: Vec2 = Vec2::splat(10.0);
 const FRAME_GAP: f32 = 20.0;
 
 /// Everything that the commands use.
-struct Edit<'a> {
-    board: &'a Board,
-    shown: &'a Shown,
+pub struct Edit<'a> {
+    pub board: &'a Board,
+    pub shown: &'a Shown,
     selection: &'a mut Selection,
-    drafts: &'a mut Drafts,
-    room: &'a Room,
+    pub drafts: &'a mut Drafts,
+    pub room: &'a Room,
 }
 
 pub fn edit_selection(
@@ -43,7 +37,7 @@ pub fn edit_selection(
     rooms: Query<&Room>,
     mut notice: ResMut<Notice>,
     mut texts: MessageWriter<Write>,
-    mut last_nudge: Local<Option<Proposal>>,
+    (mut last_nudge, mut style): (Local<Option<Proposal>>, Local<Vec<LookChange>>),
 ) {
     let Some(room) = rooms.iter().next().filter(|_| !toolbox.only_watches) else { return commands.clear() };
     for command in commands.read() {
@@ -55,11 +49,16 @@ pub fn edit_selection(
                 edit.selection.replace(unlocked.map(|(id, _)| id));
                 Ok(())
             }
-            Command::Write => {
-                if let [id] = edit.ids()[..]
-                    && edit.unlocked().next().is_some()
-                {
-                    texts.write(Write::In(id));
+            Command::Write | Command::Crop => {
+                let only = edit
+                    .unlocked()
+                    .map(|(id, it)| (id, it.is_picture()))
+                    .next()
+                    .filter(|_| edit.selection.ids().len() == 1);
+                match only {
+                    Some((id, true)) => edit.selection.switch_cropping(id, room, &mut notice),
+                    _ if *command == Command::Crop => notice.show("Select one picture that isn't locked to crop it"),
+                    other => _ = texts.write_batch(other.map(|(id, _)| Write::In(id))),
                 }
                 Ok(())
             }
@@ -87,8 +86,14 @@ pub fn edit_selection(
             Command::Align(alignment) => edit.align(alignment),
             Command::Flip(axis) => edit.flip(axis),
             Command::Restack(direction) => edit.restack(direction),
-            Command::Look(change) => edit.restyle(change),
-            Command::TextSize(size) => edit.resize_text(size),
+            Command::Look(change) => edit.restyle(&[change]),
+            Command::TextSize(size) => edit.restyle(&[LookChange::TextSize(steps(size))]),
+            Command::CopyStyle if let Some((_, lowest)) = edit.records().min_by_key(|(_, it)| it.level) => {
+                *style = style_of(&lowest.drawn);
+                notice.show("Copied the style");
+                Ok(())
+            }
+            Command::PasteStyle => edit.paste_style(&style),
             _ => Ok(()),
         };
         if let Err(error) = result {
@@ -98,15 +103,16 @@ pub fn edit_selection(
 }
 
 impl Edit<'_> {
-    fn ids(&self) -> Vec<ElementId> {
-        self.selection.ids().iter().copied().collect()
+    /// Returns the number of groups that this person is inside.
+    fn depth(&self) -> usize {
+        groups::entered(self.selection, self.board, self.shown).as_slice().len()
     }
 
     fn records(&self) -> impl Iterator<Item = (ElementId, &Record)> {
         self.selection.ids().iter().filter_map(|id| Some((*id, self.shown.settled(self.board, *id)?)))
     }
 
-    fn unlocked(&self) -> impl Iterator<Item = (ElementId, &Record)> {
+    pub fn unlocked(&self) -> impl Iterator<Item = (ElementId, &Record)> {
         self.records().filter(|(_, record)| !record.ties.is_locked)
     }
 
@@ -130,16 +136,18 @@ impl Edit<'_> {
 
     /// Puts a group around the selected elements and their groups, unless they are one group already.
     fn group(&mut self) -> Result<(), ProposeError> {
-        let parts: BTreeSet<_> = self.records().map(|(id, record)| record.ties.group.ok_or(id)).collect();
+        let depth = self.depth();
+        let parts: BTreeSet<_> = self.records().map(|(id, record)| record.groups.at(depth).ok_or(id)).collect();
         if parts.len() < 2 {
             return Ok(());
         }
-        self.revise(Change::Nest { group: ElementId::random().0, depth: 0 }, false)
+        self.revise(Change::Nest { group: ElementId::random().0, depth: depth as u8 }, false)
     }
 
-    /// Dissolves the outermost groups. Those inside them stay.
+    /// Dissolves the outermost selected groups. Those inside them stay.
     fn ungroup(&mut self) -> Result<(), ProposeError> {
-        let groups: BTreeSet<_> = self.records().filter_map(|(_, record)| record.ties.group).collect();
+        let depth = self.depth();
+        let groups: BTreeSet<_> = self.records().filter_map(|(_, record)| record.groups.at(depth)).collect();
         groups.into_iter().enumerate().try_for_each(|(index, group)| self.revise(Change::Unnest(group), index > 0))
     }
 
@@ -166,7 +174,7 @@ impl Edit<'_> {
     }
 
     /// Changes the elements that would be different then. If `continued`, this belongs to the previous action.
-    fn revise(&mut self, change: Change, continued: bool) -> Result<(), ProposeError> {
+    pub fn revise(&mut self, change: Change, continued: bool) -> Result<(), ProposeError> {
         let is_changed = |record: &Record| match change {
             Change::Erase | Change::Nest { .. } => true,
             Change::Groups(groups) => record.groups != groups,
@@ -200,8 +208,9 @@ impl Edit<'_> {
     /// Aligns the selected elements. Those of a group stay together.
     fn align(&mut self, alignment: Alignment) -> Result<(), ProposeError> {
         let mut groups: BTreeMap<(Option<u64>, Option<ElementId>), Vec<ElementId>> = BTreeMap::new();
+        let depth = self.depth();
         for (id, record) in self.unlocked() {
-            let group = record.ties.group;
+            let group = record.groups.at(depth);
             groups.entry((group, group.is_none().then_some(id))).or_default().push(id);
         }
         let bounds = |ids: &Vec<ElementId>| {
@@ -232,53 +241,8 @@ impl Edit<'_> {
         self.place(moved.collect(), continued)
     }
 
-    fn place(&mut self, areas: Vec<(ElementId, Area)>, continued: bool) -> Result<(), ProposeError> {
+    pub fn place(&mut self, areas: Vec<(ElementId, Area)>, continued: bool) -> Result<(), ProposeError> {
         propose_moves(areas.into_iter().collect(), continued, (self.board, self.shown), self.drafts, self.room)
-    }
-
-    /// Changes how the selected elements look. Texts have another size in another font.
-    fn restyle(&mut self, change: LookChange) -> Result<(), ProposeError> {
-        let resized = match change {
-            LookChange::Sketchy(_) | LookChange::Typeface(_) => self.fit_texts(font_size, change),
-            _ => BTreeMap::new(),
-        };
-        self.restyle_and_place(change, resized)?;
-        if change != LookChange::Bends(Some(Bends::Elbows)) {
-            return Ok(());
-        }
-        let lines = self.unlocked().filter(|(_, it)| it.drawn.is_line() && it.drawn.bends() != Bends::Elbows);
-        let lines =
-            lines.filter_map(|(id, it)| Some((id, it.drawn.styled(change.apply(it.drawn.look)).ok()?))).collect();
-        elbows::propose_detours(lines, &BTreeMap::new(), (self.board, self.shown), self.drafts, self.room)
-    }
-
-    fn resize_text(&mut self, size: f32) -> Result<(), ProposeError> {
-        let change = LookChange::TextSize(steps(size));
-        let resized = self.fit_texts(|_| Some(size), change);
-        self.restyle_and_place(change, resized)
-    }
-
-    /// Changes looks and areas as one action.
-    fn restyle_and_place(&mut self, change: LookChange, areas: BTreeMap<ElementId, Area>) -> Result<(), ProposeError> {
-        let is_continued = !areas.is_empty();
-        if is_continued {
-            self.place(areas.into_iter().collect(), false)?;
-        }
-        self.revise(Change::Look(change), is_continued)
-    }
-
-    /// Returns the new areas that the selected texts and labelled shapes need after a change of their looks.
-    fn fit_texts(&self, size: impl Fn(&Drawn) -> Option<f32>, change: LookChange) -> BTreeMap<ElementId, Area> {
-        let resized = self.unlocked().filter_map(|(id, Record { drawn, .. })| {
-            let look = change.apply(drawn.look);
-            let area = match Label::of(drawn) {
-                Some(label) => fit::around_label(drawn.area, Label { look, ..label }, Growth::Down),
-                None if drawn.is_frame() || drawn.is_line() => return None,
-                None => fit::around_text(drawn.area, drawn.text.as_ref()?.as_str(), &look, size(drawn)?)?,
-            };
-            (area != drawn.area).then_some((id, area))
-        });
-        resized.collect()
     }
 
     fn restack(&mut self, direction: Direction) -> Result<(), ProposeError> {

@@ -5,7 +5,7 @@ use crate::editor::{Command, Modifiers, letter_of};
 use crate::{
     board::{Drafts, steps},
     drawing::theme::Theme,
-    editor::{Notice, Open, PenTip, Pointer, Selection, Tool, Toolbox, Typing},
+    editor::{Notice, Open, PenTip, Pointer, Selection, Tool, Toolbox, Typing, slides::Slideshow},
 };
 use bevy::{input::keyboard::KeyboardInput, prelude::*};
 use bevy_quorum::prelude::*;
@@ -17,7 +17,7 @@ const FAR_PX: f32 = 5.0;
 pub fn read_keys(
     mut presses: MessageReader<KeyboardInput>,
     keys: Res<ButtonInput<KeyCode>>,
-    (typing, open): (Typing, Res<Open>),
+    (typing, open, selection, show): (Typing, Res<Open>, Res<Selection>, Res<Slideshow>),
     (mut toolbox, mut stray, time): (ResMut<Toolbox>, ResMut<super::text::StrayKeys>, Res<Time<Real>>),
     mut commands: MessageWriter<Command>,
 ) {
@@ -25,11 +25,17 @@ pub fn read_keys(
     if toolbox.space_held != space_held {
         toolbox.space_held = space_held;
     }
+    let in_slideshow = |command| match command {
+        Command::Nudge(by) if show.0.is_some() && selection.is_empty() => {
+            Command::TurnSlide(by.element_sum().signum() as isize)
+        }
+        other => other,
+    };
     for press in presses.read() {
         if press.state.is_pressed()
             && (!typing.is_active() || press.key_code == KeyCode::Escape)
             && (Modifiers::of(&keys).control || !stray.swallows(press.key_code == KeyCode::Escape, time.elapsed()))
-            && let Some(command) = command_of(press, Modifiers::of(&keys))
+            && let Some(command) = command_of(press, Modifiers::of(&keys)).map(in_slideshow)
             && !((toolbox.only_watches || open.covers_board()) && command.is_for_drawing())
         {
             commands.write(command);
@@ -48,6 +54,7 @@ fn command_of(press: &KeyboardInput, modifiers: Modifiers) -> Option<Command> {
     let step = if modifiers.shift { FAR_PX } else { 1.0 };
     match look_up(&letter_of(press), press.key_code, modifiers)? {
         _ if press.repeat && modifiers.alt => None,
+        Command::Grow(_) if press.repeat => None,
         Command::Nudge(by) if press.repeat => Some(Command::KeepNudging(by * step)),
         Command::Nudge(by) => Some(Command::Nudge(by * step)),
         command => Some(command),
@@ -63,12 +70,11 @@ fn look_up(letter: &str, key: KeyCode, Modifiers { control, shift, alt }: Modifi
         "÷" => "/".to_owned(),
         letter => letter.to_uppercase(),
     };
-    let first = if alt {
-        "Alt "
-    } else if control {
-        "Ctrl "
-    } else {
-        ""
+    let first = match (control, alt) {
+        (true, true) => "Ctrl Alt ",
+        (true, false) => "Ctrl ",
+        (false, true) => "Alt ",
+        (false, false) => "",
     };
     let find = |name: &str| {
         let shifted = shift.then(|| Command::of_keys(&format!("{first}Shift {name}"))).flatten();
@@ -93,6 +99,8 @@ fn position_name(key: KeyCode, shift: bool) -> Option<&'static str> {
         K::ArrowRight => "Right",
         K::ArrowUp => "Up",
         K::ArrowDown => "Down",
+        K::PageUp => "PageUp",
+        K::PageDown => "PageDown",
         K::NumpadAdd => "+",
         K::NumpadSubtract => "−",
         K::BracketLeft => "[",

@@ -4,7 +4,7 @@ use super::select::{Gesture, REACH_PX, abandon};
 use crate::{
     board::Board,
     drawing::hit,
-    editor::{Motion, Open, Pointer, Selection, Shown, Tool, Toolbox, View, selection::with_groups},
+    editor::{Motion, Open, Pointer, Selection, Shown, Tool, Toolbox, View, groups},
 };
 use bevy::{prelude::*, window::RequestRedraw};
 use std::time::Duration;
@@ -61,7 +61,8 @@ pub fn open_menu(
         None => selection.bounds(&board, &shown).is_some_and(|bounds| bounds.contains(on_board)),
     };
     if !is_selected {
-        selection.replace(with_groups(hit, &board, &shown));
+        let clicked = hit.map(|id| groups::clicked(id, &selection, &board, &shown));
+        selection.replace(clicked.unwrap_or_default());
     }
     if !selection.is_empty() {
         toolbox.tool = Tool::Select;

@@ -6,6 +6,7 @@ mod dropper;
 mod edit;
 mod eraser;
 mod first_view;
+mod flowchart;
 mod hand;
 mod keys;
 mod laser;
@@ -13,6 +14,7 @@ mod lost;
 mod menu;
 mod new_shape;
 mod pen;
+mod restyle;
 mod select;
 #[cfg(test)]
 mod tests;
@@ -27,7 +29,7 @@ pub use lost::Lost;
 pub use menu::MenuPosition;
 pub use select::{TURN_HANDLE, TURN_HANDLE_PX};
 pub use text::{TEXT_SIZES, Write};
-pub use zoom_to_fit::everything;
+pub use zoom_to_fit::{everything, fit};
 
 use crate::editor::adoption;
 use crate::editor::{
@@ -93,7 +95,8 @@ impl Plugin for ToolsPlugin {
                 (
                     pointer::track,
                     (menu::detect_long_press, selection::drop_erased, adoption::adopt),
-                    (zoom_to_fit::zoom, edit::edit_selection, clipboard::paste, hand::pan_and_zoom).chain(),
+                    (zoom_to_fit::zoom, edit::edit_selection, flowchart::grow, clipboard::paste, hand::pan_and_zoom)
+                        .chain(),
                     (
                         pen::draw,
                         new_shape::draw,

@@ -111,7 +111,10 @@ fn at_position(elements: &[(ElementId, &Record)], at: Vec2, reach: f32) -> Optio
 /// Ends the text before a command that can't apply to it, or that needs all of it on the board.
 pub fn close_for_commands(mut writer: Writer, mut commands: MessageReader<Command>) {
     for command in commands.read() {
-        let needs_text = matches!(command, Command::Save(_) | Command::Toggle(Open::Boards));
+        if matches!(command, Command::Toggle(open) if open.takes_keys()) {
+            writer.finish();
+        }
+        let needs_text = matches!(command, Command::Save(_) | Command::SaveAs | Command::Toggle(Open::Boards));
         if needs_text || matches!(command, Command::Take(_) | Command::Undo | Command::Redo) {
             writer.close();
         }

@@ -1,19 +1,20 @@
 //! Saves the board where this person finds it: in the folder for downloads, or in the clipboard.
 
 use super::{Reason, Save, Saved, dropped_files::check_size};
-use crate::platform;
 use crate::{
-    board::Board,
+    board::{Board, Title},
     editor::{Command, Locked, Notice, Selection, Shown, with_contents},
     formats::Format,
+    platform::{download::Download, job::Job},
 };
-use bevy::prelude::*;
+use bevy::{ecs::system::NonSendMarker, prelude::*};
+use bevy_quorum::prelude::{AppWaker, Room};
 use std::collections::BTreeSet;
 
 const BOARD_COPIED: &str = "Copied the board as a picture";
 const SELECTION_COPIED: &str = "Copied the selected elements as a picture";
 const PARTLY_COPIED: &str = "Copied, but without the pictures that haven't arrived yet";
-const SMALL_COPY: &str = "Copied, but scaled far down. For the details, copy a smaller selection";
+const SMALL_COPY: &str = "Copied, but scaled down. For the details, copy a smaller selection";
 const TOO_LARGE: &str = "The file is too large to add to a board. To use it there, save the drawing in parts";
 
 /// Turns this person's commands into requests to [`Save`].
@@ -27,6 +28,7 @@ pub fn request(
         let (format, reason, only) = match *command {
             Command::Save(format) => (format, Reason::Download, BTreeSet::new()),
             Command::SaveSelected(format) => (format, Reason::Download, selected()),
+            Command::SaveAs => (Format::Excalidraw, Reason::SaveAs, BTreeSet::new()),
             Command::CopyPicture => (Format::Png, Reason::Copy, selected()),
             _ => continue,
         };
@@ -35,16 +37,35 @@ pub fn request(
 }
 
 /// Writes saved boards to files and says where they are. Puts copied ones into the clipboard.
-pub fn download(mut saved: MessageReader<Saved>, mut notice: ResMut<Notice>) {
+pub fn download(
+    mut saved: MessageReader<Saved>,
+    (rooms, titles): (Query<Entity, With<Room>>, Query<&Title>),
+    (mut notice, waker): (ResMut<Notice>, Option<Res<AppWaker>>),
+    mut jobs: Local<Vec<Job<String>>>,
+    _: NonSendMarker,
+) {
     for saved in saved.read() {
-        let Save { format, reason, only } = &saved.request;
-        let result = match (reason, &saved.file) {
-            (Reason::Download, Ok(file)) => {
-                platform::download(format.ending(), format.media_type(), file).map(|place| {
-                    let too_large = check_size(file.len() as u64).is_err().then(|| TOO_LARGE.to_owned());
-                    let remarks = [Some(place), saved.warning(), saved.remark.clone(), too_large];
-                    remarks.into_iter().flatten().collect::<Vec<_>>().join(". ")
-                })
+        let Save { format, reason, ref only } = saved.request;
+        match (reason, &saved.file) {
+            (Reason::Download | Reason::SaveAs, Ok(file)) => {
+                let too_large = check_size(file.len() as u64).is_err().then(|| TOO_LARGE.to_owned());
+                let remarks = [saved.warning(), saved.remark.clone(), too_large].into_iter().flatten();
+                let report = |result: Result<String, String>| {
+                    result.map_or_else(
+                        |reason| failure(&reason),
+                        |place| remarks.fold(place, |all, it| format!("{all}. {it}")),
+                    )
+                };
+                let name = titles.iter().next().map_or("", |title| &title.0);
+                let (file, asks) =
+                    (Download::new(name, format.ending(), format.media_type(), file.clone()), reason == Reason::SaveAs);
+                // Only the whole board may replace its file.
+                if asks || format == Format::Excalidraw && only.is_empty() && saved.missing == 0 {
+                    let saving = file.save_board(format!("{:?}", rooms.iter().next()), asks);
+                    jobs.push_mut(default()).start(waker.as_deref(), async { report(saving.await) });
+                } else {
+                    notice.show(report(file.save_new()));
+                }
             }
             (Reason::Copy, Ok(file)) => {
                 let message = match (saved.missing, only.is_empty()) {
@@ -54,13 +75,14 @@ pub fn download(mut saved: MessageReader<Saved>, mut notice: ResMut<Notice>) {
                     _ => PARTLY_COPIED,
                 };
                 notice.copy_picture(file.clone(), message);
-                continue;
             }
-            (Reason::Preview, _) => continue,
-            #[cfg(not(target_arch = "wasm32"))]
-            (Reason::Export, _) => continue,
-            (_, Err(reason)) => Err(reason.clone()),
-        };
-        notice.show(result.unwrap_or_else(|reason| format!("The board can't be saved: {reason}")));
+            (Reason::Download | Reason::SaveAs | Reason::Copy, Err(reason)) => notice.show(failure(reason)),
+            _ => {}
+        }
     }
+    jobs.retain_mut(|job| job.take().map(|text| notice.show(text)).is_none());
+}
+
+fn failure(reason: &str) -> String {
+    format!("The board can't be saved: {reason}")
 }

@@ -1,10 +1,13 @@
 //! Adds the elements of files as if a person had drawn them.
 
-use super::pictures::SceneQueue;
+use super::{
+    documents::{DocumentQueue, find_space},
+    pictures::SceneQueue,
+};
 use crate::{
     board::{AddPicture, Board, Drafts, ElementId, Rgb, Stroke},
-    editor::Notice,
-    formats::{Item, Scene, counted, for_older_builds, picture_file::extension, renumber},
+    editor::{Notice, Opened},
+    formats::{Item, Scene, counted, drop_transparency, for_older_builds, picture_file::extension, renumber},
 };
 use bevy::prelude::*;
 use bevy_quorum::{prelude::*, raft::Blocked};
@@ -25,6 +28,7 @@ const OTHER_BACKGROUND: &str =
 /// The elements still to be drawn.
 #[derive(Resource, Debug, Default)]
 pub struct DrawQueue {
+    documents: DocumentQueue,
     files: SceneQueue,
     waiting: VecDeque<Waiting>,
     /// The latest proposal of the current step. If this person does something else in between, another step begins.
@@ -60,13 +64,18 @@ impl DrawQueue {
         self.files.push(scene);
     }
 
+    /// Does the same for the pages of a PDF document.
+    pub fn add_document(&mut self, file: Vec<u8>) {
+        self.documents.push(file);
+    }
+
     #[cfg(test)]
     pub fn add_file(&mut self, items: Vec<Item>) {
         self.add_scene(Scene { items, ..default() });
     }
 
     pub fn len(&self) -> usize {
-        self.files.len() + self.waiting.len()
+        self.documents.len() + self.files.len() + self.waiting.len()
     }
 
     pub fn is_empty(&self) -> bool {
@@ -82,6 +91,21 @@ impl DrawQueue {
     fn add_prepared(&mut self, Scene { items, mut background, .. }: Scene) {
         let waiting = |(index, item)| Waiting { item, begins_step: index == 0, background: background.take() };
         self.waiting.extend(renumber(items).enumerate().map(waiting));
+    }
+
+    /// Returns the area of the first page. Drops all pages unless all of them fit.
+    fn place_pages(
+        &mut self,
+        pages: &mut Vec<Item>,
+        board: &Board,
+        drafts: &Drafts,
+        room: &Room,
+    ) -> Result<Rect, String> {
+        let preview = drafts.preview(board, room.status().node.unwrap_or(NodeId(0)));
+        let committed = board.pictures().chain(board.shown()).map(|(_, record)| record);
+        let present: Vec<_> = committed.chain(preview.shown.values().map(|(record, _)| record)).collect();
+        let waiting: Vec<_> = self.waiting.iter().map(|waiting| &waiting.item).collect();
+        find_space(pages, &present, &waiting).inspect_err(|_| self.refused += std::mem::take(pages).len())
     }
 
     /// Drops the rest of a file whose beginning has been undone.
@@ -176,18 +200,28 @@ pub fn draw_next(
     mut queue: ResMut<DrawQueue>,
     (rooms, board): (Query<&Room>, Res<Board>),
     (mut drafts, mut notice): (ResMut<Drafts>, ResMut<Notice>),
-    waker: Option<Res<AppWaker>>,
+    (mut opened, waker): (Option<ResMut<Opened>>, Option<Res<AppWaker>>),
 ) {
     // A room knows whether this person may draw as soon as it knows its node.
     let Some(room) = rooms.single().ok().filter(|room| room.status().node.is_some()) else { return };
     if queue.is_empty() && drafts.is_empty() && !queue.proposed.is_empty() {
         queue.count_refused(&board, &mut notice);
     }
+    if let Some(pages) = queue.documents.pop(&mut notice, waker.as_deref()) {
+        queue.add_scene(pages);
+    }
     // Only a board that has arrived can be known to be empty, or to be shared with older builds.
     let is_arriving = !room.is_caught_up() && (room.status().voters.len() <= 1 || room.status().leader.is_some());
-    while !(is_arriving && (queue.files.has_background() || !room.goes_on()))
+    while !(is_arriving && (queue.files.needs_board() || !room.goes_on()))
         && let Some(mut scene) = queue.files.pop(&mut notice, waker.as_deref())
     {
+        if scene.is_document {
+            let first = queue.place_pages(&mut scene.items, &board, &drafts, room);
+            let first = first.map_err(|reason| notice.show(format!("These pages can't be added: {reason}."))).ok();
+            opened.iter_mut().for_each(|opened| opened.0 = first);
+        } else if !board.is_empty() {
+            drop_transparency(&mut scene.items);
+        }
         let is_empty = room.is_caught_up() && board.is_empty() && drafts.is_empty() && queue.waiting.is_empty();
         if scene.background.take_if(|_| !is_empty).is_some_and(|color| Some(color) != board.background()) {
             // This replaces the notice about the file, so it repeats the warning.

@@ -1,8 +1,12 @@
 //! Adds the files that people drop on the board or choose.
 
-use super::{draw_queue::DrawQueue, pictures::PictureQueue};
+use super::{
+    draw_queue::DrawQueue,
+    library::{LibraryChange, OwnLibrary},
+    pictures::PictureQueue,
+};
 use crate::{
-    editor::{InputQueue, Notice, Opened, ToolSystems, Toolbox, can_draw},
+    editor::{InputQueue, Notice, Open, Opened, ToolSystems, Toolbox, can_draw},
     formats::{self, Contents, Scene},
 };
 use bevy::prelude::*;
@@ -27,6 +31,8 @@ pub enum FileDrag {
     Dropped(Result<Vec<u8>, String>),
     /// Text from the clipboard. See `tools::clipboard`.
     Pasted(String),
+    /// A drawing from the library, and the place in the window where it belongs.
+    Placed(String, Vec2),
     /// The person wants to paste, but the system's clipboard can't be read.
     PasteDenied,
     /// The next file comes from the clipboard.
@@ -81,6 +87,8 @@ impl Plugin for DroppedFilesPlugin {
     fn build(&self, app: &mut App) {
         let waker = app.world().get_resource::<AppWaker>().cloned();
         app.init_resource::<FileOverBoard>()
+            .init_resource::<OwnLibrary>()
+            .init_resource::<Open>()
             .insert_resource(Inbox { waker, ..Inbox::default() })
             .add_message::<FileDrag>()
             .add_systems(Update, forward.before(DroppedFilesSystems).before(ToolSystems::Act))
@@ -107,7 +115,7 @@ fn read_files(
     mut files: MessageReader<FileDrag>,
     mut is_over: ResMut<FileOverBoard>,
     (mut queue, mut pictures, mut opened): (ResMut<DrawQueue>, ResMut<PictureQueue>, ResMut<Opened>),
-    mut notice: ResMut<Notice>,
+    (mut notice, mut library, mut open): (ResMut<Notice>, ResMut<OwnLibrary>, ResMut<Open>),
     mut is_pasting: Local<bool>,
     toolbox: Option<Res<Toolbox>>,
 ) {
@@ -132,6 +140,15 @@ fn read_files(
             Ok(Contents::Scene(scene)) => (formats::counted(scene.items.len()), scene),
             Ok(Contents::Strokes(strokes)) if strokes.len() == 1 => ("1 stroke".to_owned(), Scene::from_iter(strokes)),
             Ok(Contents::Strokes(strokes)) => (format!("{} strokes", strokes.len()), Scene::from_iter(strokes)),
+            Ok(Contents::Pdf) => {
+                queue.add_document(contents.clone());
+                continue;
+            }
+            Ok(Contents::Library(new)) => {
+                library.change(LibraryChange::Add(new));
+                *open = Open::Library;
+                continue;
+            }
             Ok(Contents::Picture) => {
                 pictures.push(contents.clone(), is_pasted);
                 continue;
@@ -165,17 +182,11 @@ pub fn check_size(bytes: u64) -> Result<(), String> {
 #[cfg(not(target_arch = "wasm32"))]
 mod native {
     use super::{DROPPED_FILES_MAX, FileDrag, Inbox, check_size};
-    use crate::editor::Command;
+    use crate::{editor::Command, platform::download::CLOSED_AT_ONCE};
     use bevy::{ecs::system::NonSendMarker, prelude::*, tasks::IoTaskPool, window::FileDragAndDrop};
     use rfd::AsyncFileDialog;
-    use std::{
-        fs,
-        path::Path,
-        time::{Duration, Instant},
-    };
+    use std::{fs, path::Path, time::Instant};
 
-    /// Nobody closes a dialog as quickly as this, so it never opened.
-    const CLOSED_AT_ONCE: Duration = Duration::from_millis(300);
     const NO_DIALOG: &str = "This system can't show files to choose from. Drag them onto the board instead.";
 
     pub fn read_events(mut events: MessageReader<FileDragAndDrop>, mut files: MessageWriter<FileDrag>) {

@@ -1,8 +1,10 @@
 //! Brings files onto the board, and the board into files.
 
+mod documents;
 pub mod download;
 pub mod draw_queue;
 pub mod dropped_files;
+pub mod library;
 pub mod pictures;
 pub mod save;
 

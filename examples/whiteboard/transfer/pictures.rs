@@ -86,8 +86,9 @@ impl SceneQueue {
         self.in_job + self.waiting.iter().map(|scene| scene.items.len()).sum::<usize>()
     }
 
-    pub fn has_background(&self) -> bool {
-        self.waiting.iter().any(|scene| scene.background.is_some())
+    /// Returns whether a scene depends on what is on the board.
+    pub fn needs_board(&self) -> bool {
+        self.waiting.iter().any(|scene| scene.background.is_some() || scene.is_document)
     }
 
     /// Returns the oldest scene once its pictures are prepared. Tells the person if one had to be left out.

@@ -13,6 +13,7 @@ use bytes::Bytes;
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
+const PREVIEW_SIDE_PX: f32 = 640.0;
 const NO_FONT: &str = "a font didn't load. Check your connection, then try again";
 
 /// A request to save the board, or only these elements if there are any.
@@ -43,6 +44,10 @@ impl Save {
 pub enum Reason {
     /// A person wants to have the file.
     Download,
+    /// The same, and they want to choose its place.
+    SaveAs,
+    /// A person wants the elements in their library.
+    Library,
     /// A person wants to paste the picture somewhere else.
     Copy,
     /// A dialog shows what will be saved. The file is a small PNG picture, whatever the format.
@@ -179,10 +184,10 @@ fn finish(
     }
     writer.0.start(waker.as_deref(), async move {
         let file = match request.reason {
-            Reason::Preview => formats::preview(&items, background, options).await,
+            Reason::Preview => formats::preview(&items, background, options, PREVIEW_SIDE_PX).await,
             _ => request.format.write_on(&items, background, options).await,
         };
-        let remark = (request.format == Format::Png).then(|| formats::shrinkage(&items)).flatten();
+        let remark = request.format.remark(&items, options);
         Saved { file, request, missing, remark }
     });
     *saving = Saving::default();

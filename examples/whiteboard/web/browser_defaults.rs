@@ -11,7 +11,8 @@ use crate::{
 use web_sys::{Event, KeyboardEvent};
 
 /// The keys that count by their position together with Ctrl or Cmd, whatever the layout.
-const CODES_WITH_CONTROL: [&str; 3] = ["BracketLeft", "BracketRight", "Quote"];
+const CODES_WITH_CONTROL: [&str; 7] =
+    ["BracketLeft", "BracketRight", "Quote", "ArrowLeft", "ArrowRight", "ArrowUp", "ArrowDown"];
 
 /// Also focuses the canvas, so that keys reach the board from the start.
 pub fn prevent() {

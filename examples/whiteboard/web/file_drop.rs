@@ -87,7 +87,10 @@ fn paste(inbox: Res<Inbox>, mut commands: MessageReader<Command>) {
                 Ok(text) if file.type_().starts_with("text/") => {
                     FileDrag::Pasted(String::from_utf8_lossy(&text).into())
                 }
-                picture => FileDrag::Dropped(picture),
+                picture => {
+                    inbox.push(FileDrag::PastingFile);
+                    FileDrag::Dropped(picture)
+                }
             },
             Ok(None) => FileDrag::Dropped(Err("There is nothing to paste".to_owned())),
             Err(_) => FileDrag::PasteDenied,

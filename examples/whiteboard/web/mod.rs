@@ -2,6 +2,7 @@
 
 mod browser_defaults;
 mod close_warning;
+mod eviction;
 mod file_drop;
 mod fonts;
 mod join;
@@ -119,7 +120,7 @@ fn app(address: &Address, join: Join, settings: Settings, strokes: Vec<board::St
         app.insert_resource(board::WasAsked);
     }
     if !address.board_only() {
-        app.add_plugins(file_drop::FileDropPlugin).add_systems(
+        app.add_plugins(file_drop::FileDropPlugin).add_systems(Update, eviction::warn).add_systems(
             PostStartup,
             (fonts::register, screen_keyboard::listen_to_keyboard, touchpad::listen_to_pinches),
         );
@@ -191,8 +192,8 @@ fn continue_as_new(
                 commands.entity(entity).despawn();
             }
             _ if let Some(request) = request.filter(|_| rooms.iter().len() == 1 && room.can_be_continued()) => {
-                let (room, replaces) = request.successor((entity, room), &settings.site.first_server());
-                commands.spawn((settings.apply(join.stored(room)), replaces));
+                let (room, handover) = request.successor((entity, room), &settings.site.first_server());
+                commands.spawn((settings.apply(join.stored(room)), handover));
             }
             _ => {}
         }

@@ -1,9 +1,9 @@
 //! Settings from the site that the page came from: which servers to use.
 
-use crate::platform::browser::{address::window, document};
+use crate::platform::browser::{address::window, document, message};
 use bevy::prelude::*;
 use bevy_quorum::{page::Site, prelude::Room};
-use wasm_bindgen::{JsCast, JsValue};
+use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::Response;
 
@@ -47,9 +47,4 @@ pub async fn fetch(url: &str) -> Result<String, String> {
     }
     let text = JsFuture::from(response.text().map_err(message)?).await.map_err(message)?;
     text.as_string().ok_or_else(|| "it isn't text".to_owned())
-}
-
-fn message(error: JsValue) -> String {
-    let message = js_sys::Reflect::get(&error, &"message".into()).ok().and_then(|message| message.as_string());
-    message.unwrap_or_else(|| "the browser gave no reason".to_owned())
 }

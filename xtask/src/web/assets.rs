@@ -77,12 +77,15 @@ impl Assets {
     }
 
     /// Copies the files that an example fetches later. They get their own hash, so they stay cached when its code changes.
-    pub fn fetched(&self, example: &str, source: &Path) -> Result<Folder, Failure> {
+    pub fn fetched(&self, example: &str, source: &Path, worker: Option<&Path>) -> Result<Folder, Failure> {
         let name = format!("{example}-files");
         let draft = self.draft(&name)?;
         for entry in fs::read_dir(source).or_fail(source)? {
             let entry = entry.or_fail(source)?;
             fs::copy(entry.path(), draft.join(entry.file_name())).or_fail(&entry.path())?;
+        }
+        if let Some(module) = worker {
+            bindings::generate(module, super::WORKER, self.profile, &draft)?;
         }
         self.finish(&name, &draft, None)
     }

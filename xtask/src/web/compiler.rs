@@ -4,7 +4,7 @@
 //! build. Cargo supports that only on nightly or with `RUSTC_BOOTSTRAP`.
 
 use super::{
-    Profile, TARGET,
+    Profile, TARGET, WORKER,
     manifest::{Example, Manifest},
 };
 use crate::failure::Failure;
@@ -59,8 +59,29 @@ impl Compiler {
         for group in examples.chunk_by(|one, next| one.features == next.features || profile == Profile::WebTest) {
             run(self.command("build", profile, group))?;
         }
-        let folder = self.target_directory.join(TARGET).join(profile.name()).join("examples");
-        Ok(examples.iter().map(|example| folder.join(&example.name).with_extension("wasm")).collect())
+        Ok(examples.iter().map(|example| self.module(profile, &example.name)).collect())
+    }
+
+    /// Compiles a package's worker and returns the path of its module. Built with the pages, it would add features to their
+    /// dependencies.
+    pub fn build_worker(&self, profile: Profile, package: &str) -> Result<PathBuf, Failure> {
+        let mut command = self.cargo();
+        command.args([
+            "build",
+            "--target",
+            TARGET,
+            "--profile",
+            profile.name(),
+            "--package",
+            package,
+            "--example",
+            WORKER,
+        ]);
+        run(command).map(|()| self.module(profile, WORKER))
+    }
+
+    fn module(&self, profile: Profile, example: &str) -> PathBuf {
+        self.target_directory.join(TARGET).join(profile.name()).join("examples").join(example).with_extension("wasm")
     }
 
     /// Runs clippy on the library and `examples`. Warnings are errors.

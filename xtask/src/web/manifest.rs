@@ -17,6 +17,8 @@ pub struct Example {
     pub hidden: bool,
     /// A folder with files that the page fetches only when it needs them, relative to the workspace.
     pub files: Option<PathBuf>,
+    /// A package whose example `worker` becomes one of those files.
+    pub worker: Option<String>,
     /// The features that it needs besides the default ones.
     pub features: Option<String>,
 }
@@ -93,6 +95,7 @@ impl Example {
             about: text(&metadata["about"], "an example's description (`about`)")?,
             hidden: metadata["hidden"].as_bool().unwrap_or_default(),
             files: metadata["files"].as_str().map(PathBuf::from),
+            worker: metadata["worker"].as_str().map(String::from),
             features: metadata["features"].as_str().map(String::from),
         })
     }

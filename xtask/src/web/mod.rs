@@ -26,6 +26,9 @@ use std::{net::SocketAddr, path::PathBuf};
 /// The compilation target for browsers.
 pub const TARGET: &str = "wasm32-unknown-unknown";
 
+/// The name of the example that becomes a page's worker.
+const WORKER: &str = "worker";
+
 /// The folder for the pages in the target directory. Cargo already uses `web` for the profile of that name.
 const PAGES: &str = "pages";
 
@@ -93,7 +96,9 @@ pub fn run(arguments: &Arguments) -> Result<(), Failure> {
     for (example, module) in examples.iter().zip(&modules) {
         let folder = assets.example(&example.name, module)?;
         let source = example.files.as_ref().map(|files| manifest.workspace_root.join(files));
-        let files = source.map(|source| assets.fetched(&example.name, &source)).transpose()?;
+        let worker =
+            example.worker.as_ref().map(|package| compiler.build_worker(arguments.profile, package)).transpose()?;
+        let files = source.map(|source| assets.fetched(&example.name, &source, worker.as_deref())).transpose()?;
         pages::write_example(&out, example, &manifest.version, &shell, &folder, files.as_ref(), arguments.profile)?;
         built.push(folder);
     }

@@ -90,6 +90,7 @@ mod tests {
             about: "Say \"hello\".".into(),
             hidden: false,
             files: None,
+            worker: None,
             features: None,
         }
     }

@@ -3,7 +3,7 @@
 Usage: python3 cut.py FOLDER, with fontTools and brotli installed. The folder holds the `*_400Regular.ttf` files of the npm packages
 @expo-google-fonts/noto-sans-sc, -kr and -arabic 0.4.3, -devanagari and -thai 0.4.2, and -hebrew 0.4.1. It also holds
 `JetBrainsMono-Regular.ttf` and `Symbola_hint.ttf` from Debian's fonts-jetbrains-mono 2.242 and fonts-symbola 2.60.
-For Excalidraw's fonts, it holds Excalifont, Virgil, Cascadia and Comic Shanns from @excalidraw/excalidraw 0.18.1, of
+For Excalidraw's fonts, it holds Excalifont, Virgil, Cascadia and Comic Shanns from @excalidraw/excalidraw 0.18.1, and the files of
 @expo-google-fonts/nunito 0.4.2 and /lilita-one 0.4.1, and of Debian's fonts-liberation2 2.1.5.
 Signs come from @expo-google-fonts/noto-sans and -math 0.4.2.
 Fonts whose source isn't in the folder stay as they are.

@@ -44,7 +44,7 @@ fn widths(paragraph: &str, whole: &Line) -> Vec<f32> {
     widths
 }
 
-fn trimmed(paragraph: &str, part: Range<usize>) -> Range<usize> {
+pub fn trimmed(paragraph: &str, part: Range<usize>) -> Range<usize> {
     part.start..part.start + paragraph[part].trim_end().len()
 }
 

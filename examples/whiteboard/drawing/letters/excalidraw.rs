@@ -1,6 +1,7 @@
 //! Measures and breaks text as Excalidraw 0.18 does in a browser, so that a label has the same lines in both programs.
 
 use super::{
+    Font, breaks,
     cache::{Cache, lock},
     line::Line,
 };
@@ -39,7 +40,8 @@ pub fn baseline(face: Face) -> f32 {
 /// Returns how much wider two letters are together than apart. That includes ligatures, although they aren't drawn.
 pub fn kerning(face: Face, pair: [char; 2]) -> f32 {
     static PAIRS: Mutex<Cache<(Face, [char; 2]), f32>> = Mutex::new(Cache::new(PAIRS_MAX));
-    *lock(&PAIRS).get((face, pair), || (width(face, &pair) - (width(face, &pair[..1]) + width(face, &pair[1..])), 1))
+    let apart = || pair.map(|letter| Font::Excalidraw(face).letter(letter).1).iter().sum::<f32>();
+    *lock(&PAIRS).get((face, pair), || (width(face, &pair) - apart(), 1))
 }
 
 /// Returns the width of some letters, as a share of the font size.
@@ -60,7 +62,7 @@ pub fn lines(paragraph: &str, whole: &Line, width_max: f32) -> Vec<Range<usize>>
         widths[glyph.source] += glyph.width - glyph.kerning;
         kernings[glyph.source] += glyph.kerning;
     }
-    let trimmed = |part: Range<usize>| part.start..part.start + paragraph[part].trim_end().len();
+    let trimmed = |part| breaks::trimmed(paragraph, part);
     let added = |part: Range<usize>| part.map(|at| widths[at] + kernings[at]).sum::<f32>();
     let (width_max, mut lines, mut start) = (width_max * SLACK, Vec::new(), 0);
     // Excalidraw measures a word together with its line, but adds a single letter without its kerning.

@@ -22,7 +22,7 @@ use super::{
 };
 use crate::board::{Align, LINE_HEIGHT, Look, ShapeKind, Typeface};
 use bevy::prelude::*;
-use line::{BOX, Glyph, Line};
+use line::{BOX, Glyph, Letter, Line};
 use std::{collections::BTreeSet, f32::consts::FRAC_1_SQRT_2, ops::Range, sync::Arc};
 
 /// Text is legible if its font size is at least this many times the tolerance: four pixels on screen.
@@ -274,6 +274,21 @@ impl<'a> Layout<'a> {
             baseline: row.corner.y + self.font.baseline() * self.scale.y,
             width: row.line.width * self.scale.x,
             is_right_to_left: row.is_right_to_left,
+        })
+    }
+
+    /// Returns each glyph with its origin, and the letters that it stands for. Those go to the first glyph of a cluster.
+    pub fn glyphs(&self) -> impl Iterator<Item = (Letter, Vec2, &'a str)> {
+        self.rows.iter().flat_map(move |row| {
+            let (starts, mut previous) =
+                (row.line.glyphs.iter().map(|glyph| glyph.source).collect::<BTreeSet<_>>(), None);
+            row.line.glyphs.iter().map(move |glyph| {
+                let end = starts.range(glyph.source + 1..).next().copied().unwrap_or(row.text.len());
+                let text =
+                    row.text.get(glyph.source..end).filter(|_| previous.replace(glyph.source) != Some(glyph.source));
+                let pen = Vec2::new(glyph.left, self.font.baseline()) + glyph.offset;
+                (glyph.letter, row.corner + pen * self.scale, text.unwrap_or_default())
+            })
         })
     }
 

@@ -5,7 +5,7 @@
 //! click or shortcut, and the remaining events wait for the next one. Pointer movements and typed text don't take extra
 //! frames.
 
-use crate::editor::{Command, Writing, letter_of};
+use crate::editor::{Command, Open, Writing, letter_of};
 use bevy::{
     ecs::{message::MessageCursor, system::SystemParam},
     input::{
@@ -90,12 +90,13 @@ fn completes_action(event: &WindowEvent, is_typing: bool) -> bool {
 pub struct Typing<'w> {
     wants: Res<'w, EguiWantsInput>,
     writing: Res<'w, Writing>,
+    open: Res<'w, Open>,
 }
 
 impl Typing<'_> {
     pub fn is_active(&self) -> bool {
         // The field for a new text appears a frame later.
-        self.wants.wants_keyboard_input() || self.writing.0.is_some()
+        self.wants.wants_keyboard_input() || self.writing.0.is_some() || self.open.takes_keys()
     }
 }
 

@@ -1,6 +1,6 @@
 //! The colour behind a file's drawing. A window can't be transparent, so the board shows a colour in its place.
 
-use super::{style, write::kept_settings};
+use super::{kept, style, write::kept_settings};
 use crate::{
     board::Rgb,
     formats::{Item, json::Object},
@@ -33,6 +33,15 @@ pub fn is_transparent(items: &[Item], background: Option<Rgb>) -> bool {
     let kept = kept_settings(items);
     let kept = Object::parse(&kept).unwrap_or_default();
     style::is_transparent(&kept.object("appState"), FIELD) && is_unchanged(&kept.object("appState"), background)
+}
+
+/// Keeps the elements of a transparent file from making a board transparent that has a drawing already.
+pub fn drop_transparency(items: &mut [Item]) {
+    if let Some(first) = items.first_mut().filter(|first| is_transparent(std::slice::from_ref(first), None)) {
+        let mut parts = kept::parts(first);
+        parts.retain(|name| name != kept::SCENE);
+        first.fields = parts.to_json().try_into().ok();
+    }
 }
 
 fn on_white(settings: &Object) -> Option<Rgb> {

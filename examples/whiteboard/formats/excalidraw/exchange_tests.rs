@@ -167,3 +167,16 @@ fn the_items_of_libraries_are_laid_out_side_by_side() {
         assert!(saved[0]["id"] != saved[2]["id"] && saved[3]["startBinding"]["elementId"] == saved[2]["id"]);
     }
 }
+
+#[test]
+fn the_texts_of_a_stored_board_keep_their_fonts_and_sizes_through_a_file() {
+    for typeface in [Typeface::Sans, Typeface::Hand, Typeface::Mono] {
+        let look = Look { typeface: Some(typeface), is_sketchy: typeface == Typeface::Hand, ..Look::plain([9; 3], 16) };
+        let area = Area::between(Vec2::ZERO, Font::of(&look).measure("Größe\n2") * 28.0).unwrap();
+        for kind in [ShapeKind::Text, ShapeKind::Ellipse] {
+            let drawn = Drawn::shape(kind, area, look, Content::tidied("Größe\n2")).unwrap();
+            let once = open(&save(&[drawn.clone().into()])).items;
+            assert_eq!(open(&save(&once)).items[0].drawn, drawn);
+        }
+    }
+}

@@ -17,9 +17,8 @@ pub fn arrange(items: &mut [Item], parts: &[Range<usize>]) {
             at = Vec2::new(0.0, bottom + GAP_PX);
         }
         let by = (boxes[0].min + at - area.min).round();
-        for Item { drawn, .. } in &mut items[part.clone()] {
-            let moved = drawn.area.moved_to(drawn.area.corners().0 + by).and_then(|area| drawn.placed(area).ok());
-            *drawn = moved.unwrap_or_else(|| drawn.clone());
+        for item in &mut items[part.clone()] {
+            item.shift(by);
         }
         (at.x, bottom) = (at.x + area.width() + GAP_PX, bottom.max(at.y + area.height()));
     }

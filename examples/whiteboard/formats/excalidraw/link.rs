@@ -1,10 +1,10 @@
-//! The links of a file's elements.
+//! The links of elements.
 
 use super::kept::VALUES;
-use crate::{board::FileFields, formats::json::Object};
-
-/// Longer addresses are kept for the file, but not shown.
-const ADDRESS_BYTES_MAX: usize = 2_048;
+use crate::{
+    board::{ADDRESS_BYTES_MAX, FileFields},
+    formats::json::Object,
+};
 
 /// Where an element leads. Anybody on the board may have written it.
 #[derive(Clone, Debug, PartialEq)]
@@ -16,11 +16,27 @@ pub struct Link {
 
 impl Link {
     pub fn of(fields: &FileFields) -> Option<Self> {
-        let kept = Object::parse(Some(fields.as_str()).filter(|fields| fields.contains("\"link\":\""))?)?;
-        let values = kept.object(VALUES);
-        let address = values.text("link")?.trim().to_owned();
-        let is_embedded = values.says("type", "embeddable") || values.says("type", "iframe");
+        let [address, kind] = match Some(fields.as_str()).filter(|fields| fields.contains("\"link\":"))? {
+            earlier if earlier.starts_with('[') => {
+                let parts: serde_json::Value = serde_json::from_str(earlier).ok()?;
+                ["link", "type"].map(|name| parts[0][name][0].as_str().map(String::from))
+            }
+            kept => {
+                let kept = Object::parse(kept)?;
+                ["link", "type"].map(|name| kept.object(VALUES).text(name).map(String::from))
+            }
+        };
+        let (address, is_embedded) =
+            (address?.trim().to_owned(), matches!(kind.as_deref(), Some("embeddable" | "iframe")));
         (1..=ADDRESS_BYTES_MAX).contains(&address.len()).then_some(Self { address, is_embedded })
+    }
+
+    /// Completes what somebody has typed, such as `example.com`. Returns `None` if the board wouldn't open it.
+    pub fn typed(text: &str) -> Option<Self> {
+        let host = text.split(['/', ':', '?']).next().filter(|host| host.contains('.') && !host.contains(' '));
+        let scheme = host.map_or("", |host| if host.contains('@') { "mailto:" } else { "https://" });
+        let link = Self { address: format!("{scheme}{text}"), is_embedded: false };
+        (link.address.len() <= ADDRESS_BYTES_MAX && link.target().is_some()).then_some(link)
     }
 
     /// Returns the address to open, in plain ASCII. Returns `None` unless it is a web page or a mail address.

@@ -9,6 +9,7 @@ mod earlier;
 mod element;
 #[cfg(test)]
 mod exchange_tests;
+mod extras;
 mod kept;
 #[cfg(test)]
 mod kept_tests;
@@ -22,8 +23,9 @@ mod read;
 mod style;
 mod write;
 
-pub use background::is_transparent;
+pub use background::{drop_transparency, is_transparent};
 pub use differences::{Difference, Loss};
+pub use extras::{fields_of, shown_part};
 pub use kept::visible_part;
 pub use link::Link;
 pub use read::{for_older_builds, read};

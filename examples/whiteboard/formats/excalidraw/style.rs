@@ -2,7 +2,7 @@
 
 use crate::{
     board::{Align, Bends, FillStyle, Head, LineStyle, Look, Rgb, STEPS_PER_PX, Typeface, steps},
-    formats::{colors::css_color, json::Object},
+    formats::{Item, colors::css_color, json::Object},
 };
 
 /// The colour of a transparent line around nothing. People can still find it.
@@ -24,6 +24,10 @@ pub const FILLS: Table<FillStyle> = Table(&[
 ]);
 pub const ACROSS: Table<Align> = Table(&[("left", Align::Start), ("center", Align::Middle), ("right", Align::End)]);
 pub const DOWN: Table<Align> = Table(&[("top", Align::Start), ("middle", Align::Middle), ("bottom", Align::End)]);
+/// The fonts of stored boards, which Excalidraw lacks, and the field in which saved texts name them.
+const STORED_FONTS: Table<Typeface> =
+    Table(&[("hand", Typeface::Hand), ("sans", Typeface::Sans), ("mono", Typeface::Mono)]);
+const STORED_FONT: &str = "boardFont";
 pub const HEADS: Table<Head> = Table(&[
     ("arrow", Head::Arrow),
     ("triangle", Head::Triangle),
@@ -110,7 +114,22 @@ pub fn font_size(text: &Object) -> f32 {
     (text.number("fontSize").or_else(earliest).unwrap_or(20.0) as f32).clamp(1.0, 2_000.0)
 }
 
+/// Lets a text that was written in one of the [`STORED_FONTS`] look the same when its file is opened again.
+pub fn note_stored_font(text: &mut Object, item: &Item) {
+    let is_ours = text.says("type", "text") && (item.fields.is_none() || text.get(STORED_FONT).is_some());
+    match STORED_FONTS.name(item.drawn.look.shown_typeface()).filter(|_| is_ours) {
+        Some(name) => text.set(STORED_FONT, name),
+        None => text.retain(|name| name != STORED_FONT),
+    }
+}
+
 pub fn typeface(text: &Object) -> Typeface {
+    // Somebody may have chosen another font in Excalidraw.
+    if let Some(stored) = STORED_FONTS.read(text, STORED_FONT)
+        && text.number("fontFamily") == Some(family(stored).0.into())
+    {
+        return stored;
+    }
     match text.number("fontFamily").map(|family| family as u32) {
         None | Some(1) => Typeface::Virgil,
         Some(2 | 9) => Typeface::Helvetica,

@@ -1,10 +1,10 @@
 //! Writes Excalidraw files.
 
 use super::{
-    KIND, background, earlier,
+    KIND, background, earlier, extras,
     kept::{self, Form},
     names::Names,
-    own,
+    own, style,
 };
 use crate::{
     board::Rgb,
@@ -72,6 +72,7 @@ fn with_elements(scene: &Object, items: &[Item]) -> String {
         let (mut element, label, pieces) = restored(items, place, &names);
         if let Some(picture) = &items[place].picture {
             element.set("fileId", pictures.add(picture, &kept::parts(&items[place])));
+            extras::measure_crop(&mut element, picture);
         }
         for element in [Some(element), label].into_iter().flatten() {
             file.push_str(if file.ends_with('[') { "\n    " } else { ",\n    " });
@@ -103,6 +104,7 @@ fn restored<'a>(items: &[Item], place: usize, names: &'a Names) -> (Object<'a>, 
     for (element, fields) in [Some(&mut element), label.as_mut()].into_iter().flatten().zip(&earlier) {
         earlier::restore(element, fields);
     }
+    style::note_stored_font(label.as_mut().unwrap_or(&mut element), item);
     (element, label, pieces)
 }
 

@@ -13,6 +13,7 @@ use super::{
     draw_file::{self, DrawFileError},
     embedded, excalidraw,
     json::JsonError,
+    library::{Library, LibraryError},
     picture_file,
 };
 use crate::board::Stroke;
@@ -29,6 +30,9 @@ pub const UNPACKED_BYTES_MAX: usize = 64 * MEGABYTE as usize;
 pub enum Contents {
     Scene(Scene),
     Strokes(Vec<Stroke>),
+    Library(Library),
+    /// The file is a document for [`read_pdf`](super::read_pdf).
+    Pdf,
     /// The file is a picture without a drawing inside.
     Picture,
 }
@@ -38,13 +42,16 @@ pub enum Contents {
 pub enum OpenError {
     #[error(transparent)]
     Unreadable(#[from] std::io::Error),
-    #[cfg(not(target_arch = "wasm32"))]
     #[error("the file has {} MB, but the limit is {} MB", bytes.div_ceil(MEGABYTE), limit / MEGABYTE)]
     TooLarge { bytes: u64, limit: u64 },
     #[error("the drawing inside it has more than {} MB, which is the limit", UNPACKED_BYTES_MAX as u64 / MEGABYTE)]
     TooLargeUnpacked,
     #[error("the drawing has more than {limit} points, which is the limit")]
     TooManyPoints { limit: usize },
+    #[error(transparent)]
+    Library(#[from] LibraryError),
+    #[error("{0}")]
+    Pdf(String),
     #[error("the file is empty")]
     Empty,
     #[error("it is {0}")]
@@ -73,6 +80,9 @@ pub fn open(file: &[u8]) -> Result<Contents, OpenError> {
     if let Some(kind) = other_kinds::by_beginning(file) {
         return Err(OpenError::OtherKind(kind));
     }
+    if super::pdf::is_pdf(file) {
+        return Ok(Contents::Pdf);
+    }
     let other_kind = |start, otherwise| other_kinds::by_content(start).map_or(otherwise, OpenError::OtherKind);
     let text = decode(file).map_err(|line| match file.trim_ascii_start().first() {
         Some(b'{' | b'[' | b'<' | b'-') => OpenError::Encoding { line },
@@ -89,6 +99,7 @@ fn open_text(text: &str) -> Result<Contents, OpenError> {
     let start = text.trim_start();
     match start.bytes().next() {
         None => Err(OpenError::Empty),
+        Some(b'{') if let Some(library) = Library::read(text)? => Ok(Contents::Library(library)),
         Some(b'{') => excalidraw::read(text).map(Contents::Scene),
         Some(b'[') => match draw_file::parse(text.as_bytes()) {
             Err(DrawFileError::Json(error)) => Err(error.into()),

@@ -5,8 +5,7 @@ const START_BYTES: usize = 2_048;
 const UNPACK: &str = "an archive or an office document; add the drawings or pictures inside it instead";
 const CONVERT: &str = "a picture in a format that the board can't show; convert it to PNG, JPEG, WebP, GIF or SVG";
 
-const BEGINNINGS: [(&[u8], &str); 13] = [
-    (b"%PDF", "a PDF document; save its pages as pictures, and add those"),
+const BEGINNINGS: [(&[u8], &str); 12] = [
     (b"PK\x03\x04", UNPACK),
     (b"7z\xbc\xaf", UNPACK),
     (b"Rar!", UNPACK),

@@ -35,7 +35,6 @@ fn obsidians_notes_open_plain_and_compressed() {
 fn other_files_are_named() {
     for (file, name) in [
         (&b" \n"[..], "empty"),
-        (b"%PDF-1.7\n\xe2\xe3", "PDF"),
         (b"PK\x03\x04\xff", "archive"),
         (b"\0\0\0\x18ftypheic", "convert it"),
         (b"\x7fELF\xff\x00", "neither a drawing nor a picture"),

@@ -18,6 +18,8 @@ pub struct Header {
     pub is_photo: bool,
     /// Whether this is a JPEG file with EXIF, XMP or IPTC data.
     pub has_metadata: bool,
+    /// Whether this is a JPEG file with three colours.
+    is_color_jpeg: bool,
 }
 
 impl Header {
@@ -31,16 +33,19 @@ impl Header {
 
     /// Walks through the segments before the pixels. Like decoders, it skips anything between them.
     fn of_jpeg(file: &[u8]) -> Option<Self> {
-        let (mut rest, mut size, mut has_metadata) = (file.get(2..)?, UVec2::ZERO, false);
+        let (mut rest, mut size, mut has_metadata, mut is_color_jpeg) = (file.get(2..)?, UVec2::ZERO, false, false);
         loop {
             rest = &rest[rest.windows(2).position(|marker| matches!(marker, [0xff, 1..=0xfe]))?..];
             let number = |at: usize| Some(u16::from_be_bytes(*rest.get(at..)?.first_chunk()?));
             match rest[1] {
-                0xda => return Some(Self { format: ImageFormat::Jpeg, size, is_photo: true, has_metadata }),
+                0xda => {
+                    return Some(Self { format: ImageFormat::Jpeg, size, is_photo: true, has_metadata, is_color_jpeg });
+                }
                 // These markers are reserved or have no length, so decoders may disagree about what follows.
                 ..0xc0 | 0xd0..=0xd9 => return None,
                 0xc0..=0xc3 | 0xc5..=0xc7 | 0xc9..=0xcb | 0xcd..=0xcf => {
                     size = size.max(UVec2::new(number(7)?.into(), number(5)?.into()));
+                    is_color_jpeg = rest.get(9) == Some(&3);
                 }
                 0xe1 | 0xed => has_metadata = true,
                 _ => {}
@@ -61,7 +66,7 @@ impl Header {
             (ImageFormat::WebP, b"VP8X") => (size, !has_alpha_flag(20)),
             _ => return None,
         };
-        Some(Self { format, size, is_photo, has_metadata: false })
+        Some(Self { format, size, is_photo, has_metadata: false, is_color_jpeg: false })
     }
 }
 
@@ -82,16 +87,30 @@ fn first_frame_end(file: &[u8]) -> Option<UVec2> {
 }
 
 /// Returns a PNG file without its metadata, or `None` if the file is incomplete.
-pub fn stripped_png(mut file: &[u8]) -> Option<Vec<u8>> {
-    let mut stripped = file.split_off(..8)?.to_vec();
-    loop {
-        let length = u32::from_be_bytes(*file.first_chunk()?).checked_add(12)?;
-        let chunk = file.split_off(..length as usize)?;
-        if !PNG_METADATA.contains(&&chunk[4..8]) {
-            stripped.extend(chunk);
-        }
-        if &chunk[4..8] == b"IEND" {
-            return Some(stripped);
-        }
+pub fn stripped_png(file: &[u8]) -> Option<Vec<u8>> {
+    let mut chunks = png_chunks(file)?;
+    chunks.retain(|chunk| !PNG_METADATA.contains(&&chunk[4..8]));
+    Some([&file[..8], &chunks.concat()].concat())
+}
+
+/// Returns the compressed pixels of an opaque picture in three colours, which a PDF document can take as they are.
+pub fn packed_pixels(file: &[u8]) -> Option<(Header, Vec<u8>)> {
+    let header = Header::read(file).ok()?;
+    if header.format != ImageFormat::Png {
+        return header.is_color_jpeg.then(|| (header, file.to_vec()));
     }
+    let chunks = png_chunks(file)?;
+    // Eight bits for each colour, and no interlacing.
+    let is_plain = file.get(24..29)? == [8, 2, 0, 0, 0] && chunks.iter().all(|chunk| &chunk[4..8] != b"tRNS");
+    let parts = chunks.iter().filter(|chunk| &chunk[4..8] == b"IDAT").map(|chunk| &chunk[8..chunk.len() - 4]);
+    is_plain.then(|| (header, parts.collect::<Vec<_>>().concat()))
+}
+
+fn png_chunks(file: &[u8]) -> Option<Vec<&[u8]>> {
+    let (mut rest, mut chunks) = (file.get(8..)?, Vec::<&[u8]>::new());
+    while chunks.last().is_none_or(|chunk| &chunk[4..8] != b"IEND") {
+        let length = u32::from_be_bytes(*rest.first_chunk()?).checked_add(12)?;
+        chunks.push(rest.split_off(..length as usize)?);
+    }
+    Some(chunks)
 }

@@ -15,6 +15,7 @@ mod svg_native;
 #[cfg(target_arch = "wasm32")]
 pub use codecs::bitmap;
 pub use codecs::decode;
+pub use header::packed_pixels;
 pub use svg::is_svg;
 
 use bevy::math::Vec2;
@@ -77,6 +78,19 @@ pub fn is_ready(file: &[u8]) -> bool {
     match is_svg(file) {
         true => svg::check(file).is_ok(),
         false => Header::read(file).is_ok_and(|header| !header.has_metadata && fits(&header, SIDE_MAX)),
+    }
+}
+
+/// Returns the width and height of a picture on the board, in its own pixels.
+pub fn size(file: &[u8]) -> Option<Vec2> {
+    if is_svg(file) { svg::check(file).ok() } else { Some(Header::read(file).ok()?.size.as_vec2()) }
+}
+
+/// Decodes a picture for an export. Returns `None` if it is damaged. Then the board doesn't show it, either.
+pub async fn decode_if_intact(file: &[u8]) -> Result<Option<image::RgbaImage>, PictureError> {
+    match decode(file).await {
+        Err(PictureError::Damaged(_) | PictureError::UnknownFormat | PictureError::TooComplex) => Ok(None),
+        decoded => decoded.map(Some),
     }
 }
 

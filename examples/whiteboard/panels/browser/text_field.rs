@@ -5,14 +5,18 @@ use crate::{
     board::{Align, TAB},
     drawing::theme::Tokens,
     editor::Field,
+    panels::line_field::KEYS,
     platform::browser::document,
 };
-use bevy_egui::egui::{Color32, Pos2, Rect};
+use bevy_egui::egui::{Color32, Key, Pos2, Rect};
 use bevy_quorum::prelude::AppWaker;
 use js_sys::Reflect;
-use std::cell::Cell;
+use std::{
+    cell::{Cell, RefCell},
+    collections::VecDeque,
+};
 use wasm_bindgen::{JsCast, JsValue, closure::Closure};
-use web_sys::{Document, HtmlElement, HtmlTextAreaElement, KeyboardEvent, PointerEvent};
+use web_sys::{Document, HtmlElement, HtmlInputElement, HtmlTextAreaElement, KeyboardEvent, PointerEvent};
 
 const ID: &str = "text-field";
 /// The code of every key that an input method handles.
@@ -21,8 +25,8 @@ const COMPOSING_KEY_CODE: u32 = 229;
 thread_local! {
     /// The part of the canvas that people can press without leaving the field.
     static KEEPS_FOCUS: Cell<Option<Rect>> = const { Cell::new(None) };
-    /// Whether Enter has ended the typing.
-    static IS_CONFIRMED: Cell<bool> = const { Cell::new(false) };
+    /// The keys that the panel around the field has yet to handle.
+static PRESSED: RefCell<VecDeque<Key>> = const { RefCell::new(VecDeque::new()) };
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -130,11 +134,17 @@ pub fn focus() {
 
 pub fn select_all() {
     text_area().iter().for_each(HtmlTextAreaElement::select);
+    field().iter().filter_map(JsCast::dyn_ref).for_each(HtmlInputElement::select);
 }
 
-/// Returns whether the person has pressed Enter since the last call.
-pub fn take_confirmation() -> bool {
-    IS_CONFIRMED.take()
+/// Returns the next of the [`KEYS`] that the person has pressed.
+pub fn take_key() -> Option<Key> {
+    PRESSED.with_borrow_mut(VecDeque::pop_front)
+}
+
+/// Returns whether the field has this label. Opening another one replaces it.
+pub fn is_open(label: &str) -> bool {
+    field().and_then(|field| field.get_attribute("aria-label")).as_deref() == Some(label)
 }
 
 /// Removes the field and returns the focus to the board.
@@ -154,15 +164,16 @@ fn create(
     length_max: usize,
     waker: Option<AppWaker>,
 ) -> Result<(), JsValue> {
+    close();
     let name = if lines == Lines::One { "input" } else { "textarea" };
     let field: HtmlElement = document.create_element(name)?.unchecked_into();
     field.set_id(ID);
-    IS_CONFIRMED.set(false);
+    PRESSED.take();
     Reflect::set(&field, &"value".into(), &text.into())?;
     for (name, value) in [
         ("aria-label", label),
         ("maxlength", &length_max.to_string()),
-        ("autocomplete", if lines == Lines::One { "nickname" } else { "off" }),
+        ("autocomplete", if label == "Your name" { "nickname" } else { "off" }),
         ("enterkeyhint", if lines == Lines::One { "done" } else { "enter" }),
         ("dir", "auto"),
         ("spellcheck", "false"),
@@ -179,15 +190,23 @@ fn create(
     ] {
         field.style().set_property(property, value)?;
     }
+    let on_key = waker.clone();
     let done = Closure::<dyn Fn(KeyboardEvent)>::new(move |event: KeyboardEvent| {
         let ends_text = lines == Lines::One || event.ctrl_key() || event.meta_key();
         let is_done = event.key() == "Escape" || event.key() == "Enter" && ends_text;
         // In an input method, Enter may only end a word. Safari reports that key after the composition has ended.
-        if is_done && !event.is_composing() && event.key_code() != COMPOSING_KEY_CODE {
-            IS_CONFIRMED.set(event.key() == "Enter");
+        if event.is_composing() || event.key_code() == COMPOSING_KEY_CODE {
+            return;
+        }
+        if let Some(key) = Key::from_name(&event.key()).filter(|key| lines == Lines::One && KEYS.contains(key)) {
+            event.prevent_default();
+            PRESSED.with_borrow_mut(|pressed| pressed.push_back(key));
+            on_key.iter().for_each(AppWaker::wake);
+        }
+        if is_done {
             focus_board();
         }
-        if let Some(area) = text_area().filter(|_| event.key() == "Tab" && !event.is_composing()) {
+        if let Some(area) = text_area().filter(|_| event.key() == "Tab") {
             event.prevent_default();
             let _ = indent(&area, event.shift_key());
         }

@@ -4,7 +4,7 @@ use super::{Panel, arrange::ACTIONS, buttons, samples::Sample};
 use crate::{
     board::{Align, Bends, FillStyle, Head, LineStyle, LookChange, STEPS_PER_PX, Typeface, steps},
     drawing::theme::{OPACITIES, PALETTE, QUICK_COLORS, WIDTHS},
-    editor::{Command, Tool},
+    editor::{Command, Open, Question, Tool},
     panels::{
         controls, toolbar,
         widgets::{self, ButtonState},
@@ -134,7 +134,23 @@ impl Panel {
         if self.shows_all {
             self.heading(ui, "Background of the board");
             self.backgrounds(ui);
+            self.typed_colors(ui);
         }
+    }
+
+    fn typed_colors(&mut self, ui: &mut Ui) {
+        controls::section(ui, None);
+        let questions = [(LookChange::Color([0; 3]), Question::Color), (LookChange::Fill(None), Question::Fill)];
+        ui.horizontal(|ui| {
+            for (change, question) in questions {
+                let command = Command::Toggle(Open::Ask(question));
+                if self.choices.offers(change)
+                    && widgets::secondary_button(ui, self.theme.tokens(), command.label()).clicked()
+                {
+                    self.command = Some(command);
+                }
+            }
+        });
     }
 
     /// Returns whether a shape's line can be styled. Then its label comes second.

@@ -3,8 +3,15 @@
 
 use crate::{
     drawing::theme::{Theme, Tokens},
-    editor::{Notice, People},
-    panels::{icons::Icon, participants::Palette, widgets},
+    editor::{
+        Command, Notice, People,
+        slides::{Slide, Slideshow},
+    },
+    panels::{
+        icons::Icon,
+        participants::Palette,
+        widgets::{self, ButtonState, Face},
+    },
     presence::Following,
 };
 use bevy::prelude::*;
@@ -19,11 +26,14 @@ const FRAME_PX: f32 = 4.0;
 /// The width of a line's margins and of one of its buttons.
 const AROUND_PX: f32 = 2.0 * widgets::MARGIN_PX + widgets::FRAME_WIDTH_PX + 16.0;
 const BUTTON_PX: f32 = 84.0;
+/// From this width on, the line fits between the panels at the bottom.
+const WIDE_PX: f32 = 1000.0;
 
 pub fn show(
     mut contexts: EguiContexts,
     (rooms, people, theme): (Query<&Room>, Res<People>, Res<Theme>),
     (mut following, mut notice): (ResMut<Following>, ResMut<Notice>),
+    (show, mut commands): (Res<Slideshow>, MessageWriter<Command>),
 ) -> Result {
     let Some((room, me)) = rooms.iter().find_map(|room| Some((room, room.status().node?))) else { return Ok(()) };
     let (context, tokens) = (contexts.ctx_mut()?, theme.tokens());
@@ -34,7 +44,7 @@ pub fn show(
         painter.rect_stroke(context.content_rect(), 0.0, (FRAME_PX, color), StrokeKind::Inside);
     }
     if let Some(asker) = following.asker(&people) {
-        line(context, tokens, format!("{} asks you to follow", people.name(asker)), 2, |ui| {
+        line(context, tokens, format!("{} asks you to follow", people.name(asker)), 2, false, |ui| {
             if widgets::primary_button(ui, tokens, Icon::Check, "Follow").clicked() {
                 following.decline(asker, &people);
                 following.follow(asker, Some(me), &people, &mut notice);
@@ -43,15 +53,37 @@ pub fn show(
                 following.decline(asker, &people);
             }
         });
+    } else if let Some(slide) = show.0 {
+        let followers = people.followers(me).next().map(|_| format!(". {}", audience(&people, me))).unwrap_or_default();
+        line(context, tokens, format!("Slide {} of {}{followers}", slide.index + 1, slide.count), 2, true, |ui| {
+            slide_buttons(ui, tokens, slide, &mut commands)
+        });
     } else if let Some(lead) = lead {
         let text = if lead == me { audience(&people, me) } else { format!("Following {}", people.name(lead)) };
-        line(context, tokens, text, 1, |ui| {
+        let is_presented = people.get(lead).is_some_and(|it| it.outlook.request.is_some());
+        line(context, tokens, text, 1, is_presented, |ui| {
             if widgets::secondary_button(ui, tokens, "Stop").clicked() {
                 following.stop();
             }
         });
     }
     Ok(())
+}
+
+fn slide_buttons(
+    ui: &mut Ui,
+    tokens: &Tokens,
+    Slide { index, count, .. }: Slide,
+    commands: &mut MessageWriter<Command>,
+) {
+    for (by, icon, exists) in [(-1, Icon::Previous, index > 0), (1, Icon::Next, index + 1 < count)] {
+        if widgets::icon_button(ui, tokens, Face::of(Command::TurnSlide(by), icon), ButtonState::enabled_if(exists)) {
+            commands.write(Command::TurnSlide(by));
+        }
+    }
+    if widgets::secondary_button(ui, tokens, "Stop").clicked() {
+        commands.write(Command::Slideshow);
+    }
 }
 
 fn audience(people: &People, me: NodeId) -> String {
@@ -64,9 +96,19 @@ fn audience(people: &People, me: NodeId) -> String {
 }
 
 /// Shows a text next to some buttons. It lies below the status line of a phone, and below a watcher's hint elsewhere.
-fn line(context: &Context, tokens: &Tokens, text: String, buttons: u8, add_buttons: impl FnOnce(&mut Ui)) {
+/// If it `makes_way` for slides, a wide window has it at the bottom.
+fn line(
+    context: &Context,
+    tokens: &Tokens,
+    text: String,
+    buttons: u8,
+    makes_way: bool,
+    add_buttons: impl FnOnce(&mut Ui),
+) {
     let width = context.content_rect().width() - AROUND_PX - f32::from(buttons) * BUTTON_PX;
-    widgets::panel_in_row(context, tokens, "following", Align2::CENTER_TOP, 2, |ui| {
+    let is_below = makes_way && context.content_rect().width() >= WIDE_PX;
+    let (edge, row) = if is_below { (Align2::CENTER_BOTTOM, 0) } else { (Align2::CENTER_TOP, 2) };
+    widgets::panel_in_row(context, tokens, "following", edge, row, |ui| {
         ui.horizontal(|ui| {
             ui.set_min_height(widgets::button_px(ui.ctx()));
             ui.add_space(8.0);

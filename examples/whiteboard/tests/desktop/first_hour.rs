@@ -6,7 +6,7 @@ use std::{fs, os::unix::fs::PermissionsExt};
 
 const WHITE: Rgb<u8> = Rgb([255; 3]);
 
-fn open<'a>(screen: &'a VirtualScreen, lab: &Lab, name: &str) -> Person<'a> {
+pub fn open<'a>(screen: &'a VirtualScreen, lab: &Lab, name: &str) -> Person<'a> {
     let (data, file) = (lab.path("window"), first_hour(name));
     Person::start(
         screen,
@@ -23,7 +23,7 @@ fn take_picture(lab: &Lab) -> (RgbImage, Vec<u8>) {
     (picture, file)
 }
 
-fn offers(person: &Person, name: &str, is_offered: bool) {
+pub fn offers(person: &Person, name: &str, is_offered: bool) {
     person.window.controls(name, |it| (it.targets.iter().any(|(other, _)| other == name) == is_offered).then_some(()));
 }
 

@@ -19,6 +19,8 @@ mod apart;
 #[cfg(unix)]
 mod first_hour;
 #[cfg(unix)]
+mod lesson;
+#[cfg(unix)]
 mod playtest;
 #[cfg(unix)]
 mod relayed;
@@ -88,6 +90,10 @@ fn trials() -> Vec<Trial> {
         first_hour::a_viewer_is_not_offered_to_draw_again,
         first_hour::a_link_opens_on_a_click_and_the_dialog_leaves_the_drawing_out,
         first_hour::white_ink_on_a_transparent_background_can_be_seen,
+        lesson::a_teacher_writes_on_a_pdf_presents_it_and_exports_it,
+        lesson::boards_are_named_saved_duplicated_and_deleted,
+        lesson::a_library_stays_with_its_person,
+        lesson::people_search_and_type_links_and_colours,
         windows::three_windows_show_the_same_strokes,
     });
     trials.extend(tests! { input_method: tools::people_write_with_dead_keys_an_input_method_and_the_clipboard, });

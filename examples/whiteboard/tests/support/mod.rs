@@ -84,7 +84,8 @@ pub fn wait_for_agreement(party: &[&Whiteboard]) -> Status {
     }
 }
 
-/// Returns the path of a drawing in `first_hour/`.
+/// Returns the path of a file in `first_hour/`. A drawing needs no ending.
 pub fn first_hour(name: &str) -> std::path::PathBuf {
-    format!("{}/tests/support/first_hour/{name}.excalidraw", env!("CARGO_MANIFEST_DIR")).into()
+    let ending = if name.contains('.') { "" } else { ".excalidraw" };
+    format!("{}/tests/support/first_hour/{name}{ending}", env!("CARGO_MANIFEST_DIR")).into()
 }

@@ -16,29 +16,29 @@ fn case(name: &str) -> Vec<u8> {
 
 impl Lab {
     /// Adds a file. Returns the last elements of the board, from bottom to top.
-    fn open<const N: usize>(&mut self, name: &str) -> [ElementId; N] {
+    pub(super) fn open<const N: usize>(&mut self, name: &str) -> [ElementId; N] {
         self.world().resource_mut::<DrawQueue>().add_scene(formats::read(&case(name)).unwrap());
         let ids: Vec<_> = self.wait().wait().get::<Board>().shown().map(|(id, _)| id).collect();
         *ids.last_chunk().unwrap()
     }
 
-    fn saved(&mut self, id: &str) -> Value {
+    pub(super) fn saved(&mut self, id: &str) -> Value {
         let file: Value = serde_json::from_slice(&self.save().file.unwrap()).unwrap();
         file["elements"].as_array().unwrap().iter().find(|it| it["id"] == id).unwrap().clone()
     }
 
-    fn draw_arrow(&mut self, bends: Bends, from: (i32, i32), to: (i32, i32)) -> ElementId {
+    pub(super) fn draw_arrow(&mut self, bends: Bends, from: (i32, i32), to: (i32, i32)) -> ElementId {
         self.run(Command::Take(Tool::Shape(ShapeKind::Arrow))).run(Command::Look(LookChange::Bends(Some(bends))));
         self.drag(from, to).selected()
     }
 
-    fn way(&mut self, arrow: ElementId) -> Vec<(i32, i32)> {
+    pub(super) fn way(&mut self, arrow: ElementId) -> Vec<(i32, i32)> {
         let world = self.world();
         let corners = world.resource::<Shown>().get(world.resource(), arrow).unwrap().drawn.corners();
         corners.into_iter().map(|at| at.round().as_ivec2().into()).collect()
     }
 
-    fn with_column() -> (Self, [ElementId; 3]) {
+    pub(super) fn with_column() -> (Self, [ElementId; 3]) {
         let mut lab = Lab::going_on(1);
         let boxes = COLUMN.map(|corners| lab.add(ShapeKind::Rectangle, corners));
         (lab, boxes)
@@ -166,4 +166,23 @@ fn a_diamond_is_rounded_and_a_frame_without_a_name_is_called_frame() {
     assert!(!reaches_top(&round) && reaches_top(&sharp));
     assert_eq!((frame.text, frame.look.color), (Content::tidied("Frame"), [0xbb; 3]));
     assert_eq!(lab.saved("f")["name"], Value::Null);
+}
+
+#[test]
+fn a_detour_leaves_an_end_that_somebody_else_has_bound_elsewhere() {
+    let (mut lab, [.., third]) = Lab::with_column();
+    let arrow = lab.draw_arrow(Bends::Elbows, (380, 140), (380, 300));
+    lab.select(&[arrow]).press((380, 254)).move_to((455, 460));
+    lab.bob().press((330, 260)).move_to((330, 620));
+    lab.ada().button(ButtonState::Released).bob().release().wait();
+    assert_eq!(lab.record(arrow).drawn.holds[1].unwrap().shape, third);
+    assert_eq!(lab.way(arrow).last(), Some(&(466, 460)));
+}
+
+#[test]
+fn a_transparent_file_leaves_the_background_of_a_board_with_a_drawing() {
+    let (mut lab, _) = Lab::with_column();
+    lab.open::<4>("white-on-transparent");
+    let file: Value = serde_json::from_slice(&lab.save().file.unwrap()).unwrap();
+    assert_eq!(file["appState"]["viewBackgroundColor"], "#ffffff");
 }

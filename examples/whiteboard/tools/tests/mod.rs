@@ -8,7 +8,9 @@ mod diagrams;
 mod extremes;
 mod first_hour;
 mod gestures;
+mod habits;
 mod slow_frames;
+mod speed;
 mod texts;
 mod together;
 

@@ -42,6 +42,7 @@ fn an_image_can_be_transparent_dark_or_scaled() {
     assert_eq!([&usual, &clear, &dark].map(|it| it[(0, 0)].0), [[255; 4], [0; 4], [0x12, 0x12, 0x12, 255]]);
     assert!(clear.width().abs_diff(2 * usual.width()) <= 1 && dark.pixels().any(|it| it[0] > 200));
     assert_eq!(export("mono-label", "png", &["--scale", "NaN"]).code, Some(2));
+    assert_eq!(export("mono-label", "excalidraw", &["--without-drawing"]).code, Some(2));
 }
 
 #[test]

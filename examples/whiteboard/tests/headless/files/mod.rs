@@ -1,6 +1,7 @@
 //! Opens and saves files on the command line. `cases/` has a small drawing for each way in which that can go wrong.
 
 mod image_options;
+mod pdf;
 mod pictures;
 mod refusals;
 mod saving;

@@ -7,7 +7,7 @@ fn other_files_are_refused_by_name() {
     let zeros = format!(r#"{{"type":"excalidraw","elements":[{}[0]]}}"#, "[0],".repeat(200_000));
     for (contents, message) in [
         (fs::read(case("18-no-scene.png")).unwrap(), "a picture without a drawing inside; add it with --paste"),
-        (b"%PDF-1.7".to_vec(), "a PDF document"),
+        (b"%PDF-1.7".to_vec(), "the PDF document is incomplete"),
         (br#"{"type":"excalidraw","elements":[{"#.to_vec(), "the file is incomplete"),
         (zeros.into_bytes(), "more than 200000 elements"),
     ] {

@@ -4,9 +4,10 @@
 
 use super::values::Extremes;
 use crate::board::{
-    AddPicture, AddShape, AddStroke, Adopt, Append, Area, Assign, Change, Content, Cursor, DRAGGED_PART_MAX, Dragged,
-    ElementId, End, Introduce, KeepFields, LivePiece, LiveText, Look, MoreFields, Person, Place, PlaceEnd, Property,
-    PutPicture, Reapply, Redo, Restack, Revert, Revise, Rewrite, ShapeKind, StackPosition, Undo,
+    AddPicture, AddShape, AddStroke, Adopt, Append, Area, Assign, Change, Content, Crop, Cursor, DRAGGED_PART_MAX,
+    Dragged, ElementId, End, Introduce, KeepFields, LivePiece, LiveText, Look, MoreFields, Person, Place, PlaceEnd,
+    Property, PutPicture, Reapply, Redo, Rename, Reroute, Restack, Revert, Revise, Rewrite, ShapeKind, StackPosition,
+    Undo,
     apart::{EraseSeen, SpareText, TakeBack},
     history::AnnounceRestore,
     together::{Outlook, SELECTED_MAX, Selected},
@@ -68,6 +69,11 @@ pub fn commands() -> Vec<MessageType> {
         command::<Adopt, 0>(|any| {
             let label = any.maybe(|any| (any.id(), any.short(), (any.short() as i16, any.short() as i16)));
             bytes((any.id(), any.holds(), label))
+        }),
+        command::<Rename, 0>(|any| bytes(any.text())),
+        command::<Reroute, 0>(|any| {
+            let way = Assign { id: any.id(), properties: any.list(&[0, 33], property), continued: any.flip() };
+            bytes(Reroute { between: [any.rarely().then(|| any.id()), None], way })
         }),
         command::<Revert, 0>(|_| bytes(Revert)),
         command::<Reapply, 0>(|_| bytes(Reapply)),
@@ -152,7 +158,7 @@ fn stored_look(any: &mut Extremes) -> impl Serialize + use<> {
 
 fn property(any: &mut Extremes) -> Property {
     let (look, level) = (any.look(), bytes(any.pick(&[i128::MIN, -1, 0, i128::MAX])));
-    match any.below(14) {
+    match any.below(16) {
         0 => Property::Shown(any.flip()),
         1 => Property::Area(any.area()),
         2 => Property::Look(look.into()),
@@ -163,6 +169,8 @@ fn property(any: &mut Extremes) -> Property {
         7 | 8 => Property::Hold(any.variant(), any.maybe(Extremes::hold)),
         9 => Property::Route(any.maybe(Extremes::route).map(Box::new)),
         10 => Property::Background(look.fill),
+        11 => Property::Link(any.maybe(Extremes::text).map(Into::into)),
+        12 => Property::Crop(any.maybe(|any| Crop([(); 4].map(|()| any.short())))),
         _ => Property::LookPart(any.pick(&look.parts())),
     }
 }

@@ -1,12 +1,12 @@
 //! The selection tool: selects elements, moves and turns them, and changes their size.
 
+mod clicks;
+mod cropping;
+
 use super::{Lost, Write, copies::Copies, new_shape::with_round_angle};
 use crate::{
     board::{Area, Board, Drafts, Drawn, ElementId, Kind, Record, ShapeKind},
-    drawing::{
-        fit::{self, Growth, Label},
-        hit,
-    },
+    drawing::fit::{self, Growth, Label},
     editor::{
         HANDLES, Handle, Locked, Modifiers, Motion, Notice, Pointer, Selection, SelectionFrame, Shown, Tool, Toolbox,
         View,
@@ -19,6 +19,7 @@ use crate::{
 };
 use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_quorum::prelude::*;
+use clicks::Click;
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -55,6 +56,12 @@ pub enum Gesture {
         handle: LineHandle,
         from: Vec2,
     },
+    /// Drags a handle of the picture that is being cropped.
+    Crop {
+        handle: Handle,
+        from: Vec2,
+        to: Vec2,
+    },
     Lasso {
         is_rectangle: bool,
         before: BTreeSet<ElementId>,
@@ -89,16 +96,10 @@ enum Grip {
     Turn(SelectionFrame),
 }
 
-/// What a click on a selected element does.
-#[derive(Clone, Copy)]
-enum Click {
-    SelectAlone(ElementId),
-    Deselect(ElementId),
-}
-
 /// The keys held during a gesture.
 #[derive(Clone, Copy)]
 struct Held {
+    control: bool,
     shift: bool,
     alt: bool,
     has_lasso: bool,
@@ -129,8 +130,13 @@ pub fn select(
 ) {
     let Modifiers { control, shift, alt } = Modifiers::of(&keys);
     let sight = Rect::from_corners(view.corner, view.to_board(window.size()));
-    let held =
-        Held { shift, alt, has_lasso: toolbox.has_lasso != alt, snaps_in: (toolbox.snaps != control).then_some(sight) };
+    let held = Held {
+        control,
+        shift,
+        alt,
+        has_lasso: toolbox.has_lasso != alt,
+        snaps_in: (toolbox.snaps != control).then_some(sight),
+    };
     *last_press = last_press.map(|(at, when, frames)| (at, when, frames.saturating_add(1)));
     let mut has_dragged = false;
     let room = rooms.iter().next();
@@ -155,7 +161,7 @@ pub fn select(
             *last_press = Some((at, Instant::now(), 0)).filter(|_| !is_double);
             if is_double {
                 abandon(&mut gesture, hands.shown, hands.selection);
-                texts.write(Write::At(view.to_board(at)));
+                texts.write_batch(hands.double_click(view.to_board(at), view.zoom));
                 continue;
             }
         }
@@ -210,25 +216,14 @@ impl Hands<'_> {
         }
         let frame = self.selection.frame(self.board, self.shown).filter(|_| line.is_none());
         if let Some(grip) = frame.and_then(|frame| handle_at(frame, at, zoom, is_finger)) {
-            return self.begin(grip, at, BTreeSet::new());
+            return match (grip, self.selection.cropped()) {
+                (Grip::Stretch(_, handle), Some(_)) => Gesture::Crop { handle, from: at, to: at },
+                _ => self.begin(grip, at, BTreeSet::new()),
+            };
         }
-        let mut elements = self.shown.elements(self.board);
-        elements.retain(|(_, record)| !record.ties.is_locked);
-        let hit = hit::topmost(&elements, at, REACH_PX / zoom);
-        let group = |id| with_groups([id], self.board, self.shown);
         let is_inside_selection = frame.is_some_and(|frame| frame.contains(at)) && !held.shift;
-        let click = match hit {
-            Some(id) if self.selection.ids().contains(&id) => {
-                Some(if held.shift { Click::Deselect(id) } else { Click::SelectAlone(id) })
-            }
-            Some(id) if held.shift => {
-                group(id).into_iter().for_each(|id| self.selection.toggle(id));
-                None
-            }
-            Some(id) => {
-                self.selection.replace(group(id));
-                None
-            }
+        let click = match self.unlocked_at(at, zoom) {
+            Some(id) => self.press_on(id, held),
             None if is_inside_selection => None,
             None => {
                 if !held.shift {
@@ -256,6 +251,10 @@ impl Hands<'_> {
         self.selection.guides.clear();
         match gesture {
             Gesture::Nothing => {}
+            Gesture::Crop { handle, from, to: latest } => {
+                *latest = to;
+                self.show_crop(*handle, to - *from);
+            }
             Gesture::Reshape { from, .. }
                 if self.shown.reshaping.is_none() && from.distance(to) * zoom < DRAG_MIN_PX => {}
             Gesture::Reshape { id, line, handle, .. } => {
@@ -391,6 +390,11 @@ impl Hands<'_> {
                 self.notice.show(format!("Can't change this line: {error}."));
             }
         }
+        if let Gesture::Crop { handle, from, to } = gesture
+            && let Some(Err(error)) = self.crop(handle, to - from)
+        {
+            self.notice.show(format!("Can't crop this picture: {error}."));
+        }
         let Gesture::Drag(mut drag) = gesture else { return };
         // Others may have changed something since the pointer last moved.
         self.show(&mut drag, zoom);
@@ -405,15 +409,6 @@ impl Hands<'_> {
             Grip::Move { copies: true, .. } if !areas.is_empty() => self.add_copies(),
             _ => self.place(areas),
         }
-    }
-
-    fn click(&mut self, click: Click) {
-        let group = |id| with_groups([id], self.board, self.shown);
-        let selected = match click {
-            Click::SelectAlone(id) => group(id),
-            Click::Deselect(id) => self.selection.ids() - &group(id),
-        };
-        self.selection.replace(selected);
     }
 
     /// Proposes new places for elements.

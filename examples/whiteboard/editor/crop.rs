@@ -1,0 +1,44 @@
+//! Crops a picture with the handles of its box. Its file stays whole, so the handles can also bring parts back.
+
+use super::Handle;
+use crate::{
+    board::{Area, Crop, Record},
+    formats::shown_part,
+};
+use bevy::math::{Rect, Vec2};
+
+/// The smallest share of its width and height that a picture keeps.
+const SHARE_MIN: f32 = 0.01;
+
+/// Returns where the corners of the whole picture lie on the board.
+pub fn whole_outline(picture: &Record) -> [Vec2; 4] {
+    let (corner, size) = whole(picture);
+    outline(Rect::from_corners(corner, corner + size), picture.drawn.area)
+}
+
+/// Returns the corners of a rectangle that turns with an area.
+pub fn outline(Rect { min, max }: Rect, area: Area) -> [Vec2; 4] {
+    [min, min.with_x(max.x), max, max.with_x(min.x)].map(|corner| area.turn_point(corner))
+}
+
+/// Returns the picture's area and crop after a handle has been dragged by a distance. What stays visible doesn't move.
+pub fn cropped(picture: &Record, Handle(side): Handle, by: Vec2) -> Option<(Area, Crop)> {
+    let (area, (corner, size)) = (picture.drawn.area, whole(picture));
+    let (Rect { min, max }, limits, least) =
+        (area.px(), Rect::from_corners(corner, corner + size), size.abs() * SHARE_MIN);
+    let by = Vec2::from_angle(-area.angle()).rotate(by);
+    let kept = Rect {
+        min: Vec2::select(side.cmplt(Vec2::ZERO), (min + by).min(max - least).max(limits.min), min),
+        max: Vec2::select(side.cmpgt(Vec2::ZERO), (max + by).max(min + least).min(limits.max), max),
+    };
+    let (middle, half) = (area.turn_point(kept.center()), kept.half_size() * size.signum());
+    let crop = Crop::of(Rect::from_corners((kept.min - corner) / size, (kept.max - corner) / size));
+    Some((Area { turn: area.turn, ..Area::between(middle - half, middle + half)? }, crop))
+}
+
+/// Returns the first corner and the size of the whole picture before it is turned. Mirrored sides are negative.
+fn whole(picture: &Record) -> (Vec2, Vec2) {
+    let ((from, to), part) = (picture.drawn.area.corners(), shown_part(picture));
+    let size = (to - from) / part.size();
+    (from - part.min * size, size)
+}

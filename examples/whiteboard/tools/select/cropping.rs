@@ -1,0 +1,29 @@
+//! Drags a handle of the picture that is being cropped.
+
+use super::Hands;
+use crate::{
+    board::{Area, Assign, Crop, Property},
+    editor::{Handle, crop},
+};
+use bevy::math::Vec2;
+use bevy_quorum::prelude::ProposeError;
+
+impl Hands<'_> {
+    /// Outlines what will be left.
+    pub(super) fn show_crop(&mut self, handle: Handle, by: Vec2) {
+        self.selection.lasso =
+            self.cropped(handle, by).into_iter().flat_map(|(area, _)| crop::outline(area.px(), area)).collect();
+    }
+
+    /// Returns `None` if there is nothing to propose.
+    pub(super) fn crop(&mut self, handle: Handle, by: Vec2) -> Option<Result<(), ProposeError>> {
+        let (id, (area, crop)) = (self.selection.cropped()?, self.cropped(handle, by)?);
+        let properties = vec![Property::Area(area), Property::Crop(Some(crop))];
+        Some(self.drafts.edit(self.room?, [Assign { id, properties, continued: false }]))
+    }
+
+    fn cropped(&self, handle: Handle, by: Vec2) -> Option<(Area, Crop)> {
+        let picture = self.shown.settled(self.board, self.selection.cropped()?).filter(|it| !it.ties.is_locked)?;
+        crop::cropped(picture, handle, by).filter(|(area, _)| *area != picture.drawn.area)
+    }
+}
