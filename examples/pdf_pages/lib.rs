@@ -7,7 +7,11 @@ use base64::{Engine, engine::general_purpose::STANDARD};
 use hayro::{
     PixmapSettings, RenderCache, RenderSettings,
     hayro_interpret::InterpreterSettings,
-    hayro_syntax::{LoadPdfError, Pdf, page::Page},
+    hayro_syntax::{
+        LoadPdfError, Pdf,
+        object::{Name, Object, Stream},
+        page::Page,
+    },
     vello_cpu::{Pixmap, color::palette::css::WHITE},
 };
 use serde_json::{Map, json};
@@ -25,10 +29,11 @@ const PAGES_MAX: usize = 100;
 const PICTURE_PX: f32 = 1_600.0;
 /// The longer side of a page on the board, where A4 has its real size, and the space between two pages.
 const PAGE_PX: f32 = 1_123.0;
-const GAP_PX: f32 = 80.0;
+const GAP_PX: f32 = 180.0;
 /// A page that takes more space as PNG probably has photos.
 const PNG_BYTES_MAX: usize = 500_000;
 const JPEG_QUALITY: u8 = 80;
+const STREAM_BYTES_MAX: u64 = 256 << 20;
 /// How much other data may follow a document's end.
 const TRAILING_BYTES_MAX: usize = 4_096;
 
@@ -36,7 +41,7 @@ const TRAILING_BYTES_MAX: usize = 4_096;
 enum Refusal {
     #[error("the PDF document is incomplete; copy or download it again")]
     Incomplete,
-    #[error("the PDF document is damaged")]
+    #[error("the PDF document is damaged; if another program shows it, print it to a new PDF file there")]
     Damaged,
     #[error("page {0} of the PDF document is damaged")]
     DamagedPage(usize),
@@ -44,6 +49,8 @@ enum Refusal {
     Encrypted,
     #[error("the PDF document has {0} pages, but the limit is {PAGES_MAX}; print the ones you need to a new PDF file")]
     TooLong(usize),
+    #[error("a part of the PDF document unpacks to more than {} MB, which is the limit", STREAM_BYTES_MAX >> 20)]
+    LargePart,
 }
 
 /// Answers a document on the standard input.
@@ -73,12 +80,27 @@ fn open(file: Vec<u8>) -> Result<Pdf, Refusal> {
     })?;
     let is_damaged = |page: &Page| page.raw().contains_key(b"Contents") && page.page_stream().is_none();
     match pdf.pages().len() {
-        0 => Err(Refusal::Damaged),
-        1..=PAGES_MAX => match pdf.pages().iter().position(is_damaged) {
-            Some(index) => Err(Refusal::DamagedPage(index + 1)),
-            None => Ok(pdf),
-        },
-        pages => Err(Refusal::TooLong(pages)),
+        0 => return Err(Refusal::Damaged),
+        1..=PAGES_MAX => {}
+        pages => return Err(Refusal::TooLong(pages)),
+    }
+    pdf.objects().into_iter().filter_map(Object::into_stream).try_for_each(|stream| verify(&stream))?;
+    pdf.pages().iter().position(is_damaged).map_or(Ok(pdf), |index| Err(Refusal::DamagedPage(index + 1)))
+}
+
+/// The reader would silently use the beginning of a damaged stream.
+fn verify(stream: &Stream) -> Result<(), Refusal> {
+    let says = |key: &[u8], value: &[u8]| stream.dict().get::<Name>(key).is_some_and(|name| *name == *value);
+    // These two kinds may be exempt from a document's encryption.
+    if !says(b"Filter", b"FlateDecode") || says(b"Type", b"XRef") || says(b"Type", b"Metadata") {
+        return Ok(());
+    }
+    match io::copy(&mut flate2::bufread::ZlibDecoder::new(&*stream.raw_data()).take(STREAM_BYTES_MAX), &mut io::sink())
+    {
+        Ok(STREAM_BYTES_MAX) => Err(Refusal::LargePart),
+        // Some programs leave out the checksum.
+        Err(error) if error.kind() != io::ErrorKind::UnexpectedEof => Err(Refusal::Damaged),
+        _ => Ok(()),
     }
 }
 

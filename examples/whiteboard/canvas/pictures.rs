@@ -4,9 +4,9 @@ use super::{Depths, depth::Depth, footprint::Footprint, picture_loader::PictureL
 use crate::editor::SeenBoard;
 use crate::{
     board::{Board, Crop, Drawn, ElementId, FileFields, Record},
-    drawing::{bounds, clip},
+    drawing::{bounds, clip, paper::Paper},
     editor::{Shown, View},
-    formats::shown_part,
+    formats::{brightness, shown_part},
 };
 use bevy::{
     asset::LoadState,
@@ -42,7 +42,7 @@ impl Part {
 pub fn draw_pictures(
     sprites: Query<(Entity, &SpriteOf, &Part, &Sprite, &Transform)>,
     rooms: Query<&Room>,
-    (view, window): (Res<View>, Single<&Window, With<PrimaryWindow>>),
+    (view, paper, window): (Res<View>, Res<Paper>, Single<&Window, With<PrimaryWindow>>),
     (board, shown, uncommitted): (SeenBoard, Res<Shown>, Res<Uncommitted>),
     (assets, images): (Res<AssetServer>, Res<Assets<Image>>),
     mut depths: ResMut<Depths>,
@@ -77,7 +77,8 @@ pub fn draw_pictures(
             visible = part.0;
             commands.entity(entity).insert(part);
         }
-        let (new, place, footprint) = placed(old.clone(), &record.drawn, visible, image, depth);
+        let color = Srgba::gray(f32::from(brightness(record.fields.as_ref(), *paper)) / 100.0).into();
+        let (new, place, footprint) = placed(Sprite { color, ..old.clone() }, &record.drawn, visible, image, depth);
         if (new.custom_size, new.color, new.rect, place) != (old.custom_size, old.color, old.rect, *old_place) {
             commands.entity(entity).insert((new, place, footprint));
         }
@@ -111,7 +112,7 @@ fn placed(sprite: Sprite, drawn: &Drawn, part: Rect, image: &Image, depth: Depth
         .with_scale((to - from).signum().extend(1.0));
     let pixel = |at: Vec2| (part.min + (at - from) / (to - from) * part.size()) * image.size_f32();
     let rect = Some(Rect::from_corners(pixel(visible.min), pixel(visible.max)));
-    let color = Color::WHITE.with_alpha(look.opacity());
+    let color = sprite.color.with_alpha(look.opacity());
     let footprint = Footprint { area: bounds(drawn), triangles: 2 };
     (Sprite { custom_size: Some(visible.size()), rect, color, ..sprite }, place, footprint)
 }

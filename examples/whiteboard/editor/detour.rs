@@ -11,7 +11,7 @@ const BEND_PX: f32 = 60.0;
 /// The maximum number of rectangles that one way goes round.
 const OBSTACLES_MAX: usize = 24;
 /// How far from the ends a way may lead.
-const REACH_PX: f32 = 1_000.0;
+pub const REACH_PX: f32 = 1_000.0;
 const HEADINGS: [IVec2; 4] = [IVec2::X, IVec2::Y, IVec2::NEG_X, IVec2::NEG_Y];
 
 /// An end of a way.

@@ -30,12 +30,22 @@ pub struct Shapes<'a> {
     board: &'a Board,
     shown: &'a Shown,
     moved: &'a BTreeMap<ElementId, Record>,
+    /// Only obstacles in this part of the board count.
+    within: Option<Rect>,
     obstacles: OnceCell<Vec<Rect>>,
 }
 
 impl<'a> Shapes<'a> {
     pub fn new(board: &'a Board, shown: &'a Shown) -> Self {
-        Self { board, shown, moved: &shown.moving, obstacles: OnceCell::new() }
+        Self { board, shown, moved: &shown.moving, within: None, obstacles: OnceCell::new() }
+    }
+
+    /// Ignores the shapes that are too far from these arrows to matter.
+    pub fn near(self, lines: impl Iterator<Item = &'a Drawn>) -> Self {
+        Self {
+            within: lines.map(|line| line.extent().inflate(detour::REACH_PX)).reduce(|all, it| all.union(it)),
+            ..self
+        }
     }
 
     /// Binds these ends of an elbow arrow to the nearest sides of the shapes there, and finds a way between them.
@@ -108,15 +118,22 @@ impl<'a> Shapes<'a> {
         self.moved.get(&id).or_else(|| self.shown.settled(self.board, id)).or_else(|| self.board.get(id))
     }
 
-    /// A text is no obstacle, because people put texts on arrows.
     pub fn obstacles(&self) -> &[Rect] {
         self.obstacles.get_or_init(|| {
-            let resting = self.shown.unsorted(self.board).filter(|(id, _)| !self.moved.contains_key(id));
-            let all = resting.map(|(_, record)| record).chain(self.moved.values()).map(|record| &record.drawn);
-            let shapes = all.filter(|it| it.can_hold() && !it.is_frame() && it.kind != Kind::Shape(ShapeKind::Text));
-            shapes.map(|shape| shape.area.bounds()).collect()
+            let near = self
+                .shown
+                .obstacles(self.board)
+                .iter()
+                .filter(|(_, area)| self.within.is_none_or(|it| hit::overlap(it, *area)));
+            let resting = near.filter(|(id, _)| !self.moved.contains_key(id)).map(|(_, area)| *area);
+            resting.chain(self.moved.values().filter_map(obstacle)).collect()
         })
     }
+}
+
+/// Returns the rectangle that arrows go round. A text has none, because people put texts on arrows.
+pub fn obstacle(Record { drawn, .. }: &Record) -> Option<Rect> {
+    (drawn.can_hold() && !drawn.is_frame() && drawn.kind != Kind::Shape(ShapeKind::Text)).then(|| drawn.area.bounds())
 }
 
 /// Returns whether all segments of a line are horizontal or vertical.

@@ -39,5 +39,7 @@ pub fn has_words(text: &str, query: &str) -> bool {
 
 /// In upper case, ß is the same as ss, and Greek has only one sigma.
 fn folded(text: &str) -> String {
-    text.to_uppercase().split_whitespace().collect::<Vec<_>>().join(" ")
+    let text = text.trim().to_uppercase();
+    let is_plain = text.is_ascii() && !text.contains('\n') && !text.contains("  ");
+    if is_plain { text } else { text.split_whitespace().collect::<Vec<_>>().join(" ") }
 }

@@ -8,7 +8,10 @@ use crate::{
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::OnceLock,
+};
 
 /// The difference between the committed board and what this person sees.
 #[derive(Resource, Default)]
@@ -29,6 +32,7 @@ pub struct Shown {
     /// The elements of the board that aren't visible as they are.
     pub hidden: BTreeSet<ElementId>,
     computed_for: Option<(Version, u64, NodeId)>,
+    obstacles: OnceLock<Vec<(ElementId, Rect)>>,
     moved_to: BTreeMap<ElementId, Area>,
     reshaped: Option<(ElementId, Drawn)>,
     /// What somebody is writing in which element, and the area that it needs. This person's own text is in a text field
@@ -98,6 +102,15 @@ impl Shown {
         self.with_changes(board.pictures()).filter(|(_, record)| record.is_picture())
     }
 
+    /// Returns what elbow arrows go round, without anybody's drag. The frames of a drag share the result.
+    pub fn obstacles(&self, board: &Board) -> &[(ElementId, Rect)] {
+        self.obstacles.get_or_init(|| {
+            let committed = board.pictures().chain(board.shown()).filter(|(id, _)| !self.preview.hidden.contains(id));
+            let all = committed.chain(self.preview.shown.iter().map(|(id, (record, _))| (*id, record)));
+            all.filter_map(|(id, record)| Some((id, elbows::obstacle(record)?))).collect()
+        })
+    }
+
     /// Lets lines and clipped elements follow what is being dragged. Copies have no effect on the board yet.
     fn aim_moving(&mut self, board: &Board, copied: &BTreeSet<ElementId>) {
         let moving = || self.moving.keys().copied().filter(|id| !copied.contains(id));
@@ -136,7 +149,7 @@ impl Shown {
             .moving
             .iter()
             .filter(|(id, it)| !dragged.contains_key(id) && elbows::is_elbow(&it.drawn) && follows(&it.drawn));
-        let shapes = elbows::Shapes::new(board, self);
+        let shapes = elbows::Shapes::new(board, self).near(lines.clone().map(|(_, line)| &line.drawn));
         let detours = lines.take(elbows::ARROWS_MAX).filter_map(|(id, line)| Some((*id, shapes.detour(&line.drawn)?)));
         for (id, detour) in detours.collect::<Vec<_>>() {
             self.moving.entry(id).and_modify(|line| line.drawn = detour);
@@ -171,6 +184,7 @@ pub fn update_shown(
     if is_outdated {
         shown.preview = drafts.preview(&board, me);
         shown.computed_for = Some(current);
+        shown.obstacles.take();
     }
     let mut moved_to = people.dragged();
     moved_to.extend(&shown.dragging);

@@ -30,6 +30,7 @@ impl ImageOptions {
                 item.drawn.text = item.drawn.text.or_else(|| Content::tidied(&page.address));
             }
             item.drawn.look = look_on(paper, &item.drawn);
+            item.drawn.look.opacity = item.drawn.look.opacity.min(super::brightness(item.fields.as_ref(), paper));
             item
         });
         (shown.collect(), (!is_transparent).then(|| rgb(paper.color())))

@@ -23,7 +23,7 @@ pub use image_options::ImageOptions;
 pub use open::{Contents, OpenError, open};
 #[cfg(not(target_arch = "wasm32"))]
 pub use open::{FILE_BYTES_MAX, read_file};
-pub use pdf::read_pdf;
+pub use pdf::{brightness, read_pdf};
 pub use scene::{Item, Scene, counted, renumber};
 
 use crate::{board::Rgb, drawing};

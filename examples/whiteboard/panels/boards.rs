@@ -110,9 +110,9 @@ fn buttons(ui: &mut Ui, tokens: &Tokens, room: Option<&Room>) -> Option<Choice> 
 
 /// Nobody knows whether the others still have their copies, so this asks in any case.
 fn confirm_deletion(context: &Context, tokens: &Tokens, card: &Card) -> Option<bool> {
-    let (button, consequence) = match card.people.is_empty() {
-        true => ("Delete the only copy", "Nobody else seems to have this board, so it will be gone for good."),
-        false => (
+    let (button, consequence) = match card.is_shared {
+        false => ("Delete the only copy", "Nobody else seems to have this board, so it will be gone for good."),
+        true => (
             "Delete my copy",
             "The others keep their copies. What you drew since you last met them is lost, and so is your role if you own the board.",
         ),

@@ -98,12 +98,6 @@ fn mark(ui: &Ui, tokens: &Tokens, view: View, found: &[(ElementId, Rect)], curre
         .map(|(_, it)| egui::Rect::from([it.min, it.max].map(|at| egui::Pos2::from(view.to_screen(at).to_array()))));
     for (index, area) in areas.enumerate().filter(|(_, area)| window.intersects(*area)).take(MARKS_MAX) {
         let width: f32 = if index == current { 3.0 } else { 1.0 };
-        painter.rect(
-            area.expand(3.0),
-            4.0,
-            tokens.warning.gamma_multiply(0.1),
-            (width, tokens.warning),
-            StrokeKind::Outside,
-        );
+        painter.rect_stroke(area.expand(3.0), 4.0, (width, tokens.warning), StrokeKind::Outside);
     }
 }

@@ -44,7 +44,9 @@ fn forward(
                 let held = keys.modifiers();
                 let key = key_event(press, held);
                 let clipboard = key.as_ref().filter(|_| wants.wants_keyboard_input()).and_then(clipboard_event);
-                input.events.extend(text_event(press, held).into_iter().chain(clipboard.or(key)));
+                // A shortcut such as Alt L would type into the field that it opens.
+                let text = text_event(press, held).filter(|_| !held.alt || held.ctrl || wants.wants_keyboard_input());
+                input.events.extend(text.into_iter().chain(clipboard.or(key)));
             }
             WindowEvent::Ime(ime) => input.events.extend(ime_event(ime).map(Event::Ime)),
             WindowEvent::KeyboardFocusLost(_) => keys.0.clear(),

@@ -72,6 +72,9 @@ pub struct Card {
     pub title: Option<String>,
     /// Some of the other people.
     pub people: Vec<String>,
+    /// Whether one of them is a member. A duplicate remembers only their names.
+    #[serde(default)]
+    pub is_shared: bool,
     /// When the board was last open, in seconds since 1970.
     pub opened: u64,
     pub lines: Vec<Line>,
@@ -116,6 +119,7 @@ fn remember(
     names.truncate(NAMES_MAX);
     let card = Card {
         place: place.clone(),
+        is_shared: !names.is_empty() && room.status().voters.len() + room.status().learners.len() > 1,
         people: names,
         opened: now(),
         title: name.map(|name| name.0.clone()).or_else(|| title(&board)),

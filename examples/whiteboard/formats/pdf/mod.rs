@@ -6,7 +6,7 @@ mod paths;
 mod pictures;
 mod read;
 
-pub use read::{is_pdf, read_pdf};
+pub use read::{brightness, is_pdf, read_pdf};
 
 use super::{Item, Link, counted, frame, visible_part};
 use crate::{

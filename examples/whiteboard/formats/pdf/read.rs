@@ -1,6 +1,8 @@
 //! Reads a document's pages, with the converter in `examples/pdf_pages`.
 
 use crate::{
+    board::FileFields,
+    drawing::{paper::Paper, theme::Theme},
     formats::{self, Difference, OpenError, Scene},
     platform::pdf_worker,
 };
@@ -8,6 +10,18 @@ use crate::{
 const FILE_BYTES_MAX: u64 = 64 << 20;
 /// Mail programs and servers put other things before a document.
 const PREFIX_BYTES_MAX: usize = 1_024;
+
+/// What the kept fields of a page's picture say.
+const PAGE_MARK: &str = r#""isPdfPage":true"#;
+
+/// Returns how bright to show a picture, in percent. Light ink would vanish on a white page, so that becomes grey.
+pub fn brightness(fields: Option<&FileFields>, paper: Paper) -> u8 {
+    if paper.ink_theme() == Theme::Dark && fields.is_some_and(|fields| fields.as_str().contains(PAGE_MARK)) {
+        45
+    } else {
+        100
+    }
+}
 
 pub fn is_pdf(file: &[u8]) -> bool {
     let start = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
@@ -27,7 +41,8 @@ pub async fn read_pdf(file: Vec<u8>) -> Result<Scene, OpenError> {
         return Err(OpenError::Pdf(result.to_owned()));
     }
     let mut scene = Scene { is_document: true, ..formats::read(result.as_bytes())? };
-    scene.items.iter_mut().for_each(|item| item.fields = None);
+    let mark = FileFields::try_from(format!(r#"{{"v":{{"customData":{{{PAGE_MARK}}}}}}}"#)).ok();
+    scene.items.iter_mut().for_each(|item| item.fields = item.picture.as_ref().and(mark.clone()));
     scene.differences.extend((word == "partial").then_some(Difference::PartOfPdf));
     Ok(scene)
 }

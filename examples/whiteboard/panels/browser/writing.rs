@@ -16,6 +16,7 @@ use bevy_quorum::prelude::*;
 
 /// The space that remains above and below a text while a keyboard is on the screen.
 const MARGIN_PX: f32 = 16.0;
+const LABEL: &str = "Text";
 
 /// The element whose text is in the field.
 #[derive(Resource, Default)]
@@ -24,6 +25,7 @@ pub struct OpenField(Option<ElementId>);
 /// Takes what was typed. This runs before the tools, because a click in the same frame ends the text.
 pub fn read(open: Res<OpenField>, mut writing: ResMut<Writing>, mut notice: ResMut<Notice>) {
     if let Some(draft) = writing.bypass_change_detection().0.as_mut().filter(|draft| open.0 == Some(draft.id))
+        && text_field::is_open(LABEL)
         && let Some(typed) = text_field::text()
         && !draft.set_typed(typed, &mut notice)
     {
@@ -58,13 +60,17 @@ pub fn show(
     mut open: ResMut<OpenField>,
 ) {
     let open = &mut open.0;
+    // A panel may have replaced the field with its own.
+    if open.take_if(|_| !text_field::is_open(LABEL)).is_some() {
+        writer.finish();
+    }
     let id = writer.draft().map(|draft| draft.id);
     if *open != id && open.take().is_some() {
         text_field::close();
     }
     let Some(draft) = writer.draft() else { return };
     // One more letter than fits, so that the draft notices and says so.
-    if open.is_none() && !text_field::open(Lines::Many, "Text", &draft.typed, TEXT_BYTES_MAX + 1, waker.as_deref()) {
+    if open.is_none() && !text_field::open(Lines::Many, LABEL, &draft.typed, TEXT_BYTES_MAX + 1, waker.as_deref()) {
         return;
     }
     text_field::keep_focus_over(contexts.ctx_mut().ok().and_then(|context| properties_area(context)));

@@ -23,7 +23,7 @@ use crate::{
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
-    egui::{self, CursorIcon, Key, Pos2, ScrollArea, Sense, Ui},
+    egui::{self, CursorIcon, Event, Key, Pos2, ScrollArea, Sense, Ui},
 };
 use bevy_quorum::prelude::AppWaker;
 use std::{collections::BTreeSet, sync::Arc};
@@ -39,6 +39,8 @@ pub struct Panel {
     query: String,
     found: Library,
     thumbnails: Thumbnails,
+    /// The shape on which the pointer was pressed. egui misses a drag that leaves it within one frame.
+    held: Option<Arc<Entry>>,
     /// The marked shapes, while this person chooses what to remove.
     removing: Option<BTreeSet<u128>>,
 }
@@ -76,7 +78,7 @@ pub fn show(
             let found = library.stored.iter().flat_map(|all| &all.0).filter(|entry| has_words(&entry.words, &query));
             (panel.found, panel.query) = (Library(found.cloned().collect()), query);
         }
-        choice = panel.grid(ui, tokens).or(ui.horizontal(|ui| panel.buttons(ui, tokens)).inner);
+        choice = panel.grid(ui, tokens).or(panel.dropped(ui)).or(ui.horizontal(|ui| panel.buttons(ui, tokens)).inner);
     });
     panel.thumbnails.update(context, *theme, waker.as_deref());
     if !stays || field.key == Some(Key::Escape) || matches!(choice, Some(Choice::Place(..))) {
@@ -144,14 +146,22 @@ impl Panel {
             }
             return None;
         }
-        if response.dragged() {
-            ui.ctx().set_cursor_icon(CursorIcon::Copy);
+        let is_press = |event: &Event| matches!(event, Event::PointerButton { pos, pressed: true, .. } if response.interact_rect.contains(*pos));
+        if sense.senses_drag() && ui.input(|input| input.events.iter().any(is_press)) {
+            self.held = Some(entry.clone());
         }
-        let dropped = ui
-            .ctx()
-            .pointer_latest_pos()
-            .filter(|at| response.drag_stopped() && ui.ctx().layer_id_at(*at) != Some(ui.layer_id()));
-        Some(Choice::Place(entry, dropped.or(response.clicked().then(|| ui.ctx().content_rect().center()))?))
+        response.clicked().then(|| Choice::Place(entry, ui.ctx().content_rect().center()))
+    }
+
+    fn dropped(&mut self, ui: &Ui) -> Option<Choice> {
+        let Some(entry) = self.held.take_if(|_| !ui.input(|input| input.pointer.any_down())) else {
+            self.held.iter().for_each(|_| ui.ctx().set_cursor_icon(CursorIcon::Copy));
+            return None;
+        };
+        Some(Choice::Place(
+            entry,
+            ui.ctx().pointer_latest_pos().filter(|at| ui.ctx().layer_id_at(*at) != Some(ui.layer_id()))?,
+        ))
     }
 
     fn buttons(&mut self, ui: &mut Ui, tokens: &Tokens) -> Option<Choice> {

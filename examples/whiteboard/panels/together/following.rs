@@ -27,7 +27,7 @@ const FRAME_PX: f32 = 4.0;
 const AROUND_PX: f32 = 2.0 * widgets::MARGIN_PX + widgets::FRAME_WIDTH_PX + 16.0;
 const BUTTON_PX: f32 = 84.0;
 /// From this width on, the line fits between the panels at the bottom.
-const WIDE_PX: f32 = 1000.0;
+const WIDE_PX: f32 = 1200.0;
 
 pub fn show(
     mut contexts: EguiContexts,

@@ -48,6 +48,8 @@ pub fn a_teacher_writes_on_a_pdf_presents_it_and_exports_it() {
         ada.follow(next);
     }
     bob.is_told("stopped presenting");
+    bob.press("alt+shift+d");
+    bob.sees_pixel("a page on which light ink can be read", (900, 200), [115; 3]);
 
     ada.press("ctrl+slash");
     ada.answer("Find a command", "pdf");
@@ -125,6 +127,9 @@ pub fn a_library_stays_with_its_person() {
     ada.does(&["choose Library", "choose Save", "choose Remove…", "choose Decision", "choose Remove 1"]);
     says(&lab.path("library.excalidrawlib"), "Decision");
     offers(&ada, "Decision", false);
+    ada.choose("Close");
+    offers(&ada, "Shape", false);
+    ada.press("alt+l");
     offers(&ada, "Shape", true);
 }
 

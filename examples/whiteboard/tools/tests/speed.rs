@@ -13,9 +13,9 @@ fn measure(what: &str, mut work: impl FnMut(i32)) {
         work(round);
         start.elapsed()
     };
-    let mut times: Vec<_> = (0..41).map(time).collect();
+    let mut times: Vec<_> = (0..21).map(time).collect();
     times.sort();
-    println!("{what}: {:.1?} in the median, {:.1?} at most", times[20], times[40]);
+    println!("{what}: {:.1?} in the median, {:.1?} at most", times[10], times[20]);
 }
 
 #[test]

@@ -26,7 +26,7 @@ fn pages_become_locked_pictures_in_frames_below_the_drawing() {
         elements(&Export::with(&options, "--open", &first_hour("worksheet.pdf"), "excalidraw").flawless("the pages"));
     let line = |it: &Value| ["type", "x", "y", "width", "locked"].map(|name| it[name].to_string()).join(" ");
     let page = |top| [format!("\"image\" 40.0 {top}.0 1123.0 true"), format!("\"frame\" 40.0 {top}.0 1123.0 false")];
-    assert_eq!(saved[1..].iter().map(line).collect::<Vec<_>>(), [200, 1074, 1948].map(page).concat());
+    assert_eq!(saved[1..].iter().map(line).collect::<Vec<_>>(), [200, 1174, 2148].map(page).concat());
 }
 
 #[test]
@@ -35,7 +35,11 @@ fn a_document_that_cannot_be_opened_says_why() {
     let mut without_contents = whole.clone();
     let at = whole.windows(10).rposition(|it| it == b"/Contents ").unwrap();
     without_contents[at + 9..at + 11].copy_from_slice(b" 0");
+    let mut flipped = with_frames(1);
+    let at = flipped.windows(7).position(|it| it == b"stream\n").unwrap();
+    flipped[at + 30] ^= 1;
     for (file, reason) in [
+        (flipped, "is damaged"),
         (fs::read(first_hour("encrypted.pdf")).unwrap(), "is encrypted"),
         (whole[..whole.len() / 2].to_vec(), "is incomplete"),
         (b"%PDF-1.7\nnothing\n%%EOF".to_vec(), "is damaged"),
