@@ -17,6 +17,7 @@ async function sitDown(browser) {
     const board = await Board.open(await browser(), (await Host.start()).url, { viewport, query: "&name=Ada" });
     await board.wait("a board that goes on", (status) => status.role === "leader" && status.branch);
     await board.page.focus("#board");
+    await listen(board);
     return board;
 }
 
@@ -41,9 +42,19 @@ async function drop({ page }, name) {
     }, bytes);
 }
 
+/** Keeps all notices, because a slow page may show one for a single frame. */
+function listen({ page }) {
+    return page.evaluate(() => {
+        const root = document.documentElement;
+        const keep = () => (window.notices += `\n${JSON.parse(root.dataset.controls).notice}`);
+        window.notices = "";
+        new MutationObserver(keep).observe(root, { attributeFilter: ["data-controls"] });
+    });
+}
+
 function isTold({ page }, text) {
-    const notice = () => page.evaluate(() => JSON.parse(document.documentElement.dataset.controls).notice);
-    return until(text, async () => (await notice())?.includes(text), notice);
+    const notices = () => page.evaluate(() => window.notices);
+    return until(text, async () => (await notices()).includes(text), notices);
 }
 
 /** Runs a command of the palette, and returns the file instead of downloading it. */
@@ -71,6 +82,7 @@ for (const browser of [chromium, firefox]) {
         const bob = await Board.open(await chromium(), await ada.link(), phone);
         await act(ada, "key alt+shift+p");
         await act(bob, "choose Follow");
+        await listen(bob);
         for (const color of [[255, 200, 200], [200, 255, 200], [200, 200, 255]]) {
             await showsPixel(bob, `the slide in ${color}`, [50, 480], isNear(color));
             await act(ada, "key Right");

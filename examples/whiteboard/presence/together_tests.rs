@@ -4,7 +4,7 @@
 use super::*;
 use crate::{
     board::{BoardPlugin, together::Selected},
-    editor::{Command, Notice, Selection},
+    editor::{Command, Notice, Selection, slides::Slideshow},
 };
 use bevy::{ecs::system::RunSystemOnce, window::PrimaryWindow};
 use bevy_quorum::playtest::{Guest, Party};
@@ -24,6 +24,7 @@ impl Lab {
                 .init_resource::<Time<Real>>()
                 .init_resource::<People>()
                 .init_resource::<Following>()
+                .init_resource::<Slideshow>()
                 .init_resource::<Pointer>()
                 .init_resource::<View>()
                 .init_resource::<Shown>()

@@ -4,7 +4,7 @@ const SCRIPT = `onmessage = async ({ data: { address, file } }) => {
     let converter;
     try {
         converter = await import(address);
-        await converter.default();
+        await converter.default({ module_or_path: new URL("worker_bg.wasm", address) });
     } catch {
         return postMessage({ isMissing: true });
     }

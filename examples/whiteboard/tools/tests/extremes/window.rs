@@ -10,7 +10,10 @@ use crate::{
     native::folder::Folder,
     panels::PanelsPlugin,
     recent::BoardsPlugin,
-    transfer::dropped_files::FileOverBoard,
+    transfer::{
+        dropped_files::{FileOverBoard, Inbox},
+        library::OwnLibrary,
+    },
 };
 use bevy::prelude::*;
 use bevy_egui::{
@@ -35,6 +38,8 @@ pub fn window(app: &mut App) {
         .init_resource::<ClearColor>()
         .init_resource::<EguiGlobalSettings>()
         .init_resource::<FileOverBoard>()
+        .init_resource::<Inbox>()
+        .init_resource::<OwnLibrary>()
         .insert_resource(crate::recent::BoardFolder(folder.path().to_owned()))
         .insert_resource(Boards { _folder: boards })
         .add_message::<StartOwnBoard>()
