@@ -168,7 +168,7 @@ pub fn send(
     let is_watched = following.leader().is_none() && me.is_some_and(|me| people.followers(me).next().is_some());
     // A window of another shape can show the slide larger than this whole window.
     let slide = show.0.map(|slide| slide.sight).filter(|sight| fitted(*sight, window.size()) == *view);
-    pacer.keep_up(Outlook {
+    pacer.keep_repeating(Outlook {
         sight: is_watched
             .then(|| Sight::of(slide.unwrap_or(Rect::from_corners(view.corner, view.to_board(window.size()))))),
         follows: following.leader(),

@@ -27,6 +27,14 @@ struct Sent<T> {
 }
 
 impl<T: Portable + Default + PartialEq> Pacer<'_, '_, T> {
+    /// Like [`Self::keep_up`], but repeats every value except the default without end.
+    pub fn keep_repeating(&mut self, value: T) {
+        if value != T::default() {
+            self.sent.repeats = REPEATS;
+        }
+        self.keep_up(value);
+    }
+
     /// Takes the value of this frame. The others assume the default until they hear something else.
     pub fn keep_up(&mut self, value: T) {
         let Some(room) = self.rooms.iter().next() else { return };
