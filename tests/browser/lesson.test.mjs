@@ -114,10 +114,10 @@ test("a board is renamed, duplicated and deleted, and the library outlives it", 
     await act(ada, "choose Menu", "choose Your boards", "choose Delete the board…");
     await click(ada.page, "Delete the only copy");
     await isTold(ada, "Deleted the board");
-    assert.deepEqual((await databases()).filter((name) => first.includes(name)), ["whiteboard-library"]);
 
     await ada.page.reload();
     await hasTitle("Copy of Maths");
+    assert.deepEqual((await databases()).filter((name) => first.includes(name)), ["whiteboard-library"]);
     await drop(ada, "headless/files/cases/18-library.excalidrawlib");
     await locate(ada.page, "Shape");
     await act(ada, "choose Crate");

@@ -16,8 +16,9 @@ export async function deleteBoard(id) {
     if (locks?.held?.some(({ name }) => name?.includes(id))) throw new Error("it is open in another tab");
     for (const { name } of await indexedDB.databases()) {
         if (!name?.includes(id)) continue;
-        // Pages over plain HTTP have no locks. There, this waits until the other tab is closed.
-        await result(indexedDB.deleteDatabase(name));
+        const request = indexedDB.deleteDatabase(name);
+        // This page may still have a connection to a board that it has left. The browser goes on once that is closed.
+        await Promise.race([result(request), new Promise((resolve) => (request.onblocked = resolve))]);
     }
 }
 
