@@ -160,8 +160,10 @@ fn different_states_fail_the_script() {
 }
 
 fn a_panic_is_shown_under_its_players_name() {
-    let texts = ["Player 3 | the dragon is missing", "Playtest | Player 3 panicked: the dragon is missing (at "];
-    Run::start("panics", &[("QUORUM_SCRIPT", "6s end")]).ends(1, &texts);
+    let texts = ["Playtest | Player 3 panicked: the dragon is missing (at "];
+    let printed = Run::start("panics", &[("QUORUM_SCRIPT", "6s end")]).ends(1, &texts);
+    // A player's output and its reports take different ways, so either may come first.
+    assert!(printed.iter().any(|line| line == "Player 3 | the dragon is missing"), "{printed:#?}");
 }
 
 fn a_handler_that_panics_and_a_player_that_quits_fail_the_script() {
