@@ -13,8 +13,9 @@ afterEach(cleanUp);
 const FILES = new URL("../../examples/whiteboard/tests/", import.meta.url);
 const viewport = { width: 1280, height: 800 };
 
-async function sitDown(browser) {
-    const board = await Board.open(await browser(), (await Host.start()).url, { viewport, query: "&name=Ada" });
+async function sitDown(browser, site = "127.0.0.1") {
+    const url = (await Host.start()).url.replace("127.0.0.1", site);
+    const board = await Board.open(await browser(), url, { viewport, query: "&name=Ada" });
     await board.wait("a board that goes on", (status) => status.role === "leader" && status.branch);
     await board.page.focus("#board");
     await listen(board);
@@ -114,14 +115,31 @@ test("a board is renamed, duplicated and deleted, and the library outlives it", 
     await act(ada, "choose Menu", "choose Your boards", "choose Delete the board…");
     await click(ada.page, "Delete the only copy");
     await isTold(ada, "Deleted the board");
+    assert.deepEqual((await databases()).filter((name) => first.includes(name)), ["whiteboard-library"]);
 
     await ada.page.reload();
     await hasTitle("Copy of Maths");
-    assert.deepEqual((await databases()).filter((name) => first.includes(name)), ["whiteboard-library"]);
     await drop(ada, "headless/files/cases/18-library.excalidrawlib");
     await locate(ada.page, "Shape");
     await act(ada, "choose Crate");
     assert.deepEqual((await ada.wait("the crate", ({ elements }) => elements.rectangle === 2)).elements, { rectangle: 2 });
+});
+
+test("on plain http, a board that is open in another tab isn't deleted", async () => {
+    const browser = await chromium({ args: ["--host-resolver-rules=MAP board.test 127.0.0.1"] });
+    const ada = await sitDown(() => browser, "board.test");
+    const link = await ada.link();
+    await act(ada, "key r", "drag 400 300 600 450", "choose Menu", "choose Your boards", "choose New board");
+    await ada.wait("an empty board", ({ elements }) => !elements.rectangle);
+    const tab = await Board.open(browser, link, { viewport });
+    await tab.wait("the first board", ({ elements }) => elements.rectangle === 1);
+    const steps = ["choose Delete the board…", "choose Delete the only copy"];
+    await ada.page.bringToFront();
+    await act(ada, "choose Menu", "choose Your boards", ...steps);
+    await isTold(ada, "it is open in another tab");
+    await tab.page.close();
+    await act(ada, ...steps);
+    await isTold(ada, "Deleted the board");
 });
 
 test("Save writes to the file that Save As has asked for", async () => {

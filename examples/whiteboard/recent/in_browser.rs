@@ -2,7 +2,11 @@
 
 use super::{Card, board_of, newest_first};
 use crate::platform::browser::{address, message, storage};
-use bevy_quorum::prelude::{Invitation, Room};
+use bevy_quorum::{
+    prelude::{Invitation, Room},
+    storage::{BrowserPlace, StorageError},
+};
+use std::time::Duration;
 use web_sys::Storage;
 
 const KEY: &str = "whiteboard-boards";
@@ -10,6 +14,8 @@ const KEY: &str = "whiteboard-boards";
 const NEW_KEY: &str = "whiteboard-new";
 /// Older cards lose their pictures, because a browser has little space for them. Their links stay.
 const PICTURES_MAX: usize = 24;
+/// How long a board may stay locked after a tab has left it.
+const CLOSING: Duration = Duration::from_secs(3);
 
 /// A page needs nothing but the room to know where it is.
 pub type Here = ();
@@ -36,8 +42,18 @@ pub fn forget(link: &str) {
 
 /// Deletes this browser's copies of a board.
 pub async fn delete(link: String) -> Result<(), String> {
-    let board = board_of(&link).map_err(|error| error.to_string())?;
-    storage::delete_board(&board.to_string()).await.map_err(message)?;
+    let board = board_of(&link).map_err(|error| error.to_string())?.to_string();
+    let all = js_sys::Array::from(&storage::database_names().await.map_err(message)?);
+    let names: Vec<_> = all.iter().filter_map(|name| name.as_string()).filter(|name| name.contains(&board)).collect();
+    for name in &names {
+        // Other errors come from the database of pictures, or from a damaged store.
+        if let Err(StorageError::InUse { .. }) = BrowserPlace::take(name, CLOSING).await {
+            return Err("it is open in another tab".to_owned());
+        }
+    }
+    for name in &names {
+        storage::delete_database(name).await.map_err(message)?;
+    }
     store(without(&link))
 }
 

@@ -2,7 +2,7 @@
 
 use super::{Card, newest_first};
 use bevy::prelude::{Res, Resource};
-use bevy_quorum::prelude::Room;
+use bevy_quorum::{blobs::BlobId, prelude::Room};
 use std::{
     fs::{self, File},
     io::{self, Read},
@@ -13,8 +13,8 @@ const CARD_FILE: &str = "card.json";
 /// The file in a board's folder that is locked while the board is open.
 const LOCK_FILE: &str = "room.lock";
 /// What else a board keeps in its folder. With `--data`, people may have their own files there.
-const FILES: [&str; 4] = ["room.redb", "listen", "continued", CARD_FILE];
-const FOLDERS: [&str; 2] = ["blobs", "version-2"];
+const FILES: [&str; 7] =
+    ["room.redb", "version-2/room.redb", "version-2/room.lock", "blobs/unfinished", "listen", "continued", CARD_FILE];
 /// Larger files aren't read.
 const CARD_BYTES_MAX: u64 = 256 * 1024;
 
@@ -49,14 +49,17 @@ pub async fn delete(place: String) -> Result<(), String> {
     let folder = Path::new(&place);
     let lock = File::open(folder.join(LOCK_FILE)).ok();
     lock.iter().try_for_each(File::try_lock).map_err(|_| "it is open in another window")?;
-    let folders = FOLDERS.iter().map(|name| fs::remove_dir_all(folder.join(name)));
-    let results = FILES.iter().map(|name| fs::remove_file(folder.join(name))).chain(folders);
+    let is_picture = |name: &str| name.split_once('-').is_some_and(|(id, _)| id.parse::<BlobId>().is_ok());
+    let pictures = fs::read_dir(folder.join("blobs")).into_iter().flatten().flatten();
+    let pictures = pictures.filter(|file| file.file_name().to_str().is_some_and(is_picture)).map(|file| file.path());
+    let results = pictures.chain(FILES.map(|name| folder.join(name))).map(fs::remove_file);
     if let Some(error) = results.filter_map(Result::err).find(|error| error.kind() != io::ErrorKind::NotFound) {
         return Err(error.to_string());
     }
     drop(lock);
-    // This fails if anything else is in the folder.
-    let _ = fs::remove_file(folder.join(LOCK_FILE)).and_then(|()| fs::remove_dir(folder));
+    let _ = fs::remove_file(folder.join(LOCK_FILE));
+    // A folder stays if anything else is in it.
+    let _ = [&folder.join("blobs"), &folder.join("version-2"), folder].map(fs::remove_dir);
     Ok(())
 }
 
@@ -99,11 +102,12 @@ mod tests {
         lock.lock().unwrap();
         assert_eq!(last_opened(root.path()).unwrap(), root.path().join("a"), "b is open in another window");
         let delete = |name| bevy::tasks::block_on(delete(root.path().join(name).display().to_string()));
-        fs::write(root.path().join("a/notes.txt"), "mine").unwrap();
+        let files = ["a/notes.txt", "a/blobs/my-notes.txt", &format!("a/blobs/{}-9.0", "ab".repeat(32))];
+        let files = files.map(|name| root.path().join(name));
+        fs::create_dir(root.path().join("a/blobs")).unwrap();
+        files.iter().for_each(|file| fs::write(file, "mine").unwrap());
         assert_eq!([delete("a"), delete("b")], [Ok(()), Err("it is open in another window".to_owned())]);
-        assert_eq!(
-            ["a/card.json", "a/notes.txt", "b/card.json"].map(|it| root.path().join(it).exists()),
-            [false, true, true]
-        );
+        assert_eq!(files.map(|file| file.exists()), [true, true, false]);
+        assert_eq!(["a/card.json", "b/card.json"].map(|it| root.path().join(it).exists()), [false, true]);
     }
 }

@@ -42,6 +42,7 @@ pub(super) async fn serve(name: String, queue: Arc<Queue>) {
             tracing::warn!("can't keep blobs: {error}; others still have them");
         }
     }
+    database.close();
 }
 
 async fn open(name: &str) -> Result<Database, OpenDbError> {

@@ -62,8 +62,9 @@ impl Database {
             meta.get::<JsValue, _, _>(record::VERSION).primitive()?.await
         };
         let is_intact = matches!(has_version.await, Ok(Some(_)));
-        let unused = if is_intact { self.inner.replace(connection) } else { connection };
-        unused.close();
+        if is_intact {
+            self.inner.swap(&fresh.inner);
+        }
         is_intact
     }
 
@@ -152,6 +153,15 @@ impl Database {
             return full(&self.name, &error).await;
         }
         StorageError::Io { path: path(&self.name), source: Arc::new(io::Error::other(error.to_string())) }
+    }
+}
+
+/// An open connection would keep everybody from deleting the database. Running transactions still complete.
+impl Drop for Database {
+    fn drop(&mut self) {
+        if Rc::strong_count(&self.inner) == 1 {
+            self.connection().close();
+        }
     }
 }
 

@@ -10,16 +10,14 @@ export async function isPersistent() {
     return (await navigator.storage?.persisted().catch(() => false)) ?? false;
 }
 
-/** @param {string} id The room's id, which is a part of the names of its databases and locks. */
-export async function deleteBoard(id) {
-    const locks = await navigator.locks?.query();
-    if (locks?.held?.some(({ name }) => name?.includes(id))) throw new Error("it is open in another tab");
-    for (const { name } of await indexedDB.databases()) {
-        if (!name?.includes(id)) continue;
-        const request = indexedDB.deleteDatabase(name);
-        // This page may still have a connection to a board that it has left. The browser goes on once that is closed.
-        await Promise.race([result(request), new Promise((resolve) => (request.onblocked = resolve))]);
-    }
+/** @returns {Promise<(string | undefined)[]>} */
+export async function databaseNames() {
+    return (await indexedDB.databases()).map(({ name }) => name);
+}
+
+/** @param {string} name */
+export async function deleteDatabase(name) {
+    await result(indexedDB.deleteDatabase(name));
 }
 
 /**

@@ -6,8 +6,10 @@ use wasm_bindgen::prelude::*;
 extern "C" {
     #[wasm_bindgen(js_name = isPersistent)]
     pub async fn is_persistent() -> JsValue;
-    #[wasm_bindgen(catch, js_name = deleteBoard)]
-    pub async fn delete_board(id: &str) -> Result<JsValue, JsValue>;
+    #[wasm_bindgen(catch, js_name = databaseNames)]
+    pub async fn database_names() -> Result<JsValue, JsValue>;
+    #[wasm_bindgen(catch, js_name = deleteDatabase)]
+    pub async fn delete_database(name: &str) -> Result<JsValue, JsValue>;
     #[wasm_bindgen(catch, js_name = accessLibrary)]
     pub async fn access_library(text: Option<&str>) -> Result<JsValue, JsValue>;
     #[wasm_bindgen(catch, js_name = saveBoard)]
