@@ -142,7 +142,7 @@ test("on plain http, a board that is open in another tab isn't deleted", async (
     await isTold(ada, "Deleted the board");
 });
 
-test("Save writes to the file that Save As has asked for", async () => {
+test("Save writes to the file that Save As has asked for, until another program changes it", async () => {
     const ada = await sitDown(chromium);
     // No script can answer the system's dialog, but the file is a real one of the browser's.
     await ada.page.evaluate(async () => {
@@ -154,4 +154,8 @@ test("Save writes to the file that Save As has asked for", async () => {
     await isTold(ada, "Saved as plan.excalidraw");
     await act(ada, "key o", "drag 400 300 600 450", "key ctrl+s");
     await until("the ellipse in that file", async () => (await text()).includes("ellipse"));
+    await settle(ada.page);
+    await ada.page.evaluate(async () => new Blob(["Other work"]).stream().pipeTo(await window.chosen.createWritable()));
+    assert.match(String(await saved(ada, "save to a file")), /ellipse/);
+    assert.equal(await text(), "Other work");
 });

@@ -32,7 +32,7 @@ pub enum Command {
     ChooseFile,
     /// Saves the board to a file.
     Save(Format),
-    /// Saves the selected elements to a file.
+    /// Saves the selected elements, or the board, to a new file.
     SaveSelected(Format),
     /// Asks where to save the board from now on.
     SaveAs,
@@ -103,7 +103,7 @@ impl Command {
         match self {
             Self::Take(tool) => tool != Tool::Hand,
             Self::Toggle(Open::Ask(_) | Open::Library) => true,
-            Self::SaveAs | Self::Slideshow | Self::TurnSlide(_) => false,
+            Self::SaveSelected(_) | Self::SaveAs | Self::Slideshow | Self::TurnSlide(_) => false,
             Self::ZoomIn | Self::ZoomOut | Self::ZoomReset | Self::ZoomToFit | Self::ZoomToSelection => false,
             Self::SwitchTheme | Self::SwitchGrid | Self::SwitchPanels | Self::SwitchReadOnly | Self::SwitchNumbers => {
                 false

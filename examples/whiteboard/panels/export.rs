@@ -48,10 +48,8 @@ pub fn show(
         let picture = file.clone().and_then(|file| texture(context, &file));
         *preview = picture.unwrap_or_else(|reason| Preview::Failed(format!("There is no preview: {reason}")));
     }
-    let (title, save): (_, fn(Format) -> Command) = match selection.is_empty() {
-        true => ("Export the board", Command::Save),
-        false => ("Export the selection", Command::SaveSelected),
-    };
+    let (title, save) =
+        (if selection.is_empty() { "Export the board" } else { "Export the selection" }, Command::SaveSelected);
     let (mut chosen, before) = (None, *options);
     let stays = widgets::dialog(context, tokens, title, WIDTH_PX, |ui| {
         picture(ui, &preview);

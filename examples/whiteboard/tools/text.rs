@@ -114,7 +114,10 @@ pub fn close_for_commands(mut writer: Writer, mut commands: MessageReader<Comman
         if matches!(command, Command::Toggle(open) if open.takes_keys()) {
             writer.finish();
         }
-        let needs_text = matches!(command, Command::Save(_) | Command::SaveAs | Command::Toggle(Open::Boards));
+        let needs_text = matches!(
+            command,
+            Command::Save(_) | Command::SaveAs | Command::SaveSelected(_) | Command::Toggle(Open::Boards)
+        );
         if needs_text || matches!(command, Command::Take(_) | Command::Undo | Command::Redo) {
             writer.close();
         }

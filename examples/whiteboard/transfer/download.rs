@@ -26,6 +26,7 @@ pub fn request(
     let selected = || with_contents(selection.ids(), Locked::Included, &board, &shown);
     for command in commands.read() {
         let (format, reason, only) = match *command {
+            Command::Save(Format::Excalidraw) => (Format::Excalidraw, Reason::Save, BTreeSet::new()),
             Command::Save(format) => (format, Reason::Download, BTreeSet::new()),
             Command::SaveSelected(format) => (format, Reason::Download, selected()),
             Command::SaveAs => (Format::Excalidraw, Reason::SaveAs, BTreeSet::new()),
@@ -47,7 +48,7 @@ pub fn download(
     for saved in saved.read() {
         let Save { format, reason, ref only } = saved.request;
         match (reason, &saved.file) {
-            (Reason::Download | Reason::SaveAs, Ok(file)) => {
+            (Reason::Download | Reason::Save | Reason::SaveAs, Ok(file)) => {
                 let too_large = check_size(file.len() as u64).is_err().then(|| TOO_LARGE.to_owned());
                 let remarks = [saved.warning(), saved.remark.clone(), too_large].into_iter().flatten();
                 let report = |result: Result<String, String>| {
@@ -60,7 +61,7 @@ pub fn download(
                 let (file, asks) =
                     (Download::new(name, format.ending(), format.media_type(), file.clone()), reason == Reason::SaveAs);
                 // Only the whole board may replace its file.
-                if asks || format == Format::Excalidraw && only.is_empty() && saved.missing == 0 {
+                if asks || reason == Reason::Save && saved.missing == 0 {
                     let saving = file.save_board(format!("{:?}", rooms.iter().next()), asks);
                     jobs.push_mut(default()).start(waker.as_deref(), async { report(saving.await) });
                 } else {
@@ -76,7 +77,9 @@ pub fn download(
                 };
                 notice.copy_picture(file.clone(), message);
             }
-            (Reason::Download | Reason::SaveAs | Reason::Copy, Err(reason)) => notice.show(failure(reason)),
+            (Reason::Download | Reason::Save | Reason::SaveAs | Reason::Copy, Err(reason)) => {
+                notice.show(failure(reason))
+            }
             _ => {}
         }
     }

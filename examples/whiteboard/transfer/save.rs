@@ -44,6 +44,8 @@ impl Save {
 pub enum Reason {
     /// A person wants to have the file.
     Download,
+    /// The same, and it replaces the one that they saved last.
+    Save,
     /// The same, and they want to choose its place.
     SaveAs,
     /// A person wants the elements in their library.

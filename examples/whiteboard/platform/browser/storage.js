@@ -2,7 +2,10 @@
 
 const LIBRARY = "whiteboard-library";
 
-/** @type {Map<string, FileSystemFileHandle>} The file that this person has chosen for each board. */
+/**
+ * The file that this person has chosen for each board, and when it was saved last.
+ * @type {Map<string, { file: FileSystemFileHandle, time?: number }>}
+ */
 const chosen = new Map();
 
 /** @returns {Promise<boolean>} */
@@ -40,7 +43,8 @@ export async function accessLibrary(text) {
 }
 
 /**
- * Writes a board to its file. Returns that file's name, `null` if the person has cancelled, and nothing without a file.
+ * Writes a board to its file. Returns that file's name, `null` if the person has cancelled, and nothing without a file
+ * or if another program has changed it.
  * @param {string} board
  * @param {Uint8Array<ArrayBuffer>} bytes
  * @param {string} [suggestedName] Asks for another file first, if the browser can.
@@ -49,16 +53,19 @@ export async function accessLibrary(text) {
 export async function saveBoard(board, bytes, suggestedName) {
     if (suggestedName && "showSaveFilePicker" in window && typeof window.showSaveFilePicker === "function") {
         try {
-            chosen.set(board, await window.showSaveFilePicker({ suggestedName }));
+            chosen.set(board, { file: await window.showSaveFilePicker({ suggestedName }) });
         } catch (error) {
             return error instanceof DOMException && error.name === "AbortError" ? null : undefined;
         }
     }
-    const file = chosen.get(board);
-    const stream = await file?.createWritable();
-    await stream?.write(bytes);
-    await stream?.close();
-    return file?.name;
+    const { file, time } = chosen.get(board) ?? {};
+    const changedAt = async () => (await file?.getFile().catch(() => undefined))?.lastModified;
+    if (!file || (time !== undefined && time !== (await changedAt()))) return undefined;
+    const stream = await file.createWritable();
+    await stream.write(bytes);
+    await stream.close();
+    chosen.set(board, { file, time: await changedAt() });
+    return file.name;
 }
 
 /**

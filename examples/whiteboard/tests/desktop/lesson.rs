@@ -91,6 +91,8 @@ pub fn boards_are_named_saved_duplicated_and_deleted() {
     ada.press("ctrl+s");
     says(&lab.path("Maths-7 2.excalidraw"), "freedraw");
     says(&chosen, "Another program's work");
+    ada.does(&["key Escape", "choose Menu", "choose Export with a preview…", "choose Excalidraw"]);
+    says(&lab.path("Maths-7 3.excalidraw"), "freedraw");
 
     ada.does(&["choose Menu", "choose Your boards", "choose Duplicate this board"]);
     says(&lab.path("window-2/card.json"), "Copy of Maths/7");
