@@ -292,8 +292,11 @@ pub fn dialog(context: &Context, tokens: &Tokens, title: &str, width: f32, add: 
 pub fn side_panel(context: &Context, tokens: &Tokens, title: &str, add: impl FnOnce(&mut Ui)) -> bool {
     let top = MARGIN_PX + if is_phone(context) { 0.0 } else { row_px(context) };
     let panel = area(title, Align2::RIGHT_TOP, vec2(-MARGIN_PX, top)).order(Order::Foreground).show(context, |ui| {
-        frame(tokens).inner_margin(Margin::same(10)).show(ui, |ui| {
-            ui.set_width(SIDE_PANEL_PX);
+        let frame = frame(tokens).inner_margin(Margin::same(10));
+        frame.show(ui, |ui| {
+            let whole = context.content_rect().width() - 2.0 * MARGIN_PX - frame.total_margin().sum().x;
+            // The panels behind it would show in a narrow gap.
+            ui.set_width(if whole < 1.5 * SIDE_PANEL_PX { whole } else { SIDE_PANEL_PX });
             let clicked = title_row(ui, tokens, title);
             add(ui);
             clicked

@@ -5,9 +5,9 @@ use crate::editor::draft;
 use crate::{
     board::Drafts,
     editor::{Notice, Pointer, Selection, Tool, Toolbox, View},
-    formats::{self, Difference, Scene},
+    formats::{self, Difference, Scene, library::Library},
     transfer::{
-        dropped_files::{FileDrag, check_size},
+        dropped_files::{FileDrag, Inbox, check_size},
         pictures::SceneQueue,
     },
 };
@@ -85,13 +85,19 @@ pub fn paste(
     (mut selection, mut drafts, mut toolbox): (ResMut<Selection>, ResMut<Drafts>, ResMut<Toolbox>),
     (mut clipboard, view, mut notice): (ResMut<Clipboard>, Res<View>, ResMut<Notice>),
     (rooms, window): (Query<&Room>, Single<&Window, With<PrimaryWindow>>),
-    (pointer, waker): (Res<Pointer>, Option<Res<AppWaker>>),
+    (pointer, inbox, waker): (Res<Pointer>, Option<Res<Inbox>>, Option<Res<AppWaker>>),
 ) {
     let Some(room) = rooms.iter().next().filter(|_| !toolbox.only_watches) else { return pasted.clear() };
     let mut ready = Vec::new();
     for event in pasted.read() {
         clipboard.place = if let FileDrag::Placed(_, at) = event { Some(*at) } else { None };
         match event {
+            FileDrag::Pasted(text)
+                if let Some(inbox) = &inbox
+                    && !matches!(Library::read(text), Ok(None)) =>
+            {
+                inbox.push(FileDrag::Dropped(Ok(text.clone().into_bytes())));
+            }
             FileDrag::Pasted(text) | FileDrag::Placed(text, _) if !clipboard.texts.contains(text) => {
                 if let Some(scene) = Clipboard::elements(text, &toolbox, &mut notice) {
                     clipboard.pasted.push(scene);

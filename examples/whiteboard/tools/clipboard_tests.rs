@@ -203,3 +203,12 @@ fn a_picture_in_the_log_of_an_earlier_version_is_still_added() {
     room.play(NodeId(1), &Earlier { id: ElementId(1), area: picture().drawn.area, file }).unwrap();
     assert!(!room.app().world().resource::<Board>().is_empty());
 }
+
+#[test]
+fn a_pasted_library_stays_off_the_board() {
+    let mut desk = Desk::new();
+    desk.world().init_resource::<Inbox>();
+    let library = include_str!("../tests/headless/files/cases/18-library.excalidrawlib");
+    desk.world().write_message(FileDrag::Pasted(library.to_owned()));
+    assert_eq!(desk.stack(), [""; 0]);
+}

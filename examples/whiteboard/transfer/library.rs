@@ -65,21 +65,24 @@ pub fn keep_library(
 
 /// Returns the new library, and what to tell the person. A stored library that can't be read is never replaced.
 async fn carry_out(change: LibraryChange) -> Result<(Library, Option<String>), String> {
-    let stored = library_store::load().await?;
-    let library = Library::read(&stored).ok().flatten().or(stored.is_empty().then(Library::default));
-    let mut library = library.ok_or("its file, library.excalidrawlib, is damaged")?;
-    let news = match change {
-        LibraryChange::Reload => return Ok((library, None)),
-        LibraryChange::Add(new) => Some(match library.add(new).map_err(|error| error.to_string())? {
-            0 => "There is nothing new for your library".to_owned(),
-            1 => "Added 1 shape to your library".to_owned(),
-            count => format!("Added {count} shapes to your library"),
-        }),
-        LibraryChange::Remove(ids) => {
-            library.0.retain(|entry| !ids.contains(&entry.id));
-            None
+    loop {
+        let stored = library_store::load().await?;
+        let library = Library::read(&stored).ok().flatten().or(stored.is_empty().then(Library::default));
+        let mut library = library.ok_or("its file, library.excalidrawlib, is damaged")?;
+        let news = match &change {
+            LibraryChange::Reload => return Ok((library, None)),
+            LibraryChange::Add(new) => Some(match library.add(new.clone()).map_err(|error| error.to_string())? {
+                0 => "There is nothing new for your library".to_owned(),
+                1 => "Added 1 shape to your library".to_owned(),
+                count => format!("Added {count} shapes to your library"),
+            }),
+            LibraryChange::Remove(ids) => {
+                library.0.retain(|entry| !ids.contains(&entry.id));
+                None
+            }
+        };
+        if library_store::replace(&stored, &library.write()).await? {
+            return Ok((library, news));
         }
-    };
-    library_store::store(&library.write()).await?;
-    Ok((library, news))
+    }
 }

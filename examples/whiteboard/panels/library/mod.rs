@@ -88,8 +88,9 @@ pub fn show(
         Some(Choice::Place(entry, at)) => inbox.push(FileDrag::Placed(entry.drawing(), Vec2::new(at.x, at.y))),
         Some(Choice::Remove(ids)) => library.change(LibraryChange::Remove(ids)),
         Some(Choice::Save) => {
-            let file = library.stored.clone().unwrap_or_default().write().into_bytes();
-            let saved = Download::new("library", ENDING, MEDIA_TYPE, file).save_new();
+            let file = library.stored.as_ref().map(Library::write).ok_or_else(|| "it hasn't been read".to_owned());
+            let saved =
+                file.and_then(|file| Download::new("library", ENDING, MEDIA_TYPE, file.into_bytes()).save_new());
             notice.show(saved.unwrap_or_else(|reason| format!("The library can't be saved: {reason}")));
         }
         Some(Choice::Run(command)) => _ = commands.write(command),
@@ -104,6 +105,7 @@ impl Panel {
             (0, _) if self.query.is_empty() => "Open an .excalidrawlib file, or add what you have selected.",
             (0, _) => "No shape has these words.",
             (_, Some(_)) => "Click the shapes to remove. You can't undo that.",
+            (_, None) if widgets::is_phone(ui.ctx()) => "Type to search. Tap a shape to add it.",
             (_, None) => "Type to search. Click a shape, or drag it onto the board.",
         });
         let (height, mut choice) = ((ui.ctx().content_rect().height() - AROUND_PX).max(CELL_PX), None);

@@ -24,17 +24,19 @@ export async function deleteDatabase(name) {
 }
 
 /**
- * Stores the library if there is a text, and otherwise returns it.
- * @param {string} [text]
+ * Returns the stored library. If that is `before`, this also replaces it.
+ * @param {string} [before]
+ * @param {string} [after]
  * @returns {Promise<unknown>}
  */
-export async function accessLibrary(text) {
+export async function accessLibrary(before, after) {
     const opening = indexedDB.open(LIBRARY);
     opening.onupgradeneeded = () => opening.result.createObjectStore(LIBRARY);
     const database = await result(opening);
     const transaction = database.transaction(LIBRARY, "readwrite");
     const table = transaction.objectStore(LIBRARY);
-    const request = text === undefined ? table.get(0) : table.put(text, 0);
+    const request = table.get(0);
+    request.onsuccess = () => (request.result ?? "") === before && table.put(after, 0);
     database.close();
     return new Promise((resolve, reject) => {
         transaction.oncomplete = () => resolve(request.result);

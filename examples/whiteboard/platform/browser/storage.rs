@@ -11,7 +11,7 @@ extern "C" {
     #[wasm_bindgen(catch, js_name = deleteDatabase)]
     pub async fn delete_database(name: &str) -> Result<JsValue, JsValue>;
     #[wasm_bindgen(catch, js_name = accessLibrary)]
-    pub async fn access_library(text: Option<&str>) -> Result<JsValue, JsValue>;
+    pub async fn access_library(before: Option<&str>, after: Option<&str>) -> Result<JsValue, JsValue>;
     #[wasm_bindgen(catch, js_name = saveBoard)]
     pub async fn save_board(board: &str, bytes: Vec<u8>, suggested_name: Option<&str>) -> Result<JsValue, JsValue>;
 }

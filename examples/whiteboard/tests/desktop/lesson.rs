@@ -133,6 +133,12 @@ pub fn a_library_stays_with_its_person() {
     offers(&ada, "Shape", false);
     ada.press("alt+l");
     offers(&ada, "Shape", true);
+
+    let stored = lab.path("bevy_quorumwhiteboard/library.excalidrawlib");
+    fs::write(&stored, "{ damaged").unwrap();
+    ada.does(&["choose Remove…", "choose Shape", "choose Remove 1"]);
+    ada.is_told("is damaged");
+    says(&stored, "{ damaged");
 }
 
 pub fn people_search_and_type_links_and_colours() {
