@@ -98,12 +98,15 @@ impl Subject<'_, '_> {
     fn apply(&mut self, question: Question, typed: &str) -> Result<(), Box<dyn Error>> {
         let color = formats::typed_color(typed).ok_or("That isn't a colour.");
         match question {
+            Question::BoardName if typed.len() > TITLE_BYTES_MAX => return Err("That name is too long.".into()),
             Question::BoardName => _ = self.room.propose(&Rename(typed.to_owned()))?,
             Question::Link => {
                 let address = Link::typed(typed).map(|link| link.address).or(typed.is_empty().then(String::new));
                 let address = address.ok_or(format!(
                     "A link begins with https://, http:// or mailto:, and has at most {ADDRESS_BYTES_MAX} bytes."
                 ))?;
+                formats::check_space_for_extras(self.linked()?.1)
+                    .map_err(|reason| format!("This element can't get a link: {reason}."))?;
                 let (id, properties) = (self.linked()?.0, vec![Property::Link(Some(address.into()))]);
                 self.drafts.edit(&self.room, [Assign { id, properties, continued: false }])?;
             }

@@ -2,7 +2,7 @@
 
 use super::kept::{VALUES, visible_part};
 use crate::{
-    board::{Crop, FileFields, Record},
+    board::{ADDRESS_BYTES_MAX, Crop, FIELDS_BYTES_MAX, FileFields, Record},
     formats::{
         json::{self, Object},
         picture_file,
@@ -22,6 +22,13 @@ pub fn fields_of(Record { fields, extras, .. }: &Record) -> Option<FileFields> {
     link.into_iter().chain(crop).fold(fields.clone(), |fields, (name, value)| {
         with_value(fields.as_ref().map_or("", FileFields::as_str), name, value).try_into().ok().or(fields)
     })
+}
+
+/// Fails if an element's fields are too full for any link and crop.
+pub fn check_space_for_extras(record: &Record) -> Result<(), &'static str> {
+    // Escapes can double a link's length.
+    let needed = record.fields.as_ref().map_or(0, |fields| fields.as_str().len()) + 3 * ADDRESS_BYTES_MAX;
+    (needed <= FIELDS_BYTES_MAX).then_some(()).ok_or("its file has given it too much other data")
 }
 
 /// Returns which part of its file a picture shows, as shares of the width and height.

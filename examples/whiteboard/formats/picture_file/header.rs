@@ -95,6 +95,7 @@ pub fn stripped_png(file: &[u8]) -> Option<Vec<u8>> {
 
 /// Returns the compressed pixels of an opaque picture in three colours, which a PDF document can take as they are.
 pub fn packed_pixels(file: &[u8]) -> Option<(Header, Vec<u8>)> {
+    super::check_shared(file).ok()?;
     let header = Header::read(file).ok()?;
     if header.format != ImageFormat::Png {
         return header.is_color_jpeg.then(|| (header, file.to_vec()));

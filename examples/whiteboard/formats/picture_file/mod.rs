@@ -243,6 +243,7 @@ mod tests {
         assert_eq!(pixels(&photo(4_096, 8, None)).unwrap().width(), 4_096);
         assert!(pixels(&photo(4_097, 8, None)).is_err());
         assert!(pixels(&png(4_097, 1)).is_err());
+        assert_eq!([4_096, 4_097].map(|width| packed_pixels(&photo(width, 8, None)).is_some()), [true, false]);
     }
 
     #[test]

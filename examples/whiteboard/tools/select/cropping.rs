@@ -4,9 +4,9 @@ use super::Hands;
 use crate::{
     board::{Area, Assign, Crop, Property},
     editor::{Handle, crop},
+    formats::check_space_for_extras,
 };
 use bevy::math::Vec2;
-use bevy_quorum::prelude::ProposeError;
 
 impl Hands<'_> {
     /// Outlines what will be left.
@@ -16,10 +16,17 @@ impl Hands<'_> {
     }
 
     /// Returns `None` if there is nothing to propose.
-    pub(super) fn crop(&mut self, handle: Handle, by: Vec2) -> Option<Result<(), ProposeError>> {
+    pub(super) fn crop(&mut self, handle: Handle, by: Vec2) -> Option<Result<(), String>> {
         let (id, (area, crop)) = (self.selection.cropped()?, self.cropped(handle, by)?);
+        if let Err(reason) = check_space_for_extras(self.shown.settled(self.board, id)?) {
+            return Some(Err(reason.to_owned()));
+        }
         let properties = vec![Property::Area(area), Property::Crop(Some(crop))];
-        Some(self.drafts.edit(self.room?, [Assign { id, properties, continued: false }]))
+        Some(
+            self.drafts
+                .edit(self.room?, [Assign { id, properties, continued: false }])
+                .map_err(|error| error.to_string()),
+        )
     }
 
     fn cropped(&self, handle: Handle, by: Vec2) -> Option<(Area, Crop)> {

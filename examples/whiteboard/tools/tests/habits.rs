@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{
-    board::{ADDRESS_BYTES_MAX, Assign, Property, Rename, Title},
+    board::{ADDRESS_BYTES_MAX, Assign, FIELDS_BYTES_MAX, Property, Rename, Title},
     editor::{actions, search, slides::Slideshow},
     formats::{self, Item, Link, shown_part},
 };
@@ -101,6 +101,9 @@ fn a_link_is_shared_copied_saved_and_undone() {
     stored.fields = r#"[{"link":["mailto:a@example.com",null]},{}]"#.to_owned().try_into().ok();
     assert_eq!(Link::of(stored.fields.as_ref().unwrap()).unwrap().address, "mailto:a@example.com");
     assert_eq!(Link::of(&formats::fields_of(&stored).unwrap()).map(|link| link.address), address);
+    assert!(formats::check_space_for_extras(&stored).is_ok());
+    stored.fields = json!({ "a": "a".repeat(FIELDS_BYTES_MAX - 20) }).to_string().try_into().ok();
+    assert!(formats::check_space_for_extras(&stored).is_err());
 }
 
 #[test]
