@@ -73,6 +73,19 @@ impl Area {
         self.rotate(point, self.angle())
     }
 
+    /// Returns the corners of a rectangle that turns with this area.
+    pub fn turn_corners(self, Rect { min, max }: Rect) -> [Vec2; 4] {
+        [min, min.with_x(max.x), max, max.with_x(min.x)].map(|corner| self.turn_point(corner))
+    }
+
+    /// Returns the first corner and the size of a whole picture, before it is turned, if these shares of it fill the area.
+    /// Mirrored sides are negative.
+    pub fn uncropped(self, part: Option<Rect>) -> (Vec2, Vec2) {
+        let ((from, to), part) = (self.corners(), part.unwrap_or(Rect::new(0.0, 0.0, 1.0, 1.0)));
+        let size = (to - from) / part.size();
+        (from - part.min * size, size)
+    }
+
     /// Returns where a point of the turned area was before, in pixels.
     pub fn turn_back(self, point: Vec2) -> Vec2 {
         self.rotate(point, -self.angle())

@@ -13,12 +13,7 @@ const SHARE_MIN: f32 = 0.01;
 /// Returns where the corners of the whole picture lie on the board.
 pub fn whole_outline(picture: &Record) -> [Vec2; 4] {
     let (corner, size) = whole(picture);
-    outline(Rect::from_corners(corner, corner + size), picture.drawn.area)
-}
-
-/// Returns the corners of a rectangle that turns with an area.
-pub fn outline(Rect { min, max }: Rect, area: Area) -> [Vec2; 4] {
-    [min, min.with_x(max.x), max, max.with_x(min.x)].map(|corner| area.turn_point(corner))
+    picture.drawn.area.turn_corners(Rect::from_corners(corner, corner + size))
 }
 
 /// Returns the picture's area and crop after a handle has been dragged by a distance. What stays visible doesn't move.
@@ -36,9 +31,6 @@ pub fn cropped(picture: &Record, Handle(side): Handle, by: Vec2) -> Option<(Area
     Some((Area { turn: area.turn, ..Area::between(middle - half, middle + half)? }, crop))
 }
 
-/// Returns the first corner and the size of the whole picture before it is turned. Mirrored sides are negative.
 fn whole(picture: &Record) -> (Vec2, Vec2) {
-    let ((from, to), part) = (picture.drawn.area.corners(), shown_part(picture));
-    let size = (to - from) / part.size();
-    (from - part.min * size, size)
+    picture.drawn.area.uncropped(Some(shown_part(picture)))
 }

@@ -29,6 +29,10 @@ impl View {
         (board - self.corner) * self.zoom
     }
 
+    pub fn area_on_screen(self, board: Rect) -> bevy_egui::egui::Rect {
+        [board.min, board.max].map(|at| self.to_screen(at).to_array().into()).into()
+    }
+
     /// Moves the board by a distance on screen.
     pub fn pan(&mut self, screen_delta: Vec2) {
         self.corner -= screen_delta / self.zoom;

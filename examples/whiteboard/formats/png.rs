@@ -74,15 +74,11 @@ pub async fn write(items: &[Item], paper: Option<Rgb>, scale: f32, side_max_px: 
 /// Draws the `part` of a picture that isn't cropped, as far as its frame doesn't hide it.
 fn draw_picture(canvas: &mut Pixmap, drawn: &Drawn, picture: &Pixmap, part: Option<Rect>, transform: Transform) {
     let Drawn { area, look, clip, .. } = drawn;
-    let ((from, to), middle) = (area.corners(), area.px().center());
-    let part = part.unwrap_or(Rect::new(0.0, 0.0, 1.0, 1.0));
-    let size = Vec2::new(picture.width() as f32, picture.height() as f32);
-    let (corner, stretch) = (part.min * size, (to - from) / (part.size() * size));
-    let place = Transform::from_translate(-corner.x, -corner.y)
-        .post_scale(stretch.x, stretch.y)
-        .post_translate(from.x, from.y)
+    let ((corner, size), middle) = (area.uncropped(part), area.px().center());
+    let place = Transform::from_scale(size.x / picture.width() as f32, size.y / picture.height() as f32)
+        .post_translate(corner.x, corner.y)
         .post_concat(Transform::from_rotate_at(area.angle().to_degrees(), middle.x, middle.y));
-    let mut outline = [from, from.with_x(to.x), to, to.with_x(from.x)].map(|at| area.turn_point(at)).to_vec();
+    let mut outline = area.turn_corners(area.px()).to_vec();
     if let Some(Rect { min, max }) = clip.map(|frame| frame.px()) {
         for (edge, inwards) in [(min, Vec2::X), (min, Vec2::Y), (max, Vec2::NEG_X), (max, Vec2::NEG_Y)] {
             outline = cut(&outline, |at| (at - edge).dot(inwards));

@@ -39,8 +39,7 @@ pub fn show(
     let (context, tokens) = (&*contexts.ctx_mut()?, theme.tokens());
     let window = context.content_rect();
     let in_sight = links.iter().filter_map(|(id, link)| {
-        let bounds = drawing::bounds(&shown.get(&board, *id)?.drawn);
-        let area = egui::Rect::from([bounds.min, bounds.max].map(|at| egui::Pos2::from(view.to_screen(at).to_array())));
+        let area = view.area_on_screen(drawing::bounds(&shown.get(&board, *id)?.drawn));
         (window.intersects(area) && area.size().max_elem() >= BADGE_PX).then_some((link, area))
     });
     let id = |number: usize| Id::new(("link", number));

@@ -16,7 +16,7 @@ use crate::{
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
-    egui::{self, Key, LayerId, StrokeKind, Ui},
+    egui::{Key, LayerId, StrokeKind, Ui},
 };
 use bevy_quorum::prelude::AppWaker;
 
@@ -93,9 +93,7 @@ fn beside(ui: &Ui) -> Rect {
 
 fn mark(ui: &Ui, tokens: &Tokens, view: View, found: &[(ElementId, Rect)], current: usize) {
     let (painter, window) = (ui.ctx().layer_painter(LayerId::background()), ui.ctx().content_rect());
-    let areas = found
-        .iter()
-        .map(|(_, it)| egui::Rect::from([it.min, it.max].map(|at| egui::Pos2::from(view.to_screen(at).to_array()))));
+    let areas = found.iter().map(|(_, it)| view.area_on_screen(*it));
     for (index, area) in areas.enumerate().filter(|(_, area)| window.intersects(*area)).take(MARKS_MAX) {
         let width: f32 = if index == current { 3.0 } else { 1.0 };
         painter.rect_stroke(area.expand(3.0), 4.0, (width, tokens.warning), StrokeKind::Outside);

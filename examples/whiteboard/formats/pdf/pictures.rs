@@ -31,9 +31,7 @@ impl Pictures {
     /// Draws the visible part of a picture, which is mirrored if its area has negative lengths.
     pub fn draw(&self, content: &mut Content, picture: &Bytes, area: Area, part: Option<Rect>) {
         let Some(Some(name)) = self.find(picture) else { return };
-        let ((from, to), part) = (area.corners(), part.unwrap_or(Rect::new(0.0, 0.0, 1.0, 1.0)));
-        let size = (to - from) / part.size();
-        let corner = from - part.min * size;
+        let ((from, to), (corner, size)) = (area.corners(), area.uncropped(part));
         content.rect(from.x, from.y, to.x - from.x, to.y - from.y).clip_nonzero().end_path();
         content.transform([size.x, 0.0, 0.0, -size.y, corner.x, corner.y + size.y]).x_object(Name(name.as_bytes()));
     }

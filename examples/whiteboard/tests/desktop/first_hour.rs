@@ -2,7 +2,7 @@
 
 use crate::support::{Lab, Person, VirtualScreen, differences, eventually, first_hour};
 use image::{Rgb, RgbImage, imageops};
-use std::{fs, os::unix::fs::PermissionsExt};
+use std::fs;
 
 const WHITE: Rgb<u8> = Rgb([255; 3]);
 
@@ -105,10 +105,8 @@ pub fn a_viewer_is_not_offered_to_draw_again() {
 
 pub fn a_link_opens_on_a_click_and_the_dialog_leaves_the_drawing_out() {
     let (screen, lab) = (VirtualScreen::start(), Lab::new());
-    let (browser, opened) = (lab.path("programs/xdg-open"), lab.path("opened"));
-    fs::create_dir(lab.path("programs")).unwrap();
-    fs::write(&browser, format!("#!/bin/sh\necho \"$1\" > '{}'\n", opened.display())).unwrap();
-    fs::set_permissions(browser, fs::Permissions::from_mode(0o755)).unwrap();
+    let opened = lab.path("opened");
+    lab.replace_program("xdg-open", &format!("echo \"$1\" > '{}'", opened.display()));
     let ada = open(&screen, &lab, "link-and-embed");
     offers(&ada, "Open the link", true);
     assert!(!opened.exists());

@@ -4,7 +4,7 @@ use crate::{
     first_hour::{offers, open},
     support::{DraggedFile, Lab, Person, VirtualScreen, eventually, first_hour},
 };
-use std::{fs, os::unix::fs::PermissionsExt, path::Path, process::Command};
+use std::{fs, path::Path, process::Command};
 
 const PAGES: [[u8; 3]; 3] = [[255, 200, 200], [200, 255, 200], [200, 200, 255]];
 
@@ -69,10 +69,7 @@ pub fn a_teacher_writes_on_a_pdf_presents_it_and_exports_it() {
 
 pub fn boards_are_named_saved_duplicated_and_deleted() {
     let (screen, lab) = (VirtualScreen::start(), Lab::new());
-    let (dialog, chosen) = (lab.path("programs/zenity"), lab.path("chosen.excalidraw"));
-    fs::create_dir(lab.path("programs")).unwrap();
-    fs::write(&dialog, format!("#!/bin/sh\necho '{}'\n", chosen.display())).unwrap();
-    fs::set_permissions(dialog, fs::Permissions::from_mode(0o755)).unwrap();
+    let chosen = lab.chosen_file("chosen.excalidraw");
     let ada = open(&screen, &lab, "time-lapse-ghost");
     ada.does(&["choose Menu", "choose Your boards", "choose Rename this board…"]);
     ada.answer("Name of the board", "Maths/7");

@@ -1,7 +1,7 @@
 //! Two people in real windows. The time-lapse has a tour.
 
 use crate::support::{Lab, Person, VirtualScreen};
-use std::{fs, os::unix::fs::PermissionsExt};
+use std::fs;
 
 pub const TESTS: &[(&str, fn())] = &[
     ("a_guest_follows_the_host_and_sees_her_selection", a_guest_follows_the_host_and_sees_her_selection),
@@ -63,13 +63,10 @@ fn neither_stray_keys_nor_undo_destroy_a_guests_text() {
 
 fn the_toolbars_button_adds_a_selected_picture_for_both() {
     let (screens, lab) = ([VirtualScreen::start(), VirtualScreen::start()], Lab::new());
-    let (picture, dialog) = (lab.path("dot.svg"), lab.path("programs/zenity"));
+    let picture = lab.chosen_file("dot.svg");
     let dot = r#"<circle cx="40" cy="40" r="36" fill="green"/>"#;
     fs::write(&picture, format!(r#"<svg xmlns="http://www.w3.org/2000/svg" width="80" height="80">{dot}</svg>"#))
         .unwrap();
-    fs::create_dir(lab.path("programs")).unwrap();
-    fs::write(&dialog, format!("#!/bin/sh\necho '{}'\n", picture.display())).unwrap();
-    fs::set_permissions(&dialog, fs::Permissions::from_mode(0o755)).unwrap();
     let ada = Person::sit_down(&screens[0], &lab, None);
     let bob = Person::sit_down(&screens[1], &lab, Some(&ada));
     ada.sees_ink("a second avatar", 1064..1065, 39);

@@ -3,7 +3,7 @@
 use crate::support::{DraggedFile, InputMethod, Lab, Person, VirtualScreen, Whiteboard, eventually};
 use image::RgbImage;
 use serde_json::Value;
-use std::{fs, os::unix::fs::PermissionsExt};
+use std::fs;
 
 pub fn people_draw_change_and_delete_shapes_with_mouse_and_keyboard() {
     let screen = VirtualScreen::start();
@@ -71,11 +71,8 @@ fn move_a_box_of_a_diagram(ada: &Person) {
 pub fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
     let screen = VirtualScreen::start();
     let lab = Lab::new();
-    let (drawing, dialog) = (lab.path("drawing.excalidraw"), lab.path("programs/zenity"));
+    let drawing = lab.chosen_file("drawing.excalidraw");
     let ellipse = r##"{"type":"ellipse","x":300,"y":500,"width":90,"height":60,"strokeColor":"#e03131"}"##;
-    fs::create_dir(lab.path("programs")).unwrap();
-    fs::write(&dialog, format!("#!/bin/sh\necho '{}'\n", drawing.display())).unwrap();
-    fs::set_permissions(&dialog, fs::Permissions::from_mode(0o755)).unwrap();
     let ada = Person::sit_down(&screen, &lab, None);
     fs::write(&drawing, include_str!("../support/diagram.excalidraw")).unwrap();
     move_a_box_of_a_diagram(&ada);

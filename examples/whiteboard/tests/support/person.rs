@@ -276,3 +276,21 @@ pub fn eventually<T>(ask: impl Fn() -> Option<T>) -> Option<T> {
         }
     }
 }
+
+#[cfg(unix)]
+impl Lab {
+    /// Lets windows find this shell script instead of one of the system's programs.
+    pub fn replace_program(&self, name: &str, script: &str) {
+        use std::os::unix::fs::PermissionsExt;
+        let program = self.path("programs").join(name);
+        fs::create_dir_all(self.path("programs")).unwrap();
+        fs::write(&program, format!("#!/bin/sh\n{script}\n")).unwrap();
+        fs::set_permissions(program, fs::Permissions::from_mode(0o755)).unwrap();
+    }
+
+    /// Returns the path of the file that every dialog will choose.
+    pub fn chosen_file(&self, name: &str) -> std::path::PathBuf {
+        self.replace_program("zenity", &format!("echo '{}'", self.path(name).display()));
+        self.path(name)
+    }
+}

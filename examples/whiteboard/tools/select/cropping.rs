@@ -12,7 +12,7 @@ impl Hands<'_> {
     /// Outlines what will be left.
     pub(super) fn show_crop(&mut self, handle: Handle, by: Vec2) {
         self.selection.lasso =
-            self.cropped(handle, by).into_iter().flat_map(|(area, _)| crop::outline(area.px(), area)).collect();
+            self.cropped(handle, by).into_iter().flat_map(|(area, _)| area.turn_corners(area.px())).collect();
     }
 
     /// Returns `None` if there is nothing to propose.
