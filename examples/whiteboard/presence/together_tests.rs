@@ -138,3 +138,16 @@ fn a_flood_of_visitors_is_forgotten_but_not_the_people_who_are_here() {
     assert!(people.0.len() <= 3, "{} people", people.0.len());
     assert_eq!(people.name(bob), "Somebody");
 }
+
+#[test]
+fn a_follower_who_has_missed_a_view_gets_it_again() {
+    let mut lab = Lab::new();
+    lab.follow(BOB, ADA);
+    let ada = lab.node(ADA);
+    let old = lab.get::<People>(BOB).get(ada).unwrap().outlook.sight;
+    lab.act(ADA, |world| world.insert_resource(FAR));
+    lab.0.run_for(10 * REPEAT_INTERVAL);
+    lab.act(BOB, |world| world.resource_mut::<People>().entry(ada).outlook.sight = old);
+    lab.0.run_for(2 * REPEAT_INTERVAL);
+    assert_eq!(*lab.get::<View>(BOB), FAR);
+}

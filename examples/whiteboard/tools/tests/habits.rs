@@ -123,6 +123,16 @@ fn a_cropped_picture_stays_in_place_and_can_get_its_parts_back() {
 }
 
 #[test]
+fn a_turned_picture_is_cropped_along_its_own_sides() {
+    let mut lab = Lab::going_on(1);
+    let id = lab.put_picture(Area { turn: 1 << 14, ..area([300, 300, 700, 500]) });
+    lab.clicks((500, 400), 2);
+    let Rect { min, max } = lab.drag((400, 600), (400, 500)).area(id).bounds();
+    assert_eq!([min, max].map(Vec2::round), [(400, 200), (600, 500)].map(point));
+    assert!(shown_part(&lab.record(id)).max.abs_diff_eq(Vec2::new(0.75, 1.0), 1e-3));
+}
+
+#[test]
 fn a_board_that_older_builds_may_share_gets_no_crops() {
     let (mut lab, _) = Lab::with_box();
     let id = lab.put_picture(area([300, 300, 700, 500]));

@@ -5,10 +5,10 @@ use crate::support::first_hour;
 use base64::{Engine, engine::general_purpose::STANDARD};
 use image::{RgbImage, imageops};
 
-fn with_frames(count: usize) -> Vec<u8> {
+fn with_frames(count: usize) -> Export {
     let frames: Vec<_> =
         (0..count).map(|at| serde_json::json!({ "type": "frame", "x": 20 * at, "width": 9, "height": 9 })).collect();
-    Export::of_contents(serde_json::json!({ "elements": frames }).to_string().as_bytes(), "pdf").flawless("frames")
+    Export::of_contents(serde_json::json!({ "elements": frames }).to_string().as_bytes(), "pdf")
 }
 
 fn first_page(document: &[u8]) -> RgbImage {
@@ -35,7 +35,7 @@ fn a_document_that_cannot_be_opened_says_why() {
     let mut without_contents = whole.clone();
     let at = whole.windows(10).rposition(|it| it == b"/Contents ").unwrap();
     without_contents[at + 9..at + 11].copy_from_slice(b" 0");
-    let mut flipped = with_frames(1);
+    let mut flipped = with_frames(1).flawless("a frame");
     let at = flipped.windows(7).position(|it| it == b"stream\n").unwrap();
     flipped[at + 30] ^= 1;
     for (file, reason) in [
@@ -44,7 +44,7 @@ fn a_document_that_cannot_be_opened_says_why() {
         (whole[..whole.len() / 2].to_vec(), "is incomplete"),
         (b"%PDF-1.7\nnothing\n%%EOF".to_vec(), "is damaged"),
         (without_contents, "page 3 of the PDF document is damaged"),
-        (with_frames(101), "has 101 pages, but the limit is 100"),
+        (with_frames(101).flawless("frames"), "has 101 pages, but the limit is 100"),
         ([whole, vec![0; 64 << 20]].concat(), "the limit is 64 MB"),
     ] {
         let Export { code, messages, file } = Export::of_contents(&file, "excalidraw");
@@ -69,4 +69,23 @@ fn a_page_looks_like_the_picture_of_its_drawing() {
 fn saving_says_what_is_on_no_page() {
     let Export { code, messages, .. } = Export::of("--open", &first_hour("rounded-and-unnamed"), "pdf");
     assert!(code == Some(0) && messages.contains("lacks 2 elements outside"), "{messages}");
+}
+
+#[test]
+fn too_many_frames_are_refused() {
+    let Export { code, messages, file } = with_frames(1_001);
+    assert!(code == Some(1) && file.is_empty() && messages.contains("at most 1000 frames"), "{messages}");
+}
+
+#[test]
+fn a_page_has_opacity_and_only_harmless_links() {
+    for (link, is_kept) in [("https://example.com/a", true), ("javascript:alert", false)] {
+        let drawing = serde_json::json!({ "elements": [{
+            "type": "rectangle", "width": 200, "height": 200, "link": link,
+            "backgroundColor": "#000000", "fillStyle": "solid", "opacity": 50,
+        }] });
+        let document = Export::of_contents(drawing.to_string().as_bytes(), "pdf").flawless(link);
+        assert_eq!(String::from_utf8_lossy(&document).contains(link), is_kept, "{link}");
+        assert!(first_page(&document).get_pixel(800, 800)[0].abs_diff(128) < 3);
+    }
 }
