@@ -65,30 +65,28 @@ impl Compiler {
     /// Compiles a package's worker and returns the path of its module. Built with the pages, it would add features to their
     /// dependencies.
     pub fn build_worker(&self, profile: Profile, package: &str) -> Result<PathBuf, Failure> {
+        run(self.worker_command("build", profile, package)).map(|()| self.module(profile, WORKER))
+    }
+
+    fn worker_command(&self, subcommand: &str, profile: Profile, package: &str) -> Command {
         let mut command = self.cargo();
-        command.args([
-            "build",
-            "--target",
-            TARGET,
-            "--profile",
-            profile.name(),
-            "--package",
-            package,
-            "--example",
-            WORKER,
-        ]);
-        run(command).map(|()| self.module(profile, WORKER))
+        command.args([subcommand, "--target", TARGET, "--profile", profile.name()]);
+        command.args(["--package", package, "--example", WORKER]);
+        command
     }
 
     fn module(&self, profile: Profile, example: &str) -> PathBuf {
         self.target_directory.join(TARGET).join(profile.name()).join("examples").join(example).with_extension("wasm")
     }
 
-    /// Runs clippy on the library and `examples`. Warnings are errors.
+    /// Runs clippy on the library, `examples` and their workers. Warnings are errors.
     pub fn lint(&self, profile: Profile, examples: &[Example]) -> Result<(), Failure> {
-        let mut command = self.command("clippy", profile, examples);
-        command.args(["--", "-D", "warnings"]);
-        run(command)
+        let workers =
+            examples.iter().filter_map(|it| Some(self.worker_command("clippy", profile, it.worker.as_ref()?)));
+        workers.chain([self.command("clippy", profile, examples)]).try_for_each(|mut command| {
+            command.args(["--", "-D", "warnings"]);
+            run(command)
+        })
     }
 
     fn command(&self, subcommand: &str, profile: Profile, examples: &[Example]) -> Command {
