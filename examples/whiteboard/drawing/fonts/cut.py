@@ -99,9 +99,9 @@ def save(name: str, font: TTFont) -> None:
     font.save(Path(__file__).parent / "metrics" / f"{name}.ttf")
 
 
-# The first levels of GB 2312 and JIS X 0208, with kana, bopomofo, punctuation and full-width forms.
+# The first levels of GB 2312 and JIS X 0208, with kana, bopomofo, Roman numerals, punctuation and full-width forms.
 common = standard("gb2312", 0xB0A1, 0xD7FE) | standard("euc_jp", 0xB0A1, 0xCFFE)
-common |= unicodes("203B,3000-3029,3030,3041-312F,FF01-FF9F,FFE0-FFE6")
+common |= unicodes("203B,2160-217B,3000-3029,3030,3041-312F,FF01-FF9F,FFE0-FFE6")
 # Their second levels, and the first level of Big5.
 more = standard("gb2312", 0xD8A1, 0xF7FE) | standard("euc_jp", 0xD0A1, 0xF4FE) | standard("big5", 0xA440, 0xC67E)
 

@@ -111,7 +111,7 @@ fn emoji_are_drawn_and_missing_letters_are_found() {
 fn common_symbols_are_drawn_in_every_font() {
     for font in Font::all() {
         assert_eq!(
-            font.first_missing("H₂O aₙ 10⁻³ eⁱ ℝℕℤℚℂ ⅓ ⌊x⌋ ⇌ ⟨v\u{20d7}⟩ ⩽ 𝑥 ℏ ℃ Å ‰ ″ [ˈθɪŋkə] ἀρχή Қазақ nǐ ₽"),
+            font.first_missing("H₂O aₙ 10⁻³ eⁱ ℝℕℤℚℂ ⅓ ⅣⅧⅫⅷ ⌊x⌋ ⇌ ⟨v\u{20d7}⟩ ⩽ 𝑥 ℏ ℃ Å ‰ ″ [ˈθɪŋkə] ἀρχή Қазақ nǐ ₽"),
             None
         );
         assert_eq!(font.first_missing("✅ ⚙ ✏ 🗑 🚢 ✓ ⇒ ≤ ★ ⌘ ┌─┐"), None);
