@@ -136,7 +136,7 @@ pub fn people_write_with_dead_keys_an_input_method_and_the_clipboard() {
     ada.sees_ink("that the text is copied", 615..665, 712);
     // No space follows a syllable, because with uim, it sometimes arrives first.
     ada.press("ctrl+v ctrl+v shift+space g k s r m f");
-    ada.sees_on_screen("the unfinished syllable", |screen| (292..310).any(|y| screen.get_pixel(642, y)[1] < 150));
+    ada.sees_on_screen("the unfinished syllable", |screen| (292..310).any(|y| screen.get_pixel(632, y)[1] < 150));
     ada.press("shift+space ctrl+Return");
     ada.sees_on_screen("the selection tool", |screen| screen.get_pixel(457, 39).0 == [227, 226, 254]);
     // Changes are stored in order, so the text is complete once this shape is there.
