@@ -1,12 +1,14 @@
 // Labels break at the same words on the whiteboard and in Excalidraw.
 
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { promisify } from "node:util";
 import { launch } from "puppeteer-core";
-import { Native, cleanUp, folder, onCleanUp } from "../browser/lab.mjs";
+import { Native, cleanUp, display, folder, onCleanUp } from "../browser/lab.mjs";
 import { Excalidraw } from "./excalidraw.mjs";
 
 const FONTS = { Virgil: 1, Helvetica: 2, Cascadia: 3, Excalifont: 5, Nunito: 6, "Lilita One": 7, "Comic Shanns": 8 };
@@ -37,7 +39,7 @@ function shapes(fontFamily) {
     });
 }
 
-/** Returns the lines of each label on the board. It breaks them itself, as it does for typed ones. */
+/** Returns the lines of each label on the board. It breaks them itself. */
 async function linesOnBoard(file) {
     const home = await folder();
     const [opened, saved] = [join(home, "labels.excalidraw"), join(home, "labels.svg")];
@@ -47,11 +49,52 @@ async function linesOnBoard(file) {
     return labels.map((label) => [...label.matchAll(/>([^<]*)<\/text>/g)].map(([, line]) => line).join("\n"));
 }
 
+/** Types the labels in a window, and returns the file that it saves. The shapes lie on a pile, with the first on top. */
+async function typed(labelled) {
+    const home = await folder();
+    const [data, opened, saved] = ["board", "opened.excalidraw", "saved.excalidraw"].map((name) => join(home, name));
+    const place = ({ width }) => ({ x: 640 - Math.round(width / 2), y: 200, height: 400, backgroundColor: "#ffec99" });
+    const pile = labelled.map((shape) => ({ ...shape, ...place(shape), label: { ...shape.label, text: "?" } }));
+    await writeFile(opened, await excalidraw.label(pile.reverse()));
+
+    process.env.DISPLAY = await display();
+    const board = Native.start(["--controls", "--data", data, "--listen", "127.0.0.1:0", "--open", opened]);
+    const act = (words, ...text) => promisify(execFile)("xdotool", [...words.split(" "), ...text]);
+    await board.wait("the shapes", ({ elements, pending }) => elements.rectangle === 25 && pending === 0);
+    await board.until("the panels", (line) => line.includes("Menu") || undefined);
+    await act("search --sync --name ^Whiteboard windowfocus --sync key v");
+    const commits = async (what, keys) => {
+        const { applied } = await board.wait("a pause", ({ pending }) => pending === 0);
+        await act(`key ${keys}`);
+        await board.wait(what, (status) => status.applied > applied && status.pending === 0);
+    };
+    for (const [nth, { label }] of labelled.entries()) {
+        // Two clicks at the same place would be a double click.
+        await act(`mousemove 640 ${390 + 20 * (nth % 2)} click 1 key Return ctrl+a type --delay 1`, label.text);
+        await commits(label.text, "Escape");
+        await commits("the next shape", "ctrl+shift+bracketleft Escape");
+    }
+    await board.kill();
+    await Native.start(["--headless", "--data", data, "--export", saved]).exited;
+    return readFile(saved, "utf8");
+}
+
+function linesIn(file) {
+    const lines = JSON.parse(file).elements.filter(({ type }) => type === "text").map(({ text }) => text);
+    assert.ok(lines.length === 50 && lines.filter((text) => text.includes("\n")).length > 40, JSON.stringify(lines));
+    return lines;
+}
+
 for (const [name, family] of Object.entries(FONTS)) {
-    test(`fifty labels in ${name} have the same lines in both programs`, async () => {
+    test(`fifty of Excalidraw's labels in ${name} have the same lines here`, async () => {
         const file = await excalidraw.label(shapes(family));
-        const lines = JSON.parse(file).elements.filter(({ type }) => type === "text").map(({ text }) => text);
-        assert.ok(lines.length === 50 && lines.filter((text) => text.includes("\n")).length > 40);
-        assert.deepEqual(await linesOnBoard(file), lines);
+        assert.deepEqual(await linesOnBoard(file), linesIn(file));
+    });
+
+    test(`fifty labels that are typed here in ${name} have the same lines in Excalidraw`, async () => {
+        const labelled = shapes(family);
+        // The display's keyboard has no accents.
+        for (const { label } of labelled) label.text = label.text.normalize("NFD").replace(/\p{M}/gu, "");
+        assert.deepEqual(linesIn(await typed(labelled)).reverse(), linesIn(await excalidraw.label(labelled)));
     });
 }
