@@ -17,6 +17,8 @@ const DIFFERENCES_MAX = 10;
 async function write(board, tool, at, text) {
     const [{ page }, before] = [board, await board.status()];
     await page.keyboard.press(tool);
+    // The finest lines of smaller letters fall between the pixels of a page without smooth edges.
+    await follow(page, "choose Text/Large");
     await page.mouse.click(...at);
     await page.waitForSelector("textarea#text-field");
     await page.keyboard.sendCharacter(text);
