@@ -10,12 +10,13 @@ use futures_timer::Delay;
 use js_sys::{JSON, Object, Reflect};
 use matchbox_socket::{PeerId, PeerRequest, PeerSignal};
 use std::time::Duration;
-use wasm_bindgen::{JsCast, prelude::Closure};
+use wasm_bindgen::{JsCast, JsValue, prelude::Closure};
 use web_sys::{Event, EventTarget};
 
 /// How long gathering may take. The caller and the callee wait one after the other.
 const GATHERING_MAX: Duration = Duration::from_secs(1);
 const STATE: &str = "iceGatheringState";
+const HANDLER: &str = "onicegatheringstatechange";
 
 pub(super) async fn limit(connection: EventTarget, id: PeerId, requests: UnboundedSender<PeerRequest>) {
     // On a busy page, matchbox may not be waiting yet.
@@ -24,7 +25,7 @@ pub(super) async fn limit(connection: EventTarget, id: PeerId, requests: Unbound
         if get(&connection, STATE) == "complete" || get(&connection, "signalingState") == "closed" {
             return;
         }
-        if get(&connection, "onicegatheringstatechange").is_function() {
+        if get(&connection, HANDLER).is_function() {
             break;
         }
     }
@@ -42,4 +43,6 @@ pub(super) async fn limit(connection: EventTarget, id: PeerId, requests: Unbound
     set(&complete, "value", &"complete".into());
     let _ = Reflect::define_property(&connection, &STATE.into(), &complete);
     let _ = Event::new("icegatheringstatechange").and_then(|event| connection.dispatch_event(&event));
+    // The browser's own events would now count as completions, too. matchbox panics if several come before it runs again.
+    set(&connection, HANDLER, &JsValue::NULL);
 }
