@@ -129,8 +129,10 @@ test("on plain http, a board that is open in another tab isn't deleted", async (
     const browser = await chromium({ args: ["--host-resolver-rules=MAP board.test 127.0.0.1"] });
     const ada = await sitDown(() => browser, "board.test");
     const link = await ada.link();
-    await act(ada, "key r", "drag 400 300 600 450", "choose Menu", "choose Your boards", "choose New board");
+    await act(ada, "key r", "drag 400 300 600 450", "choose Menu", "choose Your boards");
+    await Promise.all([ada.page.waitForNavigation(), click(ada.page, "New board")]);
     await ada.wait("an empty board", ({ elements }) => !elements.rectangle);
+    await listen(ada);
     const tab = await Board.open(browser, link, { viewport });
     await tab.wait("the first board", ({ elements }) => elements.rectangle === 1);
     const steps = ["choose Delete the board…", "choose Delete the only copy"];

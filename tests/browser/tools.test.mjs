@@ -129,7 +129,6 @@ test("a guest is asked for a name, and others see the guest drag and write", asy
     await settle(bob.page);
     await name.click({ count: 3 });
     await bob.page.keyboard.type("Bob\n");
-    await does("choose Done");
     await bob.page.waitForSelector("input#text-field", { hidden: true });
     assert.equal(await bob.page.evaluate(() => localStorage["whiteboard-name"]), "Bob");
 

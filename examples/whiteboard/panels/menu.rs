@@ -117,8 +117,9 @@ pub fn show(
         Screen::Phone => Align2::RIGHT_BOTTOM,
         Screen::Sideways => Align2::LEFT_BOTTOM,
     };
+    let grows_upwards = *open == Open::MainMenu && edge == Align2::RIGHT_BOTTOM;
     for rare in RARE.iter().filter(|_| *open == Open::MainMenu) {
-        groups.insert(if edge == Align2::RIGHT_BOTTOM { 0 } else { groups.len() }, rare);
+        groups.insert(if grows_upwards { 0 } else { groups.len() }, rare);
     }
     let area = match *open {
         Open::MainMenu => area.anchor(edge, -edge.to_sign() * beside_button),
@@ -128,7 +129,9 @@ pub fn show(
     let chosen = area.constrain(true).show(context, |ui| {
         widgets::frame(tokens).show(ui, |ui| {
             ui.set_width(WIDTH_PX);
-            widgets::scrolling(ui, height, |ui| entries(ui, tokens, &groups))
+            // A long menu starts with the entries next to its button.
+            let list = widgets::scroll_area(height).id_salt(grows_upwards).stick_to_bottom(grows_upwards);
+            list.show(ui, |ui| entries(ui, tokens, &groups)).inner
         })
     });
     if let Some(command) = chosen.inner.inner {

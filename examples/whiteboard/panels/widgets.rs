@@ -116,7 +116,11 @@ pub fn area(id: &str, edge: Align2, offset: Vec2) -> Area {
 
 /// Shows contents that scroll if they are taller than this.
 pub fn scrolling<R>(ui: &mut Ui, height: f32, add: impl FnOnce(&mut Ui) -> R) -> R {
-    ScrollArea::vertical().max_height(height).min_scrolled_height(height).show(ui, add).inner
+    scroll_area(height).show(ui, add).inner
+}
+
+pub fn scroll_area(height: f32) -> ScrollArea {
+    ScrollArea::vertical().max_height(height).min_scrolled_height(height)
 }
 
 /// Returns the height of buttons in this window.
