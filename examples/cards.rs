@@ -1,10 +1,11 @@
 //! A card game for two, with sealed bids. Both secretly play a card for a prize, and the higher card wins it.
+//! After a tie, they toss a coin that neither can influence.
 //!
 //! Run `cargo run --example cards ada`, and the command that it prints in a second terminal. `ada` names the player and
 //! the folder of its profile. Kill either game, and start it again with the other one's link: it has its cards back.
 
 use bevy::{app::*, log, prelude::*};
-use bevy_quorum::{LOG_FILTER, prelude::*, replicate::Connection, state::*};
+use bevy_quorum::{LOG_FILTER, prelude::*, replicate::Roller, state::*};
 use serde::{Deserialize, Serialize};
 use std::{sync::mpsc, time::Duration};
 
@@ -37,6 +38,13 @@ enum Move {
     Show(HiddenKey),
 }
 
+/// A prize for which a coin is in the air.
+#[derive(Component, Serialize, Deserialize, Portable)]
+struct Tie(JointRoll, u64);
+
+#[derive(Serialize, Deserialize, Portable)]
+struct Toss(RollStep);
+
 /// Something to tell the players once.
 #[derive(Event)]
 struct News(String);
@@ -45,6 +53,7 @@ struct News(String);
 fn rules(
     turn: In<Decided<Move>>,
     mut players: Shared<&mut Player>,
+    ties: Shared<&Tie>,
     mut stage: ResMut<Stage>,
     mut prize: ResMut<Prize>,
     mut room: RoomCommands,
@@ -69,6 +78,7 @@ fn rules(
         _ => return Err(Reject::because("you can't do that now")),
     }
     if matches!(*turn.value, Move::Start) {
+        ties.iter().for_each(|(tie, _)| room.despawn(tie));
         players.iter_mut().for_each(|(_, mut player)| (player.cards, player.points) = (vec![1, 2, 3], 0));
         prize.0 = 1 + turn.random().below(9);
     } else if let Some(cards) = players.iter().map(|(_, player)| player.shown).collect::<Option<Vec<u8>>>()
@@ -80,10 +90,36 @@ fn rules(
             player.points += if cards.iter().any(|other| *other < card) { prize.0 } else { 0 };
             room.trigger(News(format!("{:?} played {card} and has {} points", player.name, player.points)));
         }
+        if cards[0] == cards[1] {
+            let both = players.iter().map(|(_, player)| player.node);
+            room.spawn(Tie(JointRoll::among(both, &turn, Duration::from_secs(30))?, prize.0));
+        }
         prize.0 = 1 + turn.random().below(9);
         *stage = if players.iter().any(|(_, player)| player.cards.is_empty()) { Stage::Lobby } else { Stage::Bidding };
     } else if *stage == Stage::Bidding && players.iter().all(|(_, player)| player.bid.is_some()) {
         *stage = Stage::Showing;
+    }
+    Ok(())
+}
+
+/// Decides a tie. A player who withholds its number loses the prize.
+fn toss(
+    toss: In<Decided<Toss>>,
+    mut ties: Shared<&mut Tie>,
+    mut players: Shared<&mut Player>,
+    mut room: RoomCommands,
+) -> Result<(), Reject> {
+    for (id, mut tie) in &mut ties {
+        let winner = match tie.0.take(&toss, &toss.value.0) {
+            Some(Rolled::Fair(mut random)) => players.iter_mut().nth(random.below(2) as usize),
+            Some(Rolled::Withheld(late)) => players.iter_mut().find(|(_, player)| !late.contains(&player.node)),
+            None => continue,
+        };
+        room.despawn(id);
+        if let Some((_, mut winner)) = winner {
+            winner.points += tie.1;
+            room.trigger(News(format!("The toss goes to {:?}, who has {} points", winner.name, winner.points)));
+        }
     }
     Ok(())
 }
@@ -98,7 +134,9 @@ fn main() {
         .replicate::<Player>()
         .replicate_resource::<Prize>()
         .replicate_state::<Stage>()
+        .replicate::<Tie>()
         .add_command(rules)
+        .add_command(toss)
         .init_state::<RoomPhase>()
         .insert_non_send(lines)
         .add_systems(Startup, enter)
@@ -106,7 +144,7 @@ fn main() {
         .add_systems(OnEnter(Stage::Lobby), || println!("Type `start` for a match, once two players have sat down."))
         .add_systems(OnEnter(Stage::Bidding), ask)
         .add_systems(OnEnter(Stage::Showing), show)
-        .add_systems(Update, (watch, play.run_if(in_state(RoomPhase::Inside))))
+        .add_systems(Update, (watch, (play, roll).run_if(in_state(RoomPhase::Inside))))
         .add_observer(|news: On<News>| println!("{}", news.0))
         .add_observer(|settled: On<Settled>| {
             if let Outcome::Rejected { reason, .. } = &settled.outcome {
@@ -153,6 +191,11 @@ fn play(room: Single<&Room>, lines: NonSend<mpsc::Receiver<String>>) -> Result {
 fn show(room: Single<&Room>, players: Query<&Player>) -> Result {
     let mut keys = players.iter().filter_map(|player| room.key_of(player.bid.as_ref()?));
     Ok(keys.try_for_each(|key| room.propose(&Move::Show(key)).map(drop))?)
+}
+
+fn roll(room: Single<&Room>, ties: Query<&Tie>, mut roller: Local<Roller>) -> Result {
+    let mut steps = ties.iter().filter_map(|tie| roller.step(&room, &tie.0));
+    Ok(steps.try_for_each(|step| room.propose(&Toss(step)).map(drop))?)
 }
 
 /// Says how the player stands with the room. If that fails, the log says why.

@@ -48,6 +48,7 @@ mod reflect_core_types;
 mod rejected_commands;
 mod reports;
 pub(crate) mod rerun;
+mod roller;
 mod room;
 mod room_handle;
 mod room_internals;
@@ -85,6 +86,7 @@ pub(crate) use provocation::{Provocation, RecentCommands};
 pub use read::{Read, ReadDone};
 #[cfg(feature = "playtest")]
 pub(crate) use reports::show_executed;
+pub use roller::Roller;
 pub use room::{Room, RoomState, WhisperError};
 pub use room_handle::RoomHandle;
 #[cfg(feature = "playtest")]

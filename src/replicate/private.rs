@@ -169,6 +169,11 @@ impl Room {
         self.open_hidden(hidden).map(|(_, key)| key)
     }
 
+    /// Returns a new number that nobody else can compute. In a `Party`, it follows from the seed.
+    pub(super) fn secret_number(&self) -> Option<[u8; 16]> {
+        self.hiding().secret.as_ref().map(|secret| self.hiding().next_nonce(secret))
+    }
+
     fn open_hidden<T: Serialize + DeserializeOwned>(&self, hidden: &Hidden<T>) -> Option<(T, HiddenKey)> {
         let former = self.hiding().former.iter().map(|(node, secret)| (*node, secret));
         self.status().node.zip(self.hiding().secret.as_ref()).into_iter().chain(former).find_map(|(node, secret)| {

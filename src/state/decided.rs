@@ -39,7 +39,7 @@ impl<T> Decided<T> {
     ///
     /// They follow from the command's index, author, serial and time, so they are fair only among unchanged programs. A
     /// changed one can estimate those values and wait for a good moment, and as the leader it can choose them. Where
-    /// players may cheat, let each contribute a [hidden](crate::state::Hidden) number.
+    /// players may cheat, use a [`JointRoll`](super::JointRoll).
     ///
     /// ```
     /// # use bevy_quorum::prelude::*;

@@ -50,5 +50,11 @@ fn a_duel_goes_on_when_its_host_is_killed_and_the_host_returns_for_a_rematch() {
 
     bob.after("Type `start`");
     bob.type_in("start");
-    assert_eq!([round(&ada).1, round(&bob).1], ["[1, 2, 3]"; 2]);
+    let (prize, cards) = round(&ada);
+    assert_eq!([cards, round(&bob).1], ["[1, 2, 3]"; 2]);
+
+    ada.type_in("2");
+    bob.type_in("2");
+    let winner = ada.after("The toss goes to ");
+    assert!(winner.ends_with(&format!("has {prize} points")) && winner == bob.after("The toss goes to "), "{winner}");
 }

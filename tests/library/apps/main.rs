@@ -38,6 +38,7 @@ mod games;
 mod habits;
 mod hierarchy;
 mod inputs;
+mod joint_rolls;
 mod large_state;
 mod leaving;
 #[cfg(feature = "transform")]
