@@ -30,6 +30,7 @@ pub struct Figures {
     pub term: Term,
     pub commit: u64,
     pub applied: u64,
+    pub snapshot: u64,
     pub pending: usize,
     pub pending_names: Vec<String>,
     /// The number of its own commands that have been rejected or have expired.
@@ -152,6 +153,7 @@ impl Figures {
             term: status.term,
             commit: status.commit.0,
             applied: status.applied.0,
+            snapshot: status.snapshot.0,
             pending: status.pending,
             pending_names: room.pending_commands().into_iter().take(PENDING_MAX).collect(),
             ..default()

@@ -14,6 +14,8 @@
 //! |---|---|
 //! | `QUORUM_PLAYERS=4` | Starts the game four times, in one room, with a supervisor that can kill, cut off and freeze players. |
 //! | `QUORUM_SCRIPT="5s network mobile, 10s kill-leader, 15s restart"` | Lets the supervisor do that by itself. It then compares the players' states, and exits with 1 if they differ. |
+//! | `QUORUM_WATCH=1` | Builds the game whenever you save a source file, and restarts the players where they were. |
+//! | `QUORUM_BUILD="cargo build --features dev"` | The command for that, and for the button Rebuild. |
 //! | `QUORUM_RECORD=match.replay` | Records a playtest, or one player's game. |
 //! | `QUORUM_REPLAY=match.replay` | Plays a recording in place of the game's room. |
 //!

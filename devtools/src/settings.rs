@@ -8,6 +8,8 @@ pub const PLAYERS: &str = "QUORUM_PLAYERS";
 pub const SCRIPT: &str = "QUORUM_SCRIPT";
 pub const RECORD: &str = "QUORUM_RECORD";
 const REPLAY: &str = "QUORUM_REPLAY";
+pub const BUILD: &str = "QUORUM_BUILD";
+const WATCH: &str = "QUORUM_WATCH";
 /// The supervisor sets this for each player.
 pub const SEAT: &str = "QUORUM_SEAT";
 /// The number of players for a script alone. With three, the room goes on when its leader is killed.
@@ -27,6 +29,9 @@ pub struct Plan {
     pub players: usize,
     pub script: Option<Script>,
     pub recording: Option<PathBuf>,
+    /// The command that builds the game, and whether to run it whenever a source file changes.
+    pub build: Option<String>,
+    pub watches: bool,
 }
 
 /// Why a playtest or a replay can't start.
@@ -81,7 +86,8 @@ impl Mode {
             text.trim().parse().ok().filter(|count| (1..=PLAYERS_MAX).contains(count)).ok_or(StartError::Players(text))
         })?;
         let script = text(SCRIPT).map(|text| Script::parse(&text, players)).transpose().map_err(StartError::Script)?;
-        Ok(Self::Supervise(Plan { players, script, recording }))
+        let watches = text(WATCH).is_some_and(|text| text != "0");
+        Ok(Self::Supervise(Plan { players, script, recording, build: text(BUILD), watches }))
     }
 }
 
@@ -100,7 +106,7 @@ mod tests {
         assert!(matches!(mode(&[(RECORD, "a")]), Ok(Mode::Record(_))));
         assert!(matches!(mode(&[(SCRIPT, "1s end")]), Ok(Mode::Supervise(Plan { players: 3, script: Some(_), .. }))));
         let recorded = mode(&[(PLAYERS, " 16"), (RECORD, "a")]);
-        assert!(matches!(recorded, Ok(Mode::Supervise(Plan { players: 16, script: None, recording: Some(_) }))));
+        assert!(matches!(recorded, Ok(Mode::Supervise(Plan { players: 16, script: None, recording: Some(_), .. }))));
     }
 
     #[test]

@@ -143,6 +143,14 @@ impl Room {
         self.request(Request::Announce(state::seal(&AskForDigest).expect("it has no fields")));
     }
 
+    /// Makes all members take a snapshot, so that the commands before it don't run again after a restart.
+    /// [`RoomStatus::snapshot`](crate::room::RoomStatus::snapshot) shows the result.
+    ///
+    /// Does nothing unless this node leads, and the previous snapshot is complete.
+    pub fn request_snapshot(&self) {
+        self.request(Request::Mark);
+    }
+
     /// Returns the names of this app's unsettled commands, oldest first.
     pub fn pending_commands(&self) -> Vec<String> {
         self.pending().map(|pending| pending.commands().map(|command| name_of(command)).collect()).unwrap_or_default()

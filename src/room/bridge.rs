@@ -57,6 +57,8 @@ pub(crate) enum Request {
     /// Gives the room the rule to go on, whatever builds its members have.
     ShutOutOlderBuilds,
     DeleteCopy(u32),
+    /// Begins a snapshot, if this node leads.
+    Mark,
     /// Replaces the addresses in the invitation.
     SetRendezvous(Vec<String>),
     /// Starts the broadcast at a server, or stops it.

@@ -46,6 +46,7 @@ mod reject;
 mod room_commands;
 mod shared;
 mod shared_map;
+pub(crate) mod shared_types;
 mod state_world;
 mod store;
 mod streamed_types;

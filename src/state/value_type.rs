@@ -31,8 +31,9 @@ pub(crate) struct ValueType {
     pub name: &'static str,
     /// The same in every build, unlike the type's number in the registry.
     pub name_hash: u64,
-    /// The version that this build writes.
+    /// The version that this build writes, and the earliest that it reads.
     pub version: u16,
+    pub oldest: u16,
     pub type_id: TypeId,
     pub is_resource: bool,
     pub layout: Layout,
@@ -101,7 +102,7 @@ struct Resources<T>(Decode<T>);
 
 impl ValueType {
     pub fn component<T: Component<Mutability: ReplaceComponent<T>> + Portable>() -> Self {
-        Self::new::<T>(T::NAME, T::VERSION, false, Components::<T>(decode))
+        Self { oldest: T::OLDEST, ..Self::new::<T>(T::NAME, T::VERSION, false, Components::<T>(decode)) }
     }
 
     /// Registers a component of another crate, which can't implement [`Portable`]. It has only one version.
@@ -110,12 +111,13 @@ impl ValueType {
     }
 
     pub fn resource<T: Resource + Portable + Default>() -> Self {
-        Self::new::<T>(T::NAME, T::VERSION, true, Resources::<T>(decode))
+        Self { oldest: T::OLDEST, ..Self::new::<T>(T::NAME, T::VERSION, true, Resources::<T>(decode)) }
     }
 
     fn new<T: SharedValue>(name: &'static str, version: u16, is_resource: bool, access: impl Access + 'static) -> Self {
         let (type_id, layout, access) = (TypeId::of::<T>(), Layout::of::<T>(), Arc::new(access));
-        Self { name, name_hash: 0, version, type_id, is_resource, layout, access, stream: None }.named(name)
+        Self { name, name_hash: 0, version, oldest: version, type_id, is_resource, layout, access, stream: None }
+            .named(name)
     }
 
     /// Returns whether this is a component, and not one that the room itself keeps in order.

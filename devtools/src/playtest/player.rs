@@ -12,7 +12,7 @@ use crate::{
 };
 use bevy::prelude::*;
 use bevy_quorum::{
-    inspect::{Digested, Redirection},
+    inspect::{Digested, Redirection, SharedTypes},
     prelude::*,
     realtime::ShownValue,
     replicate::Diverged,
@@ -71,13 +71,13 @@ pub fn play(app: &mut App, seat: Seat) -> Result<(), StartError> {
     FiguresPlugin::add_to(app);
     app.insert_resource(supervisor)
         .insert_resource(Playtest { number: seat.number, duration: None, compared_at: None })
-        .add_plugins(PlayerPlugin);
+        .add_plugins(PlayerPlugin { is_probe: seat.is_probe });
     Ok(())
 }
 
 fn redirect(app: &mut App, seat: &Seat, conditioner: Conditioner) -> Result<(), StartError> {
-    let invitation = seat.invitation.parse().map_err(|_| StartError::Seat)?;
-    let store = seat.folder.join(seat.number.to_string());
+    let invitation: Invitation = seat.invitation.parse().map_err(|_| StartError::Seat)?;
+    let store = seat.folder.join(format!("{}-{}", invitation.cluster, seat.number));
     let to = if seat.opens { Redirection::open(invitation, store) } else { Redirection::join(invitation, store) };
     let file = seat.recording.as_ref().map(File::create).transpose().map_err(StartError::system("record"))?;
     change_first_room(app, |room| {
@@ -119,7 +119,9 @@ fn listen(socket: TcpStream, supervisor: &Supervisor, conditioner: &Conditioner,
     signal_hook::low_level::exit(1)
 }
 
-struct PlayerPlugin;
+struct PlayerPlugin {
+    is_probe: bool,
+}
 
 impl Plugin for PlayerPlugin {
     fn build(&self, app: &mut App) {
@@ -140,6 +142,16 @@ impl Plugin for PlayerPlugin {
         #[cfg(feature = "window")]
         app.add_systems(Update, super::tiling::place_player.run_if(resource_exists::<super::tiling::Tiles>));
         app.world().resource::<Supervisor>().report(&Report::Started { has_window });
+    }
+
+    fn cleanup(&self, app: &mut App) {
+        app.world().resource::<Supervisor>().report(&Report::Types(SharedTypes::of(app.world())));
+        if self.is_probe {
+            // The supervisor ends the process.
+            loop {
+                thread::park();
+            }
+        }
     }
 }
 
@@ -167,6 +179,7 @@ fn obey(world: &mut World) {
             #[cfg(feature = "window")]
             Order::Tile(players) => world.insert_resource(super::tiling::Tiles(players)),
             Order::RequestDigest => world.query::<&Room>().iter(world).take(1).for_each(Room::request_digest),
+            Order::RequestSnapshot => world.query::<&Room>().iter(world).take(1).for_each(Room::request_snapshot),
             Order::RequestShown => {
                 ShownValue::all(world)
                     .chunks(SHOWN_AT_ONCE)

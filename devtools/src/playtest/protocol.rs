@@ -2,7 +2,7 @@
 
 use super::network::Network;
 use crate::figures::Figures;
-use bevy_quorum::{prelude::LogIndex, realtime::ShownValue};
+use bevy_quorum::{inspect::SharedTypes, prelude::LogIndex, realtime::ShownValue};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{
     io::{self, BufRead, Read, Write},
@@ -19,6 +19,8 @@ const LINE_BYTES_MAX: u64 = 1024 * 1024;
 pub struct Seat {
     pub number: usize,
     pub is_scripted: bool,
+    /// Whether the process only reports its types, and doesn't play.
+    pub(super) is_probe: bool,
     pub(super) supervisor: SocketAddr,
     /// The player's first message. It differs for each process, and other users of the machine can't guess it.
     pub(super) token: u64,
@@ -42,6 +44,7 @@ pub enum Order {
     Freeze(bool),
     RequestDigest,
     RequestShown,
+    RequestSnapshot,
     /// With the index at which the states were compared.
     Quit(Option<LogIndex>),
 }
@@ -52,6 +55,7 @@ pub enum Report {
     Started {
         has_window: bool,
     },
+    Types(SharedTypes),
     Figures(Box<Figures>),
     Digest(LogIndex, String),
     /// Some of the streamed values that the player shows, and whether they are the last.

@@ -4,7 +4,7 @@ use super::{PLAYERS_MAX, network::Network};
 use std::{collections::VecDeque, time::Duration};
 
 const TIME_MAX: Duration = Duration::from_secs(24 * 60 * 60);
-const ACTIONS: &str = "network NAME, kill-leader, kill N, restart [N], cut-off N, reconnect [N], split N…, join, freeze N, thaw [N], add, end";
+const ACTIONS: &str = "network NAME, kill-leader, kill N, restart [N], cut-off N, reconnect [N], split N…, join, freeze N, thaw [N], add, rebuild, new-match, end";
 
 /// Something that the supervisor does. Players count from one, and `None` means all that it applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,8 +21,15 @@ pub enum Action {
     Freeze(usize),
     Thaw(Option<usize>),
     Add,
+    Rebuild,
+    NewMatch,
     /// Does nothing, so that the script lasts until then.
     End,
+}
+
+impl Action {
+    /// After these, no player is apart, cut off or frozen.
+    pub const GATHER: [Self; 3] = [Self::Join, Self::Reconnect(None), Self::Thaw(None)];
 }
 
 /// The actions that are left, each with its time since all players have entered the room.
@@ -77,6 +84,8 @@ fn parse_step(step: &str, players: usize) -> Result<(Duration, Action), String> 
         ["thaw"] | ["thaw", _] => Action::Thaw(one_or_all(&words[2..])?),
         ["add"] if players < PLAYERS_MAX => Action::Add,
         ["add"] => return Err(format!("a playtest has at most {PLAYERS_MAX} players")),
+        ["rebuild"] => Action::Rebuild,
+        ["new-match"] => Action::NewMatch,
         ["end"] => Action::End,
         _ => return Err(format!("the time must be followed by one of: {ACTIONS}")),
     };

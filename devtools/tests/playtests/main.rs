@@ -1,9 +1,11 @@
 //! Playtests with real processes. This executable is also their game, so list each test in `main`.
 #![allow(clippy::unwrap_used)]
 
+mod editions;
 mod game;
 
 use bevy::prelude::AppExit;
+use editions::*;
 use libtest_mimic::{Arguments, Trial};
 use std::{
     env, fs,
@@ -21,7 +23,8 @@ const TIMEOUT: Duration = Duration::from_secs(150);
 
 fn main() -> ExitCode {
     if let Ok(kind) = env::var("GAME") {
-        return if let AppExit::Error(code) = game::run(&kind) { code.get().into() } else { ExitCode::SUCCESS };
+        let exit = if kind.ends_with(".rs") { editions::run(&kind) } else { game::run(&kind) };
+        return if let AppExit::Error(code) = exit { code.get().into() } else { ExitCode::SUCCESS };
     }
     macro_rules! tests {
         ($($test:ident,)*) => {
@@ -44,7 +47,13 @@ fn main() -> ExitCode {
         a_playtest_is_recorded_and_replayed_by_the_same_build_only,
     };
     if cfg!(target_os = "linux") {
-        trials.extend(tests! { nothing_outlives_a_killed_supervisor, });
+        trials.extend(tests! {
+            nothing_outlives_a_killed_supervisor,
+            a_rebuild_keeps_the_match_and_runs_no_old_command_again,
+            after_a_failed_build_the_old_one_goes_on,
+            a_changed_type_without_a_migration_needs_a_new_match,
+            saving_a_file_starts_a_rebuild_even_after_all_players_have_crashed,
+        });
     }
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }
@@ -59,8 +68,11 @@ struct Run {
 
 impl Run {
     fn start(kind: &str, variables: &[(&str, &str)]) -> Self {
+        Self::of(&mut Command::new(env::current_exe().unwrap()), kind, variables)
+    }
+
+    fn of(command: &mut Command, kind: &str, variables: &[(&str, &str)]) -> Self {
         let ((output, input), folder) = (io::pipe().unwrap(), tempfile::tempdir().unwrap());
-        let mut command = Command::new(env::current_exe().unwrap());
         command.env("GAME", kind).env("TMPDIR", folder.path()).env("NO_COLOR", "1").envs(variables.iter().copied());
         let child = command.stdout(input.try_clone().unwrap()).stderr(input).spawn().unwrap();
         let (sender, lines) = channel();

@@ -115,6 +115,7 @@ impl RequestedItem<'_, '_> {
                 self.branches.remember(node, change);
                 self.members.request(change);
             }
+            Request::Mark => node.request_mark(),
             Request::ShutOutOlderBuilds => {
                 self.branches.wanted.iter_mut().for_each(|it| it.spares_older_builds = false)
             }

@@ -3,6 +3,8 @@
 mod comparison;
 mod players;
 mod process;
+mod program;
+mod rebuild;
 mod recordings;
 mod terminal;
 mod views;
@@ -17,6 +19,7 @@ use crate::settings::{Plan, StartError};
 use bevy::prelude::App;
 use comparison::{Comparison, Verdict};
 use players::{End, Players};
+use rebuild::Rebuild;
 use recordings::Recordings;
 use signal_hook::consts::signal;
 use std::{
@@ -44,8 +47,10 @@ const QUIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 struct Supervisor {
     players: Players,
+    rebuild: Rebuild,
     script: Option<Script>,
     launched: Instant,
+    stepped_at: Instant,
     /// When all players had entered the room.
     began: Option<Instant>,
     /// How long after that the playtest ends, unless the script has steps left.
@@ -83,7 +88,7 @@ pub fn supervise(game: &App, plan: Plan) -> Result<(), StartError> {
 }
 
 impl Supervisor {
-    fn start(Plan { players: count, script, recording }: Plan) -> Result<Self, StartError> {
+    fn start(Plan { players: count, script, recording, build, watches }: Plan) -> Result<Self, StartError> {
         let recordings = recording.map(Recordings::new).transpose()?;
         let is_interrupted = Arc::default();
         for &signal in END_SIGNALS {
@@ -96,7 +101,9 @@ impl Supervisor {
             players,
             duration: script.as_ref().map(|_| Duration::ZERO),
             script,
+            rebuild: Rebuild::new(build, watches),
             launched: Instant::now(),
+            stepped_at: Instant::now(),
             began: None,
             has_windows: None,
             comparison: None,
@@ -117,14 +124,24 @@ impl Supervisor {
     }
 
     fn step(&mut self) {
+        let passed = std::mem::replace(&mut self.stepped_at, Instant::now()).elapsed();
         self.take_reports();
-        let has_restartable = self.players.all.iter().any(|player| player.end == Some(End::Killed));
+        let has_restartable = self.players.all.iter().any(|player| match player.end {
+            // The next build may mend what this one has broken.
+            Some(End::Crashed(_)) => self.rebuild.is_in_use() && self.began.is_some() && self.duration.is_none(),
+            _ => player.end == Some(End::Killed),
+        });
         let is_deserted = self.players.running().next().is_none() && !has_restartable;
         self.is_over |= is_deserted || self.is_interrupted.load(Ordering::Relaxed);
         match self.began {
             _ if self.is_over => return,
             None => self.wait_for_players(),
+            // The script's clock stands still meanwhile.
+            Some(began) if self.rebuild.is_busy() => self.began = Some(began + passed),
             Some(began) => self.follow_script(began.elapsed()),
+        }
+        if self.began.is_some() && self.comparison.is_none() {
+            self.rebuild.step(&mut self.players);
         }
         if let Some(verdict) = self.comparison.as_mut().and_then(|comparison| comparison.step(&mut self.players)) {
             if verdict.is_good || (verdict.index.is_none() && !self.is_ending) {
@@ -143,6 +160,7 @@ impl Supervisor {
         for (player, report) in self.players.poll(excuse) {
             match report {
                 Report::Started { has_window } => _ = self.has_windows.get_or_insert(has_window),
+                Report::Types(types) => self.rebuild.note(types),
                 Report::EndAfter(duration) => self.duration = self.duration.max(Some(duration)),
                 Report::Shown(values, is_last) => {
                     self.comparison.iter_mut().for_each(|it| it.views.answer(player, &values, is_last))
@@ -185,8 +203,11 @@ impl Supervisor {
                 self.players.fail(format!("There has been no leader to kill for {PATIENCE:?}."));
             }
             steps.pop_front();
-            self.players.carry_out(action);
+            self.carry_out(action);
             self.duration = self.duration.max(Some(if action == Action::End { now } else { now + AFTERMATH }));
+            if self.rebuild.is_busy() {
+                return;
+            }
         }
         if self.duration.is_some_and(|duration| now >= duration) && !self.is_ending {
             self.is_ending = true;
@@ -194,16 +215,23 @@ impl Supervisor {
         }
     }
 
+    fn carry_out(&mut self, action: Action) {
+        match action {
+            Action::Rebuild => self.rebuild.begin(&mut self.players),
+            Action::NewMatch => self.rebuild.new_match(&mut self.players),
+            _ => self.players.carry_out(action),
+        }
+    }
+
     /// Everybody who runs has to answer, so nobody stays apart, cut off or frozen.
     fn compare(&mut self) {
-        [Action::Join, Action::Reconnect(None), Action::Thaw(None)]
-            .into_iter()
-            .for_each(|action| self.players.carry_out(action));
+        Action::GATHER.into_iter().for_each(|action| self.players.carry_out(action));
         (self.comparison, self.verdict) = (Some(Comparison::new()), None);
     }
 
     /// Lets the players leave, saves the recording, and returns the exit code.
     fn finish(mut self) -> i32 {
+        std::mem::take(&mut self.rebuild).finish(&mut self.players);
         let verdict = self.verdict.take().filter(|_| self.is_ending);
         if self.duration.is_some() && verdict.is_none() && self.players.failures.is_empty() {
             self.players.fail("The playtest has ended before the states were compared.".into());

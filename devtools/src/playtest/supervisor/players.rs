@@ -8,12 +8,18 @@ use super::{
         script::Action,
     },
     process::Process,
+    program::Program,
     recordings::Recordings,
     terminal::say,
 };
 use crate::{figures::Figures, settings::StartError};
 use bevy_quorum::{prelude::*, signaling::SignalingServer};
-use std::{collections::BTreeMap, net::Ipv4Addr, process::ExitStatus};
+use std::{
+    collections::BTreeMap,
+    env, io,
+    net::{Ipv4Addr, SocketAddr},
+    process::ExitStatus,
+};
 use tempfile::TempDir;
 
 /// All players, with their room's server and stores.
@@ -23,9 +29,13 @@ pub struct Players {
     pub network: Network,
     /// What has gone wrong, for the exit code.
     pub failures: Vec<String>,
-    is_scripted: bool,
+    pub program: Program,
+    pub is_scripted: bool,
     pub recordings: Option<Recordings>,
     has_room: bool,
+    /// The snapshot of the last rebuild, if a player has missed it. New handlers then run its old commands, so its state may
+    /// differ until the next one.
+    missed_snapshot: Option<u64>,
     invitation: Invitation,
     folder: TempDir,
     _server: SignalingServer,
@@ -63,14 +73,17 @@ impl Players {
         let invitation = Invitation::new([server.url()], Permission::Editor).expect("the server's address is valid");
         let folder = tempfile::Builder::new().prefix("quorum-playtest-").tempdir();
         let folder = folder.map_err(StartError::system("create a temporary folder"))?;
+        let program = env::current_exe().and_then(Program::open).map_err(StartError::system("open its own program"))?;
         let (all, network, failures) = Default::default();
         Ok(Self {
+            program,
             all,
             network,
             failures,
             is_scripted,
             recordings,
             has_room: false,
+            missed_snapshot: None,
             invitation,
             folder,
             _server: server,
@@ -122,7 +135,7 @@ impl Players {
             Action::Freeze(number) => self.all[number - 1].set_frozen(true),
             Action::Thaw(number) => self.all.iter_mut().filter(chosen(number)).for_each(|it| it.set_frozen(false)),
             Action::Add => self.add(1),
-            Action::Join | Action::End => {}
+            Action::Join | Action::Rebuild | Action::NewMatch | Action::End => {}
         }
     }
 
@@ -150,28 +163,69 @@ impl Players {
         numbers.for_each(|number| self.start(number));
     }
 
-    /// Starts a player's process. If it has one, that is killed first.
-    fn start(&mut self, number: usize) {
-        self.all[number - 1].kill("");
-        let recording = self.recordings.as_mut().map(Recordings::add);
-        let opens = number == 1 && !self.has_room;
-        let (is_scripted, network) = (self.is_scripted, self.network);
+    /// Returns the index of the running players' snapshot, if they all have the same.
+    pub fn common_snapshot(&self) -> Option<u64> {
+        let indexes = || self.running().map(|player| player.figures.snapshot);
+        indexes().min().filter(|index| Some(*index) == indexes().max())
+    }
+
+    /// Makes the next processes play in a new room.
+    pub fn forget_room(&mut self) {
+        self.invitation =
+            Invitation::new(self.invitation.rendezvous(), Permission::Editor).expect("it was valid before");
+        self.has_room = false;
+        self.carry_out(Action::Join);
+    }
+
+    /// Starts all players again, so that two builds never meet. Nobody says goodbye, which would change the state.
+    pub fn restart_all(&mut self, program: Option<Program>) {
+        let is_missed = self.has_room && self.running().count() < self.all.len();
+        self.missed_snapshot = self.all.iter().map(|player| player.figures.snapshot).max().filter(|_| is_missed);
+        self.all.iter_mut().for_each(|player| player.process = None);
+        match self.recordings.as_mut().map(Recordings::set_aside) {
+            Some(Ok(path)) => say(&format!("The recording so far is in {}.", path.display())),
+            Some(Err(error)) => say(&format!("The recording so far can't be saved: {error}")),
+            None => {}
+        }
+        if let Some(program) = program {
+            self.program = program;
+        }
+        self.carry_out(Action::Restart(None));
+    }
+
+    /// Starts a process that only reports its types.
+    pub fn probe(&self, program: &Program) -> io::Result<Process> {
+        let seat = self.seat(1);
+        Process::start(program, |address, token| Seat { is_probe: true, is_scripted: true, ..seat(address, token) })
+    }
+
+    fn seat(&self, number: usize) -> impl FnOnce(SocketAddr, u64) -> Seat + use<> {
+        let (opens, is_scripted, network) = (number == 1 && !self.has_room, self.is_scripted, self.network);
         let (invitation, folder) = (self.invitation.to_string(), self.folder.path().to_owned());
-        let seat = |supervisor, token| Seat {
+        move |supervisor, token| Seat {
             number,
             is_scripted,
+            is_probe: false,
             supervisor,
             token,
             invitation,
             opens,
             folder,
-            recording,
+            recording: None,
             network,
-        };
+        }
+    }
+
+    /// Starts a player's process. If it has one, that is killed first.
+    fn start(&mut self, number: usize) {
+        self.all[number - 1].kill("");
+        let recording = self.recordings.as_mut().map(Recordings::add);
+        let seat = self.seat(number);
+        let seat = |address, token| Seat { recording, ..seat(address, token) };
         let (tiles, is_split) = (self.all.len(), self.is_split());
         let player = &mut self.all[number - 1];
         *player = Player { number, node: player.node, group: player.group, ..Player::default() };
-        match Process::start(seat) {
+        match Process::start(&self.program, seat) {
             Ok(process) => {
                 say(&format!("{} starts as process {}.", player.name(), process.id()));
                 player.process.insert(process).order(Order::Tile(tiles));
@@ -197,10 +251,12 @@ impl Players {
         let (mut all, mut failures) = (Vec::new(), Vec::new());
         for player in &mut self.all {
             let Some((reports, status)) = player.process.as_mut().map(Process::poll) else { continue };
-            failures.extend(reports.iter().filter_map(|report| player.note(report)));
+            let counts = |report: &&Report| !(self.missed_snapshot.is_some() && matches!(report, Report::Diverged));
+            failures.extend(reports.iter().filter(counts).filter_map(|report| player.note(report)));
             all.extend(reports.into_iter().map(|report| (player.number, report)));
             failures.extend(status.and_then(|status| player.note_end(status, excuse(status))));
         }
+        self.missed_snapshot = self.missed_snapshot.filter(|missed| self.common_snapshot() <= Some(*missed));
         self.has_room |= self.all.iter().any(|player| player.figures.is_inside);
         failures.into_iter().for_each(|failure| self.fail(failure));
         all
@@ -251,6 +307,7 @@ impl Player {
                 let problem = figures.problem.as_ref().filter(|_| figures.has_failed)?;
                 return Some(format!("The room of {} has failed: {problem}", self.name()));
             }
+
             Report::Diverged => {
                 return Some(format!("The states differ: {} has noticed that during the game.", self.name()));
             }

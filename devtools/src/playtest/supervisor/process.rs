@@ -2,6 +2,7 @@
 
 use super::{
     super::protocol::{self, Order, Report, Seat},
+    program::Program,
     terminal,
 };
 use crate::settings::{PLAYERS, RECORD, SCRIPT, SEAT};
@@ -9,8 +10,7 @@ use std::{
     env,
     io::{self, BufReader},
     net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream},
-    path::PathBuf,
-    process::{Child, Command, ExitStatus, Stdio},
+    process::{Child, ExitStatus, Stdio},
     sync::mpsc::{Receiver, channel},
     thread::{self, JoinHandle},
     time::{Duration, Instant},
@@ -34,18 +34,19 @@ pub struct Process {
 }
 
 impl Process {
-    /// Starts this program again, with the same arguments. `seat` gets the address and the token for it.
-    pub fn start(seat: impl FnOnce(SocketAddr, u64) -> Seat) -> io::Result<Self> {
+    /// Starts the game with the supervisor's arguments. `seat` gets the address and the token for it.
+    pub fn start(program: &Program, seat: impl FnOnce(SocketAddr, u64) -> Seat) -> io::Result<Self> {
         let (listener, token) =
             (TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?, getrandom::u64().map_err(io::Error::other)?);
         listener.set_nonblocking(true)?;
         let seat = seat(listener.local_addr()?, token);
-        let mut command = Command::new(this_program()?);
+        let mut command = program.command();
         command.args(env::args_os().skip(1)).env(SEAT, serde_json::to_string(&seat)?);
         [PLAYERS, SCRIPT, RECORD].into_iter().for_each(|variable| _ = command.env_remove(variable));
         let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
-        let output = child.stdout.take().map(|output| terminal::forward(seat.number, output, io::stdout()));
-        let errors = child.stderr.take().map(|errors| terminal::forward(seat.number, errors, io::stderr()));
+        let number = if seat.is_probe { 0 } else { seat.number };
+        let output = child.stdout.take().map(|output| terminal::forward(number, output, io::stdout()));
+        let errors = child.stderr.take().map(|errors| terminal::forward(number, errors, io::stderr()));
         let readers = output.into_iter().chain(errors).collect();
         Ok(Self { child, token, listener, connection: None, waiting: Vec::new(), readers })
     }
@@ -97,12 +98,6 @@ impl Process {
         }
         self.readers.clear();
     }
-}
-
-/// Returns the file of this program. On Linux, that works even if the game has been built again since it started.
-fn this_program() -> io::Result<PathBuf> {
-    env::current_exe()
-        .map(|path| if cfg!(target_os = "linux") && !path.exists() { "/proc/self/exe".into() } else { path })
 }
 
 impl Drop for Process {

@@ -12,6 +12,8 @@ use std::{
 pub struct Recordings {
     pub target: PathBuf,
     count: usize,
+    /// The number of recordings of earlier builds and matches.
+    earlier: usize,
 }
 
 impl Recordings {
@@ -24,7 +26,7 @@ impl Recordings {
             File::create(&first).and_then(|_| fs::remove_file(&first)).map(|()| recordings)
         };
         // A game may change its working directory.
-        let checked = path::absolute(&target).and_then(|target| check(Self { target, count: 0 }));
+        let checked = path::absolute(&target).and_then(|target| check(Self { target, count: 0, earlier: 0 }));
         checked.map_err(|error| StartError::Record { path: target, error })
     }
 
@@ -34,17 +36,28 @@ impl Recordings {
         self.part(self.count)
     }
 
+    /// Saves what has been recorded under a numbered name, and returns that.
+    pub fn set_aside(&mut self) -> io::Result<PathBuf> {
+        self.earlier += 1;
+        let path = self.target.with_added_extension(self.earlier.to_string());
+        self.save_as(&path).map(|()| path)
+    }
+
     fn part(&self, number: usize) -> PathBuf {
         self.target.with_added_extension(format!("part{number}"))
     }
 
     pub fn finish(&self) -> io::Result<()> {
+        self.save_as(&self.target)
+    }
+
+    fn save_as(&self, target: &Path) -> io::Result<()> {
         let (size, parts) = (
             |path: &Path| fs::metadata(path).map_or(0, |file| file.len()),
             || (1..=self.count).map(|it| self.part(it)),
         );
         let largest = parts().max_by_key(|part| size(part)).filter(|part| size(part) > 0);
-        largest.as_ref().map(|largest| fs::rename(largest, &self.target)).transpose()?;
+        largest.as_ref().map(|largest| fs::rename(largest, target)).transpose()?;
         // One of them has just been renamed.
         parts().for_each(|part| _ = fs::remove_file(part));
         largest.map(drop).ok_or(io::Error::other("no player has entered the room"))

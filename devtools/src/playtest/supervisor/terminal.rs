@@ -30,7 +30,8 @@ pub fn forward(
     from: impl Read + Send + 'static,
     mut to: impl Write + IsTerminal + Send + 'static,
 ) -> JoinHandle<()> {
-    let prefix = prefix(&crate::name(number), crate::color(number), to.is_terminal());
+    let name = if number == 0 { "New build".into() } else { crate::name(number) };
+    let prefix = prefix(&name, crate::color(number), to.is_terminal());
     thread::spawn(move || {
         let (mut from, mut line) = (BufReader::new(from), Vec::new());
         while from.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line).is_ok_and(|length| length > 0) {

@@ -103,7 +103,7 @@ fn show(mut contexts: EguiContexts, shared: Res<Shared>, mut traffic: Local<(Tra
         traffic.0.show(ui);
         log.show(ui, &name);
     });
-    actions.into_iter().for_each(|action| supervisor.players.carry_out(action));
+    actions.into_iter().for_each(|action| supervisor.carry_out(action));
 }
 
 /// Shows a button, and logs its place for tests that click it by name.
@@ -129,11 +129,17 @@ fn show_controls(ui: &mut egui::Ui, supervisor: &mut Supervisor, actions: &mut V
         if is_clicked(ui, "Add a player", Button::new, supervisor.players.all.len() < PLAYERS_MAX) {
             actions.push(Action::Add);
         }
-        if is_clicked(ui, "Compare states", Button::new, supervisor.comparison.is_none()) {
+        if is_clicked(
+            ui,
+            "Compare states",
+            Button::new,
+            supervisor.comparison.is_none() && !supervisor.rebuild.is_busy(),
+        ) {
             supervisor.compare();
         }
     });
     ui.horizontal(|ui| show_split(ui, &supervisor.players, actions));
+    show_rebuild(ui, supervisor, actions);
     ui.horizontal(|ui| {
         ui.label("Network");
         for network in Network::ALL {
@@ -155,6 +161,19 @@ fn show_controls(ui: &mut egui::Ui, supervisor: &mut Supervisor, actions: &mut V
         Some(verdict) => _ = ui.colored_label(Color32::LIGHT_RED, &verdict.text),
         None if supervisor.comparison.is_some() => _ = ui.label("Comparing the states…"),
         None => {}
+    }
+}
+
+fn show_rebuild(ui: &mut egui::Ui, supervisor: &mut Supervisor, actions: &mut Vec<Action>) {
+    let Supervisor { rebuild, comparison, began, .. } = supervisor;
+    let is_free = began.is_some() && comparison.is_none() && !rebuild.is_busy();
+    ui.horizontal(|ui| {
+        actions.extend(is_clicked(ui, "New match", Button::new, is_free).then_some(Action::NewMatch));
+        actions.extend(is_clicked(ui, "Rebuild", Button::new, is_free).then_some(Action::Rebuild));
+        ui.checkbox(&mut rebuild.watches, "whenever a file is saved");
+    });
+    if !rebuild.news.is_empty() {
+        ui.label(&rebuild.news);
     }
 }
 
