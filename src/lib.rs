@@ -123,7 +123,8 @@
 //! | change many entities with one command | [`SharedMap`](state::SharedMap) |
 //! | react when players come and go | [`Joined`](state::Joined), [`Left`](state::Left) |
 //! | do something every few seconds | [`add_tick`](replicate::QuorumAppExt::add_tick) |
-//! | roll dice | [`Decided::random`](state::Decided::random) |
+//! | roll dice | [`Decided::random`](state::Decided::random), or a [`JointRoll`](state::JointRoll) if players may cheat |
+//! | join with a short code, list rooms, or match strangers | the module `lobby` |
 //! | play sounds and effects | observers of [`Committed`](replicate::Committed), or of a handler's [own events](state::RoomCommands::trigger) |
 //! | learn the outcome of a proposal | observers of [`Settled`](replicate::Settled) and [`Restored`](replicate::Restored) |
 //! | attach one shared entity to another | [`SharedChildOf`](state::SharedChildOf) |
@@ -210,7 +211,7 @@
 //!
 //! # For games, and internals
 //!
-//! Games use [`prelude`], [`replicate`], [`state`], [`realtime`] and [`replay`], and for tests `playtest::Party` and
+//! Games use [`prelude`], [`replicate`], [`state`], [`realtime`], [`replay`] and `lobby`, and for tests `playtest::Party` and
 //! `playtest::Rehearsal`. A web page also uses `page`, a program that helps players meet uses `signaling`, and a tool
 //! uses [`inspect`].
 //!
@@ -235,6 +236,8 @@ pub mod feed;
 pub mod inspect;
 mod lifecycle;
 pub mod link;
+#[cfg(feature = "webrtc")]
+pub mod lobby;
 mod mutex;
 #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
 pub mod page;

@@ -26,6 +26,9 @@ fn steer(
     let movement = Vec2::new(axis([KeyD, ArrowRight], [KeyA, ArrowLeft]), axis([KeyW, ArrowUp], [KeyS, ArrowDown]));
     // Without a direction, the fighter aims at the nearest enemy.
     let mut wanted = Intent { movement, aim: None, fires: keys.pressed(Space) || keys.just_pressed(Space) };
+    if panels.wants_keyboard_input() {
+        (wanted.movement, wanted.fires) = (Vec2::ZERO, false);
+    }
     let is_clicking = buttons.pressed(MouseButton::Left) || buttons.just_pressed(MouseButton::Left);
     if is_clicking && !panels.wants_any_pointer_input() {
         let cursor = window.cursor_position().and_then(|cursor| camera.0.viewport_to_world_2d(camera.1, cursor).ok());

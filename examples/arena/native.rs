@@ -1,7 +1,7 @@
 //! The arena as a program: its command line, and its link.
 
 use bevy::prelude::*;
-use bevy_quorum::prelude::*;
+use bevy_quorum::{lobby::Place, prelude::*};
 use bevy_quorum_devtools::Playtest;
 use clap::Parser;
 use std::sync::Mutex;
@@ -10,11 +10,14 @@ use std::sync::Mutex;
 #[derive(Parser, Resource)]
 #[command(name = "arena")]
 pub struct Options {
-    /// The link of the arena to join. Without one, this opens a new arena.
+    /// The link or the code of the arena to join. Without one, this opens a new arena.
     link: Option<String>,
-    /// Opens the arena at this signaling server, such as `wss://example.org`, instead of for the local network.
-    #[arg(long, value_name = "URL", conflicts_with = "link")]
+    /// Opens or looks for an arena at this signaling server, such as `wss://example.org`, instead of on the local network.
+    #[arg(long, value_name = "URL")]
     server: Option<String>,
+    /// Joins an arena that is open to strangers, or opens one.
+    #[arg(long, conflicts_with = "link")]
+    quick: bool,
     /// Runs without a window.
     #[arg(long)]
     pub headless: bool,
@@ -36,9 +39,15 @@ impl Options {
 
     pub fn room(&self) -> Room {
         match &self.link {
-            Some(link) => Room::join(link),
+            Some(text) => Room::join_by_code(text, self.place()),
+            None if self.quick => crate::hud::quick_match(self.place()),
             None => self.new_room(),
         }
+    }
+
+    pub fn place(&self) -> Place {
+        let place = self.server.as_ref().map_or_else(Place::here, Place::server);
+        if self.online { place.and(Place::online()) } else { place }
     }
 
     pub fn new_room(&self) -> Room {

@@ -1,7 +1,7 @@
 //! The arena as a web page.
 
 use bevy::prelude::*;
-use bevy_quorum::prelude::*;
+use bevy_quorum::{lobby::Place, prelude::*};
 
 /// A page has a window, and a person at it.
 #[derive(Resource, Default)]
@@ -17,6 +17,10 @@ impl Options {
 
     pub fn room(&self) -> Room {
         Room::for_page()
+    }
+
+    pub fn place(&self) -> Place {
+        Place::here()
     }
 
     pub fn new_room(&self) -> Room {

@@ -16,7 +16,7 @@ pub mod in_process;
 #[cfg(feature = "webrtc")]
 pub mod matchbox;
 #[cfg(feature = "webrtc")]
-mod meet;
+pub(crate) mod meet;
 #[cfg(feature = "webrtc")]
 pub(crate) mod net;
 mod outstanding;
@@ -35,7 +35,7 @@ mod sessions;
 #[cfg(all(test, feature = "webrtc"))]
 #[path = "../../tests/library/link/simulation/mod.rs"]
 mod simulation;
-mod timing;
+pub(crate) mod timing;
 #[cfg(feature = "webrtc")]
 mod transport;
 #[cfg(feature = "webrtc")]

@@ -1,7 +1,8 @@
-//! A field for pasting a link. A page in a frame needs it, because it doesn't learn the address of the page around it.
+//! A field for a link or a code. A page in a frame needs it, because it doesn't learn the address of the page around it.
 
 use crate::{
     feed::WatchLink,
+    lobby::{Code, LobbyError, Place},
     wire::{INVITATION_CHARS_MAX, Invitation, InvitationError},
 };
 use js_sys::{Function, Reflect};
@@ -29,7 +30,7 @@ pub fn offer_link_field() {
     }
 }
 
-/// Shows a dialog with a field for a link. With a valid one, the page loads again and joins that room.
+/// Shows a dialog with a field for a link or a code. With a valid one, the page loads again and joins that room.
 pub fn ask_for_link() {
     if add_dialog().is_none() {
         tracing::warn!("the field for a link can't be shown");
@@ -38,7 +39,7 @@ pub fn ask_for_link() {
 
 fn add_offer() -> Option<()> {
     let offer = add_to_body("div", OFFER_ID, OFFER)?;
-    on(&add(&offer, "button", &format!("{BUTTON};{MAIN}"), "Join with a link")?, "click", |_| ask_for_link());
+    on(&add(&offer, "button", &format!("{BUTTON};{MAIN}"), "Join with a link or a code")?, "click", |_| ask_for_link());
     let close = add(&offer, "button", BUTTON, "×")?;
     close.set_attribute("aria-label", "Hide").ok()?;
     on(&close, "click", move |_| offer.remove());
@@ -47,16 +48,14 @@ fn add_offer() -> Option<()> {
 
 fn add_dialog() -> Option<()> {
     let dialog = add_to_body("dialog", DIALOG_ID, DIALOG)?;
-    let label = add(&dialog, "label", "font-weight:600", "Paste the link that you were sent")?;
+    let label = add(&dialog, "label", "font-weight:600", "Type a code, or paste a link")?;
     let field: HtmlInputElement = add(&label, "input", FIELD, "")?.unchecked_into();
     field.set_max_length(INVITATION_CHARS_MAX as i32 + 1);
     field.set_spellcheck(false);
-    let problem = add(&dialog, "p", "min-height:1.4em;margin:8px 0;color:#e03131", "")?;
+    field.set_autocomplete("off");
+    let problem = add(&dialog, "p", "min-height:1.4em;margin:8px 0", "")?;
     problem.set_attribute("role", "alert").ok()?;
-    let join = move || match fragment_of(&field.value()) {
-        Ok(fragment) => open(&fragment),
-        Err(error) => problem.set_text_content(Some(&format!("This link can't be opened: {error}."))),
-    };
+    let join = move || wasm_bindgen_futures::spawn_local(join(field.clone(), problem.clone()));
     let (by_key, closed, cancelled) = (join.clone(), dialog.clone(), dialog.clone());
     on(&add(&dialog, "button", &format!("{BUTTON};{MAIN};margin-right:8px"), "Join")?, "click", move |_| join());
     on(&add(&dialog, "button", BUTTON, "Cancel")?, "click", move |_| cancelled.remove());
@@ -69,6 +68,33 @@ fn add_dialog() -> Option<()> {
     // The game must not take these for its own.
     ["keydown", "keyup", "paste"].into_iter().for_each(|name| on(&dialog, name, |event| event.stop_propagation()));
     Reflect::get(&dialog, &"showModal".into()).ok()?.dyn_into::<Function>().ok()?.call0(&dialog).ok().map(drop)
+}
+
+async fn join(field: HtmlInputElement, problem: HtmlElement) {
+    let show = |text: &str, color| {
+        problem.set_text_content(Some(text));
+        // This fails only for computed styles.
+        let _ = problem.style().set_property("color", color);
+    };
+    let (text, refused) = (field.value(), |error: LobbyError| format!("You can't join: {error}."));
+    let fragment = match text.parse::<Code>() {
+        // A second press would cost the room another guess.
+        _ if field.read_only() => return,
+        _ if Code::is_link(&text) => fragment_of(&text).map_err(|error| format!("This link can't be opened: {error}.")),
+        Ok(code) => {
+            field.set_read_only(true);
+            show("Looking for the room…", "inherit");
+            code.redeem(Place::here()).await.map(|invitation| invitation.link_at("")).map_err(refused)
+        }
+        Err(error) => Err(refused(error)),
+    };
+    field.set_read_only(false);
+    match fragment {
+        Ok(fragment) if field.is_connected() => open(&fragment),
+        // The person has cancelled.
+        Ok(_) => {}
+        Err(text) => show(&text, "#e03131"),
+    }
 }
 
 fn fragment_of(link: &str) -> Result<String, InvitationError> {

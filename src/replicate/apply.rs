@@ -197,6 +197,8 @@ fn apply_update(world: &mut World, room: Entity, update: Update) {
         Update::ReadNotAccepted { ticket, reason } => finish_read(world, room, Read(ticket), Err(reason.into())),
         Update::BlobLoaded { blob, bytes } => world.trigger(BlobLoaded { room, blob, bytes }),
         Update::BlobUnavailable { blob, problem } => world.trigger(BlobUnavailable { room, blob, problem }),
+        // The library sends its own messages again.
+        Update::Undelivered { name, .. } if name.starts_with(crate::wire::RESERVED) => {}
         Update::Undelivered { to, name } => {
             tracing::warn!("the message {name:?} may not have reached {to}, which is away or doesn't keep up");
             world.trigger(Undelivered { room, to, name });

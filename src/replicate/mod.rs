@@ -20,6 +20,8 @@ mod game_state;
 mod going_on;
 pub(crate) mod inspect;
 mod leaving;
+#[cfg(feature = "webrtc")]
+mod lobby;
 #[cfg(debug_assertions)]
 mod local_changes;
 mod log_problems;
@@ -74,6 +76,8 @@ pub(crate) use command_handlers::add_event;
 pub use copies::{SharedEntities, SharedIn};
 pub use game_state::Parent;
 pub use going_on::{Carried, CopyKept, GoOn, NewIdentity};
+#[cfg(feature = "webrtc")]
+pub use lobby::{ListedRoom, RoomList};
 pub use peers::{Leader, LeaderChanged, Learner, LinkStats, Peer, PeerOf, Peers, Permitted, Voter};
 pub use phase::RoomPhase;
 pub(crate) use plugin::{BeforeExit, leave_at_exit};

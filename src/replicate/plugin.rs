@@ -101,6 +101,8 @@ impl Plugin for QuorumPlugin {
             )
             .add_systems(BeforeExit, leave_at_exit.run_if(on_message::<AppExit>));
         app.world_mut().resource_mut::<MainScheduleOrder>().insert_after(Last, BeforeExit);
+        #[cfg(feature = "webrtc")]
+        super::lobby::plugin(app);
         #[cfg(debug_assertions)]
         app.init_resource::<local_changes::UpToDate>()
             .add_systems(PreUpdate, local_changes::note_update.after(QuorumSystems::Apply));

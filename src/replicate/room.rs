@@ -66,6 +66,12 @@ pub struct Room {
     pub(super) copies: Vec<super::RoomCopy>,
     #[reflect(ignore)]
     pub(super) recorder: Option<Recorder>,
+    #[cfg(feature = "webrtc")]
+    #[reflect(ignore)]
+    pub(super) doors: std::sync::Mutex<super::lobby::Doors>,
+    #[cfg(feature = "webrtc")]
+    #[reflect(ignore)]
+    pub(super) searching: Option<Box<super::lobby::Searching>>,
     /// The signaling server that runs with the room.
     #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
     #[reflect(ignore)]
@@ -101,7 +107,7 @@ fn check_plugin(world: DeferredWorld, _: HookContext) {
 #[reflect(opaque)]
 #[reflect(Component, Debug, Default)]
 pub enum RoomState {
-    /// The store is being opened.
+    /// The store is being opened, or the room is being looked up by a code or for a quick match.
     #[default]
     Opening,
     /// The node is looking for the room's members and waiting for their leader to admit it.

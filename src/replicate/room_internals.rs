@@ -24,6 +24,10 @@ impl Room {
             hiding: Hiding::default(),
             copies: Vec::new(),
             recorder: None,
+            #[cfg(feature = "webrtc")]
+            doors: Default::default(),
+            #[cfg(feature = "webrtc")]
+            searching: None,
             #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
             server: None,
         }
@@ -64,7 +68,7 @@ impl Room {
         let mut entry = self.entry.take().and_then(Result::ok).unwrap_or_else(|| Entry::new(mode.clone()));
         (entry.options.store.mode, entry.continues, entry.replay) = (mode, None, None);
         #[cfg(feature = "webrtc")]
-        entry.watches.take();
+        let _ = (entry.watches.take(), entry.search.take());
         let mut room = Self::new(Ok(entry));
         room.witness = self.witness;
         room

@@ -23,6 +23,9 @@ pub(super) struct Entry {
     /// The broadcast that is watched in place of a room.
     #[cfg(feature = "webrtc")]
     pub watches: Option<crate::feed::WatchLink>,
+    /// How to find the invitation, which then replaces the mode.
+    #[cfg(feature = "webrtc")]
+    pub search: Option<super::lobby::Search>,
 }
 
 impl Entry {
@@ -36,6 +39,8 @@ impl Entry {
             replay: None,
             #[cfg(feature = "webrtc")]
             watches: None,
+            #[cfg(feature = "webrtc")]
+            search: None,
         }
     }
 }

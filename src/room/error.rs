@@ -87,6 +87,9 @@ pub enum RoomError {
     /// A page can't fetch its site's settings, which name the servers of a new room.
     #[error("can't fetch the site's config.json; check the connection and reload the page")]
     SiteUnavailable,
+    /// A code or a quick match has led to no room.
+    #[error(transparent)]
+    Lobby(super::LobbyError),
 }
 
 impl From<StorageError> for RoomError {

@@ -91,7 +91,7 @@ pub(crate) struct Reports {
 }
 
 /// The Nostr relays in a room's invitation.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) enum NostrRelays {
     #[default]
     Unchanged,

@@ -81,6 +81,13 @@ impl Site {
         self.rendezvous.first().cloned().or_else(online).unwrap_or_else(own_server)
     }
 
+    /// Returns all addresses at which the site's rooms may meet.
+    pub(crate) fn addresses(&self) -> Vec<String> {
+        let relays = if self.online { self.nostr_relays() } else { self.nostr_relays.clone() };
+        let own = (self.rendezvous.is_empty() && !self.online).then(own_server);
+        self.rendezvous.iter().cloned().chain(own).chain(relays.iter().map(|url| nostr_address(url))).collect()
+    }
+
     /// Applies the settings to a room that waits for them. Uses the defaults if they are malformed.
     pub(super) async fn load_for(mut options: RoomOptions) -> Result<RoomOptions, RoomError> {
         if options.loads_site {

@@ -88,7 +88,7 @@ impl Drop for ConnectionPermit {
 }
 
 /// A subscriber usually has one IPv4 address, but 2⁶⁴ IPv6 addresses.
-fn network(address: IpAddr) -> IpAddr {
+pub(super) fn network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V4(address) => IpAddr::V4(address),
         IpAddr::V6(address) => {

@@ -54,14 +54,42 @@ impl LocalDiscovery {
         Ok(discovery)
     }
 
+    /// Returns the address of this member's server on the network.
+    pub(crate) fn url(&self) -> String {
+        self.server.url()
+    }
+
     /// Looks for the other members' servers, unless that has begun.
     pub(crate) fn search(&mut self) {
         let (Some((browser, sink)), port) = (self.waiting.take(), self.server.address().port()) else { return };
         let thread = thread::Builder::new().name("quorum discovery".into());
         let events = self.daemon.browse(SERVICE).map_err(std::io::Error::other);
-        if let Err(error) = events.and_then(|events| thread.spawn(move || browser.run(port, &events, &sink))) {
+        if let Err(error) =
+            events.and_then(|events| thread.spawn(move || browser.run(Some(own_url(port)), &events, &sink)))
+        {
             tracing::warn!("can't look for members on this network: {error}");
         }
+    }
+}
+
+/// Looks for servers without running one, until it is dropped.
+pub(crate) struct LocalSearch(ServiceDaemon);
+
+impl LocalSearch {
+    pub(crate) fn start(key: &Secret, sink: LocalServersSink) -> Result<Self, Box<dyn Error>> {
+        let search = Self(ServiceDaemon::new()?);
+        search.0.disable_interface(IfKind::IPv6)?;
+        let events = search.0.browse(SERVICE)?;
+        let browser = Browser { room: room_name(key), own: String::new(), found: BTreeMap::new() };
+        thread::Builder::new().name("quorum discovery".into()).spawn(move || browser.run(None, &events, &sink))?;
+        Ok(search)
+    }
+}
+
+impl Drop for LocalSearch {
+    fn drop(&mut self) {
+        // This fails only if it has ended.
+        let _ = self.0.shutdown();
     }
 }
 
@@ -91,8 +119,8 @@ struct Browser {
 
 impl Browser {
     /// Runs until the daemon ends.
-    fn run(mut self, port: u16, events: &Receiver<ServiceEvent>, sink: &LocalServersSink) {
-        let mut servers = LocalServers { own: Some(own_url(port)), neighbours: Vec::new() };
+    fn run(mut self, own: Option<String>, events: &Receiver<ServiceEvent>, sink: &LocalServersSink) {
+        let mut servers = LocalServers { own, neighbours: Vec::new() };
         while let Ok(event) = events.recv() {
             std::iter::once(event).chain(events.drain()).for_each(|event| self.handle(event));
             let neighbours: Vec<_> = self.found.values().cloned().collect();

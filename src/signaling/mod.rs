@@ -3,7 +3,7 @@
 //! Peers learn here who else is in their room, and exchange the signals that WebRTC needs to make a connection. The
 //! protocol is matchbox's, so matchbox's own client can use this server too. The peers of this crate encrypt their
 //! signals and derive a room's name from its secret: the server sees network addresses and who meets whom, never what
-//! happens in a room.
+//! happens in a room. Only a room that lists itself gives the server its invitation.
 //!
 //! - [`Room::open_here`](crate::replicate::Room::open_here) opens a room together with a server in the same process.
 //! - [`SignalingServer`] is a standalone server.
@@ -25,6 +25,7 @@ mod client_address;
 mod connection;
 mod connection_limit;
 mod limits;
+mod list;
 #[cfg(feature = "webrtc")]
 mod local;
 mod offer;
@@ -42,7 +43,7 @@ pub use client_address::{client_address, client_address_behind};
 pub use connection_limit::{ConnectionLimit, ConnectionPermit};
 pub use limits::Limits;
 #[cfg(feature = "webrtc")]
-pub(crate) use local::LocalDiscovery;
+pub(crate) use local::{LocalDiscovery, LocalSearch};
 pub use refusal::Refusal;
 pub use relay::RelayLimits;
 pub use server::SignalingServer;

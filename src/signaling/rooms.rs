@@ -69,6 +69,10 @@ impl Rooms {
         }
     }
 
+    pub(super) fn has(&self, room: &str) -> bool {
+        self.lock().contains_key(room)
+    }
+
     /// Returns the number of rooms and their total number of members.
     pub(super) fn count(&self) -> (usize, usize) {
         let rooms = self.lock();

@@ -4,13 +4,17 @@ use super::{
     Limits, Refusal, RelayLimits,
     client_address::{client_address_behind, is_forwarded},
     connection_limit::ConnectionLimit,
+    list::List,
     offer::{IceSource, Offer},
     origin::{Distance, is_accepted},
     relay::{PACKET_BYTES_MAX, Relay},
     rooms::Rooms,
     websocket,
 };
-use crate::link::{IceServer, services};
+use crate::{
+    link::{IceServer, services},
+    wire::listing::{LIST_QUERY, REQUEST_BYTES_MAX},
+};
 use axum::{
     extract::{FromRequestParts, Request, WebSocketUpgrade},
     http::{StatusCode, header},
@@ -64,7 +68,8 @@ pub struct Signaling {
     pub(super) relay: Option<Arc<Relay>>,
     pub(super) ice: Option<Arc<IceSource>>,
     pub(super) stun_port: Option<u16>,
-    rooms: Rooms,
+    pub(super) rooms: Rooms,
+    pub(super) list: Arc<Mutex<List>>,
     connections: ConnectionLimit,
     refusals: ConnectionLimit,
     counters: Arc<Mutex<Counters>>,
@@ -109,6 +114,7 @@ impl Signaling {
             ice: None,
             stun_port: None,
             rooms: Rooms::new(limits),
+            list: Arc::new(List::new(limits).into()),
             connections: ConnectionLimit::new(limits.connections, limits.connections_per_address),
             refusals: ConnectionLimit::new(REFUSALS_MAX, REFUSALS_PER_ADDRESS_MAX),
             counters: Arc::default(),
@@ -204,7 +210,7 @@ impl Signaling {
         let address = client_address_behind(peer, request.headers(), self.proxies);
         let browser = if is_forwarded(request.headers()) { Distance::Internet } else { Distance::of_address(address) };
         let is_accepted = is_accepted(request.headers(), browser, &self.origins);
-        let wants_services = request.uri().query() == Some(services::QUERY);
+        let [wants_services, wants_list] = [services::QUERY, LIST_QUERY].map(|it| request.uri().query() == Some(it));
         let upgrade = match WebSocketUpgrade::from_request_parts(&mut request.into_parts().0, &()).await {
             Ok(upgrade) => upgrade.read_buffer_size(BUFFER_BYTES).write_buffer_size(BUFFER_BYTES),
             Err(rejection) => return rejection.into_response(),
@@ -212,13 +218,21 @@ impl Signaling {
         if !is_accepted {
             return self.refuse(upgrade, address, Refusal::Origin);
         }
-        let joined = self.connections.acquire(address);
-        let joined = joined.and_then(|permit| self.rooms.join(&room, permit.network).map(|member| (permit, member)));
-        let (permit, (member, events)) = match joined {
+        let (service, permit) = match self.connections.acquire(address) {
+            Ok(permit) => (self.clone(), permit),
+            Err(refusal) => return self.refuse(upgrade, address, refusal),
+        };
+        if wants_list {
+            let upgrade = upgrade.max_message_size(REQUEST_BYTES_MAX).max_frame_size(REQUEST_BYTES_MAX);
+            return upgrade.on_upgrade(move |socket| async move {
+                service.serve_list(socket, address).await;
+                drop(permit);
+            });
+        }
+        let (member, events) = match self.rooms.join(&room, permit.network) {
             Ok(joined) => joined,
             Err(refusal) => return self.refuse(upgrade, address, refusal),
         };
-        let service = self.clone();
         let offer = wants_services.then(|| Offer::new(self, permit.network));
         let packet_bytes = if offer.as_ref().is_some_and(|offer| offer.pass.is_some()) { PACKET_BYTES_MAX } else { 0 };
         let message_bytes = self.limits.message_bytes().max(packet_bytes);

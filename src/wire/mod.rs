@@ -9,6 +9,7 @@ mod former_room;
 mod frame;
 mod ids;
 mod invitation;
+pub(crate) mod listing;
 mod meeting;
 mod notice;
 mod online;

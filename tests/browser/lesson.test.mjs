@@ -130,6 +130,8 @@ test("on plain http, a board that is open in another tab isn't deleted", async (
     const ada = await sitDown(() => browser, "board.test");
     const link = await ada.link();
     await act(ada, "key r", "drag 400 300 600 450", "choose Menu", "choose Your boards");
+    // Without HTTPS, no browser promises to keep the boards.
+    await locate(ada.page, "Warning");
     await Promise.all([ada.page.waitForNavigation(), click(ada.page, "New board")]);
     await ada.wait("an empty board", ({ elements }) => !elements.rectangle);
     await listen(ada);

@@ -10,7 +10,7 @@ const LAYERS: [&[&str]; 11] = [
     &["blobs", "link", "storage"],
     &["feed", "signaling"],
     &["room"],
-    &["state"],
+    &["lobby", "state"],
     &["replicate"],
     &["inspect", "replay"],
     &["page", "realtime"],

@@ -1,6 +1,9 @@
 //! The lobby: who is there, the links for friends, and the button that starts the fight.
 
-use super::{FAINT, color32};
+use super::{
+    FAINT, color32,
+    finder::{self, Finder},
+};
 use crate::{
     game::{self, AddBot, FIGHTERS_MAX, Fighter, Phase, RemoveBot, Start},
     platform,
@@ -10,7 +13,7 @@ use bevy_egui::{
     EguiContexts,
     egui::{self, Button, Color32, RichText},
 };
-use bevy_quorum::{prelude::*, realtime::Away, replicate::Connection};
+use bevy_quorum::{prelude::*, realtime::Away, replay::Playback, replicate::Connection};
 
 const HELP: &str = "Move with WASD or the arrows. Fire with the mouse or Space. On a touch screen, the left half moves \
                     and the right half fires. Taking a fighter down earns 3 points, and having touched the ball last \
@@ -27,22 +30,22 @@ pub struct Panel {
 
 pub fn show(
     mut contexts: EguiContexts,
-    room: Single<(Entity, &Room, &RoomState, &Connection)>,
+    room: Single<(Entity, &Room, &RoomState, &Connection), Without<Playback>>,
     fighters: Query<&Fighter, Without<Away>>,
     (phase, options): (Res<State<Phase>>, Res<platform::Options>),
-    mut panel: Local<Panel>,
+    (mut panel, mut finder): (Local<Panel>, Finder),
     mut commands: Commands,
 ) -> Result {
     let (context, (entity, room, state, connection)) = (contexts.ctx_mut()?, *room);
+    // A watcher has no link, and nobody to invite.
+    if room.is_watcher() && room.is_caught_up() {
+        return Ok(());
+    }
     let problem = match state {
         RoomState::Failed(error) => Some(error.to_string()),
         _ => (*connection == Connection::NobodyThere || !room.is_caught_up()).then(|| connection.to_string()),
     };
-    // A replay has no link, and nobody to invite.
-    if room.invitation().is_none() && !matches!(state, RoomState::Failed(_)) {
-        return Ok(());
-    }
-    if *phase.get() != Phase::Lobby && problem.is_none() {
+    if *phase.get() != Phase::Lobby && problem.is_none() && !finder.is_open() {
         let corner = egui::Area::new("menu".into()).anchor(egui::Align2::RIGHT_TOP, [-8.0, 8.0]);
         corner.show(context, |ui| ui.toggle_value(&mut panel.is_open, "Invite"));
         if !panel.is_open {
@@ -56,10 +59,17 @@ pub fn show(
     window.resizable(false).min_width(width).max_width(width).show(context, |ui| {
         (ui.spacing_mut().item_spacing, ui.spacing_mut().button_padding) =
             (egui::vec2(8.0, 10.0), egui::vec2(12.0, 7.0));
-        let Some(problem) = &problem else { return show_lobby(ui, room, &fighters, *phase.get(), &mut panel) };
-        ui.label(problem);
-        if ui.button("Open a new arena").clicked() {
-            commands.entity(entity).insert(game::with_rules(options.new_room()));
+        let mut chosen = None;
+        match &problem {
+            _ if finder.is_open() => {}
+            None => show_lobby(ui, room, &fighters, *phase.get(), &mut panel),
+            Some(problem) => {
+                ui.label(problem);
+                chosen = ui.button("Open a new arena").clicked().then(|| options.new_room());
+            }
+        }
+        if let Some(next) = finder.show(ui).or(chosen) {
+            commands.entity(entity).insert(game::with_rules(next));
         }
     });
     Ok(())
@@ -85,6 +95,7 @@ fn show_lobby(
     if room.status().permission == Some(Permission::Viewer) {
         return;
     }
+    ui.horizontal_wrapped(|ui| finder::show_offers(ui, room));
     ui.label(RichText::new(HELP).color(FAINT));
     ui.horizontal_wrapped(|ui| {
         let start =

@@ -1,6 +1,10 @@
 //! The texts on top of the arena: scores, the clock, names, and what the room is doing.
 
+mod finder;
 mod lobby;
+
+#[cfg(not(target_arch = "wasm32"))]
+pub use finder::quick_match;
 
 use crate::{
     controls::STICK_RADIUS,

@@ -5,7 +5,11 @@ use crate::{
     editor::sharing::Sharing,
     formats::{Format, ImageOptions},
 };
-use bevy_quorum::wire::Invitation;
+use bevy_quorum::{
+    lobby::{Code, LobbyError, Place},
+    raft::Permission,
+    wire::Invitation,
+};
 use clap::Parser;
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
@@ -14,7 +18,7 @@ use std::{net::SocketAddr, path::PathBuf, time::Duration};
 #[derive(Parser, Clone, Debug, PartialEq)]
 #[command(name = "whiteboard", version)]
 pub struct Arguments {
-    /// The link of the board to join
+    /// The link or the code of the board to join. A code is looked for on the local network, at --signal, and with --online
     pub invitation: Option<String>,
     /// The name that other people see
     #[arg(long)]
@@ -33,6 +37,9 @@ pub struct Arguments {
     /// meets whom, but nothing of the board
     #[arg(long)]
     pub online: bool,
+    /// Prints `code: CODE`, with which people can `draw` or `watch` for ten minutes
+    #[arg(long, value_name = "RIGHT", value_parser = permission)]
+    pub code: Option<Permission>,
     /// Broadcasts the board to an audience, through its first signaling server, which has to be a host with --feeds
     #[arg(long)]
     pub broadcast: bool,
@@ -137,6 +144,22 @@ impl Arguments {
         Ok(args)
     }
 
+    /// Replaces a code with its link. The board's folder depends on that.
+    pub fn redeem_code(mut self) -> Result<Self, LobbyError> {
+        let code = match self.invitation.as_deref().map(str::parse::<Code>) {
+            None | Some(Err(LobbyError::NotACode)) => return Ok(self),
+            Some(code) => code?,
+        };
+        let online = if self.online && self.nostr_relay.is_empty() {
+            Place::online()
+        } else {
+            Place::online_at(&self.nostr_relay)
+        };
+        let others = self.signal.iter().map(Place::server).chain((!self.relay_only).then(Place::here));
+        self.invitation = Some(bevy::tasks::block_on(code.redeem(others.fold(online, Place::and)))?.to_string());
+        Ok(self)
+    }
+
     /// Returns whether a script waits for the program, so that nobody would read a dialog.
     pub fn is_for_script(&self) -> bool {
         self.board_only || self.screenshot.is_some() || self.export.is_some()
@@ -162,6 +185,14 @@ fn usage(error: &clap::Error) -> Failure {
     let text = error.to_string();
     let message = text.split("\n\n").next().unwrap_or_default();
     Failure::Usage(message.trim_start_matches("error: ").split_whitespace().collect::<Vec<_>>().join(" "))
+}
+
+fn permission(text: &str) -> Result<Permission, &'static str> {
+    match text {
+        "draw" => Ok(Permission::Editor),
+        "watch" => Ok(Permission::Viewer),
+        _ => Err("write draw or watch"),
+    }
 }
 
 fn websocket_url(text: &str) -> Result<String, &'static str> {

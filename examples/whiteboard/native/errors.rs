@@ -10,6 +10,8 @@ pub enum Failure {
     Usage(String),
     #[error(transparent)]
     Invitation(#[from] InvitationError),
+    #[error(transparent)]
+    Code(#[from] bevy_quorum::lobby::LobbyError),
     #[error("can't draw {}: {error}", path.display())]
     DrawFile { path: PathBuf, error: OpenError },
     #[error("can't open {}: {error}", path.display())]

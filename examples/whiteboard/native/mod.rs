@@ -43,7 +43,7 @@ pub fn main() -> std::process::ExitCode {
 }
 
 fn run() -> Result<AppExit, errors::Failure> {
-    let args = cli::Arguments::read()?;
+    let args = cli::Arguments::read()?.redeem_code()?;
     if let Some(link) = &args.check_connection {
         return check_connection::run(link, &args);
     }
@@ -62,6 +62,9 @@ fn run() -> Result<AppExit, errors::Failure> {
     }
     if let Some(file) = library {
         app.world().resource::<Inbox>().push(FileDrag::Dropped(Ok(file)));
+    }
+    if let Some(permission) = args.code {
+        session::print_code(&mut app, permission);
     }
     if args.measure {
         app.add_plugins(measure::MeasurePlugin);

@@ -204,6 +204,17 @@ fn print_invitation(
     }
 }
 
+/// Gives the first board that opens a code, and none that the person opens after it.
+pub fn print_code(app: &mut App, permission: Permission) {
+    app.add_observer(move |open: On<CaughtUp>, room: Single<&Room>, output: Res<Output>, mut commands: Commands| {
+        match room.open_code(permission) {
+            Ok(code) => output.line(format!("code: {code}")),
+            Err(error) => eprintln!("whiteboard: {error}"),
+        }
+        commands.entity(open.observer()).despawn();
+    });
+}
+
 /// Prints the link for the audience whenever it is new, and why the broadcast doesn't work. A watcher's log says that.
 fn print_audience(
     rooms: Query<(&Room, &Audience), Changed<Audience>>,

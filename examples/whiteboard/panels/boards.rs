@@ -80,7 +80,8 @@ pub fn show(
             }
         });
         if may_be_deleted.0 {
-            widgets::fact(ui, tokens, Icon::Alert, MayBeDeleted::WARNING);
+            let warning = ui.scope(|ui| widgets::fact(ui, tokens, Icon::Alert, MayBeDeleted::WARNING));
+            super::controls::name(&warning.response, "Warning");
         }
     });
     if !stays || matches!(choice, Some(Choice::New | Choice::Duplicate | Choice::Open(_))) {

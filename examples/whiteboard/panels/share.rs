@@ -31,6 +31,9 @@ const SIGNALING: &str = "A signaling server introduces your devices to each othe
 const ONLINE: &str = "Nostr relays and STUN servers, run by strangers, introduce your devices to each other. They see \
     network addresses and who meets whom. They can't read what you draw.";
 
+const CODES: &str =
+    "A code works for ten minutes. People type it under Share on the page, or start the program with it.";
+
 const PEER_TO_PEER: &str = "Strokes travel encrypted from device to device. No server stores them.";
 
 const BROADCAST: &str = "The server keeps an encrypted copy of the board for the audience. It can't read or change it.";
@@ -71,10 +74,17 @@ pub fn show(
             Some(links) => links.show(ui, tokens, &mut notice),
             None => drop(ui.label(RichText::new("The link appears once the board is open.").color(tokens.weak_text))),
         }
-        match room.filter(|_| links.as_ref().is_some_and(|links| links.to_draw.is_some())).map(board::may_manage) {
+        let editing = room.filter(|_| links.as_ref().is_some_and(|links| links.to_draw.is_some()));
+        editing.into_iter().for_each(|room| codes(ui, tokens, room, &mut notice));
+        match editing.map(board::may_manage) {
             Some(true) => renews = widgets::quiet_button(ui, tokens, "Renew the links…").clicked(),
             Some(false) => continues = widgets::quiet_button(ui, tokens, "Continue on a board of your own…").clicked(),
             None => {}
+        }
+        #[cfg(target_arch = "wasm32")]
+        if widgets::quiet_button(ui, tokens, "Join another board with a link or a code…").clicked() {
+            commands.write(Command::Close);
+            bevy_quorum::page::ask_for_link();
         }
         ui.add_space(6.0);
         room.into_iter().for_each(|room| online_switch(ui, tokens, room, &sharing, &mut notice));
@@ -89,11 +99,6 @@ pub fn show(
             fact(ui, tokens, Icon::Alert, TOO_FEW_HERE);
             continues |= widgets::secondary_button(ui, tokens, "Continue without them…").clicked();
         }
-        #[cfg(target_arch = "wasm32")]
-        if widgets::quiet_button(ui, tokens, "Join another board with a link…").clicked() {
-            commands.write(Command::Close);
-            bevy_quorum::page::ask_for_link();
-        }
     });
     if continues {
         commands.write(Command::Toggle(Open::Continue));
@@ -103,6 +108,29 @@ pub fn show(
         commands.write(Command::Close);
     }
     Ok(())
+}
+
+/// Shows the board's codes, or the buttons that make them.
+fn codes(ui: &mut Ui, tokens: &Tokens, room: &Room, notice: &mut Notice) {
+    let kinds = [(Permission::Editor, "Code to draw"), (Permission::Viewer, "Code to watch")];
+    ui.add_space(6.0);
+    ui.columns(kinds.len(), |columns| {
+        for (ui, (permission, label)) in columns.iter_mut().zip(kinds) {
+            if let Some(code) = room.code(permission) {
+                ui.small(label);
+                let shown = ui.label(RichText::new(code).size(19.0).color(tokens.accent));
+                super::controls::name(&shown, &format!("{label}: {code}"));
+            } else if widgets::secondary_button(ui, tokens, label).clicked()
+                && let Err(error) = room.open_code(permission)
+            {
+                notice.show(format!("That didn't work: {error}."));
+            }
+        }
+    });
+    if kinds.iter().any(|(permission, _)| room.code(*permission).is_some()) {
+        ui.label(RichText::new(CODES).size(12.0).color(tokens.weak_text));
+        ui.ctx().request_repaint_after_secs(1.0);
+    }
 }
 
 /// Says what servers see, and whether anybody can join.

@@ -19,11 +19,11 @@ const TABS_MAX: u32 = 16;
 /// Opens or creates a store under `name`. The rooms of a profile share one key.
 pub(crate) async fn in_browser(name: &str, is_profile: bool, mode: OpenMode) -> Result<Opened, RoomError> {
     let opened = match mode {
-        OpenMode::Join(invitation) => join(name, is_profile, invitation).await?,
-        OpenMode::Return(link) => return_to(name, link).await?,
-        OpenMode::OpenOrResume { .. } | OpenMode::Found(_) | OpenMode::Resume { .. } => {
-            resume(name, is_profile, mode).await?
+        OpenMode::Join(Invitation { cluster, .. }) | OpenMode::Found(Invitation { cluster, .. }) => {
+            join(name, is_profile, cluster, mode).await?
         }
+        OpenMode::Return(link) => return_to(name, link).await?,
+        OpenMode::OpenOrResume { .. } | OpenMode::Resume { .. } => resume(name, is_profile, mode).await?,
         OpenMode::Open { .. } | OpenMode::Continue { .. } | OpenMode::Copy { .. } => {
             create(name, is_profile, mode).await?
         }
@@ -45,8 +45,7 @@ async fn create(name: &str, is_profile: bool, mode: OpenMode) -> Result<Opened, 
 }
 
 /// Uses the store that this tab had before, or else the first free one.
-async fn join(name: &str, is_profile: bool, invitation: Invitation) -> Result<Opened, RoomError> {
-    let cluster = invitation.cluster;
+async fn join(name: &str, is_profile: bool, cluster: ClusterId, mode: OpenMode) -> Result<Opened, RoomError> {
     let first = tab(name, cluster);
     let mut timeout = RELOAD_TIMEOUT;
     for tab in std::iter::once(first).chain((0..TABS_MAX).filter(|tab| *tab != first)) {
@@ -55,7 +54,6 @@ async fn join(name: &str, is_profile: bool, invitation: Invitation) -> Result<Op
             Err(error) => return Err(error.into()),
             Ok(place) => {
                 remember(name, cluster, tab);
-                let mode = OpenMode::Join(invitation);
                 if place.holds_a_room() {
                     return mode.resume(place.open()?);
                 }

@@ -1,6 +1,6 @@
 //! Publishes committed commands and the room's status to the main world.
 
-use super::{branches::Branches, components::*, connection::Contact, rules::RoomRules};
+use super::{branches::Branches, components::*, connection::Contact, rules::RoomRules, seats::Seats};
 use crate::{
     link::{LinkStats, PeerSessions},
     raft::{Moment, Node, NodeId},
@@ -43,10 +43,10 @@ pub fn deliver_updates(mut nodes: Query<(&ConsensusNode, &mut Effects, &Bridge)>
 
 pub fn publish_view(
     clock: Res<Clock>,
-    mut nodes: Query<(&ConsensusNode, &Sessions, &Bridge, &Contact, &RoomRules, &Branches, &mut ViewState)>,
+    mut nodes: Query<(&ConsensusNode, &Sessions, &Bridge, &Contact, &RoomRules, &Branches, &Seats, &mut ViewState)>,
     mut remotes: Query<&mut RemoteNode>,
 ) {
-    for (node, sessions, bridge, contact, rules, branches, mut state) in &mut nodes {
+    for (node, sessions, bridge, contact, rules, branches, seats, mut state) in &mut nodes {
         let earliest = state.published.map_or(clock.now, |published| published + VIEW_INTERVAL);
         if clock.now < earliest {
             state.due = Some(earliest);
@@ -68,7 +68,8 @@ pub fn publish_view(
         let (connection, only_owners_remove) = (contact.connection.clone(), rules.current.only_owners_remove);
         let obstacle = view.network.as_ref().filter(|_| contact.is_cut_off).map(|report| report.obstacle());
         let (goes_on, spared) = (branches.has_rule(&node.0), branches.spared(&node.0));
-        bridge.0.shared.publish(RoomView { goes_on, spared, connection, only_owners_remove, obstacle, ..view });
+        let seats = (seats.players(&node.0), rules.current.players_max);
+        bridge.0.shared.publish(RoomView { goes_on, seats, spared, connection, only_owners_remove, obstacle, ..view });
     }
 }
 

@@ -40,6 +40,11 @@ impl Seats {
         self.waiting.contains(&node)
     }
 
+    /// Returns the number of players, including this node.
+    pub fn players(&self, node: &Node) -> usize {
+        self.editors.keys().filter(|it| !self.witnesses.contains(it)).count() + usize::from(!node.config().witness)
+    }
+
     /// Tells `node` about a link, unless the other end has to wait for a seat.
     pub fn link(&mut self, now: Moment, joiner: Joiner, node: &mut Node, rules: &RoomRules) {
         if joiner.permission.may_edit() {

@@ -76,3 +76,14 @@ fn playtest() {
 fn enter(mut commands: Commands) {
     commands.spawn(Room::for_page());
 }
+
+fn finding_rooms(room: &Room, typed: &str, host: &str, mut commands: Commands) -> Result {
+    use bevy_quorum::{lobby::*, replicate::RoomList};
+
+    let code = room.open_code(Permission::Editor)?; // or `Viewer`
+    commands.spawn(Room::join_by_code(typed, Place::here())); // on another device
+    commands.spawn(Room::open(host).max_players(4).listed(Listing::new("tanks 1.2", "Ada's desert")));
+    commands.spawn(RoomList::new("tanks 1.2", Place::server(host))); // in another player's menu
+    commands.spawn(Room::quick_match(Listing::new("tanks 1.2", "Quick match"), Place::server(host)).max_players(4));
+    Ok(())
+}

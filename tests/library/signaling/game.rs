@@ -27,6 +27,10 @@ impl Game {
         self.app.world().get(self.room).unwrap()
     }
 
+    pub fn state(&self) -> &RoomState {
+        self.app.world().get(self.room).unwrap()
+    }
+
     /// Updates the game until a condition is true of its world and its room's entity.
     pub fn until(&mut self, what: &str, condition: impl Fn(&World, Entity) -> bool) {
         let start = Instant::now();

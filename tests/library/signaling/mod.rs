@@ -2,6 +2,7 @@
 
 mod client;
 mod game;
+mod lobby;
 mod relay;
 
 use bevy_quorum::signaling::{Limits, Refusal, Signaling, SignalingServer};

@@ -12,7 +12,7 @@ use crate::{
 };
 use k256::schnorr::{SigningKey, signature::hazmat::PrehashSigner};
 use matchbox_socket::PeerId;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
@@ -35,24 +35,24 @@ pub(super) struct Envelope {
 }
 
 /// An event that a holder of the room's key has made.
-pub(super) struct Opened {
-    pub(super) from: PeerId,
-    pub(super) created_at: u64,
-    pub(super) envelope: Envelope,
+pub struct Opened<E> {
+    pub from: PeerId,
+    pub created_at: u64,
+    pub envelope: E,
 }
 
 /// Writes and reads the events of one room, under a key that lasts for one run.
-pub(super) struct Events {
+pub struct Events {
     key: SigningKey,
     public_key: String,
     /// The beginning of the public key.
-    pub(super) own: PeerId,
+    pub own: PeerId,
     tag: String,
     seal: Seal,
 }
 
 impl Events {
-    pub(super) fn new(signal_key: &Secret, seed: &Secret) -> Self {
+    pub fn new(signal_key: &Secret, seed: &Secret) -> Self {
         let mut keys = (0..).map(|number| SigningKey::from_slice(&seed.derive(KEY_CONTEXT, &[number])));
         let key = keys.find_map(Result::ok).expect("nearly all numbers are keys");
         let public_key = hex(&key.verifying_key().to_bytes());
@@ -63,12 +63,12 @@ impl Events {
 
     /// Returns the message that subscribes to the room's future events. A limit on their time would hide senders whose
     /// clocks are behind. Some relays never confirm a subscription whose `limit` is zero.
-    pub(super) fn subscription(&self, id: u64) -> String {
+    pub fn subscription(&self, id: u64) -> String {
         json!(["REQ", id.to_string(), { "kinds": [KIND], "#x": [self.tag], "limit": 1 }]).to_string()
     }
 
     /// Returns the message that publishes an envelope, or `None` if the system provides no random bytes.
-    pub(super) fn publish(&self, created_at: u64, envelope: &Envelope) -> Option<String> {
+    pub fn publish(&self, created_at: u64, envelope: &impl Serialize) -> Option<String> {
         let route = Route::Nostr { from: self.own, created_at };
         let content = self.seal.seal_text(route, &serde_json::to_vec(envelope).ok()?)?;
         let tags = json!([["x", self.tag]]);
@@ -82,7 +82,7 @@ impl Events {
     }
 
     /// Reads an event. The seal covers its sender and its time, so the signature needs no check.
-    pub(super) fn open(&self, event: &Value) -> Option<Opened> {
+    pub fn open<E: DeserializeOwned>(&self, event: &Value) -> Option<Opened<E>> {
         let (from, created_at) = (id_of(event["pubkey"].as_str()?)?, event["created_at"].as_u64()?);
         let text = self.seal.open_text(Route::Nostr { from, created_at }, event["content"].as_str()?)?;
         Some(Opened { from, created_at, envelope: serde_json::from_slice(&text).ok()? })

@@ -7,7 +7,7 @@
 //! Strangers can repeat any event. So an announcement changes nothing but is answered, and everything else is addressed
 //! to a key that its receiver has only for this run.
 
-mod event;
+pub mod event;
 mod outbox;
 mod receive;
 mod relay;

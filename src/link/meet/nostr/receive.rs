@@ -94,7 +94,7 @@ impl Nostr {
         recent.collect::<Vec<_>>().into_iter().for_each(|text| self.send_event(now, index, text));
     }
 
-    fn receive_event(&mut self, now: Moment, unix_time: u64, opened: Opened, paths: &Paths) {
+    fn receive_event(&mut self, now: Moment, unix_time: u64, opened: Opened<Envelope>, paths: &Paths) {
         let Opened { from, created_at, envelope: Envelope { number, to, signals, stun } } = opened;
         let Some(first) = signals.first() else { return };
         if !self.is_news(unix_time, (from, number), first.node, created_at) {

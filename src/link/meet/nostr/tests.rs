@@ -151,7 +151,7 @@ fn repeated_and_old_events_change_nothing() {
         }
         let before = lab.events.len();
         lab.run(15);
-        let is_announcement = |event| lab.nodes[0].nostr.events.open(event).unwrap().envelope.to.is_none();
+        let is_announcement = |event| lab.nodes[0].nostr.events.open::<Envelope>(event).unwrap().envelope.to.is_none();
         assert!(lab.events[before..].iter().all(is_announcement), "nobody answers");
         assert!(lab.nodes.iter().all(|node| node.outputs.is_empty()) && lab.is_connected(0) && lab.is_connected(1));
     }
@@ -179,13 +179,13 @@ fn a_relay_sees_neither_nodes_nor_addresses_and_cannot_change_an_event() {
         fields.sort();
         assert_eq!(fields, ["content", "created_at", "id", "kind", "pubkey", "sig", "tags"]);
         assert!(
-            nostr.events.open(event).is_some()
-                && Events::new(&Secret::random(), &Secret::random()).open(event).is_none()
+            nostr.events.open::<Envelope>(event).is_some()
+                && Events::new(&Secret::random(), &Secret::random()).open::<Envelope>(event).is_none()
         );
         for (field, value) in [("pubkey", json!("1".repeat(64))), ("content", lab.events[0]["id"].clone())] {
             let mut changed = event.clone();
             changed[field] = value;
-            assert!(nostr.events.open(&changed).is_none(), "{field}");
+            assert!(nostr.events.open::<Envelope>(&changed).is_none(), "{field}");
         }
     }
     for nonsense in [json!(7), json!([]), json!(["EVENT"]), json!(["EVENT", "room", 7]), json!(["OK", 1, 2, 3])] {

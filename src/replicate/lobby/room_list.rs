@@ -1,0 +1,101 @@
+//! Listed rooms as entities.
+
+use crate::{
+    lobby::{Listing, LobbyError, Place, lists, task::Task},
+    replicate::{AppWaker, Room},
+    wire::{Invitation, listing::Post},
+};
+use bevy_ecs::prelude::*;
+use std::{collections::BTreeMap, time::Duration};
+
+/// Gives its entity a [`ListedRoom`] as a child for each of a game's [listed](Room::list) rooms, up to the best hundred
+/// of each server. It asks every two seconds until it is despawned.
+///
+/// ```
+/// use bevy_ecs::prelude::*;
+/// use bevy_quorum::{lobby::Place, replicate::{ListedRoom, RoomList}};
+///
+/// fn open_menu(mut commands: Commands) {
+///     commands.spawn(RoomList::new("tanks 1.2", Place::here()));
+/// }
+///
+/// fn show(rooms: Query<&ListedRoom>) {
+///     for room in rooms.iter().sort_by_key::<&ListedRoom, _>(|room| room.position) {
+///         println!("{}: {} of {}", room.listing.name, room.players, room.seats);
+///     }
+/// }
+/// ```
+#[derive(Component)]
+pub struct RoomList {
+    game: String,
+    place: Place,
+    task: Option<Task<Vec<Post>>>,
+    result: Option<Result<(), LobbyError>>,
+}
+
+/// A room in a [`RoomList`].
+#[derive(Component, Clone, Debug, PartialEq)]
+pub struct ListedRoom {
+    /// Its name and data.
+    pub listing: Listing,
+    /// The number of its players, including those who are on their way from a quick match.
+    pub players: usize,
+    /// Its [maximum](Room::max_players).
+    pub seats: usize,
+    /// The round trip to one of its players by way of the server, or zero on the same network.
+    pub round_trip: Duration,
+    /// Its place in the list, from zero: rooms with a free seat first, then near ones, then fuller ones.
+    pub position: usize,
+    invitation: Invitation,
+}
+
+impl RoomList {
+    /// Lists the rooms whose [`Listing::game`] is `game`.
+    pub fn new(game: impl Into<String>, place: Place) -> Self {
+        Self { game: game.into(), place, task: None, result: None }
+    }
+
+    /// Returns whether the list is up to date, or why it is empty. Returns `None` before the first answer.
+    pub fn result(&self) -> Option<&Result<(), LobbyError>> {
+        self.result.as_ref()
+    }
+}
+
+impl ListedRoom {
+    /// Returns the room to spawn.
+    pub fn join(&self) -> Room {
+        Room::join(self.invitation.to_string())
+    }
+}
+
+pub(super) fn follow(
+    mut all: Query<(Entity, &mut RoomList)>,
+    shown: Query<(Entity, &ListedRoom, &ChildOf)>,
+    app: Option<Res<AppWaker>>,
+    mut commands: Commands,
+) {
+    for (entity, mut list) in &mut all {
+        let RoomList { game, place, task, .. } = list.bypass_change_detection();
+        let task = task.get_or_insert_with(|| {
+            let (game, place) = (game.clone(), place.clone());
+            Task::start(super::waker(app.as_deref()), async move |to| lists::read(&game, place, to).await)
+        });
+        let Some(answer) = task.take() else { continue };
+        list.result = Some(answer.as_ref().map(drop).map_err(Clone::clone));
+        let former = shown.iter().filter(|(.., of)| of.parent() == entity);
+        let mut former: BTreeMap<_, _> =
+            former.map(|(child, room, _)| (room.invitation.cluster.0, (child, room))).collect();
+        for (position, post) in answer.into_iter().flatten().enumerate() {
+            let (players, seats, round_trip) =
+                (post.players.into(), post.seats.into(), Duration::from_millis(post.round_trip_ms.into()));
+            let room =
+                ListedRoom { listing: post.listing, players, seats, round_trip, position, invitation: post.invitation };
+            match former.remove(&room.invitation.cluster.0) {
+                Some((_, known)) if *known == room => {}
+                Some((child, _)) => _ = commands.entity(child).try_insert(room),
+                None => _ = commands.spawn((room, ChildOf(entity))),
+            }
+        }
+        former.into_values().for_each(|(child, _)| commands.entity(child).try_despawn());
+    }
+}

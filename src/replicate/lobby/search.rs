@@ -1,0 +1,149 @@
+//! Rooms that have to find their invitation before they start.
+
+use crate::{
+    lifecycle::OnDiscard,
+    lobby::{Code, Listing, LobbyError, Place, lists, task::Task},
+    mutex::lock,
+    raft::MEMBERS_MAX,
+    replicate::{Room, RoomState, start, start_options::Entry},
+    room::{OpenMode, RoomError, StoreLocation, Transport},
+    wire::{ClusterId, listing::RESERVED_SECONDS},
+};
+use bevy_ecs::prelude::*;
+use std::time::Duration;
+
+/// The number of further rooms that a quick match tries.
+const RETRIES_MAX: usize = 3;
+
+#[derive(Clone)]
+pub enum Search {
+    Code(Code, Place),
+    /// With the rooms that haven't let this player in.
+    Match(Listing, Place, Vec<ClusterId>),
+}
+
+pub struct Searching {
+    search: Search,
+    task: Task<OpenMode>,
+    /// The options for another quick match.
+    spare: Option<Entry>,
+}
+
+/// The last room that this app has left empty. It may still be listed when the player asks for another match.
+#[derive(Resource, Default)]
+pub(super) struct Deserted(Option<ClusterId>);
+
+/// Ways to enter a room without its link. The room is [`Opening`](RoomState::Opening) during the search, and fails with
+/// [`RoomError::Lobby`] if that finds nothing.
+impl Room {
+    /// Joins the room that has this [code](Self::open_code). A link works too, so one field can take both.
+    ///
+    /// ```
+    /// # use bevy_quorum::{lobby::Place, prelude::*};
+    /// let room = Room::join_by_code("k7q m2x f4d", Place::here()).profile("my-game");
+    /// ```
+    pub fn join_by_code(text: impl AsRef<str>, place: Place) -> Self {
+        match text.as_ref().parse() {
+            Ok(code) => Self::after(Search::Code(code, place)),
+            Err(_) if Code::is_link(text.as_ref()) => Self::join(text),
+            Err(error) => Self::new(Err(RoomError::Lobby(error))),
+        }
+    }
+
+    /// Joins the best [listed](Self::list) room of a game that has a free seat, or else opens one with this listing. Near
+    /// rooms come first, then fuller ones. Players who ask at the same time end up together. **Strangers become editors.**
+    ///
+    /// ```
+    /// # use bevy_quorum::{lobby::{Listing, Place}, prelude::*};
+    /// let room = Room::quick_match(Listing::new("tanks 1.2", "Quick match"), Place::here()).max_players(4);
+    /// ```
+    ///
+    /// If a room is full after all, or doesn't answer before the [timeout](Self::timeout) of 20 seconds, up to three more
+    /// are tried. That doesn't happen with a [store](Self::store), a recording or a wrapped link, which are for one room.
+    pub fn quick_match(listing: Listing, place: Place) -> Self {
+        if !listing.is_valid() {
+            return Self::new(Err(RoomError::Lobby(LobbyError::BadListing)));
+        }
+        let timeout = Duration::from_secs(RESERVED_SECONDS.into());
+        Self::after(Search::Match(listing, place, Vec::new())).only_owners_remove().timeout(timeout)
+    }
+
+    fn after(search: Search) -> Self {
+        Self::open("").with_entry(|entry| entry.search = Some(search))
+    }
+}
+
+pub(super) fn note_leaving(left: OnDiscard<Room>, rooms: Query<&Room>, mut deserted: ResMut<Deserted>) {
+    let room = rooms.get(left.entity).ok().filter(|room| room.status().peers.is_empty());
+    deserted.0 = room.and_then(Room::invitation).map(|invitation| invitation.cluster);
+}
+
+/// Starts the search, and gives the entry back to its room until that is over.
+pub(in crate::replicate) fn begin_search(world: &mut World, entity: Entity, search: Search, mut entry: Entry) {
+    let (app, seats) =
+        (super::waker(world.get_resource()), entry.options.node.rules.players_max.unwrap_or(MEMBERS_MAX as u16));
+    let task = match search.clone() {
+        Search::Code(code, place) => {
+            Task::start(app, async move |to| code.redeem(place).await.map(|it| to.report(Ok(OpenMode::Join(it)))))
+        }
+        Search::Match(listing, place, mut failed) => {
+            failed.extend(world.resource::<Deserted>().0);
+            Task::start(app, async move |to| lists::find_match((listing, seats, failed), place, to).await)
+        }
+    };
+    #[cfg(target_arch = "wasm32")]
+    {
+        let (Search::Code(_, place) | Search::Match(_, place, _)) = &search;
+        entry.options.loads_site |= place.is_here;
+    }
+    entry.search = None;
+    let searching = Searching { search, task, spare: duplicate(&entry) };
+    if let Some(mut room) = world.get_mut::<Room>(entity) {
+        (room.entry, room.searching) = (Some(Ok(entry)), Some(searching.into()));
+    }
+}
+
+pub(super) fn follow(mut rooms: Query<(Entity, &mut Room, &RoomState)>, mut commands: Commands) {
+    for (entity, mut room, state) in &mut rooms {
+        let Some(searching) = &room.searching else { continue };
+        if let Some(found) = searching.task.take() {
+            if let (Ok(OpenMode::Found(_)), Search::Match(listing, ..)) = (&found, &searching.search) {
+                lock(&room.doors).wanted = Some(listing.clone());
+            }
+            match (found, &mut room.entry) {
+                (Ok(mode), Some(Ok(entry))) => entry.options.store.mode = mode,
+                (found, entry) => *entry = found.err().map(RoomError::Lobby).map(Err),
+            }
+            commands.queue(move |world: &mut World| start::start(world, entity));
+        } else if matches!(
+            state,
+            RoomState::Failed(RoomError::Full { .. } | RoomError::TimedOut { .. } | RoomError::Uninvited)
+        ) && let Some(Searching {
+            search: Search::Match(listing, place, mut failed), spare: Some(spare), ..
+        }) = room.searching.take().map(|it| *it)
+            && failed.len() < RETRIES_MAX
+            && !room.is_caught_up()
+        {
+            failed.extend(room.invitation().map(|invitation| invitation.cluster));
+            commands
+                .entity(entity)
+                .try_insert(Room::new(Ok(Entry { search: Some(Search::Match(listing, place, failed)), ..spare })));
+        }
+    }
+}
+
+/// Returns the same options for another room, unless they can serve only one.
+fn duplicate(Entry { options, recording, .. }: &Entry) -> Option<Entry> {
+    let mut entry = Entry::new(options.store.mode.clone());
+    entry.options.store.location = match &options.store.location {
+        StoreLocation::Memory => StoreLocation::Memory,
+        StoreLocation::Profile(folder) => StoreLocation::Profile(folder.clone()),
+        _ => return None,
+    };
+    let (from, to) = (&options.node, &mut entry.options.node);
+    let Transport::Network(network) = &from.transport else { return None };
+    (to.transport, to.config) = (Transport::Network(network.clone()), from.config.clone());
+    (to.rules, to.go_on, to.join_timeout) = (from.rules, from.go_on, from.join_timeout);
+    (to.added_rendezvous, to.nostr_relays) = (from.added_rendezvous.clone(), from.nostr_relays.clone());
+    (recording.is_none() && from.wrappers.is_empty()).then_some(entry)
+}

@@ -1,0 +1,48 @@
+// Codes and quick matches, through a host, through a Nostr relay, and on a network without a server.
+
+import assert from "node:assert/strict";
+import { dirname, join } from "node:path";
+import { afterEach, test } from "node:test";
+import { agreed, cleanUp, strokes, until } from "../lab.mjs";
+import { Internet, becomes, strokeFile, timed } from "./network.mjs";
+
+afterEach(cleanUp);
+
+/** Opens a board, and lets two people join with its code. The second one comes after the opener is killed. */
+async function joinWithCode(context, device, ...args) {
+    const ada = await (await device()).whiteboard(...args, "--code", "draw", "--draw", await strokeFile(strokes(0, 3)));
+    const code = await ada.until("a code", (line) => line.match(/^code: (.*)/)?.[1]);
+    const bob = await (await device()).whiteboard(...args, code.toLowerCase().replaceAll("-", " "));
+    await timed(context, "from the code to the board", () => agreed(3, ada, bob));
+    await becomes(bob, "a voter", (status) => status.voters.length === 2);
+    await ada.kill();
+    await becomes(bob, "a leader", (status) => status.role === "leader" && status.peers.length === 0);
+    await agreed(3, bob, await (await device()).whiteboard(...args, code));
+}
+
+test("a code works on a local network, and outlives its opener", async (context) => {
+    const home = await new Internet().home("ordinary");
+    await joinWithCode(context, () => home.device());
+});
+
+test("a code works through a host, and outlives its opener", async (context) => {
+    const internet = new Internet();
+    const server = await internet.server();
+    await server.host();
+    await joinWithCode(context, () => internet.device("ordinary"), "--signal", `ws://${server.address}:8080`);
+});
+
+test("a code works through a Nostr relay, and outlives its opener", async (context) => {
+    const internet = new Internet();
+    const server = await internet.server();
+    const online = ["--online", "--nostr-relay", (await server.nostrRelay()).url, "--ice-server", server.stun()];
+    await joinWithCode(context, () => internet.device("ordinary"), ...online);
+});
+
+test("players on a local network who ask for a quick match end up together", async () => {
+    const home = await new Internet().home("ordinary");
+    const start = (device) => device.start(join(dirname(process.env.QUORUM_WHITEBOARD), "arena"), "--headless", "--quick");
+    const link = (player) => until("a link", () => player.errors.match(/To join: .*(#[^']+)'/)?.[1], () => player.errors);
+    const links = await Promise.all([0, 1, 2, 3].map(() => home.device()).map(start).map(link));
+    assert.equal(new Set([...links, await link(start(home.device()))]).size, 1);
+});
