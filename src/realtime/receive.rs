@@ -7,7 +7,7 @@ use crate::{
     replicate::{Room, moments::Moments},
     room::ReceivedPacket,
     state::StateRegistry,
-    wire::streams::{self, Section, StreamHeader},
+    wire::streams::{self, Section},
 };
 use bevy_ecs::prelude::*;
 use bevy_time::{Real, Time};
@@ -29,7 +29,7 @@ pub(super) fn receive(
     for (room, mut streams, mut moments, playback) in &mut rooms {
         let Some(shared) = room.shared() else { continue };
         streams.inbox.clear();
-        if streams.header == StreamHeader::default() {
+        if streams.layouts.is_empty() {
             streams.layouts = registry.stream_layouts().to_vec();
             (streams.header.layout, streams.header.run) = (registry.stream_layout(), room.run());
         }

@@ -88,6 +88,40 @@ fn a_game_returns_to_its_room_on_the_local_network_in_one_call() {
     assert_eq!(rooms[0], rooms[1]);
 }
 
+#[cfg(feature = "transform")]
+#[test]
+fn streams_work_in_a_room_that_a_menu_spawns_during_a_frame() {
+    use bevy::prelude::{Transform, Update};
+    use bevy_quorum::realtime::*;
+
+    let start = |room: Room, is_from_menu: bool| {
+        let (mut app, mut room) = (App::new(), Some(room));
+        app.add_plugins(QuorumPlugins).stream(Stream::transform_2d(100.0)).spawn_players(|_| Transform::default());
+        app.add_systems(Update, |mut own: Single<&mut Transform, With<Mine>>| own.translation.x = 7.0);
+        let entity = app.world_mut().spawn_empty().id();
+        let mut enter = move |world: &mut World| {
+            if let Some(room) = room.take() {
+                world.entity_mut(entity).insert(room);
+                // The rest of the frame takes a while.
+                thread::sleep(Duration::from_millis(5));
+            }
+        };
+        if !is_from_menu {
+            enter(app.world_mut());
+        }
+        app.add_systems(Update, enter).update();
+        Game { app, room: entity }
+    };
+    let server = bevy_quorum::signaling::SignalingServer::start(super::LOCAL).unwrap();
+    let mut host = start(Room::open(server.url()), false);
+    until_open(&mut [&mut host]);
+    let guest = start(Room::join(host.room().invitation().unwrap().to_string()), true);
+    super::lobby::until(&mut [host, guest], |games| {
+        let mut worlds = games.iter_mut().map(|game| game.app.world_mut());
+        worlds.all(|world| world.query::<&Transform>().iter(world).filter(|it| it.translation.x > 6.0).count() == 2)
+    });
+}
+
 #[test]
 fn the_signaling_server_stops_with_its_room() {
     let mut game = Game::start(Room::open_here());

@@ -24,7 +24,7 @@ fn server() -> (SignalingServer, Place) {
 }
 
 #[track_caller]
-fn until(games: &mut [Game], mut condition: impl FnMut(&mut [Game]) -> bool) {
+pub fn until(games: &mut [Game], mut condition: impl FnMut(&mut [Game]) -> bool) {
     let start = Instant::now();
     loop {
         games.iter_mut().for_each(|game| game.app.update());
@@ -150,6 +150,7 @@ fn a_missing_server_and_bad_texts_are_named() {
     let (nowhere, games) = (Place::server("ws://127.0.0.1:9"), &mut Vec::new());
     let listing = Listing::new("chess", "");
     for (room, reason) in [
+        (Room::quick_match(listing.clone(), Place::here()).relay_only(), "local network"),
         (Room::join_by_code("100-000", nowhere.clone()), "nine letters"),
         (Room::join_by_code("100-000-002", nowhere.clone()), "mistyped"),
         (Room::quick_match(listing.clone(), nowhere.clone()), "can't reach"),
