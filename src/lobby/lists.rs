@@ -11,7 +11,7 @@ use crate::{
     link::{
         LinkError,
         net::websocket::{self, Message, Outbox, Progress, printable},
-        timing::SERVER_TIMEOUT,
+        timing::{RECONNECT, SERVER_TIMEOUT},
     },
     mutex::lock,
     raft::Permission,
@@ -47,7 +47,7 @@ pub async fn post(
     };
     let keep = async |server: String| {
         let seconds = if servers.named.contains(&server) { POST_SECONDS_MAX } else { LOCAL_POST_SECONDS };
-        let (mut known, mut due, mut round_trip_ms, mut has_warned) = (None, Instant::now(), None, false);
+        let (mut known, mut due, mut round_trip_ms, mut failures) = (None, Instant::now(), None, 0);
         loop {
             let post = current();
             if let Some(post) = post.clone().filter(|_| post != known || Instant::now() >= due) {
@@ -55,10 +55,14 @@ pub async fn post(
                 due = Instant::now() + Duration::from_secs(u64::from(seconds) / 3);
                 match servers.ask(&server, ListRequest::Post { post, poster, seconds }).await {
                     Ok((_, measured)) if round_trip_ms.replace(measured).is_none() => due = Instant::now(),
-                    Err(error) if servers.own.is_none() && !std::mem::replace(&mut has_warned, true) => {
-                        to.report(Err(error))
+                    Ok(_) => failures = 0,
+                    Err(error) => {
+                        // On a local network, players' servers come and go.
+                        if failures == 0 && (servers.own.is_none() || !is_local_address(&server)) {
+                            to.report(Err(error));
+                        }
+                        (due, failures) = (due.min(Instant::now() + RECONNECT[1].after(failures)), failures + 1);
                     }
-                    _ => {}
                 }
             } else if post != known {
                 withdraw(server.clone()).await;
@@ -113,19 +117,23 @@ pub async fn find_match(
     to: &Reporter<OpenMode>,
 ) -> Result<(), LobbyError> {
     let (mut servers, mut failure) = (place.open_list(&listing.game, Role::Both).await?, LobbyError::NoList);
-    if servers.search.is_some() {
-        Delay::new(DISCOVERY).await;
-    }
-    for server in servers.all() {
+    for server in to.unless_dropped(servers.best_first(&listing.game)).await.unwrap_or_default() {
         let address = servers.own.as_ref().filter(|_| !servers.named.contains(&server)).unwrap_or(&server);
         let invitation = Invitation::new([address], Permission::Editor)
             .map_err(|_| LinkError::BadAddress { url: address.clone() })?;
         let own =
             Post { listing: listing.clone(), invitation: invitation.clone(), players: 1, seats, round_trip_ms: 0 };
-        match servers.ask(&server, ListRequest::Match { own, failed: failed.clone() }).await {
+        match servers.ask(&server, ListRequest::Match { own: own.clone(), failed: failed.clone() }).await {
             Ok((mut found, _)) => {
+                let opens = found.is_empty();
                 to.report(Ok(found.pop().map_or(OpenMode::Found(invitation), |room| OpenMode::Join(room.invitation))));
-                return if servers.search.take().is_some() { future::pending().await } else { Ok(()) };
+                servers.search = None;
+                to.unless_dropped(future::pending::<()>()).await;
+                if opens {
+                    // The player may have left before the room has posted itself.
+                    servers.ask(&server, ListRequest::Post { post: own, poster: 0, seconds: 0 }).await?;
+                }
+                return Ok(());
             }
             Err(error) => failure = error,
         }
@@ -134,6 +142,28 @@ pub async fn find_match(
 }
 
 impl Servers {
+    /// Returns the addresses, beginning with those that list the best free seat.
+    async fn best_first(&self, game: &str) -> Vec<String> {
+        if self.search.is_some() {
+            Delay::new(DISCOVERY).await;
+        }
+        let all = self.all();
+        // The servers of one local network have the same rooms, and only the oldest may reserve their seats.
+        if self.named.is_empty() || all.len() == 1 {
+            return all;
+        }
+        let ranked = all.into_iter().map(async |server| {
+            let rooms = self.ask(&server, ListRequest::Find(game.into())).await.map(|(rooms, _)| rooms);
+            let best = rooms.map(|all| {
+                all.first().filter(|it| it.players < it.seats).map_or(u32::MAX, |it| it.round_trip_ms.into())
+            });
+            (best.map_err(drop), server)
+        });
+        let mut ranked = future::join_all(ranked).await;
+        ranked.sort_by_key(|(best, _)| *best);
+        ranked.into_iter().map(|(_, server)| server).collect()
+    }
+
     /// Returns the rooms in a server's answer, and its round trip in milliseconds.
     async fn ask(&self, server: &String, request: ListRequest) -> Result<(Vec<Post>, u16), LobbyError> {
         let ((outbox, queue), (sender, mut received)) = (Outbox::new(), mpsc::unbounded());

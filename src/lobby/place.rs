@@ -95,6 +95,11 @@ impl Place {
         {
             return Err(LobbyError::Unavailable(error.to_string()));
         }
+        if !self.is_here && servers.named.is_empty() {
+            return Err(LobbyError::Unavailable(
+                "there is no server, and this room doesn't use the local network".into(),
+            ));
+        }
         servers.named.iter_mut().for_each(|address| address.truncate(address.trim_end_matches('/').len()));
         Ok(servers)
     }

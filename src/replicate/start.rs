@@ -62,16 +62,17 @@ fn try_start(world: &mut World, entity: Entity, mut entry: Entry, is_witness: bo
     if let Some(cue) = entry.replay {
         return recording::launch(world, entity, cue, &state);
     }
-    #[cfg(feature = "webrtc")]
-    if let Some(search) = entry.search.clone() {
-        super::lobby::begin_search(world, entity, search, entry);
-        return Ok(());
-    }
+
     #[cfg(feature = "webrtc")]
     if let (Some(room), crate::room::Transport::Network(network)) =
         (world.get::<Room>(entity), &entry.options.node.transport)
     {
         crate::mutex::lock(&room.doors).may_announce = !network.relay_only && !network.is_discovery_off;
+    }
+    #[cfg(feature = "webrtc")]
+    if let Some(search) = entry.search.take() {
+        super::lobby::begin_search(world, entity, search, entry);
+        return Ok(());
     }
     let inheritance = old.map(|old| continue_as_new::begin(world, old, entity)).transpose()?;
     if let Some((old, inheritance)) = old.zip(inheritance.as_ref()) {

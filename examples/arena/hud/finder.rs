@@ -13,7 +13,7 @@ use bevy_quorum::{
 const GAME: &str = "bevy_quorum arena 1";
 
 pub fn quick_match(place: Place) -> Room {
-    Room::quick_match(Listing::new(GAME, "Quick match"), place)
+    Room::quick_match(Listing::new(GAME, "Open arena"), place)
 }
 
 /// Shows this arena's code, and the switch that lists it. Both fail only if the room has closed.
@@ -55,6 +55,7 @@ impl Finder<'_, '_> {
             }
             return None;
         };
+        ui.set_min_width(ui.available_width());
         let mut chosen = ui.horizontal(|ui| self.ask_for_code(ui)).inner;
         let heading = match list.result() {
             None => "Looking for arenas…".into(),

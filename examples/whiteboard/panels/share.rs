@@ -135,7 +135,7 @@ fn codes(ui: &mut Ui, tokens: &Tokens, room: &Room, notice: &mut Notice) {
 
 /// Says what servers see, and whether anybody can join.
 fn facts(ui: &mut Ui, tokens: &Tokens, room: Option<&Room>, is_broadcast: bool) {
-    fact(ui, tokens, Icon::Check, "The key after the # never leaves your devices.");
+    fact(ui, tokens, Icon::Check, "No server sees the key after the #.");
     fact(ui, tokens, Icon::Check, if is_broadcast { BROADCAST } else { PEER_TO_PEER });
     if !room.and_then(Room::invitation).is_some_and(Invitation::is_online) {
         fact(ui, tokens, Icon::Help, SIGNALING);

@@ -31,7 +31,7 @@ const TAKEOVER_DELAY: Duration = Duration::from_millis(500);
 #[derive(Default)]
 pub struct Doors {
     /// For viewing, and for editing.
-    pub(super) codes: [Door<Ticket, Code, Ticket>; 2],
+    pub(super) codes: [Door<Ticket, (Code, u64), Ticket>; 2],
     pub(super) listing: Door<Option<Listing>, String, ()>,
     /// The listing to set as soon as the room is open.
     pub(super) wanted: Option<Listing>,
@@ -119,13 +119,14 @@ impl Doors {
 }
 
 impl Editor<'_> {
-    fn review_code(&self, door: &mut Door<Ticket, Code, Ticket>) {
+    fn review_code(&self, door: &mut Door<Ticket, (Code, u64), Ticket>) {
         let (epoch, register) = (self.invitation.epoch, &mut door.register);
-        let is_news = |new: &Ticket| {
-            register.get(epoch).is_some_and(|it| it.code == new.code && it.wrong_guesses < new.wrong_guesses)
-        };
         match door.task.as_ref().and_then(|(.., task)| task.take()) {
-            Some(Ok(ticket)) if is_news(&ticket) => {
+            Some(Ok(Ticket { code, wrong_guesses, .. }))
+                if let Some(&known) =
+                    register.get(epoch).filter(|it| it.code == code && it.wrong_guesses < wrong_guesses) =>
+            {
+                let ticket = Ticket { wrong_guesses, ..known };
                 let end = if ticket.end(unix_time()).is_some() { ", so the code has ended" } else { "" };
                 tracing::warn!("somebody has tried a wrong code{end}");
                 register.set(self.me, epoch, ticket);
@@ -137,7 +138,7 @@ impl Editor<'_> {
         self.keep(
             door,
             News::Code,
-            |ticket| Some(ticket.code),
+            |ticket| Some((ticket.code, ticket.expiry)),
             |_, ticket, place, delay| {
                 let keeper = Keeper::new(*ticket, self.invitation.clone());
                 Task::start(self.app, async move |to| {
@@ -199,14 +200,15 @@ impl Editor<'_> {
         key_of: fn(&Value) -> Option<Key>,
         start: impl FnOnce(&Key, &Value, Place, Duration) -> Task<Report>,
     ) {
-        let receivers = register.review(self.shared.now(), self.me, self.invitation.epoch, &self.others);
+        let place = Place::of(self.invitation, self.may_announce);
+        let receivers =
+            register.review(self.shared.now(), (self.me, place.is_here), self.invitation.epoch, &self.others);
         let Some((claim, value)) = &register.held else { return *task = None };
         // Sending fails only if the room has closed.
         receivers.into_iter().for_each(|to| _ = self.room.send_to(to, &news(*claim, value.clone())));
         let keeps = (claim.keeper, claim.epoch) == (self.me, self.invitation.epoch) && !self.shared.is_driven_by_hand();
         let Some(key) = key_of(value).filter(|_| keeps) else { return *task = None };
         if task.as_ref().is_none_or(|(running, invitation, _)| *running != key || invitation != self.invitation) {
-            let place = Place::of(self.invitation, self.may_announce);
             let started = start(&key, value, place, TAKEOVER_DELAY * claim.takeovers.min(1));
             *task = Some((key, self.invitation.clone(), started));
         }

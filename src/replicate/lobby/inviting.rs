@@ -16,7 +16,7 @@ use crate::{
 /// editors know them, so they outlive the player who made them. Both end when the invitation is
 /// [renewed](Self::renew_invitation), and neither is stored.
 impl Room {
-    /// Returns the room's code for editing or for viewing. Makes one if there is none.
+    /// Makes a code for editing or for viewing. If the room has one, its ten minutes begin again.
     ///
     /// Any number of people can [join](Self::join_by_code) with it. It ends after ten minutes or five wrong guesses. Don't
     /// call this in every frame: each new code allows new guesses.
@@ -34,12 +34,14 @@ impl Room {
     /// Returns an error unless this app is an editor in the room.
     pub fn open_code(&self, permission: Permission) -> Result<Code, LobbyError> {
         let (me, invitation) = self.as_editor()?;
-        Ok(self.code(permission).unwrap_or_else(|| {
-            let ticket = Ticket::new(permission.min(Permission::Editor), unix_time());
-            lock(&self.doors).code(permission).set(me, invitation.epoch, ticket);
+        let (mut doors, new) = (lock(&self.doors), Ticket::new(permission.min(Permission::Editor), unix_time()));
+        let current = doors.code(permission).get(invitation.epoch).filter(|it| it.end(unix_time()).is_none());
+        let ticket = current.map_or(new, |current| Ticket { expiry: new.expiry, ..*current });
+        if current != Some(&ticket) {
+            doors.code(permission).set(me, invitation.epoch, ticket);
             self.shared().inspect(|shared| shared.wake_app());
-            ticket.code
-        }))
+        }
+        Ok(ticket.code)
     }
 
     /// Returns the code that works now, whichever editor has made it. Viewers see none.

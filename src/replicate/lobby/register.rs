@@ -17,6 +17,8 @@ pub struct Claim {
     pub epoch: u32,
     changes: u32,
     pub takeovers: u32,
+    /// Whether the keeper can be found on the local network, which a page can't.
+    is_announced: bool,
     pub keeper: NodeId,
 }
 
@@ -41,7 +43,8 @@ impl<T> Register<T> {
     /// Changes the value, which makes `me` its keeper.
     pub fn set(&mut self, me: NodeId, epoch: u32, value: T) {
         let changes = self.held.as_ref().map_or(0, |(claim, _)| claim.changes.saturating_add(1));
-        (self.held, self.repeat_at) = (Some((Claim { epoch, changes, takeovers: 0, keeper: me }, value)), Moment::ZERO);
+        (self.held, self.repeat_at) =
+            (Some((Claim { epoch, changes, takeovers: 0, is_announced: false, keeper: me }, value)), Moment::ZERO);
     }
 
     pub fn receive(&mut self, now: Moment, claim: Claim, value: T) {
@@ -50,13 +53,23 @@ impl<T> Register<T> {
         }
     }
 
-    /// Takes over if the keeper isn't among the `linked` editors. Returns those to send the value to.
-    pub fn review(&mut self, now: Moment, me: NodeId, epoch: u32, linked: &[NodeId]) -> Vec<NodeId> {
+    /// Takes over if the keeper isn't among the `linked` editors, or is harder to find. Returns those to send the value to.
+    pub fn review(
+        &mut self,
+        now: Moment,
+        (me, is_announced): (NodeId, bool),
+        epoch: u32,
+        linked: &[NodeId],
+    ) -> Vec<NodeId> {
         self.held.take_if(|(claim, _)| claim.epoch < epoch);
         let Some((claim, _)) = &mut self.held else { return Vec::new() };
         let (before, mut is_due) = (std::mem::replace(&mut self.linked, linked.into()), now >= self.repeat_at);
-        if claim.keeper != me && !linked.contains(&claim.keeper) && (is_due || before.contains(&claim.keeper)) {
+        let is_gone = !linked.contains(&claim.keeper) && (is_due || before.contains(&claim.keeper));
+        if claim.keeper != me && (is_gone || (is_announced && !claim.is_announced)) {
             (claim.keeper, claim.takeovers, is_due) = (me, claim.takeovers.saturating_add(1), true);
+        }
+        if claim.keeper == me {
+            claim.is_announced = is_announced;
         }
         if is_due {
             self.repeat_at = now + REPEAT_INTERVAL;
@@ -75,7 +88,7 @@ mod tests {
         for (group, me) in groups.repeat(3).iter().flat_map(|group| group.iter().map(move |me| (group, *me))) {
             *now = *now + REPEAT_INTERVAL;
             let linked = Vec::from_iter(group.iter().copied().filter(|other| *other != me).map(NodeId));
-            for to in all[me as usize].review(*now, NodeId(me), 0, &linked) {
+            for to in all[me as usize].review(*now, (NodeId(me), me < 2), 0, &linked) {
                 let (claim, value) = all[me as usize].held.expect("it has something to send");
                 all[to.0 as usize].receive(*now, claim, value);
             }
@@ -93,6 +106,8 @@ mod tests {
         all[0].set(NodeId(0), 0, 'b');
         assert_eq!(settle(all, &mut now, &[&[0], &[1, 2]]), [(0, 'b'), (1, 'a'), (1, 'a')]);
         assert_eq!(settle(all, &mut now, &[&[0, 1, 2]]), [(0, 'b'); 3]);
+        all[2].set(NodeId(2), 0, 'c');
+        assert_eq!(settle(all, &mut now, &[&[0, 1, 2]]), [(0, 'c'); 3], "the third editor is a page");
         assert_eq!(all[0].get(1), None);
     }
 }

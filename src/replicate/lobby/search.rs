@@ -79,7 +79,12 @@ pub(super) fn note_leaving(left: OnDiscard<Room>, rooms: Query<&Room>, mut deser
 }
 
 /// Starts the search, and gives the entry back to its room until that is over.
-pub(in crate::replicate) fn begin_search(world: &mut World, entity: Entity, search: Search, mut entry: Entry) {
+pub(in crate::replicate) fn begin_search(world: &mut World, entity: Entity, mut search: Search, entry: Entry) {
+    let (Search::Code(_, place) | Search::Match(_, place, _)) = &mut search;
+    place.is_here &=
+        cfg!(target_arch = "wasm32") || world.get::<Room>(entity).is_some_and(|room| lock(&room.doors).may_announce);
+    #[cfg(target_arch = "wasm32")]
+    let entry = Entry { options: crate::room::RoomOptions { loads_site: place.is_here, ..entry.options }, ..entry };
     let (app, seats) =
         (super::waker(world.get_resource()), entry.options.node.rules.players_max.unwrap_or(MEMBERS_MAX as u16));
     let task = match search.clone() {
@@ -88,15 +93,10 @@ pub(in crate::replicate) fn begin_search(world: &mut World, entity: Entity, sear
         }
         Search::Match(listing, place, mut failed) => {
             failed.extend(world.resource::<Deserted>().0);
-            Task::start(app, async move |to| lists::find_match((listing, seats, failed), place, to).await)
+            Task::with_farewell(app, async move |to| lists::find_match((listing, seats, failed), place, to).await)
         }
     };
-    #[cfg(target_arch = "wasm32")]
-    {
-        let (Search::Code(_, place) | Search::Match(_, place, _)) = &search;
-        entry.options.loads_site |= place.is_here;
-    }
-    entry.search = None;
+
     let searching = Searching { search, task, spare: duplicate(&entry) };
     if let Some(mut room) = world.get_mut::<Room>(entity) {
         (room.entry, room.searching) = (Some(Ok(entry)), Some(searching.into()));
