@@ -216,6 +216,10 @@ impl Supervisor {
     }
 
     fn carry_out(&mut self, action: Action) {
+        #[cfg(feature = "window")]
+        if action == Action::NewMatch {
+            self.log = crate::panels::Log::default();
+        }
         match action {
             Action::Rebuild => self.rebuild.begin(&mut self.players),
             Action::NewMatch => self.rebuild.new_match(&mut self.players),
