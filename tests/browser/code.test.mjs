@@ -3,18 +3,18 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { click } from "./controls.mjs";
-import { Board, Host, Native, agreed, chromium, cleanUp, folder, strokes, until } from "./lab.mjs";
+import { Board, Host, Native, TIMEOUT_MS, agreed, chromium, cleanUp, folder, strokes, until } from "./lab.mjs";
 
 afterEach(cleanUp);
 
 test("a phone on plain http joins with a program's code, and makes one for a viewer", async () => {
-    const host = await Host.start();
+    const host = await Host.start(["--origin", "http://board.test"]);
     const start = async (...args) => Native.start(["--headless", "--signal", host.url.replace("http", "ws"), "--data", await folder(), ...args]);
     const ada = await start("--code", "draw");
     const code = await ada.until("a code", (line) => line.match(/^code: (.*)/)?.[1]);
-    const browser = await chromium({ args: ["--host-resolver-rules=MAP board.test 127.0.0.1"] });
+    const browser = await chromium({ args: [`--host-resolver-rules=MAP board.test ${new URL(host.url).host}`] });
     const phone = { viewport: { width: 400, height: 800 }, query: "&name=Bob" };
-    const bob = await Board.open(browser, host.url.replace("127.0.0.1", "board.test"), phone);
+    const bob = await Board.open(browser, "http://board.test", phone);
     await bob.wait("a board", (status) => status.role === "leader");
     for (const name of ["Invite other people", "Join another board with a link or a code…"]) await click(bob.page, name);
     const enter = async (text) => {
@@ -24,7 +24,7 @@ test("a phone on plain http joins with a program's code, and makes one for a vie
     await enter("100-000-002");
     await bob.page.waitForFunction(() => document.querySelector("#quorum-link-dialog p").textContent.includes("mistyped"));
     await bob.picture("a mistyped code");
-    await Promise.all([bob.page.waitForNavigation({ timeout: 0 }), enter(code.toLowerCase())]);
+    await Promise.all([bob.page.waitForNavigation({ timeout: TIMEOUT_MS }), enter(code.toLowerCase())]);
     await bob.wait("the other board", (status) => status.voters.length === 2);
     await bob.draw(strokes(1, 2));
 
