@@ -119,7 +119,7 @@ fn codes(ui: &mut Ui, tokens: &Tokens, room: &Room, notice: &mut Notice) {
             if let Some(code) = room.code(permission) {
                 ui.small(label);
                 let shown = ui.label(RichText::new(code).size(19.0).color(tokens.accent));
-                super::controls::name(&shown, &format!("{label}: {code}"));
+                super::controls::name(&shown.interact(Sense::click()), &format!("{label}: {code}"));
             } else if widgets::secondary_button(ui, tokens, label).clicked()
                 && let Err(error) = room.open_code(permission)
             {
