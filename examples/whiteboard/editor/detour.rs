@@ -86,11 +86,24 @@ fn search(ports: [Port; 2], margin: f32, avoided: &[Rect], reach: Rect) -> Optio
     let (nodes, _) = astar(
         &(start, leaving),
         |state| HEADINGS.map(|heading| step(*state, heading)).into_iter().flatten(),
-        |(node, _)| place(*node).map_or(0, |at| cost((at - to).abs().element_sum())),
+        |(node, heading)| {
+            let rest = place(*node).map_or(Vec2::ZERO, |at| to - at);
+            cost(rest.abs().element_sum() + bends_min(goal - *node, *heading, -outwards) * BEND_PX)
+        },
         |(node, _)| *node == goal,
     )?;
     let inner = nodes.into_iter().filter_map(|(node, _)| place(node));
     Some(only_bends([ports[0].at].into_iter().chain(inner).chain([ports[1].at])))
+}
+
+/// Returns how often a way still has to bend at least, to cover an offset and arrive with the last heading.
+fn bends_min(offset: IVec2, heading: IVec2, last: IVec2) -> f32 {
+    match (heading.perp_dot(last) != 0, heading.perp_dot(offset) != 0) {
+        _ if offset == IVec2::ZERO => 0.0,
+        (false, false) => 0.0,
+        (false, true) if last != IVec2::ZERO => 2.0,
+        _ => 1.0,
+    }
 }
 
 /// Leaves out the points that are in line with both neighbours.
