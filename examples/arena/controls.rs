@@ -3,7 +3,7 @@
 use crate::game::{Autopilot, Bot, Fighter, GameSystems, Intent};
 use bevy::{input::touch::Touch, prelude::*};
 use bevy_egui::input::EguiWantsInput;
-use bevy_quorum::realtime::Mine;
+use bevy_quorum::{realtime::Mine, replicate::RoomList};
 
 /// How far a finger moves for full speed, and how far it has to move to aim, in points.
 pub const STICK_RADIUS: f32 = 50.0;
@@ -17,7 +17,7 @@ fn steer(
     mut intent: Single<(&mut Intent, &Transform), (With<Fighter>, With<Mine>, Without<Bot>)>,
     (keys, buttons, touches): (Res<ButtonInput<KeyCode>>, Res<ButtonInput<MouseButton>>, Res<Touches>),
     (window, camera): (Single<&Window>, Single<(&Camera, &GlobalTransform)>),
-    panels: Res<EguiWantsInput>,
+    (panels, finder): (Res<EguiWantsInput>, Query<&RoomList>),
     mut autopilot: ResMut<Autopilot>,
 ) {
     use KeyCode::{ArrowDown, ArrowLeft, ArrowRight, ArrowUp, KeyA, KeyD, KeyS, KeyW, Space};
@@ -26,7 +26,8 @@ fn steer(
     let movement = Vec2::new(axis([KeyD, ArrowRight], [KeyA, ArrowLeft]), axis([KeyW, ArrowUp], [KeyS, ArrowDown]));
     // Without a direction, the fighter aims at the nearest enemy.
     let mut wanted = Intent { movement, aim: None, fires: keys.pressed(Space) || keys.just_pressed(Space) };
-    if panels.wants_keyboard_input() {
+    // Only the finder has a field to type in.
+    if panels.wants_keyboard_input() && !finder.is_empty() {
         (wanted.movement, wanted.fires) = (Vec2::ZERO, false);
     }
     let is_clicking = buttons.pressed(MouseButton::Left) || buttons.just_pressed(MouseButton::Left);

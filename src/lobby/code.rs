@@ -36,7 +36,7 @@ impl Code {
     }
 
     /// Returns whether a text was probably meant as a link, and not as a code.
-    pub(crate) fn is_link(text: &str) -> bool {
+    pub fn is_link(text: &str) -> bool {
         text.contains(['#', '/']) || text.trim().chars().count() > 3 * LENGTH
     }
 

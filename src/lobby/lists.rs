@@ -165,7 +165,14 @@ impl Servers {
     }
 
     /// Returns the rooms in a server's answer, and its round trip in milliseconds.
-    async fn ask(&self, server: &String, request: ListRequest) -> Result<(Vec<Post>, u16), LobbyError> {
+    async fn ask(&self, server: &String, mut request: ListRequest) -> Result<(Vec<Post>, u16), LobbyError> {
+        // Strangers needn't learn the room's other addresses.
+        if let ListRequest::Post { post, .. } = &mut request
+            && self.named.contains(server)
+            && let Ok(invitation) = post.invitation.clone().with_rendezvous([server])
+        {
+            post.invitation = invitation;
+        }
         let ((outbox, queue), (sender, mut received)) = (Outbox::new(), mpsc::unbounded());
         outbox.send(Message::Binary(wire::encode(&request).expect("numbers and strings always have an encoding")));
         let (path, opened, is_named) =

@@ -10,14 +10,21 @@ use crate::{
     link::{
         LinkError,
         budget::Budget,
-        meet::{Event, Request, nostr::event::Events},
+        meet::{
+            Event, Request,
+            nostr::{
+                event::Events,
+                relay::{PAUSE_MIN, Verdict},
+            },
+        },
         net::websocket::{self, Message, Outbox, Progress, printable},
-        timing::{NOSTR_PING_INTERVAL, NOSTR_RECONNECT},
+        timing::{NOSTR_PING_INTERVAL, NOSTR_RECONNECT, SERVER_TIMEOUT},
     },
     mutex::lock,
     raft::Moment,
-    wire::{Invitation, Secret, nostr_relay},
+    wire::{Invitation, Secret, is_local_address, nostr_relay},
 };
+use futures::{StreamExt, channel::mpsc};
 use futures_timer::Delay;
 use matchbox_socket::PeerId;
 use serde_json::{Value, json};
@@ -42,6 +49,14 @@ struct Mailbox<'a> {
     answer: &'a (dyn Fn(PeerId, Letter) -> Option<Letter> + Sync),
     /// Whether any server has worked, or else the last error.
     reached: Mutex<Option<Result<(), LinkError>>>,
+}
+
+/// What a server's message calls for.
+enum Heard {
+    /// A keeper may be there. Relays don't say who.
+    Keeper(Option<PeerId>),
+    Letter(PeerId, Letter),
+    Refusal(String),
 }
 
 /// Asks for a code's invitation.
@@ -89,73 +104,107 @@ impl<'a> Mailbox<'a> {
         Self { events: Events::new(&topic, &Secret::random()), topic, is_guest, answer, reached: Mutex::default() }
     }
 
-    /// Stays connected to a server.
+    /// Stays connected to a server, unless that wants to be left alone.
     async fn attend(&self, address: &str) {
-        let (relay, start) = (nostr_relay(address), Instant::now());
-        let budgets = Mutex::new([if relay.is_some() { NOSTR_LETTERS } else { SERVER_LETTERS }; 2]);
-        let path = relay.map_or_else(|| format!("/code-{}", blake3::hash(self.topic.bytes())), |_| String::new());
+        let budget = if nostr_relay(address).is_some() { NOSTR_LETTERS } else { SERVER_LETTERS };
+        let (budgets, start) = (Mutex::new([budget; 2]), Instant::now());
         for failures in 0.. {
-            let (outbox, queue) = Outbox::new();
-            let send = |(to, letter): (Option<PeerId>, Letter)| {
-                let round = usize::from(matches!(letter, Letter::Knock | Letter::Offer(..)));
-                let text = || match relay {
-                    Some(_) => self.events.publish(unix_time(), &(to, letter)),
-                    None => Some(json!(Request::Signal { receiver: to?, data: json!(letter) }).to_string()),
-                };
-                if let Some(text) = lock(&budgets)[round].take(Moment::ZERO + start.elapsed(), 1).then(text).flatten() {
-                    outbox.send(Message::Text(text));
-                }
-            };
-            let socket = websocket::run(relay.unwrap_or(address), &path, queue, |progress| match (progress, relay) {
-                (Progress::Opened, Some(_)) => outbox.send(Message::Text(self.events.subscription(0))),
-                (Progress::Received(Message::Text(text)), Some(url)) => {
-                    self.read_event(url, &text).into_iter().for_each(send)
-                }
-                (Progress::Received(Message::Text(text)), None) => self.read_signal(&text).into_iter().for_each(send),
-                _ => {}
-            });
-            let repeat = async {
-                loop {
-                    Delay::new(if self.is_guest { KNOCK_INTERVAL } else { NOSTR_PING_INTERVAL }).await;
-                    if self.is_guest { send((None, Letter::Knock)) } else { outbox.send(Message::Ping) }
-                }
-            };
-            if let Some(Err(error)) = unless(repeat, socket).await {
-                self.note(Err(error));
+            let error = self.converse(address, &budgets, start).await;
+            // A guest returns the error. On a local network, players' servers come and go.
+            if failures == 0 && !self.is_guest && !is_local_address(address) {
+                tracing::warn!("the room's code doesn't work at one of its servers: {error}");
             }
-            Delay::new(NOSTR_RECONNECT[0].after(failures)).await;
+            self.note(Err(error.clone()));
+            match (error, nostr_relay(address)) {
+                (LinkError::Refused { reason, .. }, Some(_)) if Verdict::of(&reason) == Verdict::Leave => return,
+                (LinkError::Refused { .. }, Some(_)) => Delay::new(PAUSE_MIN).await,
+                _ => Delay::new(NOSTR_RECONNECT[0].after(failures)).await,
+            }
         }
     }
 
-    /// Returns the answer to a signaling server's message, and its receiver.
-    fn read_signal(&self, text: &str) -> Option<(Option<PeerId>, Letter)> {
-        let event = serde_json::from_str(text).ok()?;
-        self.note(Ok(()));
-        let (from, letter) = match event {
-            // Only the one who was there first hears of the other.
-            Event::NewPeer(peer) if self.is_guest => return Some((Some(peer), Letter::Knock)),
-            Event::NewPeer(peer) => (peer, Letter::Knock),
-            Event::Signal { sender, data } => (sender, serde_json::from_slice(data.to_string().as_bytes()).ok()?),
-            _ => return None,
+    /// Uses one connection, and returns why it has ended. Each round of the exchange has a budget.
+    async fn converse(&self, address: &str, budgets: &Mutex<[Budget; 2]>, start: Instant) -> LinkError {
+        let (relay, now) = (nostr_relay(address), || Moment::ZERO + start.elapsed());
+        let path = relay.map_or_else(|| format!("/code-{}", blake3::hash(self.topic.bytes())), |_| String::new());
+        let (url, is_open) = (relay.unwrap_or(address), Mutex::new(false));
+        let ((outbox, queue), (end, mut ends)) = (Outbox::new(), mpsc::unbounded());
+        let send = |round: usize, to: Option<PeerId>, letter: Letter| {
+            let text = || match relay {
+                Some(_) => self.events.publish(unix_time(), &(to, letter)),
+                None => Some(json!(Request::Signal { receiver: to?, data: json!(letter) }).to_string()),
+            };
+            if let Some(text) = lock(budgets)[round].take(now(), 1).then(text).flatten() {
+                outbox.send(Message::Text(text));
+            }
         };
-        Some((Some(from), (self.answer)(from, letter)?))
+        let read = |text: &str| match if relay.is_some() { self.read_event(text) } else { self.read_signal(text) } {
+            Some(Heard::Keeper(keeper)) => send(0, keeper, Letter::Knock),
+            Some(Heard::Letter(from, letter)) => {
+                let round = usize::from(letter != Letter::Knock);
+                // A keeper's answers take time to compute.
+                let may_answer = self.is_guest || lock(budgets)[round].available_at(1) <= now();
+                if may_answer && let Some(answer) = (self.answer)(from, letter) {
+                    send(round, Some(from), answer);
+                }
+            }
+            Some(Heard::Refusal(reason)) => _ = end.unbounded_send(LinkError::Refused { url: url.into(), reason }),
+            None => {}
+        };
+        let socket = websocket::run(url, &path, queue, |progress| {
+            *lock(&is_open) = true;
+            match progress {
+                Progress::Opened if relay.is_some() => outbox.send(Message::Text(self.events.subscription(0))),
+                Progress::Received(Message::Text(text)) => read(&text),
+                _ => {}
+            }
+        });
+        let repeat = async {
+            let mut pause = if self.is_guest { KNOCK_INTERVAL } else { SERVER_TIMEOUT };
+            loop {
+                match unless(Delay::new(pause), ends.next()).await.flatten() {
+                    Some(error) => return error,
+                    None if self.is_guest => send(0, None, Letter::Knock),
+                    None if *lock(&is_open) => {
+                        outbox.send(Message::Ping);
+                        pause = NOSTR_PING_INTERVAL;
+                    }
+                    None => return LinkError::Unreachable { url: url.into(), kind: ErrorKind::TimedOut },
+                }
+            }
+        };
+        let run = async {
+            _ = end.unbounded_send(socket.await.err().unwrap_or(LinkError::Gone { url: url.into() }));
+            std::future::pending::<()>().await;
+        };
+        unless(run, repeat).await.expect("only `repeat` ends")
     }
 
-    /// Does the same for a relay's message. Without a receiver, the answer is for everybody.
-    fn read_event(&self, url: &str, text: &str) -> Option<(Option<PeerId>, Letter)> {
+    fn read_signal(&self, text: &str) -> Option<Heard> {
+        let event = serde_json::from_str(text).ok()?;
+        self.note(Ok(()));
+        match event {
+            // Only the one who was there first hears of the other.
+            Event::NewPeer(peer) if self.is_guest => Some(Heard::Keeper(Some(peer))),
+            Event::NewPeer(peer) => Some(Heard::Letter(peer, Letter::Knock)),
+            Event::Signal { sender, data } => Some(Heard::Letter(sender, serde_json::from_value(data).ok()?)),
+            _ => None,
+        }
+    }
+
+    fn read_event(&self, text: &str) -> Option<Heard> {
         let message: Value = serde_json::from_str(text).ok()?;
         match (message[0].as_str()?, message[2].as_bool()) {
-            ("EOSE", _) => self.is_guest.then_some((None, Letter::Knock)),
+            ("EOSE", _) => self.is_guest.then_some(Heard::Keeper(None)),
             ("OK", Some(false)) | ("CLOSED", _) => {
                 let reason = printable(message.as_array()?.last()?.as_str()?);
-                self.note(Err(LinkError::Refused { url: url.into(), reason }));
-                None
+                (Verdict::of(&reason) != Verdict::CarryOn).then_some(Heard::Refusal(reason))
             }
             ("OK" | "EVENT", _) => {
                 self.note(Ok(()));
                 let event = self.events.open::<(Option<PeerId>, Letter)>(&message[2])?;
                 let (_, letter) = Some(event.envelope).filter(|(to, _)| to.is_none_or(|to| to == self.events.own))?;
-                Some((Some(event.from), (self.answer)(event.from, letter)?))
+                Some(Heard::Letter(event.from, letter))
             }
             _ => None,
         }

@@ -4,7 +4,9 @@
 
 use super::{ConnectionLimit, ConnectionPermit, Limits, Signaling, connection_limit::network, websocket};
 use crate::{
+    link::budget::Budget,
     mutex::lock,
+    raft::Moment,
     wire::{self, ClusterId, listing::*},
 };
 use axum::extract::ws::{CloseFrame, Message, WebSocket, close_code};
@@ -18,6 +20,8 @@ use tokio::time::timeout;
 /// How long a client may take to send its request, and to read the answer.
 const TIMEOUT: Duration = Duration::from_secs(10);
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
+/// In this time, an address may search four times for each connection that it may have.
+const SEARCH_PERIOD: Duration = Duration::from_secs(20);
 
 pub(super) struct List {
     /// By the name under which their members meet.
@@ -25,6 +29,10 @@ pub(super) struct List {
     /// Counts listings and reserved seats.
     limit: ConnectionLimit,
     swept_at: Instant,
+    /// The searches of the addresses that have searched lately, and how many each may make at once.
+    searches: BTreeMap<IpAddr, Budget>,
+    searches_max: u32,
+    started_at: Instant,
 }
 
 struct Listed {
@@ -54,7 +62,8 @@ impl Signaling {
 impl List {
     pub(super) fn new(limits: Limits) -> Self {
         let limit = ConnectionLimit::new(limits.rooms, limits.connections_per_address);
-        Self { rooms: BTreeMap::new(), limit, swept_at: Instant::now() }
+        let (now, searches_max) = (Instant::now(), 4 * limits.connections_per_address.clamp(1, 1 << 20) as u32);
+        Self { rooms: BTreeMap::new(), limit, swept_at: now, searches: BTreeMap::new(), searches_max, started_at: now }
     }
 
     fn answer(
@@ -64,9 +73,17 @@ impl List {
         request: ListRequest,
         is_met: impl Fn(&str) -> bool,
     ) -> ListAnswer {
+        let moment = Moment::ZERO + (now - self.started_at);
         if now >= self.swept_at + SWEEP_INTERVAL {
             self.swept_at = now;
             self.rooms.retain(|name, room| room.lasts(now, is_met(name)));
+            self.searches.retain(|_, budget| budget.available_at(self.searches_max as usize) > moment);
+        }
+        let budget = Budget::new(self.searches_max, SEARCH_PERIOD);
+        if !matches!(request, ListRequest::Post { .. })
+            && !self.searches.entry(network(client)).or_insert(budget).take(moment, 1)
+        {
+            return Err("it gets too many searches from your address".into());
         }
         match request {
             ListRequest::Post { post, poster, seconds: 0 } => {
@@ -205,10 +222,13 @@ mod tests {
     }
 
     #[test]
-    fn listings_are_limited_in_size_and_for_each_address() {
+    fn listings_and_searches_are_limited_for_each_address() {
         let list = &mut List::new(Limits { connections_per_address: 1, ..Limits::default() });
         let is_taken = |(client, name)| ask(list, 0, client, post(room(name, 1, 0), 1, 9)).is_empty();
         let posts = [(1, "a"), (1, "b"), (2, "\x1b[2J"), (2, &"c".repeat(65)), (2, "d")];
         assert_eq!(posts.map(is_taken), [true, false, false, false, true]);
+        let searches = [(0, 1), (0, 1), (0, 1), (0, 1), (0, 1), (0, 2), (6, 1)];
+        let is_refused = searches.map(|(second, client)| ask(list, second, client, find()).contains("too many"));
+        assert_eq!(is_refused, [false, false, false, false, true, false, false]);
     }
 }

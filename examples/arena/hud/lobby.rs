@@ -38,7 +38,7 @@ pub fn show(
 ) -> Result {
     let (context, (entity, room, state, connection)) = (contexts.ctx_mut()?, *room);
     // A watcher has no link, and nobody to invite.
-    if room.is_watcher() && room.is_caught_up() {
+    if room.is_watcher() && room.is_caught_up() && matches!(state, RoomState::Open) {
         return Ok(());
     }
     let problem = match state {

@@ -146,9 +146,13 @@ impl Arguments {
 
     /// Replaces a code with its link. The board's folder depends on that.
     pub fn redeem_code(mut self) -> Result<Self, LobbyError> {
-        let code = match self.invitation.as_deref().map(str::parse::<Code>) {
-            None | Some(Err(LobbyError::NotACode)) => return Ok(self),
-            Some(code) => code?,
+        // A word without digits or capitals is more likely a mistake of another kind.
+        let is_code = |text: &&str| {
+            let has_shape = text.contains(|it: char| it.is_ascii_digit() || it.is_uppercase()) && !text.contains('.');
+            text.parse::<Code>() != Err(LobbyError::NotACode) || (has_shape && !Code::is_link(text))
+        };
+        let Some(code) = self.invitation.as_deref().filter(is_code).map(str::parse::<Code>).transpose()? else {
+            return Ok(self);
         };
         let online = if self.online && self.nostr_relay.is_empty() {
             Place::online()

@@ -71,7 +71,7 @@ struct Editor<'a> {
     invitation: &'a Invitation,
     shared: &'a Arc<Shared>,
     others: Vec<NodeId>,
-    may_announce: bool,
+    place: Place,
     app: &'a Waker,
 }
 
@@ -99,7 +99,8 @@ pub(super) fn review(rooms: Query<(&Room, &RoomState)>, app: Option<Res<AppWaker
             let may_edit = |peer: &NodeId| shared.permission_of(*peer).is_some_and(Permission::may_edit);
             let (others, app) =
                 (room.status().peers.iter().copied().filter(may_edit).collect(), super::waker(app.as_deref()));
-            let editor = Editor { room, me, invitation, shared, others, may_announce: doors.may_announce, app };
+            let editor =
+                Editor { room, me, invitation, shared, others, place: Place::of(invitation, doors.may_announce), app };
             doors.codes.iter_mut().for_each(|door| editor.review_code(door));
             editor.review_listing(&mut doors);
         }
@@ -129,7 +130,7 @@ impl Editor<'_> {
                 let ticket = Ticket { wrong_guesses, ..known };
                 let end = if ticket.end(unix_time()).is_some() { ", so the code has ended" } else { "" };
                 tracing::warn!("somebody has tried a wrong code{end}");
-                register.set(self.me, epoch, ticket);
+                register.set(self.me, epoch, self.room.status().commit, ticket);
             }
             Some(Err(error)) => tracing::warn!("the room's code doesn't work: {error}"),
             _ => {}
@@ -156,7 +157,7 @@ impl Editor<'_> {
             && let Some(listing) = wanted.take_if(has_rule)
         {
             match self.room.check_listing(&listing) {
-                Ok(()) => door.register.set(self.me, self.invitation.epoch, Some(listing)),
+                Ok(()) => door.register.set(self.me, self.invitation.epoch, self.room.status().commit, Some(listing)),
                 Err(error) => tracing::warn!("the room isn't listed: {error}"),
             }
         }
@@ -200,16 +201,15 @@ impl Editor<'_> {
         key_of: fn(&Value) -> Option<Key>,
         start: impl FnOnce(&Key, &Value, Place, Duration) -> Task<Report>,
     ) {
-        let place = Place::of(self.invitation, self.may_announce);
         let receivers =
-            register.review(self.shared.now(), (self.me, place.is_here), self.invitation.epoch, &self.others);
+            register.review(self.shared.now(), (self.me, self.place.is_here), self.invitation.epoch, &self.others);
         let Some((claim, value)) = &register.held else { return *task = None };
         // Sending fails only if the room has closed.
         receivers.into_iter().for_each(|to| _ = self.room.send_to(to, &news(*claim, value.clone())));
         let keeps = (claim.keeper, claim.epoch) == (self.me, self.invitation.epoch) && !self.shared.is_driven_by_hand();
         let Some(key) = key_of(value).filter(|_| keeps) else { return *task = None };
         if task.as_ref().is_none_or(|(running, invitation, _)| *running != key || invitation != self.invitation) {
-            let started = start(&key, value, place, TAKEOVER_DELAY * claim.takeovers.min(1));
+            let started = start(&key, value, self.place.clone(), TAKEOVER_DELAY * claim.takeovers.min(1));
             *task = Some((key, self.invitation.clone(), started));
         }
     }

@@ -19,14 +19,18 @@ impl Room {
     /// Makes a code for editing or for viewing. If the room has one, its ten minutes begin again.
     ///
     /// Any number of people can [join](Self::join_by_code) with it. It ends after ten minutes or five wrong guesses. Don't
-    /// call this in every frame: each new code allows new guesses.
+    /// call this in every frame: each new code allows new guesses. A newcomer's code gives way to one that the room has
+    /// already, so a lobby should show [`code`](Self::code).
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
     /// # use bevy_quorum::prelude::*;
-    /// fn invite(_: On<CaughtUp>, room: Single<&Room>) -> Result {
-    ///     println!("Type {} to join.", room.open_code(Permission::Editor)?);
-    ///     Ok(())
+    /// fn invite(_: On<CaughtUp>, room: Single<&Room>) {
+    ///     if room.status().permission == Some(Permission::Owner)
+    ///         && let Ok(code) = room.open_code(Permission::Editor)
+    ///     {
+    ///         println!("Type {code} to join.");
+    ///     }
     /// }
     /// ```
     ///
@@ -38,7 +42,7 @@ impl Room {
         let current = doors.code(permission).get(invitation.epoch).filter(|it| it.end(unix_time()).is_none());
         let ticket = current.map_or(new, |current| Ticket { expiry: new.expiry, ..*current });
         if current != Some(&ticket) {
-            doors.code(permission).set(me, invitation.epoch, ticket);
+            doors.code(permission).set(me, invitation.epoch, self.status().commit, ticket);
             self.shared().inspect(|shared| shared.wake_app());
         }
         Ok(ticket.code)
@@ -80,7 +84,7 @@ impl Room {
         listing.iter().try_for_each(|listing| self.check_listing(listing))?;
         lock(&self.doors).wanted = None;
         if listing != self.listing() {
-            lock(&self.doors).listing.register.set(me, invitation.epoch, listing);
+            lock(&self.doors).listing.register.set(me, invitation.epoch, self.status().commit, listing);
             self.shared().inspect(|shared| shared.wake_app());
         }
         Ok(())
@@ -102,6 +106,6 @@ impl Room {
     pub(super) fn as_editor(&self) -> Result<(NodeId, &Invitation), LobbyError> {
         let invitation = self.invitation().filter(|it| it.permission().may_edit());
         let me = self.status().node.filter(|_| self.status().permission != Some(Permission::Viewer));
-        me.zip(invitation).ok_or(LobbyError::NotAnEditor)
+        me.zip(invitation).filter(|_| self.handle().is_some_and(|it| !it.is_closed())).ok_or(LobbyError::NotAnEditor)
     }
 }

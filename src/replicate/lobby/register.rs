@@ -3,9 +3,9 @@
 //! One editor, the *keeper*, acts on the value and sends it to the others. When the keeper is gone, each of them takes
 //! over, and the highest claim wins.
 
-use crate::raft::{Moment, NodeId};
+use crate::raft::{LogIndex, Moment, NodeId};
 use serde::{Deserialize, Serialize};
-use std::time::Duration;
+use std::{cmp::Reverse, time::Duration};
 
 /// How often the value is sent again, for editors that have restarted unnoticed.
 const REPEAT_INTERVAL: Duration = Duration::from_secs(5);
@@ -16,6 +16,8 @@ pub struct Claim {
     /// That of the invitation. A renewal ends the value.
     pub epoch: u32,
     changes: u32,
+    /// The commit index at the last change. A newcomer that hasn't heard of the value yet doesn't replace it.
+    since: Reverse<LogIndex>,
     pub takeovers: u32,
     /// Whether the keeper can be found on the local network, which a page can't.
     is_announced: bool,
@@ -41,10 +43,15 @@ impl<T> Register<T> {
     }
 
     /// Changes the value, which makes `me` its keeper.
-    pub fn set(&mut self, me: NodeId, epoch: u32, value: T) {
+    pub fn set(&mut self, me: NodeId, epoch: u32, commit: LogIndex, value: T) {
         let changes = self.held.as_ref().map_or(0, |(claim, _)| claim.changes.saturating_add(1));
-        (self.held, self.repeat_at) =
-            (Some((Claim { epoch, changes, takeovers: 0, is_announced: false, keeper: me }, value)), Moment::ZERO);
+        (self.held, self.repeat_at) = (
+            Some((
+                Claim { epoch, changes, since: Reverse(commit), takeovers: 0, is_announced: false, keeper: me },
+                value,
+            )),
+            Moment::ZERO,
+        );
     }
 
     pub fn receive(&mut self, now: Moment, claim: Claim, value: T) {
@@ -99,14 +106,15 @@ mod tests {
     #[test]
     fn a_value_outlives_its_keeper_and_an_editor_who_was_cut_off_undoes_nothing() {
         let (all, mut now): (&mut [Register<char>; 3], _) = (&mut Default::default(), Moment::ZERO);
-        all[0].set(NodeId(0), 0, 'a');
+        all[0].set(NodeId(0), 0, LogIndex(1), 'a');
+        all[1].set(NodeId(1), 0, LogIndex(2), 'x');
         assert_eq!(settle(all, &mut now, &[&[0, 1, 2]]), [(0, 'a'); 3]);
         all[0] = Register::default();
         assert_eq!(settle(all, &mut now, &[&[0, 1, 2]]), [(0, 'a'); 3], "the keeper has restarted");
-        all[0].set(NodeId(0), 0, 'b');
+        all[0].set(NodeId(0), 0, LogIndex(1), 'b');
         assert_eq!(settle(all, &mut now, &[&[0], &[1, 2]]), [(0, 'b'), (1, 'a'), (1, 'a')]);
         assert_eq!(settle(all, &mut now, &[&[0, 1, 2]]), [(0, 'b'); 3]);
-        all[2].set(NodeId(2), 0, 'c');
+        all[2].set(NodeId(2), 0, LogIndex(1), 'c');
         assert_eq!(settle(all, &mut now, &[&[0, 1, 2]]), [(0, 'c'); 3], "the third editor is a page");
         assert_eq!(all[0].get(1), None);
     }

@@ -64,7 +64,10 @@ impl RoomList {
 impl ListedRoom {
     /// Returns the room to spawn.
     pub fn join(&self) -> Room {
-        Room::join(self.invitation.to_string())
+        let room = Room::join(self.invitation.to_string());
+        #[cfg(target_arch = "wasm32")]
+        let room = room.loading_site();
+        room
     }
 }
 

@@ -10,7 +10,7 @@
 pub mod event;
 mod outbox;
 mod receive;
-mod relay;
+pub mod relay;
 #[cfg(test)]
 mod tests;
 

@@ -4,7 +4,7 @@ use crate::{link::timing::Backoff, raft::Moment};
 use std::time::Duration;
 
 /// The pause after a relay has asked for one. It doubles each time.
-pub(super) const PAUSE_MIN: Duration = Duration::from_secs(60);
+pub const PAUSE_MIN: Duration = Duration::from_secs(60);
 const PAUSE_MAX: Duration = Duration::from_secs(15 * 60);
 /// How long a relay may take to confirm an event. It is longer than its socket may stay silent, so that a lost
 /// connection doesn't count against the relay.
@@ -12,7 +12,7 @@ pub(super) const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// What a relay's reason for not taking an event or a subscription asks for (NIP-01).
 #[derive(Debug, PartialEq)]
-pub(super) enum Verdict {
+pub enum Verdict {
     CarryOn,
     Pause,
     TooOld,
@@ -21,7 +21,7 @@ pub(super) enum Verdict {
 }
 
 impl Verdict {
-    pub(super) fn of(reason: &str) -> Self {
+    pub fn of(reason: &str) -> Self {
         match reason.split(':').next() {
             Some("duplicate" | "mute") => Self::CarryOn,
             Some("blocked" | "restricted" | "pow" | "auth-required") => Self::Leave,
