@@ -45,6 +45,13 @@ struct Tie(JointRoll, u64);
 #[derive(Serialize, Deserialize, Portable)]
 struct Toss(RollStep);
 
+/// Stored moves run again after an update. So a command turns this rule on, and earlier ties stay as they were.
+#[derive(Resource, Default, Serialize, Deserialize, Portable)]
+struct TossesTies(bool);
+
+#[derive(Serialize, Deserialize, Portable)]
+struct TossTies;
+
 /// Something to tell the players once.
 #[derive(Event)]
 struct News(String);
@@ -54,6 +61,7 @@ fn rules(
     turn: In<Decided<Move>>,
     mut players: Shared<&mut Player>,
     ties: Shared<&Tie>,
+    tosses: Res<TossesTies>,
     mut stage: ResMut<Stage>,
     mut prize: ResMut<Prize>,
     mut room: RoomCommands,
@@ -66,7 +74,7 @@ fn rules(
             room.trigger(News(format!("{name:?} sits down")));
             room.spawn(Player { node: turn.author, name, cards: Vec::new(), points: 0, bid: None, shown: None });
         }
-        (Move::Start, Stage::Lobby, Some(_)) if seated == 2 => *stage = Stage::Bidding,
+        (Move::Start, Stage::Lobby, Some(_)) if seated == 2 && ties.iter().len() == 0 => *stage = Stage::Bidding,
         (Move::Bid(bid), Stage::Bidding, Some((_, mut me))) => {
             me.bid = Some(bid.clone());
             room.trigger(News(format!("{:?} has bid", me.name)));
@@ -78,7 +86,6 @@ fn rules(
         _ => return Err(Reject::because("you can't do that now")),
     }
     if matches!(*turn.value, Move::Start) {
-        ties.iter().for_each(|(tie, _)| room.despawn(tie));
         players.iter_mut().for_each(|(_, mut player)| (player.cards, player.points) = (vec![1, 2, 3], 0));
         prize.0 = 1 + turn.random().below(9);
     } else if let Some(cards) = players.iter().map(|(_, player)| player.shown).collect::<Option<Vec<u8>>>()
@@ -90,7 +97,7 @@ fn rules(
             player.points += if cards.iter().any(|other| *other < card) { prize.0 } else { 0 };
             room.trigger(News(format!("{:?} played {card} and has {} points", player.name, player.points)));
         }
-        if cards[0] == cards[1] {
+        if cards[0] == cards[1] && tosses.0 {
             let both = players.iter().map(|(_, player)| player.node);
             room.spawn(Tie(JointRoll::among(both, &turn, Duration::from_secs(30))?, prize.0));
         }
@@ -137,6 +144,11 @@ fn main() {
         .replicate::<Tie>()
         .add_command(rules)
         .add_command(toss)
+        .replicate_resource::<TossesTies>()
+        .add_command(|_: In<Decided<TossTies>>, mut tosses: ResMut<TossesTies>| {
+            tosses.0 = true;
+            Ok(())
+        })
         .init_state::<RoomPhase>()
         .insert_non_send(lines)
         .add_systems(Startup, enter)
@@ -167,6 +179,7 @@ fn enter(mut commands: Commands) {
 
 fn sit(room: Single<&Room>) -> Result {
     println!("To join or return: cargo run --example cards NAME '{}'", room.invitation().ok_or("no invitation")?);
+    room.propose(&TossTies)?;
     Ok(room.propose(&Move::Sit(name())).map(drop)?)
 }
 
