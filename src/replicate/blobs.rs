@@ -162,6 +162,9 @@ pub(super) fn keep(
     if *count == 1 {
         // A closed room doesn't need it.
         let _ = room.request_blob(BlobRequest::Keep(blob.key()));
+        if let Some(request) = room.recorder.as_ref().and_then(|recorder| recorder.request_for(blob.key())) {
+            let _ = room.request_blob(request);
+        }
     }
 }
 

@@ -4,13 +4,14 @@
 //! a check of everything up to there. So a file that ends early can be told from a damaged one.
 
 use crate::{
+    blobs::{BlobId, Content},
     raft::{Command, LogIndex, LogTime, Moment, NodeId, Rejection, Term},
     room::ReplayError,
     wire,
 };
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use std::{io::Read, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, io::Read, sync::Arc, time::Duration};
 
 /// The maximum size of a recording. A recorder stops there.
 pub const RECORDING_BYTES_MAX: usize = 256 * 1024 * 1024;
@@ -57,6 +58,8 @@ pub(crate) enum Event {
     /// An encoded sample of the hashes of what commands have changed.
     Fingerprints(Bytes),
     End,
+    /// The bytes of a blob that the room refers to.
+    Blob(Bytes),
 }
 
 /// Writes or checks records. Each check depends on all records before it.
@@ -102,6 +105,7 @@ pub struct Recording {
     /// When the app had caught up, and as which node.
     pub(super) start: Moment,
     pub(super) node: NodeId,
+    pub(super) blobs: Arc<BTreeMap<BlobId, Bytes>>,
 }
 
 impl Recording {
@@ -130,7 +134,11 @@ impl Recording {
             .iter()
             .find_map(|(time, event)| if let Event::CaughtUp(node) = event { Some((*time, *node)) } else { None });
         let (start, node) = start.ok_or(ReplayError::Empty)?;
-        Ok(Self { events: events.into(), start, node })
+        let blobs = events.iter().filter_map(|(_, event)| match event {
+            Event::Blob(bytes) => Some((Content::new(bytes.clone())?.id(), bytes.clone())),
+            _ => None,
+        });
+        Ok(Self { blobs: Arc::new(blobs.collect()), events: events.into(), start, node })
     }
 
     /// Returns how long the recording lasts.

@@ -6,8 +6,8 @@ use crate::{
     raft::{Applied, LogIndex, LogPosition, Moment, Permission, Snapshot, Term},
     replicate::{AppWaker, Room, RoomHandle, pending::Pending, shared_state::SharedState},
     room::{
-        Connection, Horizon, LogUpdate, OpenMode, ReceivedWhisper, RendezvousState, ReplayError, RoomClock, RoomError,
-        RoomSide, RoomStatus, RoomView, bridge,
+        BlobRequest, Connection, Horizon, LogUpdate, OpenMode, ReceivedWhisper, RendezvousState, ReplayError, Request,
+        RoomClock, RoomError, RoomSide, RoomStatus, RoomView, bridge,
     },
     state::{Build, StateRegistry},
     wire,
@@ -175,9 +175,18 @@ impl Playback {
         }
     }
 
-    fn refuse_requests(&self) {
+    fn answer_requests(&self) {
+        let (room, blobs) = (&self.driver.shared, &self.cue.recording.blobs);
         for request in lock(&self.driver.requests).try_iter() {
-            request.refuse(&self.driver.shared);
+            match request {
+                Request::Blob(BlobRequest::Keep(key)) if blobs.contains_key(&key.id) => {
+                    _ = room.complete_blobs().insert(key)
+                }
+                Request::Blob(BlobRequest::Load { blob, reply }) if let Some(bytes) = blobs.get(&blob) => {
+                    reply.send(room, blob, bytes.clone());
+                }
+                request => request.refuse(room),
+            }
         }
     }
 }
@@ -212,6 +221,10 @@ pub(in crate::replicate) fn launch(
     driver.shared.publish(RoomView { status, connection: Connection::Connected, ..RoomView::default() });
     let handle = RoomHandle::new(app, Pending::default(), Waker::noop().clone());
     state.lock().connect(handle.clone());
+    #[cfg(feature = "assets")]
+    if let Some(rooms) = world.get_resource::<crate::replicate::blob_assets::OpenRooms>() {
+        rooms.add(handle.clone());
+    }
     world
         .get_mut::<Room>(entity)
         .into_iter()
@@ -234,7 +247,7 @@ pub(in crate::replicate) fn play(
     mut commands: Commands,
 ) {
     for (entity, room, mut playback) in &mut rooms {
-        playback.refuse_requests();
+        playback.answer_requests();
         if room.is_caught_up() && !playback.has_jumped {
             playback.check_fingerprints();
             let cue = &mut playback.cue;

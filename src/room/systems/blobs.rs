@@ -43,8 +43,16 @@ pub(crate) enum BlobReply {
     /// The app, which gets an update.
     App,
     /// Anybody else.
-    #[cfg_attr(not(feature = "assets"), allow(dead_code))]
     Other(Box<dyn FnOnce(Bytes) + Send + Sync>),
+}
+
+impl BlobReply {
+    pub fn send(self, app: &Shared, blob: BlobId, bytes: Bytes) {
+        match self {
+            Self::App => app.notify(Update::BlobLoaded { blob, bytes }),
+            Self::Other(reply) => reply(bytes),
+        }
+    }
 }
 
 /// The node's blobs. The lock only makes it `Sync` and is never contended.
@@ -130,13 +138,7 @@ impl RoomBlobs {
                     if let Some((_, waiting)) = replies.remove(&blob.id)
                         && let Some(bytes) = transfers.content(blob)
                     {
-                        for reply in waiting {
-                            let bytes = bytes.clone();
-                            match reply {
-                                BlobReply::App => app.notify(Update::BlobLoaded { blob: blob.id, bytes }),
-                                BlobReply::Other(reply) => reply(bytes),
-                            }
-                        }
+                        waiting.into_iter().for_each(|reply| reply.send(app, blob.id, bytes.clone()));
                     }
                     // A sleeping app may be waiting to show it.
                     app.wake_app();

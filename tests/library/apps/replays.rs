@@ -274,3 +274,47 @@ fn a_replay_says_that_it_has_no_blobs_and_delivers_no_messages() {
     (0..5).for_each(|_| app.update());
     assert_eq!(app.world().resource::<Notes>().0, ["no blob", "not delivered"]);
 }
+
+#[derive(serde::Serialize, serde::Deserialize, Portable)]
+struct HangUp(Blob);
+
+#[test]
+fn a_recording_has_each_blob_once_even_after_a_crash_and_a_seek() {
+    let gallery = |app: &mut App| {
+        app.replicate::<Blob>().init_resource::<Notes>();
+        app.add_command(|it: In<Decided<HangUp>>, all: Shared<&Blob>, mut room: RoomCommands| {
+            all.iter().for_each(|(id, _)| room.despawn(id));
+            room.spawn(it.value.0.clone());
+            Ok(())
+        });
+        app.add_observer(|it: On<BlobLoaded>, mut notes: ResMut<Notes>| {
+            notes.0.push(String::from_utf8_lossy(&it.bytes).into())
+        });
+    };
+    let (mut party, file) = (Party::new(7, gallery), File::default());
+    let [host] = party.gather();
+    let hang_up = |party: &mut Party, letter: &str| {
+        let blob = party.room(host).add_blob(letter.repeat(50_000), "txt").unwrap();
+        party.room(host).propose(&HangUp(blob.clone())).unwrap();
+        party.run_for(secs(3));
+        blob
+    };
+    let (before, sink) = (hang_up(&mut party, "a"), file.clone());
+    party = party.rooms(move |room| room.record(sink.clone()));
+    party.join();
+    party.run_for(secs(3));
+    let [after, _] = ["b", "a"].map(|letter| hang_up(&mut party, letter));
+    let file = file.0.lock().unwrap().clone();
+    assert_eq!(file.len() / 50_000, 2);
+
+    let mut app = watch(&file, gallery);
+    app.update();
+    for (second, blob, letter) in [(4, after, "b"), (1, before, "a")] {
+        playback(&mut app).seek(secs(second));
+        (0..9).for_each(|_| app.update());
+        let room = app.world_mut().query::<&Room>().single(app.world()).unwrap();
+        assert!(room.has_blob(&blob) && room.load_blob(blob.id()).is_ok());
+        (0..2).for_each(|_| app.update());
+        assert!(app.world_mut().resource_mut::<Notes>().0.pop() == Some(letter.repeat(50_000)));
+    }
+}
