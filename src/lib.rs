@@ -234,7 +234,7 @@ mod compat;
 #[cfg(feature = "webrtc")]
 pub mod feed;
 pub mod inspect;
-mod lifecycle;
+pub mod lifecycle;
 pub mod link;
 #[cfg(feature = "webrtc")]
 pub mod lobby;

@@ -18,9 +18,11 @@
 //! | `QUORUM_BUILD="cargo build --features dev"` | The command for that, and for the button Rebuild. |
 //! | `QUORUM_RECORD=match.replay` | Records a playtest, or one player's game. |
 //! | `QUORUM_REPLAY=match.replay` | Plays a recording in place of the game's room. |
+//! | `QUORUM_MOMENT=42.5` | Begins that replay five seconds before this second, and pauses there. |
+//! | `QUORUM_JOIN=LINK` | Joins somebody's `cargo quorum playtest`, and asks whether to send reports. |
 //!
-//! Without these variables, and in a browser, the plugin does nothing. `docs/playtests.md` in the repository has the
-//! details.
+//! The plugin also makes the game a [`Tester`] in `cargo quorum playtest`, natively and on a page. Otherwise, it does
+//! nothing. `docs/playtests.md` in the repository has the details.
 
 mod diagnostics;
 mod figures;
@@ -34,10 +36,12 @@ mod playtest;
 mod replay;
 #[cfg(not(target_arch = "wasm32"))]
 mod settings;
+mod tester;
 
 pub use diagnostics::QuorumDiagnosticsPlugin;
 #[cfg(feature = "window")]
 pub use inspector::{Inspector, InspectorPlugin};
+pub use tester::Tester;
 
 use bevy::prelude::*;
 use bevy_quorum::prelude::LogIndex;
@@ -54,7 +58,9 @@ pub struct PlaytestPlugin;
 
 impl Plugin for PlaytestPlugin {
     #[cfg(target_arch = "wasm32")]
-    fn build(&self, _: &mut App) {}
+    fn build(&self, app: &mut App) {
+        tester::start(app);
+    }
 
     #[cfg(not(target_arch = "wasm32"))]
     fn build(&self, app: &mut App) {
@@ -65,7 +71,8 @@ impl Plugin for PlaytestPlugin {
             Mode::Supervise(plan) => playtest::supervise(app, plan),
             Mode::Play(seat) => playtest::play(app, seat),
             Mode::Record(path) => replay::record(app, &path),
-            Mode::Replay(path) => replay::watch(app, &path),
+            Mode::Replay(path, moment) => replay::watch(app, &path, moment),
+            Mode::Test { link, store } => tester::start(app, &link, store),
         });
         if let Err(error) = started {
             eprintln!("error: {error}");

@@ -2,12 +2,16 @@
 
 use crate::playtest::{PLAYERS_MAX, Script, Seat};
 use bevy_quorum::replay::ReplayError;
-use std::{env, ffi::OsString, io, path::PathBuf};
+use std::{env, ffi::OsString, io, path::PathBuf, time::Duration};
 
 pub const PLAYERS: &str = "QUORUM_PLAYERS";
 pub const SCRIPT: &str = "QUORUM_SCRIPT";
 pub const RECORD: &str = "QUORUM_RECORD";
 const REPLAY: &str = "QUORUM_REPLAY";
+const MOMENT: &str = "QUORUM_MOMENT";
+const JOIN: &str = "QUORUM_JOIN";
+/// `cargo quorum playtest` sets this for the window that opens the room: the folder for its store.
+const OPEN_IN: &str = "QUORUM_OPEN_IN";
 pub const BUILD: &str = "QUORUM_BUILD";
 const WATCH: &str = "QUORUM_WATCH";
 /// The supervisor sets this for each player.
@@ -21,7 +25,12 @@ pub enum Mode {
     Supervise(Plan),
     Play(Seat),
     Record(PathBuf),
-    Replay(PathBuf),
+    Replay(PathBuf, Option<Duration>),
+    /// Only the developer's own window has a store.
+    Test {
+        link: String,
+        store: Option<PathBuf>,
+    },
 }
 
 /// A playtest.
@@ -41,8 +50,12 @@ pub enum StartError {
     Players(String),
     #[error("{SCRIPT}: {0}")]
     Script(String),
-    #[error("{REPLAY} can't be combined with {0}; unset one of them")]
-    Combined(&'static str),
+    #[error("{0} can't be combined with {1}; unset one of them")]
+    Combined(&'static str, &'static str),
+    #[error("{MOMENT} is {0:?}, but must be a number of seconds")]
+    Moment(String),
+    #[error("{JOIN} must be the link of a playtest: {0}")]
+    Link(#[from] bevy_quorum::wire::InvitationError),
     #[error("{SEAT} is only for the supervisor to set; unset it")]
     Seat,
     #[error("{}: {error}", path.display())]
@@ -74,9 +87,17 @@ impl Mode {
         if let Some(seat) = text(SEAT) {
             return serde_json::from_str(&seat).map(Self::Play).map_err(|_| StartError::Seat);
         }
+        let mut set = [REPLAY, JOIN, PLAYERS, SCRIPT, RECORD].into_iter().filter(|name| variable(name).is_some());
+        if let (Some(first @ (REPLAY | JOIN)), Some(second)) = (set.next(), set.next()) {
+            return Err(StartError::Combined(first, second));
+        }
         if let Some(path) = variable(REPLAY) {
-            let other = [PLAYERS, SCRIPT, RECORD].into_iter().find(|name| variable(name).is_some());
-            return other.map_or(Ok(Self::Replay(path.into())), |other| Err(StartError::Combined(other)));
+            let seconds = |text: &str| Duration::try_from_secs_f64(text.trim().parse().ok()?).ok();
+            let moment = text(MOMENT).map(|text| seconds(&text).ok_or(StartError::Moment(text)));
+            return Ok(Self::Replay(path.into(), moment.transpose()?));
+        }
+        if let Some(link) = text(JOIN) {
+            return Ok(Self::Test { link, store: variable(OPEN_IN).map(PathBuf::from) });
         }
         let recording = variable(RECORD).map(PathBuf::from);
         if variable(PLAYERS).or(variable(SCRIPT)).is_none() {
@@ -111,6 +132,9 @@ mod tests {
 
     #[test]
     fn mistakes_name_their_variable() {
+        for moment in ["-1", "NaN", "1:30", "1e99"] {
+            assert!(mode(&[(REPLAY, "a"), (MOMENT, moment)]).is_err_and(|error| error.contains("QUORUM_MOMENT is")));
+        }
         for players in ["0", "17", "-1", "four", "99999999999999999999"] {
             assert!(mode(&[(PLAYERS, players)]).is_err_and(|error| error.contains("QUORUM_PLAYERS is")));
         }

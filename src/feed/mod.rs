@@ -23,7 +23,7 @@
 mod census;
 mod error;
 mod head;
-mod http;
+pub(crate) mod http;
 mod link;
 mod part;
 mod publisher;

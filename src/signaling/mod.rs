@@ -46,6 +46,6 @@ pub use limits::Limits;
 pub(crate) use local::{LocalDiscovery, LocalSearch};
 pub use refusal::Refusal;
 pub use relay::RelayLimits;
-pub use server::SignalingServer;
+pub use server::{SignalingServer, reachable_ip};
 pub use service::{PAGE, Signaling, Statistics, is_websocket};
 pub use stun::StunServer;

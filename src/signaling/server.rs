@@ -158,7 +158,7 @@ async fn answer(stream: TcpStream, peer: SocketAddr, signaling: Signaling) {
 }
 
 /// Returns the address where other machines can reach a server that listens on `ip`.
-fn reachable_ip(ip: IpAddr) -> IpAddr {
+pub fn reachable_ip(ip: IpAddr) -> IpAddr {
     if ip.is_unspecified() { outbound_ip().unwrap_or(Ipv4Addr::LOCALHOST.into()) } else { ip }
 }
 

@@ -23,7 +23,7 @@ export function watch() {
     };
     addEventListener("error", ({ error }) => isOfTheApp(error) && crash(error));
     addEventListener("unhandledrejection", ({ reason }) => reason instanceof WebAssembly.RuntimeError && crash(reason));
-    element("board").addEventListener("webglcontextlost", blank);
+    element("stage").addEventListener("webglcontextlost", blank, { capture: true });
 }
 
 /** Ignores errors from browser extensions. An error that passes through the module leaves it unusable. */
@@ -93,6 +93,7 @@ export function show({ reason, title, text, advice = [], error = "", action = RE
     element("notice").hidden = true;
     element("failure").hidden = false;
     element("reload").focus();
+    dispatchEvent(new CustomEvent("quorum-failure", { detail: { isPanic: panic !== "", text: details(error) } }));
 }
 
 function showSaved() {

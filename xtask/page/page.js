@@ -38,6 +38,7 @@ async function load() {
         // Count only a copy, so the browser can compile the original response as it arrives and cache the result.
         received = count(response.clone(), size);
         const app = await script;
+        if (page.prelude) await import(`./${page.prelude}`);
         await app.default({ module_or_path: response });
         started();
     } catch (error) {
@@ -76,6 +77,7 @@ function leavesToTheBrowser(error) {
 
 /** The app runs, but may not have drawn yet. The timeout starts with the first frame, because hidden tabs have none. */
 function started() {
+    dispatchEvent(new Event("quorum-started"));
     requestAnimationFrame(() => setTimeout(ready, READY_TIMEOUT_MS));
 }
 

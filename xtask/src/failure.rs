@@ -4,6 +4,7 @@ use std::{error::Error, io, path::PathBuf, process::ExitStatus};
 
 /// Why the pages could not be built.
 #[derive(Debug, thiserror::Error)]
+#[allow(missing_docs, reason = "the messages explain the fields")]
 pub enum Failure {
     /// A program could not be started.
     #[error("can't start {program}: {error}")]
@@ -32,6 +33,21 @@ pub enum Failure {
         target = crate::web::TARGET
     )]
     NoCompiler,
+    /// It isn't clear which program is the game.
+    #[error("choose the game with --package, --bin or --example; the programs are: [{}]", known.join(", "))]
+    WhichProgram { known: Vec<String> },
+    /// The game needs another generator than the one in this program.
+    #[error(
+        "the game uses wasm-bindgen {0}, which needs a program of the same version. Install it with:\n\
+         \x20 cargo install wasm-bindgen-cli --locked --version {0}"
+    )]
+    NoGenerator(String),
+    /// The game lacks something that its page needs.
+    #[error("a page needs Bevy's feature `{0}`. Add it to `bevy` in Cargo.toml")]
+    Feature(&'static str),
+    /// The page would replace files that belong to somebody else.
+    #[error("the page would replace {}; choose an empty folder with --out", .0.display())]
+    Occupied(PathBuf),
     /// wasm-bindgen rejected the module.
     #[error("wasm-bindgen can't process {}: {reason:#}", module.display())]
     Bindings { module: PathBuf, reason: Box<dyn Error + Send + Sync> },
@@ -42,12 +58,13 @@ pub enum Failure {
     #[error("{name} has {size}; the page works, but Cloudflare Pages accepts only files up to {limit}")]
     LargeModule { name: String, size: String, limit: String },
     /// A file or folder can't be read or written.
-    #[error("can't access {}: {error}; `--out` chooses another folder", path.display())]
+    #[error("can't access {}: {error}", path.display())]
     File { path: PathBuf, error: io::Error },
 }
 
 /// Adds the path to an I/O error, as in `fs::read(path).or_fail(path)`.
 pub trait OrFail<T> {
+    /// Names the file or folder that the error is about.
     fn or_fail(self, path: &std::path::Path) -> Result<T, Failure>;
 }
 

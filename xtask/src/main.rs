@@ -2,11 +2,9 @@
 //!
 //! `cargo xtask web` builds the examples as web pages, and `cargo xtask web --serve` also serves them.
 
-mod failure;
-mod web;
-
 use clap::Parser;
 use std::process::ExitCode;
+use xtask::web;
 
 /// Build steps that cargo itself doesn't provide.
 #[derive(Parser)]

@@ -3,7 +3,11 @@
 use super::{avian::prelude::*, to_avian};
 use crate::{CarriedBy, LooseBody};
 use bevy::prelude::*;
-use bevy_quorum::{prelude::*, realtime::*};
+use bevy_quorum::{
+    lifecycle::{OnInsert, OnRemove},
+    prelude::*,
+    realtime::*,
+};
 
 /// The part of the remaining way that a body covers in one step.
 const PULL: f32 = 0.3;
@@ -15,7 +19,7 @@ const SPEED_MAX: f32 = 10.0;
 pub(super) struct Strap(Entity);
 
 pub(super) fn pick_up(
-    inserted: On<Insert, CarriedBy>,
+    inserted: OnInsert<CarriedBy>,
     bodies: Query<&CarriedBy>,
     mut ownership: Ownership,
     mut commands: Commands,
@@ -29,7 +33,7 @@ pub(super) fn pick_up(
 }
 
 pub(super) fn let_go(
-    removed: On<Remove, CarriedBy>,
+    removed: OnRemove<CarriedBy>,
     straps: Query<&Strap>,
     mut ownership: Ownership,
     mut commands: Commands,

@@ -2,13 +2,14 @@
 
 use crate::{Kind::*, build, things::*};
 use avian2d::prelude::*;
+use bevy_quorum::lifecycle::OnAdd;
 use bevy_quorum_avian::{dim2::QuorumPhysicsPlugin, *};
 
 /// Has no gravity.
 fn game(app: &mut App) {
     app.add_plugins((crate::rules, PhysicsPlugins::default(), QuorumPhysicsPlugin::new(128.0)))
         .insert_resource(Gravity::ZERO);
-    app.add_observer(|add: On<Add, Thing>, platforms: Query<&PlatformBody>, mut commands: Commands| {
+    app.add_observer(|add: OnAdd<Thing>, platforms: Query<&PlatformBody>, mut commands: Commands| {
         commands
             .entity(add.entity)
             .insert(Collider::rectangle(if platforms.contains(add.entity) { 20.0 } else { 1.0 }, 1.0));

@@ -10,7 +10,7 @@ mod supervisor;
 #[cfg(feature = "window")]
 mod tiling;
 
-pub use player::play;
+pub use player::{play, report_panics};
 pub use protocol::Seat;
 pub use script::Script;
 pub use supervisor::supervise;

@@ -65,7 +65,8 @@ pub fn play(app: &mut App, seat: Seat) -> Result<(), StartError> {
     let (supervisor, conditioner) = (Supervisor(connection.into()), Conditioner::default());
     conditioner.set_network(seat.network);
     redirect(app, &seat, conditioner.clone())?;
-    report_panics(supervisor.clone());
+    let told = supervisor.clone();
+    report_panics(move |text| told.report(&Report::Panic(text)));
     let (listener, folder) = (supervisor.clone(), seat.folder);
     thread::spawn(move || listen(orders, &listener, &conditioner, &folder));
     FiguresPlugin::add_to(app);
@@ -87,7 +88,8 @@ fn redirect(app: &mut App, seat: &Seat, conditioner: Conditioner) -> Result<(), 
     Ok(())
 }
 
-fn report_panics(supervisor: Supervisor) {
+/// Calls `report` with the message and the place of each panic.
+pub fn report_panics(report: impl Fn(String) + Send + Sync + 'static) {
     let former = panic::take_hook();
     panic::set_hook(Box::new(move |info| {
         let message: String =
@@ -95,7 +97,7 @@ fn report_panics(supervisor: Supervisor) {
         let place = info.location().map_or(String::new(), |place| format!(" (at {place})"));
         // The library catches these, and connects again.
         if !place.contains("matchbox_socket") {
-            supervisor.report(&Report::Panic(message + &place));
+            report(message + &place);
         }
         former(info);
     }));

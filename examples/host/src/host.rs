@@ -82,6 +82,14 @@ impl Host {
     /// # Errors
     /// Returns an error if the host can't listen, or can't read its pages, its certificate or a room's store.
     pub async fn start(settings: Settings) -> Result<Self, Failure> {
+        Self::start_with(settings, Router::new()).await
+    }
+
+    /// Does the same, and also serves these routes.
+    ///
+    /// # Errors
+    /// Returns the errors of [`start`](Self::start).
+    pub async fn start_with(settings: Settings, routes: Router) -> Result<Self, Failure> {
         let pages = Pages::open(settings.pages.as_ref())?;
         let certificate = settings.tls.clone().map(Certificate::read).transpose()?.map(Arc::new);
         let (listener, address) = listen(settings.listen, "--listen")?;
@@ -101,7 +109,7 @@ impl Host {
         let (stopping, servers) = (watch::Sender::new(false), Vec::new());
         let mut host = Self { address, admin_address, certificate, shared, stopping, servers, stun_server };
         let limit = ClientLimit::new(settings.http_connections_per_address, host.shared.proxies);
-        host.serve(listener, admin.map(|(listener, _)| listener), &limit)?;
+        host.serve(listener, admin.map(|(listener, _)| listener), routes, &limit)?;
         if !settings.keep.is_empty() {
             let join = spawn_blocking(move || KeptRooms::join(settings.keep, &stun));
             match join.await.map_err(|error| Failure::Runtime(io::Error::other(error))).flatten() {
@@ -156,9 +164,15 @@ impl Host {
         }
     }
 
-    fn serve(&mut self, listener: TcpListener, admin: Option<TcpListener>, limit: &ClientLimit) -> Result<(), Failure> {
+    fn serve(
+        &mut self,
+        listener: TcpListener,
+        admin: Option<TcpListener>,
+        routes: Router,
+        limit: &ClientLimit,
+    ) -> Result<(), Failure> {
         let admin_routes = Router::new().route("/health", get(health)).route("/metrics", get(metrics));
-        let routes = Router::new().route("/config.json", get(page_config)).fallback(any_path);
+        let routes = routes.with_state(()).route("/config.json", get(page_config)).fallback(any_path);
         let routes = if admin.is_some() { routes } else { routes.merge(admin_routes.clone()) };
         let mut run = |listener, certificate, routes: Router<Arc<Shared>>| {
             let routes = routes.layer(middleware::map_response(pages::secure)).with_state(self.shared.clone());

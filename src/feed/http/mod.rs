@@ -6,7 +6,7 @@ mod native;
 mod page;
 
 #[cfg(not(target_arch = "wasm32"))]
-pub(super) use native::Client;
+pub(crate) use native::Client;
 #[cfg(target_arch = "wasm32")]
 pub(super) use page::Client;
 

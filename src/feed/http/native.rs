@@ -17,7 +17,7 @@ use hyper::{
 use smol_hyper::rt::FuturesIo;
 use std::pin::pin;
 
-pub(in crate::feed) struct Client {
+pub(crate) struct Client {
     url: String,
     idle: Option<Connection>,
 }

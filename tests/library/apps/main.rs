@@ -68,16 +68,14 @@ mod shared_entities;
 mod shared_snapshots;
 mod snapshots;
 #[cfg(feature = "transform")]
+#[allow(dead_code, reason = "its window uses the rest")]
+#[path = "../../../cli/template/src/game.rs"]
+mod starter;
+#[cfg(feature = "transform")]
 mod streams;
 #[cfg(feature = "transform")]
 mod taking;
 mod time;
 mod witness;
 
-use bevy_ecs::{lifecycle::Add, observer::On};
-
-/// These tests also run on Bevy 0.20, which spells this trigger differently.
-#[cfg(not(bevy_0_20))]
-type OnAdd<'w, 't, C> = On<'w, 't, Add, C>;
-#[cfg(bevy_0_20)]
-type OnAdd<'w, 't, C> = On<'w, 't, Add<C>>;
+use bevy_quorum::lifecycle::OnAdd;

@@ -2,7 +2,11 @@
 //!
 //! Generating bindings, optimising and compressing are slow. Examples that haven't changed since the last build skip them.
 
-use super::{Profile, bindings, shrink::Optimiser};
+use super::{
+    Profile,
+    bindings::{self, Generator},
+    shrink::Optimiser,
+};
 use crate::failure::{Failure, OrFail};
 use brotli::enc::BrotliEncoderParams;
 use flate2::{Compression, write::GzEncoder};
@@ -44,8 +48,8 @@ pub struct Folder {
 }
 
 impl Assets {
-    /// Creates folders in `out/assets`. Only published pages are optimised, because that takes minutes.
-    pub fn new(out: &Path, profile: Profile) -> Self {
+    /// Creates folders in `parent`. Only published pages are optimised, because that takes minutes.
+    pub fn new(parent: PathBuf, profile: Profile) -> Self {
         let optimiser = (profile == Profile::Web).then(Optimiser::find).flatten();
         match (&optimiser, profile) {
             (Some(optimiser), _) => println!("optimising modules with {optimiser}"),
@@ -54,13 +58,13 @@ impl Assets {
             ),
             (None, Profile::WebTest) => {}
         }
-        Self { parent: out.join("assets"), profile, optimiser }
+        Self { parent, profile, optimiser }
     }
 
-    /// Writes the files that all pages share.
-    pub fn shell(&self) -> Result<Folder, Failure> {
+    /// Writes the files that all pages share, and these others.
+    pub fn shell(&self, others: &[(&str, &str)]) -> Result<Folder, Failure> {
         let draft = self.draft("page")?;
-        for (name, text) in SHELL {
+        for (name, text) in SHELL.iter().chain(others) {
             let path = draft.join(name);
             fs::write(&path, text).or_fail(&path)?;
         }
@@ -68,12 +72,12 @@ impl Assets {
     }
 
     /// Writes the module and the scripts of one example.
-    pub fn example(&self, name: &str, module: &Path) -> Result<Folder, Failure> {
+    pub fn example(&self, name: &str, module: &Path, generate: Generator) -> Result<Folder, Failure> {
         let draft = self.draft(name)?;
         // The compiled module contains its scripts and the version of wasm-bindgen, so its hash covers them.
         let copy = draft.join(bindings::module(name));
         fs::copy(module, &copy).or_fail(module)?;
-        self.finish(name, &draft, Some(&copy))
+        self.finish(name, &draft, Some((&copy, generate)))
     }
 
     /// Copies the files that an example fetches later. They get their own hash, so they stay cached when its code changes.
@@ -100,15 +104,15 @@ impl Assets {
         Ok(draft)
     }
 
-    fn finish(&self, name: &str, draft: &Path, module: Option<&Path>) -> Result<Folder, Failure> {
+    fn finish(&self, name: &str, draft: &Path, module: Option<(&Path, Generator)>) -> Result<Folder, Failure> {
         let folder = format!("{name}-{}", self.hash(draft, module.is_some())?);
         let path = self.parent.join(&folder);
         if path.exists() {
             fs::remove_dir_all(draft).or_fail(draft)?;
         } else {
-            if let Some(module) = module {
+            if let Some((module, generate)) = module {
                 println!("generating the bindings of {name}");
-                bindings::generate(module, name, self.profile, draft)?;
+                generate(module, name, self.profile, draft)?;
                 if let Some(optimiser) = &self.optimiser {
                     println!("optimising {name}, which takes a few minutes");
                     optimiser.shrink(module)?;
@@ -241,7 +245,11 @@ mod tests {
             // A module with a memory and a custom section, which is also where scripts are embedded.
             let sections = [5, 3, 1, 0, 1, 0, 3, 1, b'n', note];
             fs::write(&module, [b"\0asm\x01\0\0\0".as_slice(), &sections].concat()).expect("the folder is writable");
-            assets.example("chess", &module).expect("a valid module").path.join(bindings::script("chess"))
+            assets
+                .example("chess", &module, bindings::generate)
+                .expect("a valid module")
+                .path
+                .join(bindings::script("chess"))
         };
         fs::write(script_for(1), "kept").expect("the folder is writable");
         assert_eq!(fs::read_to_string(script_for(1)).expect("a script"), "kept");

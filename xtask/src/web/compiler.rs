@@ -40,7 +40,7 @@ impl Compiler {
     /// Returns the requested compiler, or the first that works.
     pub fn find(requested: Option<Kind>, manifest: &Manifest) -> Result<Self, Failure> {
         let kind = match requested {
-            None => [Kind::Installed, Kind::Distribution].into_iter().find(|kind| kind.works()),
+            None => Kind::first_working(),
             Some(kind) => kind.works().then_some(kind),
         };
         // Nothing is downloaded while a compiler on this machine can do the job.
@@ -51,6 +51,12 @@ impl Compiler {
             target_directory: kind.target_directory(&manifest.target_directory),
             packages: manifest.packages.clone(),
         })
+    }
+
+    /// Returns a compiler that works without a download.
+    pub fn for_game(target_directory: &Path) -> Result<Self, Failure> {
+        let kind = Kind::first_working().ok_or(Failure::NoCompiler)?;
+        Ok(Self { kind, target_directory: kind.target_directory(target_directory), packages: Vec::new() })
     }
 
     /// Compiles `examples` and returns the paths of their modules.
@@ -100,9 +106,9 @@ impl Compiler {
     }
 
     /// Returns a cargo command with the settings that this compiler needs.
-    fn cargo(&self) -> Command {
+    pub fn cargo(&self) -> Command {
         let mut command = match self.kind {
-            Kind::Installed => Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into())),
+            Kind::Installed => cargo(),
             Kind::Distribution => {
                 let mut command = Command::new(Path::new(DISTRIBUTION).join("cargo"));
                 distribution_environment(&mut command);
@@ -114,6 +120,18 @@ impl Compiler {
     }
 }
 
+/// Returns the cargo that has started this program.
+pub fn cargo() -> Command {
+    Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+}
+
+/// Runs a command of cargo's, and returns what it prints.
+pub fn output(cargo: &mut Command) -> Result<Vec<u8>, Failure> {
+    let output = cargo.stderr(Stdio::inherit()).output();
+    let output = output.map_err(|error| Failure::Start { program: cargo.get_program().into(), error })?;
+    output.status.success().then_some(output.stdout).ok_or(Failure::Ended { program: "cargo", status: output.status })
+}
+
 fn run(mut command: Command) -> Result<(), Failure> {
     let program = PathBuf::from(command.get_program());
     let status = command.status().map_err(|error| Failure::Start { program, error })?;
@@ -121,6 +139,10 @@ fn run(mut command: Command) -> Result<(), Failure> {
 }
 
 impl Kind {
+    fn first_working() -> Option<Self> {
+        [Self::Installed, Self::Distribution].into_iter().find(|kind| kind.works())
+    }
+
     fn works(self) -> bool {
         match self {
             Self::Installed => has_standard_library(),

@@ -1,8 +1,9 @@
 //! The pages that the root manifest lists, read through `cargo metadata`.
 
+use super::compiler::{cargo, output};
 use crate::failure::Failure;
 use serde_json::Value;
-use std::{env, path::PathBuf, process::Command};
+use std::path::PathBuf;
 
 /// An example that runs in a browser.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,16 +40,8 @@ pub struct Manifest {
 impl Manifest {
     /// Runs `cargo metadata` with the cargo that started this program.
     pub fn read() -> Result<Self, Failure> {
-        let cargo = PathBuf::from(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-        let output = Command::new(&cargo)
-            .args(["metadata", "--no-deps", "--format-version", "1"])
-            .stderr(std::process::Stdio::inherit())
-            .output()
-            .map_err(|error| Failure::Start { program: cargo, error })?;
-        match output.status.success() {
-            true => Self::from_metadata(&serde_json::from_slice(&output.stdout)?),
-            false => Err(Failure::Ended { program: "cargo metadata", status: output.status }),
-        }
+        let printed = output(cargo().args(["metadata", "--no-deps", "--format-version", "1"]))?;
+        Self::from_metadata(&serde_json::from_slice(&printed)?)
     }
 
     fn from_metadata(metadata: &Value) -> Result<Self, Failure> {

@@ -14,11 +14,17 @@
 mod assets;
 mod bindings;
 mod compiler;
+mod game;
+mod game_page;
 mod manifest;
 mod pages;
 mod serve;
 mod shrink;
 mod sizes;
+
+pub use bindings::own_version as bindings_version;
+pub use game::{Choice, Game};
+pub use game_page::{Audience, PageBuilder, copy_folder};
 
 use crate::failure::Failure;
 use std::{net::SocketAddr, path::PathBuf};
@@ -58,7 +64,7 @@ pub struct Arguments {
     serve: Option<SocketAddr>,
 }
 
-/// The profiles in the root manifest for building pages.
+/// The profiles for building pages.
 #[derive(clap::ValueEnum, Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Profile {
     /// Small, for publishing. The build takes many minutes.
@@ -90,11 +96,11 @@ pub fn run(arguments: &Arguments) -> Result<(), Failure> {
     let modules = compiler.build(arguments.profile, &examples)?;
 
     let out = arguments.out.clone().unwrap_or_else(|| manifest.target_directory.join(PAGES));
-    let assets = assets::Assets::new(&out, arguments.profile);
-    let shell = assets.shell()?;
+    let assets = assets::Assets::new(out.join("assets"), arguments.profile);
+    let shell = assets.shell(&[])?;
     let mut built = Vec::new();
     for (example, module) in examples.iter().zip(&modules) {
-        let folder = assets.example(&example.name, module)?;
+        let folder = assets.example(&example.name, module, bindings::generate)?;
         let source = example.files.as_ref().map(|files| manifest.workspace_root.join(files));
         let worker =
             example.worker.as_ref().map(|package| compiler.build_worker(arguments.profile, package)).transpose()?;

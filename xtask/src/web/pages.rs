@@ -23,22 +23,29 @@ pub fn write_example(
     files: Option<&Folder>,
     profile: Profile,
 ) -> Result<(), Failure> {
-    let module = folder.path.join(bindings::module(&example.name));
-    let size = fs::metadata(&module).or_fail(&module)?.len().to_string();
-    let text = fill(
-        PAGE,
-        &[
-            ("title", &example.title),
-            ("about", &example.about),
-            ("version", version),
-            ("shell", &format!("../assets/{}", shell.name)),
-            ("script", &format!("../assets/{}/{}", folder.name, bindings::script(&example.name))),
-            ("module", &format!("../assets/{}/{}", folder.name, bindings::module(&example.name))),
-            ("size", &size),
-            ("files", &files.map(|files| format!("../assets/{}", files.name)).unwrap_or_default()),
-        ],
-    );
+    let files = files.map(|files| format!("../assets/{}", files.name)).unwrap_or_default();
+    let values = [("title", &*example.title), ("about", &example.about), ("version", version)];
+    let others = [("settings", "../config.json"), ("files", &files), ("prelude", "")];
+    let text = render(&example.name, "../assets", shell, folder, &[values, others].concat())?;
     write(&out.join(&example.name), &text, profile)
+}
+
+/// Returns the page for a module. `parent` leads from the page to both folders.
+pub fn render(
+    name: &str,
+    parent: &str,
+    shell: &Folder,
+    folder: &Folder,
+    values: &[(&str, &str)],
+) -> Result<String, Failure> {
+    let module = folder.path.join(bindings::module(name));
+    let own = [
+        ("shell", &*format!("{parent}/{}", shell.name)),
+        ("script", &format!("{parent}/{}/{}", folder.name, bindings::script(name))),
+        ("module", &format!("{parent}/{}/{}", folder.name, bindings::module(name))),
+        ("size", &fs::metadata(&module).or_fail(&module)?.len().to_string()),
+    ];
+    Ok(fill(PAGE, &[&own, values].concat()))
 }
 
 /// Writes the front page to `out/index.html`. With a single example, it redirects there.
@@ -55,7 +62,7 @@ fn link(example: &Example) -> String {
     fill(LINK, &[("name", &example.name), ("title", &example.title), ("about", &example.about)])
 }
 
-fn write(folder: &Path, text: &str, profile: Profile) -> Result<(), Failure> {
+pub fn write(folder: &Path, text: &str, profile: Profile) -> Result<(), Failure> {
     let path = folder.join("index.html");
     fs::create_dir_all(folder).or_fail(folder)?;
     fs::write(&path, text).or_fail(&path)?;

@@ -182,7 +182,7 @@ impl Players {
         let is_missed = self.has_room && self.running().count() < self.all.len();
         self.missed_snapshot = self.all.iter().map(|player| player.figures.snapshot).max().filter(|_| is_missed);
         self.all.iter_mut().for_each(|player| player.process = None);
-        match self.recordings.as_mut().map(Recordings::set_aside) {
+        match self.recordings.as_ref().map(Recordings::set_aside) {
             Some(Ok(path)) => say(&format!("The recording so far is in {}.", path.display())),
             Some(Err(error)) => say(&format!("The recording so far can't be saved: {error}")),
             None => {}

@@ -12,8 +12,6 @@ use std::{
 pub struct Recordings {
     pub target: PathBuf,
     count: usize,
-    /// The number of recordings of earlier builds and matches.
-    earlier: usize,
 }
 
 impl Recordings {
@@ -26,7 +24,7 @@ impl Recordings {
             File::create(&first).and_then(|_| fs::remove_file(&first)).map(|()| recordings)
         };
         // A game may change its working directory.
-        let checked = path::absolute(&target).and_then(|target| check(Self { target, count: 0, earlier: 0 }));
+        let checked = path::absolute(&target).and_then(|target| check(Self { target, count: 0 }));
         checked.map_err(|error| StartError::Record { path: target, error })
     }
 
@@ -36,10 +34,10 @@ impl Recordings {
         self.part(self.count)
     }
 
-    /// Saves what has been recorded under a numbered name, and returns that.
-    pub fn set_aside(&mut self) -> io::Result<PathBuf> {
-        self.earlier += 1;
-        let path = self.target.with_added_extension(self.earlier.to_string());
+    /// Saves what has been recorded under the first free numbered name, and returns that.
+    pub fn set_aside(&self) -> io::Result<PathBuf> {
+        let mut paths = (1..u32::MAX).map(|number| self.target.with_added_extension(number.to_string()));
+        let path = paths.find(|path| !path.exists()).ok_or(io::ErrorKind::AlreadyExists)?;
         self.save_as(&path).map(|()| path)
     }
 
@@ -61,5 +59,23 @@ impl Recordings {
         // One of them has just been renamed.
         parts().for_each(|part| _ = fs::remove_file(part));
         largest.map(drop).ok_or(io::Error::other("no player has entered the room"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbered_recordings_of_an_earlier_playtest_are_kept() -> Result<(), Box<dyn std::error::Error>> {
+        let folder = tempfile::tempdir()?;
+        for text in ["first", "second"] {
+            let mut recordings = Recordings::new(folder.path().join("match"))?;
+            fs::write(recordings.add(), text)?;
+            recordings.set_aside()?;
+        }
+        let read = |name| fs::read_to_string(folder.path().join(name));
+        assert_eq!([read("match.1")?, read("match.2")?], ["first", "second"]);
+        Ok(())
     }
 }

@@ -1,0 +1,143 @@
+//! `cargo quorum new`: writes the game in `template/`.
+
+use crate::Failure;
+use std::{
+    env, fs,
+    path::{self, Path, PathBuf},
+};
+use toml::Value;
+use xtask::OrFail;
+
+const MANIFEST: &str = include_str!("../template/Cargo.toml.in");
+const FILES: [(&str, &str); 7] = [
+    (".gitignore", "/target\n/playtests\n"),
+    ("README.md", include_str!("../template/README.md")),
+    ("config.json", "{ \"online\": true }\n"),
+    ("src/main.rs", include_str!("../template/src/main.rs")),
+    ("src/game.rs", include_str!("../template/src/game.rs")),
+    ("src/lobby.rs", include_str!("../template/src/lobby.rs")),
+    ("src/view.rs", include_str!("../template/src/view.rs")),
+];
+/// Cargo's folders, Rust's own crates, and the game's dependencies.
+const TAKEN_NAMES: &str = "build deps examples incremental alloc core std test bevy bevy_egui bevy_quorum log serde";
+
+#[derive(clap::Args)]
+pub struct Arguments {
+    /// The game's folder, which also names its package.
+    name: PathBuf,
+    /// The version of Bevy.
+    #[arg(long, default_value = "0.19", value_parser = ["0.19", "0.20"])]
+    bevy: String,
+    /// A checkout or a git URL of bevy_quorum. Default: the one that this tool was installed from.
+    #[arg(long, value_name = "DIR|URL")]
+    library: Option<String>,
+}
+
+/// Where a game gets the library.
+#[derive(Clone)]
+enum Library {
+    Checkout(PathBuf),
+    Git { url: String, commit: Option<String> },
+}
+
+pub fn run(Arguments { name: folder, bevy, library }: &Arguments) -> Result<(), Failure> {
+    let name = package_name(folder)?;
+    let library = library.as_deref().map_or_else(Library::own, Library::named)?;
+    if folder.exists() && !fs::read_dir(folder).is_ok_and(|mut files| files.next().is_none()) {
+        return Err(Failure::Exists(folder.clone()));
+    }
+    let is_newer = bevy == "0.20";
+    let values = [
+        ("{{name}}", name),
+        ("{{bevy}}", bevy.clone()),
+        ("{{bevy_egui}}", if is_newer { "0.43" } else { "0.42" }.into()),
+        ("{{wasm_bindgen}}", xtask::web::bindings_version()),
+        ("{{library}}", library.dependency("bevy_quorum", None, is_newer)),
+        ("{{devtools}}", library.dependency("bevy_quorum_devtools", Some("devtools"), is_newer)),
+    ];
+    let manifest = values.iter().fold(MANIFEST.to_owned(), |text, (key, value)| text.replace(key, value));
+    ["src", "assets"].iter().try_for_each(|inner| fs::create_dir_all(folder.join(inner))).or_fail(folder)?;
+    for (file, text) in FILES.into_iter().chain([("Cargo.toml", &*manifest)]) {
+        fs::write(folder.join(file), text).or_fail(&folder.join(file))?;
+    }
+    println!("The game is in {}. Go there, and run `cargo run` or `cargo quorum playtest`.", folder.display());
+    Ok(())
+}
+
+fn package_name(folder: &Path) -> Result<String, Failure> {
+    let name = path::absolute(folder).or_fail(folder)?.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || "-_".contains(letter);
+    if !name.starts_with(char::is_alphabetic) || !name.chars().all(is_allowed) {
+        return Err(Failure::BadName(name));
+    }
+    if TAKEN_NAMES.split(' ').any(|taken| taken == name) { Err(Failure::TakenName(name)) } else { Ok(name) }
+}
+
+impl Library {
+    fn named(text: &str) -> Result<Self, Failure> {
+        match path::absolute(text) {
+            _ if text.contains("://") => Ok(Self::Git { url: text.into(), commit: None }),
+            Ok(path) if path.join("devtools/Cargo.toml").exists() => Ok(Self::Checkout(path)),
+            _ => Err(Failure::NoLibrary(text.into())),
+        }
+    }
+
+    /// Returns the source of this program. Cargo keeps a list of what it has installed beside the folder `bin`.
+    fn own() -> Result<Self, Failure> {
+        let list = env::current_exe().and_then(|program| fs::read_to_string(program.with_file_name("../.crates.toml")));
+        let checkout = || Self::named(&Path::new(env!("CARGO_MANIFEST_DIR")).with_file_name("").to_string_lossy());
+        list.ok().and_then(|list| Self::installed_from_git(&list)).map_or_else(checkout, Ok)
+    }
+
+    fn installed_from_git(list: &str) -> Option<Self> {
+        let list: toml::Table = list.parse().ok()?;
+        let entry = list.get("v1")?.as_table()?.keys().find(|key| key.starts_with("cargo-quorum "))?;
+        let (url, commit) = entry.split_once(" (git+")?.1.strip_suffix(')')?.rsplit_once('#')?;
+        Some(Self::Git { url: url.split('?').next()?.into(), commit: Some(commit.into()) })
+    }
+
+    /// Returns the keys of a dependency on one of the library's packages.
+    fn dependency(&self, package: &str, folder: Option<&str>, is_newer: bool) -> String {
+        let mut keys = Vec::from_iter(is_newer.then(|| ("package", format!("{package}_for_bevy_0_20"))));
+        match self.clone() {
+            Self::Checkout(mut path) => {
+                path.extend(is_newer.then_some("bevy_0_20").into_iter().chain(folder));
+                keys.push(("path", path.display().to_string()));
+            }
+            Self::Git { url, commit } => keys.extend([("git", url)].into_iter().chain(commit.map(|it| ("rev", it)))),
+        }
+        Vec::from_iter(keys.into_iter().map(|(key, value)| format!("{key} = {}", Value::from(value)))).join(", ")
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_game_depends_on_the_packages_for_its_bevy_and_replaces_nothing() {
+        let root = tempfile::tempdir().unwrap();
+        let new =
+            |name: &str, bevy: &str| run(&Arguments { name: root.path().join(name), bevy: bevy.into(), library: None });
+        let read =
+            |folder: &Path| fs::read_to_string(folder.join("Cargo.toml")).unwrap().parse::<toml::Table>().unwrap();
+        for (name, bevy) in [("old-game", "0.19"), ("new_game", "0.20")] {
+            new(name, bevy).unwrap();
+            let game = &read(&root.path().join(name))["dependencies"];
+            let tools = &read(game["bevy_quorum_devtools"]["path"].as_str().unwrap().as_ref())["dependencies"];
+            assert!(["bevy", "bevy_egui"].iter().all(|name| game[name]["version"] == tools[name]["version"]));
+            assert!(matches!(new(name, bevy), Err(Failure::Exists(_))));
+        }
+        for name in ["2048", "my game", "a\"b", "Zoë", "test"] {
+            assert!(new(name, "0.19").is_err() && !root.path().join(name).exists(), "{name}");
+        }
+    }
+
+    #[test]
+    fn a_tool_from_git_gives_its_games_the_same_commit() {
+        let list = "[v1]\n'cargo-quorum 0.1.0 (git+https://a.example/q?branch=b#12ab)' = ['cargo-quorum']";
+        let keys = Library::installed_from_git(list).unwrap().dependency("bevy_quorum", None, false);
+        assert_eq!(keys, r#"git = "https://a.example/q", rev = "12ab""#);
+    }
+}

@@ -1,0 +1,159 @@
+// A playtest of the game that `cargo quorum new` has written. `.ci/install tool` runs this on a network of its own.
+
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+import { stripVTControlCharacters } from "node:util";
+import { Program, TIMEOUT_MS, chromium, cleanUp, display, onCleanUp, until } from "../lab.mjs";
+
+const PICTURES = process.env.QUORUM_PICTURES ?? join(tmpdir(), "quorum-pictures");
+const PHONE = { width: 390, height: 780, isMobile: true, hasTouch: true };
+const WINDOW = { width: 640, height: 480 };
+const [DEVELOPER, GUEST, COIN] = [[85, 219, 246], [246, 85, 179], [255, 204, 51]];
+
+const run = (program, args, input) => execFileSync(program, args, { input, maxBuffer: 1e8 });
+const xdotool = (...args) => String(run("xdotool", args.map(String))).trim();
+const printed = (program, pattern) => program.until(pattern, (line) => line.match(pattern) ?? undefined);
+
+function quorum(...args) {
+    const program = new Program("cargo", ["quorum", ...args]);
+    onCleanUp(() => program.kill("SIGINT"));
+    return program;
+}
+
+/** Returns the newest window of the game, at a size that is quick to draw. */
+function focusWindow(title) {
+    const id = xdotool("search", "--sync", "--onlyvisible", "--name", title).split("\n").at(-1);
+    xdotool("windowsize", id, WINDOW.width, WINDOW.height, "windowraise", id, "windowfocus", id);
+    return id;
+}
+
+/** Waits until a page or a window shows a square of this colour at a place in the field that `matches`. Returns that. */
+function sees(view, what, color, matches = () => true) {
+    return until(what, async () => {
+        await new Promise((resolve) => setTimeout(resolve, 200));
+        const png = Buffer.from(view.screenshot ? await view.screenshot() : run("import", ["-window", view, "png:-"]));
+        writeFileSync(join(PICTURES, `${what}.png`), png);
+        const [width, height] = [png.readUInt32BE(16), png.readUInt32BE(20)];
+        const [pixels, found] = [run("convert", ["png:-", "-depth", "8", "rgb:-"], png), []];
+        for (let at = 0; at < width * height; at++) {
+            if (color.every((value, channel) => Math.abs(value - pixels[3 * at + channel]) < 6)) found.push(at);
+        }
+        const median = (values) => (values.sort((a, b) => a - b)[values.length >> 1] * 630) / Math.min(width, height);
+        const place = [median(found.map((at) => (at % width) - width / 2)), median(found.map((at) => height / 2 - at / width))];
+        return found.length > 100 && matches(place) && place;
+    });
+}
+
+const near = ([x, y]) => (place) => Math.hypot(place[0] - x, place[1] - y) < 15;
+
+async function openPhone(address) {
+    const page = await browser.newPage();
+    page.setDefaultTimeout(TIMEOUT_MS);
+    await page.setViewport(PHONE);
+    await page.goto(address);
+    return page;
+}
+
+async function answer(page, what, text, choice) {
+    await page.locator("dialog.card input").fill(text);
+    await page.screenshot({ path: join(PICTURES, `${what}.png`) });
+    await page.locator(`dialog.card button[value="${choice}"]`).click();
+}
+
+/** Holds a finger in a corner until the player is there. */
+async function walk(page, right, up) {
+    await page.touchscreen.touchStart(PHONE.width / 2 + right * 194, PHONE.height / 2 - up * 250);
+    const place = await sees(page, "the phone plays", GUEST, near([right * 278, up * 278]));
+    await page.touchscreen.touchEnd();
+    return sees(developer, "the window sees the phone", GUEST, near(place));
+}
+
+let playtest, browser, link, code, developer, phone;
+const places = {};
+
+before(async () => {
+    process.chdir(process.env.QUORUM_GAME);
+    process.env.DISPLAY = await display();
+    mkdirSync(PICTURES, { recursive: true });
+    mkdirSync("assets/maps", { recursive: true });
+    writeFileSync("assets/maps/first level.txt", "walls");
+    [playtest, browser] = [quorum("playtest"), await chromium()];
+    [, link] = await printed(playtest, /^Link: (http:\/\/10\.77\.0\.2:8080\/#.*)/);
+    [, code] = await printed(playtest, /^Code: (.*)/);
+    developer = focusWindow("coins");
+});
+after(cleanUp);
+
+test("the QR code has the link, and the page has its assets", async () => {
+    const lines = playtest.lines.filter((line) => line.includes("[30;107m")).map(stripVTControlCharacters);
+    const rows = lines.flatMap((line) => ["█▀", "█▄"].map((dark) => [...line].map((it) => +dark.includes(it)).join(" ")));
+    const png = run("convert", ["pbm:-", "-scale", "400%", "png:-"], `P1 ${lines[0].length} ${rows.length}\n${rows.join("\n")}\n`);
+    assert.equal(String(run("zbarimg", ["--quiet", "--raw", "--nodbus", "png:-"], png)).trim(), link);
+    assert.equal(await (await fetch(new URL("assets/maps/first level.txt", link))).text(), "walls");
+});
+
+test("a phone on plain http joins by the code, and plays with the window", async () => {
+    phone = await openPhone(new URL(link).origin);
+    assert.equal(await phone.evaluate(() => isSecureContext), false);
+    await phone.locator("#quorum-link-dialog input").fill(code.toLowerCase());
+    await phone.screenshot({ path: join(PICTURES, "the code.png") });
+    await Promise.all([phone.waitForNavigation(), phone.keyboard.press("Enter")]);
+    await answer(phone, "consent", "../Zoë <b>", "Send reports");
+    await sees(phone, "the lobby", GUEST);
+    await phone.keyboard.press("Space");
+    await sees(developer, "the match", COIN);
+    xdotool("keydown", "Up");
+    await sees(phone, "the phone sees the window", DEVELOPER, near([-245, 278]));
+    xdotool("keyup", "Up");
+});
+
+test("notes and a panic arrive", async () => {
+    places["2.1"] = await walk(phone, 1, 1);
+    await phone.locator("#note").click();
+    await answer(phone, "a note", "stuck in a corner $(date)", "Send");
+    places["2.2"] = await walk(phone, 1, -1);
+    await phone.keyboard.press("F9");
+    await printed(playtest, /^2\.1 .*Zoë <b>.*Note: stuck in a corner \$\(date\)$/);
+    await printed(playtest, /^2\.2 .*Panic: .*main\.rs.*F9 was pressed/);
+    await phone.screenshot({ path: join(PICTURES, "a panic.png") });
+    await phone.close();
+
+    xdotool("key", "F2");
+    await sees(developer, "a note in the window", [52, 133, 150]);
+    xdotool("type", "--delay", 150, "too slow\r");
+    await printed(playtest, /^1\.1 .*Developer.*Note: too slow/);
+});
+
+test("a tester who declines plays, and sends nothing", async () => {
+    const [page, posts] = [await openPhone(link), []];
+    page.on("request", (request) => request.method() === "POST" && posts.push(request.url()));
+    await sees(developer, "a second guest", [139, 246, 85]);
+    await answer(page, "no consent", "Bob", "Just play");
+    await sees(page, "the second guest plays", DEVELOPER);
+    await page.keyboard.press("F9");
+    await page.waitForSelector("#failure:not([hidden])");
+    await page.goto("about:blank");
+    assert.deepEqual(posts, []);
+});
+
+test("the summary lists the moments, and their replays show them", async (context) => {
+    xdotool("key", "F9");
+    await printed(playtest, /Your window has closed/);
+    await playtest.kill("SIGINT");
+    const summary = String(run("cargo", ["quorum", "summary"]));
+    context.diagnostic(summary);
+    assert.match(summary, /1\.2 .*F9 was pressed[^]*Chrome.*390 × 780[^]*2\.1 .*Note[^]*2\.2 .*Panic[^]*peers: 1/);
+    assert.deepEqual(readdirSync(summary.match(/in (.*)/)[1]), [".gitignore", "build", "tester-1", "tester-2"]);
+    for (const moment of ["2.1", "2.2"]) {
+        const replay = quorum("replay", moment);
+        await printed(replay, /This is the moment/);
+        const window = focusWindow("Replay");
+        await sees(window, `the replay of ${moment}`, GUEST, near(places[moment]));
+        process.kill(Number(xdotool("getwindowpid", window)));
+        await replay.exited;
+    }
+});
