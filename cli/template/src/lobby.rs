@@ -53,7 +53,7 @@ fn show_lobby(mut contexts: EguiContexts, room: Single<(&Room, &RoomState, &Conn
     }
     let window = egui::Window::new("Lobby").title_bar(false).resizable(false).default_width(280.0);
     window.anchor(Align2::CENTER_CENTER, [0.0, 0.0]).show(contexts.ctx_mut()?, |ui| {
-        ui.vertical_centered_justified(|ui| {
+        ui.vertical_centered(|ui| {
             match problem {
                 Some(problem) => _ = ui.label(problem),
                 None => show_buttons(ui, room),
@@ -72,7 +72,7 @@ fn show_lobby(mut contexts: EguiContexts, room: Single<(&Room, &RoomState, &Conn
 fn show_buttons(ui: &mut egui::Ui, room: &Room) {
     ui.label(format!("Catch {POINTS_TO_WIN} coins. Move with the arrow keys, the mouse or a finger."));
     match room.code(Permission::Editor) {
-        Some(code) => _ = ui.label(format!("Code for friends: {code}")),
+        Some(code) => _ = ui.label(format!("Code: {code}")),
         None if ui.button("Invite friends").clicked() => _ = room.open_code(Permission::Editor),
         None => {}
     }

@@ -53,7 +53,10 @@ fn show_slider(mut contexts: EguiContexts, mut playback: Single<&mut Playback>) 
     let Some(context) = contexts.ctx_mut().ok().filter(|context| panels::has_font(context)) else { return };
     let bar =
         egui::Window::new("Replay").title_bar(false).resizable(false).anchor(egui::Align2::CENTER_BOTTOM, [0.0, -8.0]);
-    bar.show(context, |ui| {
+    // With a game's larger letters, the bar wouldn't fit.
+    let style = egui::Style::default();
+    bar.frame(egui::Frame::window(&style)).show(context, |ui| {
+        ui.set_style(style);
         ui.horizontal(|ui| {
             let (is_paused, mut position) = (playback.is_paused(), playback.position().as_secs_f32());
             if ui.add_sized([56.0, 20.0], egui::Button::new(if is_paused { "Play" } else { "Pause" })).clicked() {

@@ -11,10 +11,11 @@ import { Program, TIMEOUT_MS, chromium, cleanUp, display, onCleanUp, until } fro
 
 const PICTURES = process.env.QUORUM_PICTURES ?? join(tmpdir(), "quorum-pictures");
 const PHONE = { width: 390, height: 780, isMobile: true, hasTouch: true };
-const WINDOW = { width: 640, height: 480 };
+/** A replay's slider is below the field. */
+const WINDOW = { width: 480, height: 600 };
 const [DEVELOPER, GUEST, COIN] = [[85, 219, 246], [246, 85, 179], [255, 204, 51]];
 
-const run = (program, args, input) => execFileSync(program, args, { input, maxBuffer: 1e8 });
+const run = (program, args, input) => execFileSync(program, args, { input, maxBuffer: 1e8, timeout: TIMEOUT_MS });
 const xdotool = (...args) => String(run("xdotool", args.map(String))).trim();
 const printed = (program, pattern) => program.until(pattern, (line) => line.match(pattern) ?? undefined);
 
@@ -78,13 +79,15 @@ const places = {};
 before(async () => {
     process.chdir(process.env.QUORUM_GAME);
     process.env.DISPLAY = await display();
+    // The software renderer leaves a core for the browser.
+    process.env.LP_NUM_THREADS = "0";
     mkdirSync(PICTURES, { recursive: true });
     mkdirSync("assets/maps", { recursive: true });
     writeFileSync("assets/maps/first level.txt", "walls");
     [playtest, browser] = [quorum("playtest"), await chromium()];
     [, link] = await printed(playtest, /^Link: (http:\/\/10\.77\.0\.2:8080\/#.*)/);
     [, code] = await printed(playtest, /^Code: (.*)/);
-    developer = focusWindow("coins");
+    developer = focusWindow(".");
 });
 after(cleanUp);
 
@@ -123,7 +126,8 @@ test("notes and a panic arrive", async () => {
     await phone.close();
 
     xdotool("key", "F2");
-    await sees(developer, "a note in the window", [52, 133, 150]);
+    // The field dims the game.
+    await sees(developer, "a note in the window", [68, 175, 197]);
     xdotool("type", "--delay", 150, "too slow\r");
     await printed(playtest, /^1\.1 .*Developer.*Note: too slow/);
 });
