@@ -18,7 +18,7 @@
 //! | `QUORUM_BUILD="cargo build --features dev"` | The command for that, and for the button Rebuild. |
 //! | `QUORUM_RECORD=match.replay` | Records a playtest, or one player's game. |
 //! | `QUORUM_REPLAY=match.replay` | Plays a recording in place of the game's room. |
-//! | `QUORUM_MOMENT=42.5` | Begins that replay five seconds before this second, and pauses there. |
+//! | `QUORUM_MOMENT=42.5` | In a window, begins that replay five seconds before this second, and pauses there. |
 //! | `QUORUM_JOIN=LINK` | Joins somebody's `cargo quorum playtest`, and asks whether to send reports. |
 //!
 //! The plugin also makes the game a [`Tester`] in `cargo quorum playtest`, natively and on a page. Otherwise, it does

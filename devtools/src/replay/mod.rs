@@ -88,13 +88,15 @@ impl Plugin for ReplayPlugin {
         if app.is_plugin_added::<bevy::winit::WinitPlugin>() {
             return controls::add(app);
         }
+        // Nobody could resume after a pause.
+        app.world_mut().remove_resource::<Moment>();
         app.add_systems(Last, exit_at_the_end);
     }
 }
 
 /// Without a window, a replay shows that the game can play it. The last frames compare its effects with the recorded ones.
 fn exit_at_the_end(playback: Single<&Playback>, mut frames_after: Local<u32>, mut exit: MessageWriter<AppExit>) {
-    *frames_after += u32::from(playback.is_paused() || playback.position() == playback.recording().duration());
+    *frames_after += u32::from(playback.position() == playback.recording().duration());
     if *frames_after == 10 {
         exit.write(AppExit::Success);
     }
