@@ -48,7 +48,7 @@ pub fn plugin(app: &mut App) {
         .add_systems(Update, (walk, reach_for_coin).chain());
 }
 
-/// Whoever is left goes on, even if the others vanish without a goodbye.
+/// The remaining players go on, even if the others vanish without a goodbye.
 pub fn with_rules(room: Room) -> Room {
     room.max_players(8).go_on(GoOn::after(Duration::from_secs(3)).drop_commands())
 }

@@ -29,7 +29,7 @@ use bevy_quorum::{
 };
 use std::{fmt::Write as _, io, sync::Arc, time::Duration};
 
-/// How often the connection is looked at, and how often an unchanged one is reported.
+/// How often a tester checks its connection, and how often it reports an unchanged one.
 const LOOK_INTERVAL: Duration = Duration::from_secs(2);
 const REPEAT_INTERVAL: Duration = Duration::from_secs(120);
 

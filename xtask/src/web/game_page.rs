@@ -31,7 +31,7 @@ const SCRIPTS: [(&str, &str); 3] = [
 const BUSY: &str = "avian2d avian3d bevy_camera bevy_ecs bevy_pbr bevy_render bevy_sprite_render bevy_transform blake3 \
                     bytes curve25519-dalek glam hashbrown parry2d parry3d wgpu-core wgpu-hal";
 
-/// Whom a page is for.
+/// The people who open a page.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Audience {
     /// The page reports nothing.
