@@ -149,6 +149,12 @@ impl Room {
 #[derive(Component, Default)]
 pub(super) struct References(BTreeMap<BlobKey, usize>);
 
+impl References {
+    pub(super) fn keys(&self) -> impl Iterator<Item = BlobKey> {
+        self.0.keys().copied()
+    }
+}
+
 /// Keeps a blob while a shared entity refers to it.
 pub(super) fn keep(
     added: OnInsert<Blob>,
@@ -162,9 +168,6 @@ pub(super) fn keep(
     if *count == 1 {
         // A closed room doesn't need it.
         let _ = room.request_blob(BlobRequest::Keep(blob.key()));
-        if let Some(request) = room.recorder.as_ref().and_then(|recorder| recorder.request_for(blob.key())) {
-            let _ = room.request_blob(request);
-        }
     }
 }
 

@@ -97,6 +97,7 @@ impl Plugin for QuorumPlugin {
                     apply::queue_updates.run_if(apply::any_updates).in_set(QuorumSystems::Apply),
                     phase::follow.run_if(resource_exists::<State<RoomPhase>>).after(QuorumSystems::Apply),
                     log_problems::log_problems.after(QuorumSystems::Apply),
+                    recording::record_blobs.after(QuorumSystems::Apply),
                 ),
             )
             .add_systems(BeforeExit, leave_at_exit.run_if(on_message::<AppExit>));

@@ -156,7 +156,7 @@ fn launch(
         let recorder = Recorder::new(sink, handle.shared().clone(), world.resource::<StateRegistry>().build());
         state.lock().taps.recorder = Some(recorder.clone());
         with(world, entity, |room: &mut Room| room.recorder = Some(recorder.clone()));
-        world.entity_mut(entity).insert(recorder);
+        world.entity_mut(entity).insert((recorder, recording::RecordedBlobs::default()));
     }
     archive.into_iter().for_each(|archive| _ = handle.request(Request::Blob(BlobRequest::Add(archive))));
     #[cfg(feature = "assets")]

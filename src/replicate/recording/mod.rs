@@ -1,9 +1,11 @@
 //! Records what an app sees of its room, and plays it back.
 
+mod blobs;
 mod file;
 mod playback;
 mod recorder;
 
+pub(super) use blobs::{RecordedBlobs, record_blobs};
 pub(crate) use file::Event;
 pub use file::{RECORDING_BYTES_MAX, RECORDING_EVENTS_MAX, Recording};
 pub use playback::Playback;

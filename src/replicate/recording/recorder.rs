@@ -1,18 +1,9 @@
 //! Writes a recording while a room runs.
 
 use super::{Event, RECORDING_BYTES_MAX, RECORDING_EVENTS_MAX, file::Chain};
-use crate::{
-    blobs::BlobKey,
-    mutex::lock,
-    raft::Moment,
-    replicate::Room,
-    room::{BlobReply, BlobRequest, Shared},
-    state::Build,
-    wire,
-};
+use crate::{mutex::lock, raft::Moment, replicate::Room, room::Shared, state::Build, wire};
 use bevy_ecs::prelude::*;
 use std::{
-    collections::BTreeSet,
     fmt::Display,
     io::Write,
     sync::{Arc, Mutex},
@@ -22,8 +13,6 @@ use std::{
 /// How often the whole state is recorded at most. Seeking starts from there.
 const STATE_INTERVAL: Duration = Duration::from_secs(30);
 const FINGERPRINTS_INTERVAL: Duration = Duration::from_secs(1);
-/// The space for blobs in a recording. Those that don't fit are left out.
-const BLOBS_BYTES_MAX: usize = RECORDING_BYTES_MAX / 4;
 
 /// Where a recording goes.
 pub(in crate::replicate) type Sink = Box<dyn Write + Send + Sync>;
@@ -39,8 +28,7 @@ struct Writer {
     chain: Chain,
     bytes: usize,
     events: usize,
-    blobs: BTreeSet<BlobKey>,
-    blob_bytes: usize,
+
     state_due: Moment,
     fingerprints_due: Moment,
 }
@@ -72,8 +60,7 @@ impl Recorder {
             chain: Chain::default(),
             bytes: 0,
             events: 0,
-            blobs: BTreeSet::new(),
-            blob_bytes: 0,
+
             state_due,
             fingerprints_due,
         };
@@ -93,23 +80,6 @@ impl Recorder {
         writer.add(&event);
     }
 
-    /// Returns a request that records a blob when it arrives, if this recording needs it.
-    pub(in crate::replicate) fn request_for(&self, key: BlobKey) -> Option<BlobRequest> {
-        let writer = Arc::downgrade(&self.0);
-        let add = move |bytes: bytes::Bytes| {
-            if let Some(writer) = writer.upgrade()
-                && let mut writer = lock(&writer)
-                && writer.wants(key)
-                && bytes.len() == key.length as usize
-            {
-                writer.blobs.insert(key);
-                writer.blob_bytes += bytes.len();
-                writer.add(&Event::Blob(bytes));
-            }
-        };
-        lock(&self.0).wants(key).then(|| BlobRequest::Load { blob: key.id, reply: BlobReply::Other(Box::new(add)) })
-    }
-
     pub(in crate::replicate) fn wants_state(&self) -> bool {
         let writer = lock(&self.0);
         writer.sink.is_some() && writer.room.now() >= writer.state_due
@@ -121,10 +91,6 @@ impl Recorder {
 }
 
 impl Writer {
-    fn wants(&self, key: BlobKey) -> bool {
-        self.sink.is_some() && !self.blobs.contains(&key) && key.length as usize <= BLOBS_BYTES_MAX - self.blob_bytes
-    }
-
     fn add(&mut self, event: &Event) {
         if self.sink.is_none() {
             return;
