@@ -127,7 +127,7 @@ impl<'a> Mailbox<'a> {
     async fn converse(&self, address: &str, budgets: &Mutex<[Budget; 2]>, start: Instant) -> LinkError {
         let (relay, now) = (nostr_relay(address), || Moment::ZERO + start.elapsed());
         let path = relay.map_or_else(|| format!("/code-{}", blake3::hash(self.topic.bytes())), |_| String::new());
-        let (url, is_open) = (relay.unwrap_or(address), Mutex::new(false));
+        let (url, is_open, may_knock) = (relay.unwrap_or(address), Mutex::new(false), Mutex::new(self.is_guest));
         let ((outbox, queue), (end, mut ends)) = (Outbox::new(), mpsc::unbounded());
         let send = |round: usize, to: Option<PeerId>, letter: Letter| {
             let text = || match relay {
@@ -148,6 +148,11 @@ impl<'a> Mailbox<'a> {
                     send(round, Some(from), answer);
                 }
             }
+            // A guest stays for the answer to an earlier knock.
+            Some(Heard::Refusal(reason)) if self.is_guest && Verdict::of(&reason) != Verdict::Leave => {
+                *lock(&may_knock) = false;
+                self.note(Err(LinkError::Refused { url: url.into(), reason }));
+            }
             Some(Heard::Refusal(reason)) => _ = end.unbounded_send(LinkError::Refused { url: url.into(), reason }),
             None => {}
         };
@@ -164,7 +169,7 @@ impl<'a> Mailbox<'a> {
             loop {
                 match unless(Delay::new(pause), ends.next()).await.flatten() {
                     Some(error) => return error,
-                    None if self.is_guest => send(0, None, Letter::Knock),
+                    None if *lock(&may_knock) => send(0, None, Letter::Knock),
                     None if *lock(&is_open) => {
                         outbox.send(Message::Ping);
                         pause = NOSTR_PING_INTERVAL;

@@ -49,6 +49,7 @@ pub(crate) enum Step {
 
 /// How a [`JointRoll`] has ended.
 #[derive(Clone, Debug)]
+#[allow(clippy::large_enum_variant, reason = "handlers match it at once")]
 pub enum Rolled {
     /// Every player has contributed to these numbers.
     Fair(Random),
