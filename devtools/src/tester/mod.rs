@@ -33,7 +33,7 @@ use std::{fmt::Write as _, io, sync::Arc, time::Duration};
 const LOOK_INTERVAL: Duration = Duration::from_secs(2);
 const REPEAT_INTERVAL: Duration = Duration::from_secs(120);
 
-/// Exists in a game that reports to `cargo quorum playtest`. Nothing is sent without the tester's consent.
+/// Exists in a game that takes part in `cargo quorum playtest`. Nothing is sent without the tester's consent.
 ///
 /// ```
 /// use bevy::prelude::*;

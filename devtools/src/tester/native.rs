@@ -28,9 +28,13 @@ pub fn start(app: &mut App, link: &str, store: Option<PathBuf>) -> Result<(), St
         (redirection, ask_for_consent(site))
     };
     change_first_room(app, |room| room.redirect(redirection));
-    let Some(name) = name else { return Ok(()) };
 
     let uploads = Arc::new(Uploads::start(&url).map_err(StartError::system("send reports"))?);
+    let Some(name) = name else {
+        uploads.stop();
+        app.insert_resource(Tester(uploads));
+        return Ok(());
+    };
     uploads.report("name", &name);
     uploads.report("device", &format!("a program on {} ({})", consts::OS, consts::ARCH));
     let while_used = Arc::downgrade(&uploads);

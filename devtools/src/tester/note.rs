@@ -9,6 +9,9 @@ use bevy::{input::InputSystems, prelude::*};
 use bevy_egui::{EguiContexts, EguiPlugin, EguiPrimaryContextPass, egui};
 use std::{io, sync::Arc, thread};
 
+/// What a tester types in the terminal to withdraw consent.
+const STOP: &str = "stop reporting";
+
 pub struct NotePlugin;
 
 /// The note that is being written, and when its key was pressed.
@@ -33,7 +36,7 @@ fn read_keys(mut keys: If<ResMut<ButtonInput<KeyCode>>>, mut draft: ResMut<Draft
     if draft.0.is_some() {
         // Typing mustn't steer the game.
         keys.reset_all();
-    } else if keys.just_pressed(KeyCode::F2) {
+    } else if keys.just_pressed(KeyCode::F2) && !tester.0.is_stopped() {
         draft.0 = Some((tester.0.mark(), String::new()));
     }
 }
@@ -48,19 +51,26 @@ fn show_field(mut contexts: EguiContexts, mut draft: ResMut<Draft>, tester: Res<
         if !field.has_focus() {
             field.request_focus();
         }
+        if ui.button("Stop reporting").clicked() {
+            tester.0.stop();
+        }
     });
     if sends {
         tester.0.report_at(*mark, "note", text);
     }
-    draft.0.take_if(|_| sends || cancels);
+    draft.0.take_if(|_| sends || cancels || tester.0.is_stopped());
 }
 
 fn ask_in_terminal(mut draft: ResMut<Draft>, tester: Res<Tester>) {
     let Some((mark, _)) = draft.0.take() else { return };
-    println!("What happened just now? Type the note here, and press Enter:");
+    println!("What happened just now? Type the note here, or \"{STOP}\", and press Enter:");
     let uploads = Arc::downgrade(&tester.0);
     thread::spawn(move || {
         let text = io::stdin().lines().next().and_then(Result::ok).unwrap_or_default();
-        uploads.upgrade().inspect(|uploads| uploads.report_at(mark, "note", &text));
+        match uploads.upgrade() {
+            Some(uploads) if text.trim().eq_ignore_ascii_case(STOP) => uploads.stop(),
+            Some(uploads) => uploads.report_at(mark, "note", &text),
+            None => {}
+        }
     });
 }

@@ -6,7 +6,10 @@ use serde::Serialize;
 use std::{
     collections::{BTreeMap, VecDeque},
     io,
-    sync::{Arc, Mutex, MutexGuard, PoisonError, Weak},
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError, Weak,
+        atomic::{AtomicBool, Ordering},
+    },
     thread,
     time::{Duration, Instant},
 };
@@ -25,6 +28,7 @@ pub struct Uploads {
     files: Arc<Mutex<Vec<File>>>,
     counts: Mutex<BTreeMap<&'static str, usize>>,
     started_at: Instant,
+    is_stopped: AtomicBool,
     sender: thread::Thread,
 }
 
@@ -49,12 +53,22 @@ impl Uploads {
         let (url, files) = (format!("{url}/{visit}"), Arc::new(Mutex::new(vec![File::default()])));
         let while_used = Arc::downgrade(&files);
         let sender = thread::Builder::new().spawn(move || send(Uploader::new(url), &while_used))?.thread().clone();
-        Ok(Self { files, counts: Mutex::default(), started_at: Instant::now(), sender })
+        Ok(Self { files, counts: Mutex::default(), started_at: Instant::now(), is_stopped: false.into(), sender })
+    }
+
+    /// Sends nothing more, not even what is waiting.
+    pub fn stop(&self) {
+        self.is_stopped.store(true, Ordering::SeqCst);
+        lock(&self.files).iter_mut().for_each(|file| file.is_refused = true);
+    }
+
+    pub fn is_stopped(&self) -> bool {
+        self.is_stopped.load(Ordering::SeqCst)
     }
 
     pub fn add_file(&self) -> usize {
         let mut files = lock(&self.files);
-        files.push(File::default());
+        files.push(File { is_refused: self.is_stopped(), ..File::default() });
         files.len() - 1
     }
 
@@ -109,7 +123,7 @@ fn send(mut uploader: Uploader, files: &Weak<Mutex<Vec<File>>>) {
         let (count, mut has_more) = (lock(&files).len(), false);
         for number in 0..count {
             let (offset, part) = match &lock(&files)[number] {
-                file if file.waiting.is_empty() => continue,
+                file if file.is_refused || file.waiting.is_empty() => continue,
                 file => (file.sent, Vec::from_iter(file.waiting.iter().copied().take(PART_BYTES))),
             };
             let (length, result) = (part.len(), block_on(uploader.post(&format!("{number}/{offset}"), part)));
@@ -135,4 +149,24 @@ fn send(mut uploader: Uploader, files: &Weak<Mutex<Vec<File>>>) {
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use std::net::TcpListener;
+
+    #[test]
+    fn a_tester_who_has_stopped_sends_nothing() {
+        let server = TcpListener::bind("127.0.0.1:0").unwrap();
+        let uploads = Uploads::start(&format!("http://{}", server.local_addr().unwrap())).unwrap();
+        let earlier = uploads.add_file();
+        uploads.stop();
+        uploads.report("note", "private");
+        assert!(!uploads.append(earlier, b"match") && !uploads.append(uploads.add_file(), b"next match"));
+        drop(uploads);
+        server.set_nonblocking(true).unwrap();
+        assert_eq!(server.accept().unwrap_err().kind(), io::ErrorKind::WouldBlock);
+    }
 }
