@@ -12,10 +12,8 @@ use std::{
     ffi::OsString,
     io,
     net::{SocketAddr, TcpListener},
-    process::{Child, Command},
-    time::Duration,
 };
-use tokio::{runtime::Runtime, task::spawn_blocking};
+use tokio::{process::Command, runtime::Runtime, task::spawn_blocking};
 use xtask::{
     OrFail,
     web::{Audience, Choice, Game, PageBuilder, Profile},
@@ -70,7 +68,7 @@ pub fn run(arguments: &Arguments) -> Result<(), Failure> {
         let result = tokio::select! {
             biased;
             result = until_stopped() => result.map_err(|error| HostFailure::Runtime(error).into()),
-            result = keep_open(&mut window) => result.or_fail(&folder.program()).map_err(Failure::Build),
+            result = keep_open(window.into()) => result.or_fail(&folder.program()).map_err(Failure::Build),
         };
         host.stop().await;
         result
@@ -80,23 +78,10 @@ pub fn run(arguments: &Arguments) -> Result<(), Failure> {
     result.and_then(|()| reports::summary(&folder)).map(|summary| print!("\n{summary}"))
 }
 
-/// Dropping this ends the game.
-struct Window(Child);
-
-impl Drop for Window {
-    fn drop(&mut self) {
-        // These fail only if it has ended.
-        let _ = (self.0.kill(), self.0.wait());
-    }
-}
-
 /// Starts the developer's window, and again on request. Returns only with an error.
-async fn keep_open(command: &mut Command) -> io::Result<()> {
+async fn keep_open(mut command: Command) -> io::Result<()> {
     loop {
-        let mut window = Window(command.spawn()?);
-        while window.0.try_wait()?.is_none() {
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
+        command.kill_on_drop(true).status().await?;
         println!("Your window has closed. Enter opens it again, and Ctrl+C ends the playtest.");
         if !matches!(spawn_blocking(|| io::stdin().lines().next()).await?, Some(Ok(_))) {
             std::future::pending::<()>().await;
