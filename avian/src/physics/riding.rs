@@ -26,7 +26,7 @@ pub(super) fn find_platforms(
             below.extend(above.map(|(body, _)| body).filter(|body| supported.try_insert(*body, platform).is_ok()));
         }
     }
-    for (body, former) in own.iter_many(supported.keys()) {
+    for (body, former) in supported.keys().flat_map(|body| own.get(*body)) {
         commands
             .entity(body)
             .try_insert_if(RelativeTo(supported[&body]), || former != Some(&RelativeTo(supported[&body])));

@@ -23,7 +23,8 @@ pub(super) fn relieve(
     let active = contacts.graph().iter_active_touching().filter(|pair| pair.generates_constraints());
     let deep = active.filter(|pair| pair.find_deepest_contact().is_some_and(|it| it.penetration > DEPTH_MIN * unit.0));
     let pairs = deep.filter_map(|pair| Some([pair.body1?, pair.body2?]));
-    let mut open: Vec<_> = pairs.filter(|pair| kinds.iter_many(pair).any(RigidBody::is_static)).flatten().collect();
+    let is_static = |body: &Entity| kinds.get(*body).is_ok_and(RigidBody::is_static);
+    let mut open: Vec<_> = pairs.filter(|pair| pair.iter().any(is_static)).flatten().collect();
     let mut squeezed = EntityHashSet::new();
     while let Some(body) = open.pop() {
         if let Ok((Part::Simulates, colliders)) = bodies.get(body)
@@ -34,6 +35,9 @@ pub(super) fn relieve(
     }
     let presses = |copy, own| squeezed.contains(&own) && matches!(bodies.get(copy), Ok((Part::Follows, _)));
     for color in solver.colors.iter_mut().filter(|_| !squeezed.is_empty()) {
-        color.contact_constraints.retain(|it| !presses(it.body1, it.body2) && !presses(it.body2, it.body1));
+        color.contact_constraints.retain(|it| {
+            let bodies = contacts.graph().get_by_id(it.contact_id).and_then(|(_, pair)| pair.body1.zip(pair.body2));
+            bodies.is_none_or(|(one, other)| !presses(one, other) && !presses(other, one))
+        });
     }
 }

@@ -2,7 +2,9 @@
 //!
 //! Collision hooks would come too late, and an app has only one set of them.
 
-use super::avian::{dynamics::solver::joint_graph::JointGraph, math::Vector, prelude::*};
+#[cfg(not(bevy_0_20))]
+use super::avian::dynamics::solver::joint_graph::JointGraph;
+use super::{Vector, avian::prelude::*};
 use crate::{CarriedBy, CharacterBody, LooseBody, Motion, PlatformBody};
 use bevy::{
     ecs::{entity::EntityHashSet, system::SystemParam},
@@ -39,8 +41,8 @@ impl Surroundings<'_, '_> {
     /// Appends the bodies that are jointed to this one, or that it may touch on its way.
     fn neighbours(&self, body: Entity, way: Vector, found: &mut Vec<Entity>) {
         found.extend(self.joints.bodies_attached_to(body));
-        for (bounds, _, layers) in self.colliders.iter_many(self.bodies.get(body).into_iter().flat_map(|it| it.iter()))
-        {
+        let colliders = self.bodies.get(body).into_iter().flat_map(|it| it.iter());
+        for (bounds, _, layers) in colliders.flat_map(|it| self.colliders.get(it)) {
             let ahead = ColliderAabb::from_min_max(bounds.min + way, bounds.max + way);
             let (swept, margin) = (bounds.merged(ahead), MARGIN * self.unit.0);
             let swept = ColliderAabb::from_min_max(swept.min - margin, swept.max + margin);
