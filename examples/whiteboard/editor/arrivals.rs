@@ -1,6 +1,6 @@
 //! Tells this person whose work has arrived after people have drawn apart.
 
-use super::Notice;
+use super::{Notice, People};
 use crate::board::{ElementId, Ink, Introduce, Member, Person, Picture, Shape};
 use bevy::{ecs::system::SystemParam, prelude::*};
 use bevy_quorum::{
@@ -91,15 +91,20 @@ fn announce(
     arrivals.authors.clear();
 }
 
-/// The names that the board stores.
+/// People's names, as their avatars show them. The board stores a new name only after a pause.
 #[derive(SystemParam)]
-pub struct Names<'w, 's>(Query<'w, 's, (&'static Member, &'static Person)>);
+pub struct Names<'w, 's> {
+    /// Only a window has this.
+    people: Option<Res<'w, People>>,
+    stored: Query<'w, 's, (&'static Member, &'static Person)>,
+}
 
 impl Names<'_, '_> {
     /// Returns "Ada, Bob and 2 others", or `None` for nobody.
     pub fn list(&self, nodes: impl IntoIterator<Item = NodeId>) -> Option<String> {
-        let name = |node| self.0.iter().find(|(member, _)| member.0 == node).map(|(_, person)| person.name.as_str());
-        list(nodes.into_iter().map(name).collect())
+        let shown = |node| self.people.as_ref()?.get(node)?.name.as_ref();
+        let stored = |node| self.stored.iter().find(|(member, _)| member.0 == node).map(|(_, person)| &person.name);
+        list(nodes.into_iter().map(|node| Some(shown(node).or_else(|| stored(node))?.as_str())).collect())
     }
 }
 

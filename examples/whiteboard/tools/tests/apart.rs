@@ -1,7 +1,10 @@
 //! People draw apart and meet again. `APART_SEEDS=200` tries more ways.
 
 use super::*;
-use crate::board::{AddPicture, Introduce, Person, PersonName, apart};
+use crate::{
+    board::{AddPicture, Introduce, Myself, Person, PersonName, apart},
+    editor::arrivals::Names,
+};
 use std::{
     collections::BTreeSet,
     hash::{DefaultHasher, Hasher},
@@ -25,6 +28,7 @@ impl Lab {
         party.gather::<3>();
         for (guest, name) in EVERYBODY.into_iter().zip(["Ada", "Bob", "Cleo"]) {
             let name = PersonName::tidied(name).unwrap();
+            party.app(guest).insert_resource(Myself(name.clone()));
             party.room(guest).propose(&Introduce(Person { name, browser: None })).unwrap();
         }
         party.run_for(Duration::from_secs(3));
@@ -129,6 +133,15 @@ fn three_people_work_apart_and_meet_in_every_order() {
         }
     }
     assert_eq!(std::collections::HashSet::<_>::from_iter(kinds).len(), 3, "elements, texts and bindings were made");
+}
+
+#[test]
+fn a_notice_has_the_name_that_was_just_typed() {
+    let mut lab = Lab::going_on(1);
+    let bob = lab.bob().world().run_system_once(|room: Single<&Room>| room.status().node).unwrap();
+    lab.world().insert_resource(Myself::called(Some("Robert")));
+    let name = lab.wait().ada().world().run_system_once(move |names: Names| names.list(bob)).unwrap();
+    assert_eq!(name.as_deref(), Some("Robert"));
 }
 
 #[test]
