@@ -5,6 +5,7 @@
 use super::{
     Profile,
     bindings::{self, Generator},
+    compact::compact,
     shrink::Optimiser,
 };
 use crate::failure::{Failure, OrFail};
@@ -117,6 +118,10 @@ impl Assets {
                     println!("optimising {name}, which takes a few minutes");
                     optimiser.shrink(module)?;
                 }
+                if self.profile == Profile::Web {
+                    let smaller = compact(fs::read(module).or_fail(module)?).map_err(io::Error::other);
+                    smaller.and_then(|bytes| fs::write(module, bytes)).or_fail(module)?;
+                }
             }
             println!("compressing {name}");
             for file in files(draft)? {
@@ -135,6 +140,7 @@ impl Assets {
         hasher.update(format!("{} {optimiser}\0", self.profile.name()).as_bytes());
         if has_module {
             hasher.update(include_bytes!("bindings.rs"));
+            hasher.update(include_bytes!("compact.rs")).update(include_bytes!("order.rs"));
         }
         for path in files(folder)? {
             let name = path.strip_prefix(folder).unwrap_or(&path).to_string_lossy().into_owned();

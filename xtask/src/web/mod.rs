@@ -13,10 +13,12 @@
 
 mod assets;
 mod bindings;
+mod compact;
 mod compiler;
 mod game;
 mod game_page;
 mod manifest;
+mod order;
 mod pages;
 mod serve;
 mod shrink;
