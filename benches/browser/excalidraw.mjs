@@ -2,11 +2,8 @@
 // picture is complete. Without a graphics card, WebGL takes most of the time, so compare that with the bare page.
 
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 import { Board, Host, Native, cleanUp, folder, onCleanUp } from "../../tests/browser/lab.mjs";
 import { LARGE } from "./page.mjs";
 import { memoryMb, processorSeconds } from "./processes.mjs";
@@ -203,14 +200,15 @@ async function openBoard(browser, host, count) {
     return { name: "whiteboard", page: board.page, emptyMb };
 }
 
-/** Opens the drawing as the whiteboard saves it, because the file may lack fields that Excalidraw needs. */
+/** Excalidraw draws no stroke without pressures, and tries again in every frame. So strokes get even ones. */
 async function openExcalidraw(browser) {
-    const [data, saved] = [await folder(), join(await folder(), "saved.excalidraw")];
-    const convert = ["--headless", "--data", data, "--open", DRAWING, "--export", saved];
-    await promisify(execFile)(process.env.QUORUM_WHITEBOARD, convert);
+    const drawing = JSON.parse(readFileSync(DRAWING));
+    for (const stroke of drawing.elements.filter(({ type }) => type === "freedraw")) {
+        stroke.pressures ??= stroke.points.map(() => 0.5);
+    }
     const { serve } = await import("../../tests/excalidraw/site.mjs");
     const script = fileURLToPath(new URL("../../tests/excalidraw/editor.js", import.meta.url));
-    const { server, url } = await serve(script, { "/drawing": readFileSync(saved) });
+    const { server, url } = await serve(script, { "/drawing": JSON.stringify(drawing) });
     onCleanUp(async () => server.close());
     const page = await open(browser, url);
     await page.waitForSelector(".reset-zoom-button");
