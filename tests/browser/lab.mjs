@@ -79,10 +79,11 @@ export async function folder() {
 
 /** A running program and the lines of its standard output. */
 export class Program {
-    constructor(path, args, env = {}) {
+    constructor(path, args, env = {}, input = undefined) {
         this.lines = [];
         this.errors = "";
-        this.child = spawn(path, args, { stdio: ["ignore", "pipe", "pipe"], env: { ...process.env, ...env } });
+        this.child = spawn(path, args, { stdio: [input ? "pipe" : "ignore", "pipe", "pipe"], env: { ...process.env, ...env } });
+        this.child.stdin?.end(input);
         this.child.stderr.on("data", (text) => (this.errors += text));
         createInterface({ input: this.child.stdout }).on("line", (line) => this.lines.push(line));
         this.child.on("close", () => (this.closed = true));

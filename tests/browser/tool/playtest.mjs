@@ -3,8 +3,10 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
 import { after, before, test } from "node:test";
 import { stripVTControlCharacters } from "node:util";
 import { Program, TIMEOUT_MS, chromium, cleanUp, display, onCleanUp, until } from "../lab.mjs";
@@ -152,12 +154,29 @@ test("the summary lists the moments, and their replays show them", async (contex
     context.diagnostic(summary);
     assert.match(summary, /1\.2 .*F9 was pressed[^]*Chrome.*390 × 780[^]*2\.1 .*Note[^]*2\.2 .*Panic[^]*peers: 1/);
     assert.deepEqual(readdirSync(summary.match(/in (.*)/)[1]), [".gitignore", "build", "tester-1", "tester-2"]);
-    for (const moment of ["2.1", "2.2"]) {
-        const replay = quorum("replay", moment);
+    for (const [moment, ...options] of [["2.1"], ["2.2", "--rebuild"]]) {
+        const replay = quorum("replay", moment, ...options);
         await printed(replay, /This is the moment/);
         const window = focusWindow("Replay");
         await sees(window, `the replay of ${moment}`, GUEST, near(places[moment]));
         process.kill(Number(xdotool("getwindowpid", window)));
         await replay.exited;
     }
+});
+
+test("a friend's program plays and reports through a forwarded port", async () => {
+    const router = createServer((socket) => pipeline(socket, connect(8080, "127.0.0.1"), socket, () => {}));
+    router.listen(9000, "10.77.0.2").unref();
+    playtest = quorum("playtest", "--listen", "127.0.0.1:8080", "--public-url", "http://10.77.0.2:9000");
+    [, link] = await printed(playtest, /^Link: (http:\/\/10\.77\.0\.2:9000\/#.*)/);
+    const [, folder] = await printed(playtest, /Reports go to (.*)\. Ctrl/);
+    await printed(playtest, /^Code: /);
+    developer = focusWindow(".");
+    new Program(join(folder, "build/game"), [], { QUORUM_JOIN: link }, "yes\nAda\n");
+    await printed(playtest, /^Tester 2 \(Ada\) reports/);
+    await until("the friend's window", () => xdotool("search", "--onlyvisible", "--name", "coins").includes("\n"));
+    xdotool("windowunmap", "--sync", developer);
+    await sees(focusWindow("."), "the friend plays", GUEST);
+    xdotool("key", "F9");
+    await printed(playtest, /^2\.1 .*Ada.*Panic/);
 });
