@@ -146,7 +146,7 @@ impl Driver {
                     shared.lock().call_counts[plane as usize] -= 1;
                 });
             }
-            Command::Step(link, step) => self.calls.get(&link)?.receive(&step),
+            Command::Step(link, step) => self.calls.get(&link)?.receive(step),
             Command::Frame(link, lane, frame) => self.calls.get(&link)?.send(lane, frame),
             Command::HangUp(link) => _ = self.calls.remove(&link),
             Command::Transport { peer, packet, is_reliable } => {

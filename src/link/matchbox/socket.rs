@@ -64,18 +64,22 @@ pub struct Socket {
 pub fn call(link: LinkId, plane: Plane, offer: Option<Step>, has_slow_signals: bool) -> (Call, Socket) {
     let ((event, events), (guard, hung_up)) = (unbounded(), oneshot::channel());
     let began = Arc::new(if offer.is_some() && !has_slow_signals { Instant::now().into() } else { OnceLock::new() });
-    let first = offer.map_or(PeerEvent::NewPeer(PEER), |it| PeerEvent::Signal { sender: PEER, data: it.to_matchbox() });
-    let _ = event.unbounded_send(first);
+    let _ = event.unbounded_send(offer.map_or(PeerEvent::NewPeer(PEER), event_for));
     let call = Call { events: event, channels: None, began: began.clone(), _guard: guard };
     (call, Socket { link, plane, events, began, hung_up })
 }
 
+fn event_for(step: Step) -> PeerEvent {
+    let step = if cfg!(target_arch = "wasm32") { step } else { step.hastened() };
+    PeerEvent::Signal { sender: PEER, data: step.to_matchbox() }
+}
+
 /// Sending fails if the connection has just ended.
 impl Call {
-    pub fn receive(&self, step: &Step) {
+    pub fn receive(&self, step: Step) {
         // A caller sends its candidates once it has the answer.
         self.began.get_or_init(Instant::now);
-        let _ = self.events.unbounded_send(PeerEvent::Signal { sender: PEER, data: step.to_matchbox() });
+        let _ = self.events.unbounded_send(event_for(step));
     }
 
     pub fn send(&self, lane: Lane, frame: Packet) {

@@ -50,6 +50,11 @@ impl Candidate {
         if let Address::ServerReflexive(address) = self.address { Some(address) } else { None }
     }
 
+    /// Lets a public address pass for the machine's own. It keeps its lower priority.
+    pub fn pass_for_host(&mut self) {
+        self.address = self.public_address().map_or(self.address, Address::Host);
+    }
+
     pub fn is_relay(&self) -> bool {
         matches!(self.address, Address::Relay(_))
     }

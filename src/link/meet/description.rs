@@ -97,6 +97,14 @@ impl Description {
         self.candidates.0.retain(Candidate::is_relay);
     }
 
+    pub fn has_candidates(&self) -> bool {
+        !self.candidates.0.is_empty()
+    }
+
+    pub fn candidates_mut(&mut self) -> &mut [Candidate] {
+        &mut self.candidates.0
+    }
+
     pub fn public_address(&self) -> Option<std::net::IpAddr> {
         self.candidates.0.iter().find_map(Candidate::public_address)
     }

@@ -107,6 +107,17 @@ impl Step {
         }
     }
 
+    /// Makes webrtc-rs use a public address as soon as that works. It would wait half a second for a private one, although
+    /// those answer first, and matchbox has no setting for that.
+    pub fn hastened(mut self) -> Self {
+        let candidates = match &mut self {
+            Self::Offer(description) | Self::Answer(description, _) => description.candidates_mut(),
+            Self::Candidate(candidate) => std::slice::from_mut(candidate),
+        };
+        candidates.iter_mut().for_each(Candidate::pass_for_host);
+        self
+    }
+
     /// Removes all addresses except relays, for nodes that connect only through relays. They neither reveal their own
     /// address nor try those of others. Returns `None` if nothing is left.
     pub fn only_relays(mut self) -> Option<Self> {
@@ -138,6 +149,17 @@ mod tests {
         for json in ["null", "{", "{}", r#"{"candidate":""}"#, r#"{"candidate":7}"#] {
             assert_eq!(candidate(json), None, "{json}");
         }
+    }
+
+    #[test]
+    fn hastening_changes_only_the_type_of_a_public_address() {
+        let offer = Step::from_matchbox(&PeerSignal::Offer(CHROMIUM_OFFER.to_owned())).unwrap();
+        let PeerSignal::Offer(sdp) = offer.to_matchbox() else { unreachable!() };
+        let expected = sdp.replace("34770 typ srflx raddr 0.0.0.0 rport 9", "34770 typ host");
+        assert_ne!(expected, sdp);
+        assert_eq!(offer.hastened().to_matchbox(), PeerSignal::Offer(expected));
+        let public = candidate(&NATIVE_CANDIDATE.replace("typ host", "typ srflx raddr 192.0.2.2 rport 5000"));
+        assert_eq!(public.map(Step::hastened), candidate(NATIVE_CANDIDATE));
     }
 
     #[test]

@@ -14,8 +14,9 @@ use std::{collections::BTreeMap, time::Duration};
 const EVENTS: Budget = Budget::new(8, Duration::from_secs(60));
 /// How long a description waits for a public address to go with it.
 const GATHERING: Duration = Duration::from_secs(1);
-/// How long a public address waits for further addresses.
+/// How long a public address waits for further ones while they are being gathered, and for those that are known already.
 const LINGER: Duration = Duration::from_millis(100);
+const BURST: Duration = Duration::from_millis(10);
 /// How long signals are worth sending.
 const LIFETIME: Duration = Duration::from_secs(15);
 /// The maximum number of receivers with waiting signals.
@@ -44,10 +45,14 @@ impl Outbox {
         if self.batches.len() >= RECEIVERS_MAX && !self.batches.contains_key(&to) {
             return;
         }
+        let is_gathering = self.batches.get(&to).is_some_and(|batch| !batch.signals.iter().all(is_candidate));
         let delay = match &signal.body {
             SignalBody::Here | SignalBody::Lossy | SignalBody::Stun(_) => Duration::ZERO,
-            SignalBody::Attempt { step, .. } if step.public_address().is_some() => LINGER,
-            SignalBody::Attempt { .. } => GATHERING,
+            // Natively, matchbox holds a caller's addresses back until the answer has arrived.
+            SignalBody::Attempt { step: Step::Offer(offer), .. } if !offer.has_candidates() => Duration::ZERO,
+            SignalBody::Attempt { step, .. } if step.public_address().is_none() => GATHERING,
+            SignalBody::Attempt { .. } if is_gathering => LINGER,
+            SignalBody::Attempt { .. } => BURST,
         };
         let batch = Batch { signals: Vec::new(), due: now + delay, expiry: now + LIFETIME };
         let batch = self.batches.entry(to).or_insert(batch);
@@ -59,8 +64,6 @@ impl Outbox {
 
     /// Drops the addresses that were found too late to matter.
     pub(super) fn drop_candidates(&mut self, to: PeerId) {
-        let is_candidate =
-            |signal: &Signal| matches!(signal.body, SignalBody::Attempt { step: Step::Candidate(_), .. });
         self.batches.retain(|other, batch| *other != Some(to) || !batch.signals.iter().all(is_candidate));
     }
 
@@ -91,4 +94,8 @@ impl Outbox {
         let due = self.batches.values().map(|batch| batch.due).min()?;
         Some(due.max(self.budget.available_at(1)))
     }
+}
+
+fn is_candidate(signal: &Signal) -> bool {
+    matches!(signal.body, SignalBody::Attempt { step: Step::Candidate(_), .. })
 }

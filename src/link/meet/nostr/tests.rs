@@ -5,7 +5,8 @@
 
 use super::{receive::AGE_MAX_SECONDS, relay::PAUSE_MIN, *};
 use crate::link::meet::{
-    description::DtlsRole,
+    candidate::Candidate,
+    description::{Description, DtlsRole},
     samples,
     signal::{SignalBody, Step},
 };
@@ -134,6 +135,29 @@ fn pair() -> Lab {
 fn a_join_takes_six_events_and_an_idle_room_twelve_an_hour() {
     let idle = pair().run(3_600);
     assert!((9..=13).contains(&idle), "{idle}");
+}
+
+#[test]
+fn signals_wait_only_for_addresses_that_may_still_come() {
+    let native = Description::parse(samples::NATIVE_OFFER).unwrap();
+    let answer = Step::Answer(native.clone(), DtlsRole::Active);
+    let own = Step::Candidate(samples::candidate());
+    let public = Step::Candidate(Candidate::parse("candidate:1 1 udp 1 192.0.2.2 5000 typ srflx").unwrap());
+    for (steps, milliseconds) in [
+        (vec![Step::Offer(native)], 0),
+        (vec![Step::Offer(samples::description())], 10),
+        (vec![answer.clone(), own.clone()], 1_000),
+        (vec![answer, own.clone(), public.clone()], 100),
+        (vec![own, public], 10),
+    ] {
+        let (mut outbox, due) = (Outbox::new(), Moment::ZERO + Duration::from_millis(milliseconds));
+        for step in steps.clone() {
+            let signal = Signal { node: NodeId(5), incarnation: 0, body: SignalBody::Attempt { number: 1, step } };
+            outbox.push(Moment::ZERO, None, signal);
+        }
+        assert_eq!(outbox.deadline(), Some(due), "{steps:?}");
+        assert_eq!(outbox.pop(due).unwrap().1.len(), steps.len());
+    }
 }
 
 #[test]
