@@ -40,6 +40,14 @@ pub enum LinkError {
         /// The address.
         url: String,
     },
+    /// The server has ended the connection because of one of its rules. For example, it doesn't accept this web page.
+    #[error("the signaling server at {url} has ended the connection: {reason}")]
+    Dismissed {
+        /// The address.
+        url: String,
+        /// The server's explanation.
+        reason: String,
+    },
     /// The server has reached its limit of connections.
     #[error("the signaling server at {url} is full: {reason}")]
     Full {

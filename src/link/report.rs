@@ -113,7 +113,7 @@ impl NetworkReport {
         }
         let is_local = |server: &ServerReport| crate::wire::is_local_address(&server.url);
         let error = |server: &ServerReport| match &server.state {
-            Rendezvous::Lost(error @ LinkError::Full { .. }) => Some(error.to_string()),
+            Rendezvous::Lost(error @ (LinkError::Full { .. } | LinkError::Dismissed { .. })) => Some(error.to_string()),
             _ if is_local(server) => None,
             Rendezvous::Lost(error) => Some(error.to_string()),
             _ => Some(format!("the server at {} doesn't answer", server.url)),

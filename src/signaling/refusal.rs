@@ -41,7 +41,7 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    /// Returns the close frame that tells the client. Players see the reason only with the code "try again later",
+    /// Returns the close frame that tells the client. Players see the reason of a policy, and of "try again later",
     /// which means that the server is full.
     pub(super) fn close_frame(self) -> CloseFrame {
         let (code, reason) = match self {

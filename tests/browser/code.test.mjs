@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { click } from "./controls.mjs";
 import { Board, Host, Native, TIMEOUT_MS, agreed, chromium, cleanUp, folder, strokes, until } from "./lab.mjs";
+import { failure } from "./messages.mjs";
 
 afterEach(cleanUp);
 
@@ -35,4 +36,11 @@ test("a phone on plain http joins with a program's code, and makes one for a vie
     await bob.picture("two codes");
     assert.equal((await cleo.status()).permission, "viewer");
     assert.ok((await controls()).includes(`Code to draw: ${code}`));
+});
+
+test("a page that the host doesn't accept says so", async () => {
+    const host = await Host.start();
+    const browser = await chromium({ args: [`--host-resolver-rules=MAP board.test ${new URL(host.url).host}`] });
+    const { text } = await failure(await Board.open(browser, "http://board.test/#100-000-001"));
+    assert.match(text, /doesn't accept this web page/);
 });

@@ -70,7 +70,7 @@ impl Servers {
         let rank = |status: &&Rendezvous| match status {
             Rendezvous::Connected => 0,
             Rendezvous::Connecting => 1,
-            Rendezvous::Lost(LinkError::Full { .. }) => 2,
+            Rendezvous::Lost(LinkError::Full { .. } | LinkError::Dismissed { .. }) => 2,
             Rendezvous::Lost(_) => 3,
         };
         let best = |plane| self.on(plane).map(|server| &server.status).min_by_key(rank);

@@ -275,17 +275,19 @@ impl Message {
 /// The maximum number of characters that are shown of a server's explanation.
 const REASON_CHARS_MAX: usize = 160;
 
-/// The close code sent by a full server: "try again later" in the RFC 6455 registry.
+/// The close codes whose reasons players see, by their names in the RFC 6455 registry.
+const POLICY_VIOLATION: u16 = 1008;
 const TRY_AGAIN_LATER: u16 = 1013;
 
 /// Returns the error for a connection closed by the server. The reason is at most 123 bytes long (RFC 6455, section
 /// 5.5).
 fn close_error(server: &str, code: u16, reason: &str) -> LinkError {
-    let url = server.to_owned();
-    if code != TRY_AGAIN_LATER {
-        return LinkError::Gone { url };
+    let (url, reason) = (server.to_owned(), printable(reason));
+    match code {
+        TRY_AGAIN_LATER => LinkError::Full { url, reason },
+        POLICY_VIOLATION if !reason.is_empty() => LinkError::Dismissed { url, reason },
+        _ => LinkError::Gone { url },
     }
-    LinkError::Full { url, reason: printable(reason) }
 }
 
 /// Makes a server's explanation safe to show.
@@ -298,10 +300,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_full_server_is_reported_with_its_reason() {
+    fn a_refusal_is_reported_with_its_reason() {
         let url = "wss://signal.example".to_owned();
         let full = LinkError::Full { url: url.clone(), reason: "no place[31m".into() };
         assert_eq!(close_error(&url, 1013, "no place\x1b[31m\n"), full);
+        assert_eq!(close_error(&url, 1008, "no\n"), LinkError::Dismissed { url: url.clone(), reason: "no".into() });
         assert_eq!(close_error(&url, 1001, "the server is shutting down"), LinkError::Gone { url });
     }
 }
