@@ -62,11 +62,7 @@ impl LocalDiscovery {
     /// Looks for the other members' servers, unless that has begun.
     pub(crate) fn search(&mut self) {
         let (Some((browser, sink)), port) = (self.waiting.take(), self.server.address().port()) else { return };
-        let thread = thread::Builder::new().name("quorum discovery".into());
-        let events = self.daemon.browse(SERVICE).map_err(std::io::Error::other);
-        if let Err(error) =
-            events.and_then(|events| thread.spawn(move || browser.run(Some(own_url(port)), &events, &sink)))
-        {
+        if let Err(error) = browser.start(&self.daemon, Some(own_url(port)), sink) {
             tracing::warn!("can't look for members on this network: {error}");
         }
     }
@@ -79,9 +75,7 @@ impl LocalSearch {
     pub(crate) fn start(key: &Secret, sink: LocalServersSink) -> Result<Self, Box<dyn Error>> {
         let search = Self(ServiceDaemon::new()?);
         search.0.disable_interface(IfKind::IPv6)?;
-        let events = search.0.browse(SERVICE)?;
-        let browser = Browser { room: room_name(key), own: String::new(), found: BTreeMap::new() };
-        thread::Builder::new().name("quorum discovery".into()).spawn(move || browser.run(None, &events, &sink))?;
+        Browser { room: room_name(key), own: String::new(), found: BTreeMap::new() }.start(&search.0, None, sink)?;
         Ok(search)
     }
 }
@@ -118,6 +112,12 @@ struct Browser {
 }
 
 impl Browser {
+    fn start(self, daemon: &ServiceDaemon, own: Option<String>, sink: LocalServersSink) -> Result<(), Box<dyn Error>> {
+        let events = daemon.browse(SERVICE)?;
+        thread::Builder::new().name("quorum discovery".into()).spawn(move || self.run(own, &events, &sink))?;
+        Ok(())
+    }
+
     /// Runs until the daemon ends.
     fn run(mut self, own: Option<String>, events: &Receiver<ServiceEvent>, sink: &LocalServersSink) {
         let mut servers = LocalServers { own, neighbours: Vec::new() };
