@@ -43,6 +43,10 @@ impl Process {
         let mut command = program.command();
         command.args(env::args_os().skip(1)).env(SEAT, serde_json::to_string(&seat)?);
         [PLAYERS, SCRIPT, RECORD].into_iter().for_each(|variable| _ = command.env_remove(variable));
+        if seat.is_probe {
+            // Only the reason for an early end is of interest. It runs without a renderer, which Bevy logs as an error.
+            command.env("RUST_LOG", "error,bevy_render=off");
+        }
         let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
         let number = if seat.is_probe { 0 } else { seat.number };
         let output = child.stdout.take().map(|output| terminal::forward(number, output, io::stdout()));
