@@ -8,6 +8,9 @@
 mod console;
 #[cfg(feature = "playtest")]
 mod lab;
+#[expect(dead_code, reason = "it runs in `.ci/install tool`")]
+#[path = "../browser/tool/poster.rs"]
+mod poster;
 #[cfg(all(feature = "webrtc", feature = "disk", feature = "signaling", unix))]
 #[path = "../support/program.rs"]
 mod program;

@@ -18,6 +18,7 @@ async function joinWithCode(context, device, ...args) {
     await ada.kill();
     await becomes(bob, "a leader", (status) => status.role === "leader" && status.peers.length === 0);
     await agreed(3, bob, await (await device()).whiteboard(...args, code));
+    return { code, link: await bob.link() };
 }
 
 test("a code works on a local network, and outlives its opener", async (context) => {
@@ -32,11 +33,20 @@ test("a code works through a host, and outlives its opener", async (context) => 
     await joinWithCode(context, () => internet.device("ordinary"), "--signal", `ws://${server.address}:8080`);
 });
 
-test("a code works through a Nostr relay, and outlives its opener", async (context) => {
+test("a code works through a Nostr relay, outlives its opener, and stays secret", async (context) => {
     const internet = new Internet();
     const server = await internet.server();
-    const online = ["--online", "--nostr-relay", (await server.nostrRelay()).url, "--ice-server", server.stun()];
-    await joinWithCode(context, () => internet.device("ordinary"), ...online);
+    const relay = await server.nostrRelay();
+    const online = ["--online", "--nostr-relay", relay.url, "--ice-server", server.stun()];
+    const { code, link } = await joinWithCode(context, () => internet.device("ordinary"), ...online);
+
+    const events = relay.events().map(([, , , json]) => json);
+    assert.ok(events.length >= 16, "two exchanges and two calls");
+    const heard = Buffer.concat(events.flatMap((json) => [Buffer.from(json), Buffer.from(JSON.parse(json).content, "base64")]));
+    const invitation = link.split(".").at(-1);
+    for (const secret of [code, code.replaceAll("-", ""), invitation].map((text) => Buffer.from(text)).concat(Buffer.from(invitation, "base64url"))) {
+        for (let at = 0; at + 8 <= secret.length; at++) assert.ok(!heard.includes(secret.subarray(at, at + 8)), `${secret}`);
+    }
 });
 
 test("players on a local network who ask for a quick match end up together", async () => {

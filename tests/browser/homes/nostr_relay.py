@@ -1,4 +1,4 @@
-"""Runs the Nostr relay of the package `nostr-sdk`, and prints the author and the size of every event that it admits.
+"""Runs the Nostr relay of the package `nostr-sdk`, and prints each admitted event with its author and size.
 
 Arguments: an address, a port, and optionally the proof of work to demand. The relay checks ids and signatures.
 """
@@ -11,7 +11,7 @@ from nostr_sdk import LocalRelayBuilder, WritePolicy, WritePolicyResult, uniffi_
 
 class PrintEvents(WritePolicy):
     async def admit_event(self, event, socket_addr):
-        print("event", event.author().to_hex(), len(event.as_json()), flush=True)
+        print("event", event.author().to_hex(), len(event.as_json()), event.as_json(), flush=True)
         return WritePolicyResult.ACCEPT()
 
 

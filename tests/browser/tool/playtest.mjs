@@ -146,7 +146,7 @@ test("a tester who declines plays, and sends nothing", async () => {
     assert.deepEqual(posts, []);
 });
 
-test("the summary lists the moments, and their replays show them", async (context) => {
+test("the summary lists the moments, and their replays show them with the blobs", async (context) => {
     xdotool("key", "F9");
     await printed(playtest, /Your window has closed/);
     await playtest.kill("SIGINT");
@@ -157,6 +157,7 @@ test("the summary lists the moments, and their replays show them", async (contex
     for (const [moment, ...options] of [["2.1"], ["2.2", "--rebuild"]]) {
         const replay = quorum("replay", moment, ...options);
         await printed(replay, /This is the moment/);
+        await printed(replay, /The poster has 140000 bytes/);
         const window = focusWindow("Replay");
         await sees(window, `the replay of ${moment}`, GUEST, near(places[moment]));
         process.kill(Number(xdotool("getwindowpid", window)));

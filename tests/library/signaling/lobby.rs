@@ -218,6 +218,35 @@ fn twenty_players_who_ask_within_a_second_fill_five_rooms_of_four() {
 }
 
 #[test]
+fn several_places_share_one_list_and_a_quick_match_takes_the_free_seat() {
+    let ([(_empty, first), (server, second)], games) = ([server(), server()], &mut Vec::new());
+    let all = Place::server("ws://127.0.0.1:9").and(first).and(second);
+    enter(games, Room::open(server.url()).max_players(3).listed(Listing::new("chess", "Ada's"))).unwrap();
+    games[0].app.world_mut().spawn(RoomList::new("chess", all.clone()));
+    shows(games, &[("Ada's", 1)]);
+    enter(games, Room::quick_match(Listing::new("chess", "Bob's"), all.clone())).unwrap();
+    let code = games[0].room().open_code(Permission::Editor).unwrap();
+    enter(games, Room::join_by_code(code.to_string(), all.clone())).unwrap();
+    shows(games, &[("Ada's", 3)]);
+    enter(games, Room::quick_match(Listing::new("chess", "Dan's"), all)).unwrap();
+    shows(games, &[("Dan's", 1), ("Ada's", 3)]);
+}
+
+#[test]
+fn extending_a_code_keeps_it_and_its_wrong_guesses() {
+    let ((server, place), games) = (server(), &mut Vec::new());
+    let join = |games: &mut _, text: String| enter(games, Room::join_by_code(text, place.clone()));
+    enter(games, Room::open(server.url())).unwrap();
+    let code = games[0].room().open_code(Permission::Editor).unwrap();
+    for _ in 0..5 {
+        // Each refusal takes most of a second, so the expiry moves.
+        assert_eq!(games[0].room().open_code(Permission::Editor), Ok(code));
+        assert_eq!(join(games, guess(code)), Err(LobbyError::WrongCode.to_string()));
+    }
+    assert_eq!(join(games, code.to_string()), Err(LobbyError::TooManyGuesses.to_string()));
+}
+
+#[test]
 fn a_quick_match_goes_on_if_its_room_never_opens() {
     let ((_server, place), games) = (server(), &mut Vec::new());
     let quick = || {
