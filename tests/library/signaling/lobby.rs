@@ -170,10 +170,11 @@ fn a_missing_server_and_bad_texts_are_named() {
 /// Waits until the first game's list has these names and numbers of players.
 #[track_caller]
 fn shows(games: &mut [Game], expected: &[(&str, usize)]) -> Vec<ListedRoom> {
-    let mut rooms = Vec::new();
+    let mut rooms = Vec::<ListedRoom>::new();
     until(games, |games| {
         let world = games[0].app.world_mut();
         rooms = world.query::<&ListedRoom>().iter(world).cloned().collect();
+        rooms.sort_by_key(|room| room.position);
         rooms.iter().map(|room| (&*room.listing.name, room.players)).eq(expected.iter().copied())
     });
     rooms
