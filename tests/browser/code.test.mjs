@@ -4,28 +4,37 @@ import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { click } from "./controls.mjs";
 import { Board, Host, Native, TIMEOUT_MS, agreed, chromium, cleanUp, folder, strokes, until } from "./lab.mjs";
-import { failure } from "./messages.mjs";
 
 afterEach(cleanUp);
+
+/** Opens a board under a name that isn't the host's, and the field for a code. */
+async function openField(host) {
+    const browser = await chromium({ args: [`--host-resolver-rules=MAP board.test ${new URL(host.url).host}`] });
+    const board = await Board.open(browser, "http://board.test", { viewport: { width: 400, height: 800 }, query: "&name=Bob" });
+    await board.wait("a board", (status) => status.role === "leader");
+    for (const name of ["Invite other people", "Join another board with a link or a code…"]) await click(board.page, name);
+    return board;
+}
+
+async function enter({ page }, text) {
+    await page.locator("#quorum-link-dialog input").fill(text);
+    await page.keyboard.press("Enter");
+}
+
+function fieldSays({ page }, words) {
+    return until(words, async () => (await page.$eval("#quorum-link-dialog p", (it) => it.textContent)).includes(words));
+}
 
 test("a phone on plain http joins with a program's code, and makes one for a viewer", async () => {
     const host = await Host.start(["--origin", "http://board.test"]);
     const start = async (...args) => Native.start(["--headless", "--signal", host.url.replace("http", "ws"), "--data", await folder(), ...args]);
     const ada = await start("--code", "draw");
     const code = await ada.until("a code", (line) => line.match(/^code: (.*)/)?.[1]);
-    const browser = await chromium({ args: [`--host-resolver-rules=MAP board.test ${new URL(host.url).host}`] });
-    const phone = { viewport: { width: 400, height: 800 }, query: "&name=Bob" };
-    const bob = await Board.open(browser, "http://board.test", phone);
-    await bob.wait("a board", (status) => status.role === "leader");
-    for (const name of ["Invite other people", "Join another board with a link or a code…"]) await click(bob.page, name);
-    const enter = async (text) => {
-        await bob.page.locator("#quorum-link-dialog input").fill(text);
-        await bob.page.keyboard.press("Enter");
-    };
-    await enter("100-000-002");
-    await bob.page.waitForFunction(() => document.querySelector("#quorum-link-dialog p").textContent.includes("mistyped"));
+    const bob = await openField(host);
+    await enter(bob, "100-000-002");
+    await fieldSays(bob, "mistyped");
     await bob.picture("a mistyped code");
-    await Promise.all([bob.page.waitForNavigation({ timeout: TIMEOUT_MS }), enter(code.toLowerCase())]);
+    await Promise.all([bob.page.waitForNavigation({ timeout: TIMEOUT_MS }), enter(bob, code.toLowerCase())]);
     await bob.wait("the other board", (status) => status.voters.length === 2);
     await bob.draw(strokes(1, 2));
 
@@ -39,8 +48,8 @@ test("a phone on plain http joins with a program's code, and makes one for a vie
 });
 
 test("a page that the host doesn't accept says so", async () => {
-    const host = await Host.start();
-    const browser = await chromium({ args: [`--host-resolver-rules=MAP board.test ${new URL(host.url).host}`] });
-    const { text } = await failure(await Board.open(browser, "http://board.test/#100-000-001"));
-    assert.match(text, /doesn't accept this web page/);
+    const board = await openField(await Host.start());
+    await enter(board, "100-000-001");
+    await fieldSays(board, "doesn't accept this web page");
+    await board.picture("a page that is not accepted");
 });
