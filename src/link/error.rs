@@ -40,14 +40,6 @@ pub enum LinkError {
         /// The address.
         url: String,
     },
-    /// The server has ended the connection because of one of its rules. For example, it doesn't accept this web page.
-    #[error("the signaling server at {url} has ended the connection: {reason}")]
-    Dismissed {
-        /// The address.
-        url: String,
-        /// The server's explanation.
-        reason: String,
-    },
     /// The server has reached its limit of connections.
     #[error("the signaling server at {url} is full: {reason}")]
     Full {
@@ -96,6 +88,14 @@ pub enum LinkError {
         /// The server's address.
         url: String,
         /// What went wrong.
+        reason: String,
+    },
+    /// The server has ended the connection because of one of its rules. For example, it doesn't accept this web page.
+    #[error("the signaling server at {url} has ended the connection: {reason}")]
+    Dismissed {
+        /// The address.
+        url: String,
+        /// The server's explanation.
         reason: String,
     },
 }
