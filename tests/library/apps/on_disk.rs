@@ -28,6 +28,7 @@ impl Portable for Note {
 struct Seen {
     notes: Vec<(Entity, u32)>,
     settled: Vec<(Entity, Outcome)>,
+    proposals: Vec<(Entity, Proposal)>,
 }
 
 /// Sends a message for every wake-up.
@@ -54,6 +55,7 @@ fn app() -> (App, Receiver<()>) {
         .add_observer(record_note)
         .add_observer(|settled: On<Settled>, mut seen: ResMut<Seen>| {
             seen.settled.push((settled.room, settled.outcome.clone()));
+            seen.proposals.push((settled.room, settled.proposal));
         });
     (app, wakeups)
 }
@@ -88,8 +90,8 @@ fn is_open(world: &World, room: Entity) -> bool {
     matches!(state(world, room), RoomState::Open)
 }
 
-fn propose(app: &App, room: Entity, number: u32) {
-    app.world().get::<Room>(room).unwrap().propose(&Note(number)).unwrap();
+fn propose(app: &App, room: Entity, number: u32) -> Proposal {
+    app.world().get::<Room>(room).unwrap().propose(&Note(number)).unwrap()
 }
 
 #[test]
@@ -123,9 +125,10 @@ fn a_room_that_was_just_left_can_be_entered_again() {
     for number in 0..3 {
         let room = if number == 0 { open(folder.path()) } else { Room::resume(folder.path()) };
         let room = app.world_mut().spawn(room).id();
-        propose(&app, room, number);
+        // The last room's note may be restored, and be settled first.
+        let proposal = propose(&app, room, number);
         run_until(&mut app, &wakeups, |world| {
-            is_open(world, room) && world.resource::<Seen>().settled.iter().any(|(it, _)| *it == room)
+            is_open(world, room) && world.resource::<Seen>().proposals.contains(&(room, proposal))
         });
         app.world_mut().despawn(room);
     }
