@@ -12,7 +12,7 @@ mod invitations;
 mod malicious;
 mod mesh_repair;
 mod sessions;
-#[cfg(all(feature = "webrtc", feature = "playtest", not(target_arch = "wasm32")))]
+#[cfg(all(feature = "webrtc", feature = "disk", feature = "signaling", unix))]
 mod transport;
 #[cfg(all(feature = "webrtc", feature = "signaling", not(target_arch = "wasm32")))]
 mod webrtc;
