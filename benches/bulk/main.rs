@@ -5,15 +5,11 @@
 //! or `commits` to measure only one of the two, and `--runs N` for medians of fewer runs.
 
 mod exchange;
-mod line;
-mod peers;
 mod real;
 mod room;
 mod simulated;
-#[path = "../../tests/support/relay.rs"]
-#[allow(clippy::unwrap_used)]
-mod turn;
 
+use bevy_quorum_test_support::{line, peers, relay as turn};
 use real::Real;
 use simulated::Simulated;
 use std::{env, time::Duration};

@@ -1,10 +1,10 @@
 //! Simulated connections, in virtual time.
 //!
-//! The model in `tests/library/blobs/network.rs` includes rates, delays, queues, losses and SCTP's congestion control. It leaves
+//! The model in `tests/library/blobs/network/mod.rs` includes rates, delays, queues, losses and SCTP's congestion control. It leaves
 //! out the time that programs need, lost acknowledgements, and Raft itself: a commit takes four messages, from a
 //! follower to the leader, to the other follower, and back.
 
-#[path = "../../tests/library/blobs/network.rs"]
+#[path = "../../tests/library/blobs/network/mod.rs"]
 #[allow(clippy::unwrap_used)]
 mod network;
 

@@ -5,16 +5,10 @@
 //! selects the cases that contain it, and `--seconds N` sets how long each one runs. With `--check`, the program fails
 //! if streams are more than 200 ms behind in 5 % of the frames, or if there is an election.
 
-#[path = "../bulk/line.rs"]
-mod line;
-#[path = "../bulk/peers.rs"]
-mod peers;
 mod player;
-#[path = "../../tests/support/relay.rs"]
-#[allow(clippy::unwrap_used)]
-mod turn;
 
 use bevy_quorum::signaling::SignalingServer;
+use bevy_quorum_test_support::{line, peers, relay as turn};
 use line::{Direction, Lines};
 use peers::Peers;
 use std::{env, net::Ipv4Addr, process::ExitCode, time::Duration};

@@ -6,7 +6,7 @@ use std::{path::PathBuf, process::ExitStatus};
 #[derive(Debug, thiserror::Error)]
 pub enum Failure {
     #[error(transparent)]
-    Build(#[from] xtask::Failure),
+    Build(#[from] bevy_quorum_pages::Failure),
     #[error(transparent)]
     Host(#[from] bevy_quorum_host::Failure),
     #[error("{0:?} can't be a game's name; begin with a letter, and use only a to z, digits, `-` and `_`")]

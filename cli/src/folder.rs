@@ -7,12 +7,12 @@
 //! ```
 
 use crate::Failure;
+use bevy_quorum_pages::{OrFail, web::copy_folder};
 use std::{
     env, fs,
     path::{self, Path, PathBuf},
     process::Command,
 };
-use xtask::{OrFail, web::copy_folder};
 
 #[derive(Clone)]
 pub struct Folder(pub PathBuf);

@@ -9,11 +9,11 @@ mod reach;
 mod replay;
 mod reports;
 
+use bevy_quorum_pages::web::{Audience, Choice, Game, PageBuilder, Profile};
 use clap::Parser;
 use failure::Failure;
 use folder::Folder;
 use std::{path::PathBuf, process::ExitCode};
-use xtask::web::{Audience, Choice, Game, PageBuilder, Profile};
 
 /// Starts a game with bevy_quorum, builds it as a web page, and playtests it with friends.
 #[derive(Parser)]

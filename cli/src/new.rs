@@ -1,12 +1,12 @@
 //! `cargo quorum new`: writes the game in `template/`.
 
 use crate::Failure;
+use bevy_quorum_pages::OrFail;
 use std::{
     env, fs,
     path::{self, Path, PathBuf},
 };
 use toml::Value;
-use xtask::OrFail;
 
 const MANIFEST: &str = include_str!("../template/Cargo.toml.in");
 const FILES: [(&str, &str); 7] = [
@@ -51,7 +51,7 @@ pub fn run(Arguments { name: folder, bevy, library }: &Arguments) -> Result<(), 
         ("{{name}}", name),
         ("{{bevy}}", bevy.clone()),
         ("{{bevy_egui}}", if is_newer { "0.43" } else { "0.42" }.into()),
-        ("{{wasm_bindgen}}", xtask::web::bindings_version()),
+        ("{{wasm_bindgen}}", bevy_quorum_pages::web::bindings_version()),
         ("{{library}}", library.dependency("bevy_quorum", None, is_newer)),
         ("{{devtools}}", library.dependency("bevy_quorum_devtools", Some("devtools"), is_newer)),
     ];

@@ -8,16 +8,16 @@ use crate::{
 };
 use bevy_quorum::inspect::playtest_token;
 use bevy_quorum_host::{Args, Failure as HostFailure, Host, Settings};
+use bevy_quorum_pages::{
+    OrFail,
+    web::{Audience, Choice, Game, PageBuilder, Profile},
+};
 use std::{
     ffi::OsString,
     io,
     net::{SocketAddr, TcpListener},
 };
 use tokio::{process::Command, runtime::Runtime, task::spawn_blocking};
-use xtask::{
-    OrFail,
-    web::{Audience, Choice, Game, PageBuilder, Profile},
-};
 
 #[derive(clap::Args)]
 pub struct Arguments {

@@ -2,15 +2,15 @@
 
 use crate::{Failure, folder::Folder, reports::Reports};
 use bevy_quorum::replay::{Recording, ReplayError};
+use bevy_quorum_pages::{
+    OrFail,
+    web::{Choice, Game},
+};
 use std::{
     fs::File,
     io::Read,
     path::{Path, PathBuf},
     time::Duration,
-};
-use xtask::{
-    OrFail,
-    web::{Choice, Game},
 };
 
 #[derive(clap::Args)]
@@ -33,7 +33,7 @@ pub fn run(arguments: Arguments) -> Result<(), Failure> {
     let program = if arguments.rebuild { Game::find(&arguments.game)?.build_program(false)? } else { folder.program() };
     let mut command = folder.command(&program);
     command.env("QUORUM_REPLAY", recording).envs(position.map(|it| ("QUORUM_MOMENT", it.as_secs_f64().to_string())));
-    let status = command.status().map_err(|error| xtask::Failure::Start { program, error })?;
+    let status = command.status().map_err(|error| bevy_quorum_pages::Failure::Start { program, error })?;
     if status.success() { Ok(()) } else { Err(Failure::Game(status)) }
 }
 

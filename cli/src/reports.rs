@@ -5,13 +5,13 @@ use crate::{
     collector::{RECORDINGS_MAX, REPORTS_BYTES_MAX},
     folder::Folder,
 };
+use bevy_quorum_pages::OrFail;
 use serde::Deserialize;
 use std::{
     fmt,
     fs::File,
     io::{ErrorKind, Read},
 };
-use xtask::OrFail;
 
 const NAME_CHARS_MAX: usize = 40;
 const TEXT_CHARS_MAX: usize = 2_000;

@@ -6,10 +6,7 @@
 //! `game/` has everything that concerns the room, and runs without a window. Start with `game/mod.rs`.
 
 mod controls;
-mod game;
 mod hud;
-#[cfg(target_arch = "wasm32")]
-mod loading_screen;
 mod look;
 #[cfg(not(target_arch = "wasm32"))]
 mod native;
@@ -25,6 +22,9 @@ use bevy::{
 use bevy_egui::EguiPlugin;
 use bevy_quorum::{LOG_FILTER, prelude::*};
 use bevy_quorum_devtools::{InspectorPlugin, Playtest, PlaytestPlugin, headless_in_scripts};
+use bevy_quorum_examples::arena::game;
+#[cfg(target_arch = "wasm32")]
+use bevy_quorum_examples::loading_screen;
 #[cfg(not(target_arch = "wasm32"))]
 use native as platform;
 #[cfg(target_arch = "wasm32")]

@@ -2,9 +2,6 @@
 //! run the command that it prints in a second terminal. Drop files on the window to send them.
 
 mod files;
-#[cfg(target_arch = "wasm32")]
-#[path = "../arena/loading_screen.rs"]
-mod loading_screen;
 
 use bevy::{
     log::{DEFAULT_FILTER, LogPlugin},
@@ -12,6 +9,8 @@ use bevy::{
 };
 use bevy_egui::{EguiContexts, EguiPlugin, EguiPrimaryContextPass, EguiTextureHandle, egui};
 use bevy_quorum::{LOG_FILTER, prelude::*};
+#[cfg(target_arch = "wasm32")]
+use bevy_quorum_examples::loading_screen;
 use files::{DroppedFile, FilesPlugin};
 use serde::{Deserialize, Serialize};
 

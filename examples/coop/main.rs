@@ -3,9 +3,6 @@
 //! `QUORUM_PLAYERS=3 cargo run --release --example coop` opens three windows. Without the variable, it prints
 //! a link for your friends. Start reading at `game/mod.rs`.
 
-#[cfg(target_arch = "wasm32")]
-#[path = "../arena/loading_screen.rs"]
-mod loading_screen;
 #[cfg(not(target_arch = "wasm32"))]
 mod native;
 mod window;
@@ -17,6 +14,8 @@ use bevy::{
 use bevy_quorum::{LOG_FILTER, prelude::*};
 use bevy_quorum_coop as game;
 use bevy_quorum_devtools::{InspectorPlugin, PlaytestPlugin, headless_in_scripts};
+#[cfg(target_arch = "wasm32")]
+use bevy_quorum_examples::loading_screen;
 
 fn main() -> AppExit {
     let mut app = App::new();

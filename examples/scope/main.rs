@@ -3,9 +3,6 @@
 //!
 //! `model/` runs without a window. Start with `model/run.rs`.
 
-#[cfg(target_arch = "wasm32")]
-#[path = "../arena/loading_screen.rs"]
-mod loading_screen;
 mod model;
 #[cfg_attr(not(target_arch = "wasm32"), path = "native.rs")]
 #[cfg_attr(target_arch = "wasm32", path = "page.rs")]
@@ -20,6 +17,8 @@ use bevy::{
     winit::{UpdateMode, WinitSettings},
 };
 use bevy_egui::EguiPlugin;
+#[cfg(target_arch = "wasm32")]
+use bevy_quorum_examples::loading_screen;
 use std::time::Duration;
 
 fn main() -> AppExit {

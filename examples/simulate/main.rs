@@ -1,16 +1,13 @@
 //! Simulates rooms with faults, ten virtual minutes for each seed, and checks their guarantees.
 //! Run: `cargo run --release --example simulate --features playtest -- --first 0 --seeds 1000`
 
-mod hunt;
-mod linearizability;
 mod mutants;
-mod seeds;
-mod trial;
 
 use bevy_quorum::{
     playtest::{Coverage, Simulation},
     raft::Mutant,
 };
+use bevy_quorum_examples::simulate::{hunt, linearizability, seeds, trial};
 use clap::Parser;
 use std::{panic::set_hook, process::ExitCode};
 

@@ -1,10 +1,9 @@
 //! Players wave to each other over plain TCP, without a server or WebRTC. Run `cargo run --example tcp`, then run the
 //! command that it prints in other terminals.
 
-mod transport;
-
 use bevy::{app::*, log::LogPlugin, prelude::*, time::common_conditions::on_timer};
 use bevy_quorum::{link::Route, prelude::*};
+use bevy_quorum_examples::tcp::transport;
 use clap::Parser;
 use serde::{Deserialize, Serialize};
 use std::{

@@ -1,4 +1,4 @@
-//! The formats and the server's store, without a network. `examples/host/tests/server/feeds/` tests whole broadcasts.
+//! The formats and the server's store, without a network. `crates/host/tests/server/feeds/` tests whole broadcasts.
 #![allow(clippy::unwrap_used)]
 
 use super::{

@@ -33,7 +33,6 @@ pub(crate) mod services;
 mod session_event;
 mod sessions;
 #[cfg(all(test, feature = "webrtc"))]
-#[path = "../../tests/library/link/simulation/mod.rs"]
 mod simulation;
 pub(crate) mod timing;
 #[cfg(feature = "webrtc")]

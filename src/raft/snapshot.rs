@@ -210,7 +210,7 @@ mod tests {
         let hex: String = whole(&image).iter().map(|byte| format!("{byte:02x}")).collect();
         assert_eq!(image.snapshot.digest(), image.digest);
         let text = format!("bytes {hex}\ndigest {}", image.digest);
-        assert_eq!(text, include_str!("../../tests/library/golden/snapshot.txt").trim());
+        assert_eq!(text, include_str!("../golden/snapshot.txt").trim());
     }
 
     #[test]

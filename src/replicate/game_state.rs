@@ -99,7 +99,7 @@ mod tests {
     #[test]
     fn the_encoding_of_a_state_is_stable() {
         let hex: String = state().seal().unwrap().iter().map(|byte| format!("{byte:02x}")).collect();
-        assert_eq!(hex, include_str!("../../tests/library/golden/game_state.txt").trim());
+        assert_eq!(hex, include_str!("../golden/game_state.txt").trim());
     }
 
     #[test]

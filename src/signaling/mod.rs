@@ -7,7 +7,7 @@
 //!
 //! - [`Room::open_here`](crate::replicate::Room::open_here) opens a room together with a server in the same process.
 //! - [`SignalingServer`] is a standalone server.
-//! - [`Signaling`] adds signaling to an existing HTTP server; `examples/host` does this.
+//! - [`Signaling`] adds signaling to an existing HTTP server; `crates/host` does this.
 //! - [`Signaling::relay`] and [`StunServer`] connect peers on different networks.
 //!
 //! Strangers can connect, so every resource that a client uses has a limit: see [`Limits`]. Websites

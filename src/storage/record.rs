@@ -92,7 +92,7 @@ mod tests {
     fn the_format_of_stored_values_is_stable() {
         let sealed = seal(Table::Log, &7_u64.to_le_bytes(), b"entry");
         let hex: String = sealed.iter().map(|byte| format!("{byte:02x}")).collect();
-        assert_eq!(hex, include_str!("../../tests/library/golden/stored_value.txt").trim());
+        assert_eq!(hex, include_str!("../golden/stored_value.txt").trim());
     }
 
     #[test]

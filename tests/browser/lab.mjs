@@ -331,7 +331,7 @@ export class Board {
     }
 }
 
-/** A page from `tests/browser_stories`. */
+/** A page from `tests/pages`. */
 export class Story {
     /** Opens `address`, for example `browser_stores/?story=write`. */
     static async open(context, url, address, prepare) {

@@ -12,7 +12,7 @@ const TORN_DURING_CREATION = [1, 2, 5, 9, 12];
 /** The same for later transactions: the first, which is large, and those after it. */
 const TORN_LATER = [1, 40, 150, 300, 500, 800];
 
-/** Opens the page that runs one of the stories in `tests/browser_stories/stores.rs`. */
+/** Opens the page that runs one of the stories in `tests/pages/stores.rs`. */
 function open(context, url, story, prepare) {
     return Story.open(context, url, `browser_stores/?story=${story}`, prepare);
 }

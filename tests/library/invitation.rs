@@ -18,7 +18,7 @@ fn invitation() -> Invitation {
 
 /// Returns the value from the line `name value` in the golden file.
 fn golden(name: &str) -> String {
-    let lines = include_str!("golden/invitation.txt").lines();
+    let lines = include_str!("../../src/golden/invitation.txt").lines();
     let found = lines.filter_map(|line| line.split_once(' ')).find(|(key, _)| *key == name);
     found.map(|(_, value)| value.to_owned()).unwrap_or_default()
 }

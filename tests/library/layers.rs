@@ -1,7 +1,7 @@
 //! The library's modules are layers, as `DESIGN.md` shows: a module imports only from those below it.
 
 use crate::sources::upward_imports;
-use std::path::Path;
+use bevy_quorum_test_support::in_repository;
 
 /// From the bottom up. Modules in one row don't import each other.
 const LAYERS: [&[&str]; 11] = [
@@ -21,7 +21,7 @@ const LAYERS: [&[&str]; 11] = [
 #[test]
 fn imports_point_only_downwards_except_for_the_first_releases_names_and_handlers() {
     let may_use_compat = ["raft/mod.rs", "link/mod.rs", "room/mod.rs", "replicate/", "playtest/rehearsal.rs"];
-    let mut upwards = upward_imports(Path::new("src"), &LAYERS);
+    let mut upwards = upward_imports(&in_repository("src"), &LAYERS);
     upwards
         .retain(|import| !(import.ends_with(" compat") && may_use_compat.iter().any(|file| import.starts_with(file))));
     assert_eq!(upwards, [""; 0]);

@@ -3,24 +3,13 @@
 //! `apps/`, `properties/` and `networks/` are executables of their own.
 #![allow(clippy::unwrap_used)]
 
-#[cfg(all(feature = "webrtc", feature = "disk", feature = "signaling", unix))]
-#[path = "../support/console.rs"]
-mod console;
 #[cfg(feature = "playtest")]
 mod lab;
 #[expect(dead_code, reason = "it runs in `.ci/install tool`")]
 #[path = "../browser/tool/poster.rs"]
 mod poster;
-#[cfg(all(feature = "webrtc", feature = "disk", feature = "signaling", unix))]
-#[path = "../support/program.rs"]
-mod program;
 #[cfg(feature = "disk")]
 mod rooms;
-#[cfg(all(feature = "playtest", feature = "transform"))]
-#[path = "../support/seeds.rs"]
-mod seeds;
-#[path = "../support/sources.rs"]
-mod sources;
 #[cfg(feature = "playtest")]
 mod stories;
 
@@ -50,3 +39,9 @@ mod signaling;
 mod simulation;
 #[cfg(feature = "disk")]
 mod storage;
+
+#[cfg(all(feature = "playtest", feature = "transform"))]
+use bevy_quorum_test_support::seeds;
+use bevy_quorum_test_support::sources;
+#[cfg(all(feature = "webrtc", feature = "disk", feature = "signaling", unix))]
+use bevy_quorum_test_support::{console, program};

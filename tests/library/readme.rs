@@ -1,11 +1,13 @@
 //! The program in the README does what the README says.
 
 use crate::{console::Console, program::program};
+use bevy_quorum_test_support::in_repository;
 use std::{fs, process::Command};
 
 #[test]
 fn the_readme_shows_the_counter_example() {
-    let [readme, example] = ["README.md", "examples/counter.rs"].map(|file| fs::read_to_string(file).unwrap());
+    let [readme, example] =
+        ["README.md", "examples/counter.rs"].map(|file| fs::read_to_string(in_repository(file)).unwrap());
     let (_, program) = example.split_once("\n\n").unwrap();
     assert!(readme.contains(program), "copy examples/counter.rs, without its first comment, into README.md");
 }

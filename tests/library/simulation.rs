@@ -2,20 +2,13 @@
 //!
 //! `cargo run --release --example simulate --features playtest -- --seeds 10000` runs more worlds.
 
-#[path = "../../examples/simulate/hunt.rs"]
-pub mod hunt;
-#[path = "../../examples/simulate/linearizability.rs"]
-mod linearizability;
-#[path = "../../examples/simulate/seeds.rs"]
-mod seeds;
-#[path = "../../examples/simulate/trial.rs"]
-mod trial;
-
 use arbtest::arbitrary;
 use bevy_quorum::{
     playtest::{Action, Operation, Reply, Simulation},
     raft::Moment,
 };
+pub use bevy_quorum_examples::simulate::hunt;
+use bevy_quorum_examples::simulate::{linearizability, seeds, trial};
 use linearizability::is_linearizable;
 
 #[test]

@@ -3,12 +3,7 @@
 #![cfg(unix)]
 #![allow(clippy::unwrap_used)]
 
-#[path = "../support/console.rs"]
-mod console;
-#[path = "../support/program.rs"]
-mod program;
 #[allow(dead_code)]
-#[path = "../support/lab.rs"]
 mod support;
 
 mod frame_handlers;
@@ -16,5 +11,6 @@ mod games;
 mod names;
 mod programs;
 mod realtime_game;
-mod stores;
 mod unchanged;
+
+use bevy_quorum_test_support::{console, program, stores};

@@ -69,5 +69,5 @@ fn every_public_export_is_listed_by_name() {
             assert!(!export.contains('*'), "{}: list the items of `pub use {export}`", path.display());
         }
     }
-    check(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"));
+    check(&bevy_quorum_test_support::in_repository("src"));
 }

@@ -8,7 +8,7 @@ fn every_byte_of_the_stores_and_programs_is_as_it_was_released() {
     let digests = [FIRST, SECOND, THIRD].map(|release| {
         let mut files: Vec<_> = fs::read_dir(folder_of(release)).unwrap().map(|entry| entry.unwrap().path()).collect();
         files.sort();
-        files.extend(["game", "readme"].map(|name| format!("tests/releases/programs/{name}_{release}.rs").into()));
+        files.extend(["game", "readme"].map(|name| format!("releases/programs/{name}_{release}.rs").into()));
         let mut hasher = blake3::Hasher::new();
         for file in files {
             hasher.update(&fs::read(file).unwrap());

@@ -1,8 +1,5 @@
 //! Talks to a program through its terminal.
 
-// Each test file uses only part of this module.
-#![allow(dead_code)]
-
 use std::{
     io::{BufRead, BufReader, Write},
     process::{Child, Command, Stdio},

@@ -1,8 +1,5 @@
 //! A real TURN server: coturn, in its own process.
 
-// Each test and benchmark uses only part of this module.
-#![allow(dead_code)]
-
 use std::{
     net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket},
     process::{Child, Command, Stdio},

@@ -23,8 +23,8 @@ pub fn upward_imports(root: &Path, layers: &[&[&str]]) -> Vec<String> {
     for file in files(root, "rs") {
         let parts: Vec<_> = file.strip_prefix(root).unwrap().iter().map(|part| part.to_str().unwrap()).collect();
         let (name, own) = (parts.join("/"), parts[0].trim_end_matches(".rs"));
-        // These put the layers together.
-        if ["lib", "main", "benches"].contains(&own) || name.contains("tests") {
+        // These put the layers together, or are crates of their own.
+        if ["lib", "main", "benches", "pdf_pages"].contains(&own) || name.contains("tests") {
             continue;
         }
         let source = fs::read_to_string(&file).unwrap();

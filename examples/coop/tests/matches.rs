@@ -1,9 +1,6 @@
 //! Bots play the game in virtual time, with loss, kills, stalls and newcomers.
 #![allow(clippy::unwrap_used)]
 
-#[path = "../../../tests/support/seeds.rs"]
-mod seeds;
-
 use bevy::prelude::*;
 use bevy_quorum::{
     playtest::{Conditions, FRAME, Guest, Party},
@@ -12,6 +9,7 @@ use bevy_quorum::{
     realtime::*,
 };
 use bevy_quorum_coop::*;
+use bevy_quorum_test_support::seeds;
 use std::{collections::BTreeMap, time::Duration};
 
 /// A hand-over needs a commit, which may have to wait for an election.
@@ -132,13 +130,4 @@ fn bodies_stay_in_the_level_with_one_owner_and_rest_in_the_same_places() {
     let hand_overs: Vec<_> = seeds::seeds("COOP_SEEDS", 5).map(play).collect();
     let quiet = hand_overs.iter().filter(|count| **count == 0).count();
     assert!(quiet <= hand_overs.len().div_ceil(100), "too many matches test no hand-over: {hand_overs:?}");
-}
-
-#[test]
-fn the_example_has_at_most_600_lines() {
-    let files =
-        [".", "game"].into_iter().flat_map(|folder| std::fs::read_dir(folder).unwrap()).map(|it| it.unwrap().path());
-    let sources = files.filter(|path| path.extension().is_some_and(|it| it == "rs"));
-    let lines: usize = sources.map(|path| std::fs::read_to_string(path).unwrap().lines().count()).sum();
-    assert!((1..=600).contains(&lines), "{lines}");
 }

@@ -7,8 +7,6 @@ mod coins;
 mod log;
 mod lossy_line;
 mod number_board;
-#[path = "../../support/seeds.rs"]
-mod seeds;
 #[cfg(feature = "transform")]
 mod ships;
 #[cfg(feature = "transform")]
@@ -79,3 +77,4 @@ mod time;
 mod witness;
 
 use bevy_quorum::lifecycle::OnAdd;
+use bevy_quorum_test_support::seeds;

@@ -4,8 +4,6 @@
 
 mod lab;
 mod referee;
-#[path = "../../support/seeds.rs"]
-mod seeds;
 
 mod carrying;
 mod limits;
@@ -14,3 +12,5 @@ mod schedules;
 mod seeded;
 mod twins;
 mod upgrades;
+
+use bevy_quorum_test_support::seeds;

@@ -5,13 +5,14 @@
 mod snippets;
 
 use crate::sources::files;
-use std::{collections::BTreeSet, fs, path::Path};
+use bevy_quorum_test_support::in_repository;
+use std::{collections::BTreeSet, fs};
 
 /// A name with this many words is taken for a test's. Shorter ones are mostly settings and fields.
 const WORDS_MIN: usize = 4;
 
 fn read_all(folders: &[&str], extension: &str) -> Vec<String> {
-    let files = folders.iter().flat_map(|folder| files(Path::new(folder), extension));
+    let files = folders.iter().flat_map(|folder| files(&in_repository(folder), extension));
     files.map(|file| fs::read_to_string(file).unwrap()).collect()
 }
 
@@ -21,10 +22,12 @@ fn names(text: &str) -> impl Iterator<Item = &str> {
 
 #[test]
 fn the_tests_that_the_docs_name_exist() {
-    let sources = read_all(&["src", "tests", "examples", "devtools"], "rs");
+    let sources = read_all(&["src", "tests", "examples", "devtools", "crates", "cli"], "rs");
     let known: BTreeSet<&str> = sources.iter().flat_map(|source| names(source)).collect();
     let mut pages = read_all(&["docs"], "md");
-    pages.extend(["README.md", "DESIGN.md", "CONTRIBUTING.md"].map(|page| fs::read_to_string(page).unwrap()));
+    pages.extend(
+        ["README.md", "DESIGN.md", "CONTRIBUTING.md"].map(|page| fs::read_to_string(in_repository(page)).unwrap()),
+    );
     // Constants, metrics and nginx's variables have long names, too.
     let is_test = |name: &&str| {
         name.split('_').count() >= WORDS_MIN

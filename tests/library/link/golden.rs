@@ -21,7 +21,7 @@ fn frames() -> Vec<(&'static str, Frame)> {
     let viewer = Proof { node, invitation, permission: Permission::Viewer, epoch: 300 };
     let editor = Proof { permission: Permission::Editor, ..viewer.clone() };
     let invitation: Invitation =
-        include_str!("../golden/invitation.txt").split_whitespace().nth(1).unwrap().parse().unwrap();
+        include_str!("../../../src/golden/invitation.txt").split_whitespace().nth(1).unwrap().parse().unwrap();
     let whisper = Whisper { kind: u64::MAX, sequence: 70_000, body: Bytes::from_static(b"here") };
     let (from, to) = (NodeId(1), NodeId(2));
     let signal = PassedSignal { from, to, plane: Plane::Bulk, sealed: "sealed".into() };
@@ -54,7 +54,7 @@ fn the_encoding_of_frames_is_stable() {
     let hex = |bytes: Bytes| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
     let encoded: Vec<_> =
         frames().iter().map(|(name, frame)| format!("{name} {}", hex(frame.encode().unwrap()))).collect();
-    assert_eq!(encoded.join("\n"), include_str!("../golden/frames.txt").trim());
+    assert_eq!(encoded.join("\n"), include_str!("../../../src/golden/frames.txt").trim());
 }
 
 #[test]

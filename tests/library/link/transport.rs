@@ -1,13 +1,11 @@
 //! A game's own transport: the example over TCP.
 
-#[path = "../../../examples/tcp/transport.rs"]
-mod tcp;
-
 use crate::{console::Console, program::program};
 use bevy_quorum::{
     link::{Transport, TransportEvent},
     playtest::check_transport,
 };
+use bevy_quorum_examples::tcp::transport as tcp;
 use std::{
     net::{TcpListener, TcpStream},
     panic::catch_unwind,

@@ -13,11 +13,6 @@
 
 #![allow(clippy::unwrap_used, missing_docs)]
 
-#[path = "../../support/relay.rs"]
-mod relay;
-#[path = "../../support/requirement.rs"]
-mod requirement;
-
 mod clients;
 mod faults;
 mod invariants;
@@ -34,6 +29,7 @@ mod routes;
 mod sandbox;
 mod trial;
 
+use bevy_quorum_test_support::{relay, requirement};
 use libtest_mimic::{Arguments, Failed, Trial};
 use requirement::{Requirement, missing_program};
 use std::{env, process::ExitCode};

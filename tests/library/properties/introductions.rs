@@ -25,7 +25,7 @@ const FRAMES_MAX: usize = 64;
 /// The index of the node that was invited as an editor. The other is a viewer.
 const EDITOR: usize = 0;
 /// An invitation for editors, the same in every run.
-const INVITATION: &[u8] = include_bytes!("../golden/invitation.txt");
+const INVITATION: &[u8] = include_bytes!("../../../src/golden/invitation.txt");
 
 /// Only authenticated nodes are linked, nothing panics, every frame fits its lane, and the number of open connections
 /// stays limited.

@@ -9,8 +9,9 @@ use bevy_quorum::{
     replicate::fuzzing::seal,
     wire::{self, Frame, FrameBody, Invitation, SessionTag, encode},
 };
+use bevy_quorum_test_support::in_repository;
 use bytes::Bytes;
-use std::{fs, path::Path};
+use std::fs;
 
 const OFFER: &str = r#"{"Offer":{"username":"abcd","password":"abcdefghijklmnopqrstuv","fingerprint":[9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9,9],"candidates":[{"foundation":"1","priority":7,"address":{"Host":"192.0.2.2"},"port":5000}]}}"#;
 const CANDIDATE: &str =
@@ -35,7 +36,7 @@ pub fn write() {
 }
 
 fn put(name: &str, inputs: impl IntoIterator<Item = Vec<u8>>) {
-    let folder = Path::new("fuzz/corpus").join(name);
+    let folder = in_repository("fuzz/corpus").join(name);
     fs::create_dir_all(&folder).expect("the folder can be created");
     for (number, input) in inputs.into_iter().enumerate() {
         fs::write(folder.join(format!("{number:02}")), input).expect("the file can be written");
@@ -44,7 +45,7 @@ fn put(name: &str, inputs: impl IntoIterator<Item = Vec<u8>>) {
 
 /// Returns the name and value on each line of a golden file.
 fn golden(file: &str) -> Vec<(String, String)> {
-    let path = Path::new("tests/library/golden").join(file);
+    let path = in_repository("src/golden").join(file);
     let text = fs::read_to_string(path).expect("the golden file exists");
     let words = |line: &str| line.split_once(' ').map(|(name, rest)| (name.to_owned(), rest.trim().to_owned()));
     text.lines().map(|line| words(line).unwrap_or((String::new(), line.to_owned()))).collect()

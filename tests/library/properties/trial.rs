@@ -4,7 +4,8 @@ use arbtest::{
     arbitrary::{Result, Unstructured},
     arbtest,
 };
-use std::{env, fs, path::Path};
+use bevy_quorum_test_support::in_repository;
+use std::{env, fs};
 
 const BUDGET_MS: u64 = 2_500;
 /// The maximum number of mutations of one input.
@@ -30,14 +31,9 @@ pub fn hold(name: &str, property: fn(&[u8])) {
     }
 }
 
-/// Returns the fuzzer's initial inputs, or an empty list in the published package, which lacks `fuzz/`.
+/// Returns the fuzzer's initial inputs.
 fn corpus(name: &str) -> Vec<Vec<u8>> {
-    // Cargo runs tests in the package's folder.
-    let fuzz = Path::new("fuzz");
-    if !fuzz.exists() {
-        return Vec::new();
-    }
-    let folder = fs::read_dir(fuzz.join("corpus").join(name)).expect("every property has a corpus");
+    let folder = fs::read_dir(in_repository("fuzz/corpus").join(name)).expect("every property has a corpus");
     let mut files: Vec<_> = folder.map(|file| file.expect("folders can be read").path()).collect();
     files.sort();
     files.iter().map(|file| fs::read(file).expect("files can be read")).collect()

@@ -41,7 +41,7 @@ fn entries() -> [(&'static str, Entry); 5] {
 fn the_encoding_of_entries_is_stable() {
     let encoded: Vec<_> =
         entries().iter().map(|(name, entry)| format!("{name} {}", hex(&encode(entry).unwrap()))).collect();
-    assert_eq!(encoded.join("\n"), include_str!("../golden/entries.txt").trim());
+    assert_eq!(encoded.join("\n"), include_str!("../../../src/golden/entries.txt").trim());
 }
 
 #[test]
@@ -56,7 +56,7 @@ fn the_derivation_of_node_ids_is_stable() {
     let invitation = Invitation::new(["ws://127.0.0.1:3536"], Permission::Editor).unwrap();
     let identity = Identity { key: SigningKey::from_bytes(&[7; 32]), invitation };
     assert_eq!(identity.node(), node_id_of(&identity.public_key()));
-    assert_eq!(identity.node().to_string(), include_str!("../golden/node_id.txt").trim());
+    assert_eq!(identity.node().to_string(), include_str!("../../../src/golden/node_id.txt").trim());
 }
 
 #[test]

@@ -8,13 +8,9 @@
 
 mod drawing;
 mod join;
-#[path = "../../../../benches/bulk/line.rs"]
-mod line;
-#[path = "../../../../tests/support/relay.rs"]
-#[allow(clippy::unwrap_used)]
-mod turn;
 
 use bevy_quorum::signaling::SignalingServer;
+use bevy_quorum_test_support::{line, relay as turn};
 use serde_json::Value;
 use std::{
     env, fs,

@@ -1,4 +1,4 @@
-//! Reads a document's pages, with the converter in `examples/pdf_pages`.
+//! Reads a document's pages, with the converter in `examples/whiteboard/pdf_pages`.
 
 use crate::{
     board::FileFields,

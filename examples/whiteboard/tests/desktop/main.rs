@@ -5,12 +5,6 @@
 #![allow(clippy::unwrap_used)]
 
 #[cfg(unix)]
-#[path = "../../../../tests/support/relay.rs"]
-mod relay;
-#[cfg(unix)]
-#[path = "../../../../tests/support/requirement.rs"]
-mod requirement;
-#[cfg(unix)]
 #[path = "../support/mod.rs"]
 mod support;
 
@@ -33,6 +27,8 @@ mod tours;
 #[cfg(unix)]
 mod windows;
 
+#[cfg(unix)]
+use bevy_quorum_test_support::{relay, requirement};
 use libtest_mimic::{Arguments, Trial};
 use std::process::ExitCode;
 

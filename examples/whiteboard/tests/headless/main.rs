@@ -2,10 +2,6 @@
 #![cfg(unix)]
 #![allow(clippy::unwrap_used)]
 
-#[path = "../../../../tests/support/sources.rs"]
-mod sources;
-#[path = "../../../../tests/releases/stores/mod.rs"]
-mod stores;
 #[path = "../support/mod.rs"]
 mod support;
 
@@ -18,3 +14,5 @@ mod processes;
 mod released_boards;
 mod released_flags;
 mod released_status;
+
+use bevy_quorum_test_support::{sources, stores};

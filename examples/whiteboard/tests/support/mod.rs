@@ -6,13 +6,11 @@
 
 mod dragged_file;
 mod input_method;
-#[path = "../../../../tests/support/lab.rs"]
+#[path = "../../../../tests/releases/support.rs"]
 mod lab;
 mod likeness;
 mod on_failure;
 mod person;
-#[path = "../../../../tests/support/program.rs"]
-mod program;
 mod strokes;
 mod virtual_screen;
 mod whiteboard;
@@ -28,6 +26,7 @@ pub use strokes::{StrokeFile, strokes};
 pub use virtual_screen::VirtualScreen;
 pub use whiteboard::{Status, Whiteboard, run_and_fail};
 
+use bevy_quorum_test_support::program;
 use std::{
     thread,
     time::{Duration, Instant},

@@ -3,7 +3,7 @@
 #![allow(missing_docs)]
 #![allow(clippy::unwrap_used)]
 
-#[cfg(all(target_arch = "wasm32", feature = "transform"))]
+#[cfg(target_arch = "wasm32")]
 #[path = "../library/docs/snippets.rs"]
 #[rustfmt::skip]
 mod snippets;

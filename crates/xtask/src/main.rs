@@ -2,9 +2,9 @@
 //!
 //! `cargo xtask web` builds the examples as web pages, and `cargo xtask web --serve` also serves them.
 
+use bevy_quorum_pages::web;
 use clap::Parser;
 use std::process::ExitCode;
-use xtask::web;
 
 /// Build steps that cargo itself doesn't provide.
 #[derive(Parser)]

@@ -1,4 +1,4 @@
-//! Unpacks the stores that the releases have written. `README.md` describes them.
+//! Unpacks the stores that the releases have written. `tests/releases/stores/README.md` describes them.
 
 use serde_json::Value;
 use std::{
@@ -11,10 +11,9 @@ pub const FIRST: &str = "49ecc69";
 pub const SECOND: &str = "13dc858";
 pub const THIRD: &str = "d793ea7";
 
-/// Returns the folder of a release's stores. Tests of other packages include this file, too.
+/// Returns the folder of a release's stores.
 pub fn folder_of(release: &str) -> PathBuf {
-    let mut folders = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().map(|it| it.join("tests/releases/stores"));
-    folders.find(|folder| folder.is_dir()).unwrap().join(release)
+    crate::in_repository("tests/releases/stores").join(release)
 }
 
 /// Returns a program that was built from the sources of the latest release.

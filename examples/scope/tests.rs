@@ -1,5 +1,4 @@
 //! The unit tests of the scope's model. They set a panic hook, so they have a process of their own.
 
-#[path = "../examples/scope/model/mod.rs"]
 #[allow(dead_code, unused_imports)]
 mod model;

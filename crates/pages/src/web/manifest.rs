@@ -154,7 +154,7 @@ mod tests {
     /// The generator rejects modules that were built with a different version of `wasm-bindgen`.
     #[test]
     fn wasm_bindgen_and_its_generator_have_the_same_version() {
-        let lock = include_str!("../../../Cargo.lock");
+        let lock = include_str!("../../../../Cargo.lock");
         let version = |name: &str| lock.split(&format!("name = \"{name}\"\nversion = ")).nth(1)?.lines().next();
         assert!(version("wasm-bindgen").is_some());
         assert_eq!(version("wasm-bindgen"), version("wasm-bindgen-cli-support"));

@@ -6,8 +6,6 @@
 mod internet;
 mod log;
 mod random;
-#[path = "../../../support/seeds.rs"]
-mod seeds;
 mod servers;
 mod world;
 
@@ -17,6 +15,7 @@ use crate::{
     raft::NodeId,
     wire::{Payload, streams},
 };
+use bevy_quorum_test_support::seeds;
 use internet::Kind::*;
 use std::{cell::Cell, panic::catch_unwind};
 use world::World;

@@ -6,7 +6,6 @@
 // The benchmark and the tests use different parts of this.
 #![allow(dead_code)]
 
-#[path = "association.rs"]
 mod association;
 
 use association::{Association, TIMEOUT};
