@@ -113,6 +113,7 @@
 //! | stay the same player in the next match | [`Room::profile`](replicate::Room::profile) |
 //! | limit a lobby | [`Room::max_players`](replicate::Room::max_players), [`Room::only_owners_remove`](replicate::Room::only_owners_remove) |
 //! | tell the player that the connection is lost | [`Connection`](replicate::Connection), [`Room::timeout`](replicate::Room::timeout) |
+//! | keep playing without a majority, with [weaker guarantees](#rooms-that-go-on-without-a-majority) | [`Room::go_on`](replicate::Room::go_on), [`GoOn`](replicate::GoOn), [`Rejoined`](replicate::Rejoined) |
 //! | keep a duel going when its host crashes | [`Room::go_on_alone_after`](replicate::Room::go_on_alone_after), [`Rejoined`](replicate::Rejoined) |
 //! | share components and resources | [`replicate`](replicate::QuorumAppExt::replicate), [`replicate_as`](replicate::QuorumAppExt::replicate_as) for those of other crates, [`replicate_resource`](replicate::QuorumAppExt::replicate_resource) |
 //! | change them | [`add_command`](replicate::QuorumAppExt::add_command), [`propose`](replicate::Room::propose) |
@@ -146,7 +147,7 @@
 //! | show the status of the room | [`RoomState`](replicate::RoomState), [`Room::status`](replicate::Room::status) |
 //! | find out why a room isn't working | The log gives the reason, and so does [`RoomState::Failed`](replicate::RoomState::Failed). |
 //! | silence the WebRTC crates in the log | [`LOG_FILTER`] |
-//! | go on if too few players come back | [`Room::continue_as_new`](replicate::Room::continue_as_new) |
+//! | continue under a new invitation if too few players come back | [`Room::continue_as_new`](replicate::Room::continue_as_new) |
 //! | open what the first release has stored | [`Upgraded`](replicate::Upgraded), [`Upgrade`](replicate::Upgrade) |
 //! | keep a room alive while its players are away | [`Room::witness`](replicate::Room::witness) |
 //! | test the handlers | `playtest::Rehearsal`, with the feature `playtest` |
@@ -178,12 +179,16 @@
 //! its bytes after every command and compare.
 //!
 //! **Updates.** Players can have different versions of a game. A new command works once everybody in the room knows it;
-//! until then, it is rejected. If a shared component has another [version](state::Portable::VERSION), the game of the
-//! player who joined later says what to install. After an update, old commands may run again, with the new handlers. So
-//! if a handler changes what it does, give its command a new version, and keep the handlers of commands that the game
-//! no longer uses.
+//! until then, it is rejected. If a shared component has another [version](state::Portable::VERSION), the player who
+//! joined later gets an error that says what to install. After an update, the commands since the last snapshot run
+//! again, with the new handlers. So if a handler changes what it does, give its command a new version, and keep the
+//! handlers of commands that the game no longer uses. A new version doesn't preserve old results: if the new handler
+//! rejects a stored command, its effect is lost.
 //!
 //! # Guarantees
+//!
+//! These hold by default. A room that [goes on without a majority](#rooms-that-go-on-without-a-majority) gives up some
+//! of them.
 //!
 //! - All peers apply the same commands in the same order.
 //! - A committed command survives as long as a majority of the voters keep their stores.
@@ -192,11 +197,30 @@
 //! - Proposing never blocks, and slow frames don't delay consensus.
 //! - Without a majority, nothing is committed. Proposals wait until enough voters are back. In a room of two, a player
 //!   whose leader crashes waits for it to return, or continues as a new room.
-//! - A game can choose that this player [goes on alone](replicate::Room::go_on_alone_after) instead. That weakens the
-//!   guarantees above: what the leader has committed alone in the meantime is taken back and decided again.
 //! - Whispers can be lost, but an older one never arrives after a newer one.
-//! - Members who may edit are trusted. Raft tolerates crashes, not cheaters. Those who may only watch need no trust.
+//! - Members who may edit are trusted. Raft tolerates crashes, not cheaters. Viewers need no trust.
 //! - Every member can read all commands and all shared state, except for [hidden values](state::Hidden).
+//!
+//! ## Rooms that go on without a majority
+//!
+//! With [`Room::go_on`](replicate::Room::go_on), any group of editors keeps committing without the others. The
+//! guarantees about order and durability then hold only within each group, and **a commit isn't final**. When separated
+//! groups reconnect, one group keeps its state, and the other group's state is replaced:
+//!
+//! - With [`GoOn::drop_commands`](replicate::GoOn::drop_commands), everything that the replaced group committed while
+//!   it was apart is discarded. The game that `cargo quorum new` creates uses this setting.
+//! - Otherwise, that group's commands run again on the remaining state, at most once each and in each author's order.
+//!   They get another time and other random numbers. An accepted command can then be rejected, and a rejected one
+//!   accepted. Commands with a time limit, ticks and streamed values aren't repeated.
+//! - Until they reconnect, two groups can take the same coin, and a read sees only its own group's commands.
+//!
+//! **A lasting world with `go_on` can lose progress**, without a message or a saved copy. For example, an old save can
+//! replace a world that was played for many evenings, whose commands then fail when they run again. For such a world,
+//! leave `go_on` off and add a [witness](replicate::Room::witness). `docs/games.md` lists the known cases.
+//!
+//! [`Room::go_on_alone_after`](replicate::Room::go_on_alone_after) is a narrower rule for two players: the follower
+//! continues when its leader is gone. What the former leader has committed alone in the meantime is taken back and runs
+//! again, so it may be rejected.
 //!
 //! # Features
 //!
