@@ -38,6 +38,11 @@ pub(super) fn assign(
         if former == Some(&Part::Ignores) {
             body.try_remove::<ColliderDisabled>();
         }
+        // avian moves a new body to its collider's last position. For a thing in a level, that is the place in the level's
+        // file. The placeholders make it use the transform, which has the room's value.
+        if !kinds.contains(entity) {
+            body.try_insert((Position::PLACEHOLDER, Rotation::PLACEHOLDER));
+        }
         // Inserting it again would end its contacts.
         body.try_insert(part).try_insert_if(kind, || kinds.get(entity) != Ok(&kind));
         match part {

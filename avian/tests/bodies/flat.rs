@@ -162,6 +162,27 @@ fn a_handler_launches_a_body_without_an_owner_and_attaches_it_for_a_while() {
 }
 
 #[test]
+fn with_a_length_unit_a_game_in_pixels_lifts_a_box_within_half_a_second() {
+    const SIZE: f32 = 32.0;
+    let (mut party, guests @ [_, bob, _]) = trio(|app| {
+        let physics = PhysicsPlugins::default().with_length_unit(SIZE);
+        app.add_plugins((crate::rules, physics, QuorumPhysicsPlugin::new(2_048.0))).insert_resource(Gravity::ZERO);
+        app.add_observer(|add: OnAdd<Thing>, mut commands: Commands| {
+            commands.entity(add.entity).insert(Collider::rectangle(SIZE, SIZE));
+        });
+    });
+    build(&mut party, &[(bob, Hero, 0.0, 0.0), (bob, Loose, 1.5 * SIZE, 0.0)]);
+    let carrier = party.find(bob, 0).unwrap();
+    let offset = Vec3::Y * 1.5 * SIZE;
+    party.thing(bob, 1).insert(CarriedBy { carrier, offset });
+    party.run_for(ms(500));
+    for guest in guests {
+        let gap = party.at(guest, 1).distance(party.at(guest, 0) + offset);
+        assert!(gap < SIZE / 10.0, "{guest:?} sees the box {gap} pixels from its place");
+    }
+}
+
+#[test]
 fn a_carrier_that_restarts_at_once_lets_go() {
     let mut party = Party::new(7, game).without_restores();
     let [ada, bob, _] = party.gather();
