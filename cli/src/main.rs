@@ -8,6 +8,7 @@ mod playtest;
 mod reach;
 mod replay;
 mod reports;
+mod run;
 
 use bevy_quorum_pages::web::{Audience, Choice, Game, PageBuilder, Profile};
 use clap::Parser;
@@ -21,6 +22,8 @@ use std::{path::PathBuf, process::ExitCode};
 enum Task {
     /// Writes a small game with a lobby, movement and a test.
     New(new::Arguments),
+    /// Plays the game in this folder with several windows on this machine.
+    Run(run::Arguments),
     /// Builds the game in this folder as a page for any static site.
     Web {
         #[command(flatten)]
@@ -59,6 +62,7 @@ fn main() -> ExitCode {
 fn run(task: Task) -> Result<(), Failure> {
     match task {
         Task::New(arguments) => new::run(&arguments)?,
+        Task::Run(arguments) => run::run(&arguments)?,
         Task::Web { game, profile, out } => {
             let game = Game::find(&game)?;
             let out = out.unwrap_or_else(|| game.output.join("page"));

@@ -9,6 +9,9 @@ use std::{
 use toml::Value;
 
 const MANIFEST: &str = include_str!("../template/Cargo.toml.in");
+/// The versions that the library is tested with. A game's first build drops the crates that it doesn't need.
+const LOCK_FILE: &str = include_str!("../../Cargo.lock");
+const LOCK_FILE_FOR_BEVY_0_20: &str = include_str!("../../bevy_0_20/Cargo.lock");
 const FILES: [(&str, &str); 7] = [
     (".gitignore", "/target\n/playtests\n"),
     ("README.md", include_str!("../template/README.md")),
@@ -57,10 +60,11 @@ pub fn run(Arguments { name: folder, bevy, library }: &Arguments) -> Result<(), 
     ];
     let manifest = values.iter().fold(MANIFEST.to_owned(), |text, (key, value)| text.replace(key, value));
     ["src", "assets"].iter().try_for_each(|inner| fs::create_dir_all(folder.join(inner))).or_fail(folder)?;
-    for (file, text) in FILES.into_iter().chain([("Cargo.toml", &*manifest)]) {
+    let lock_file = if is_newer { LOCK_FILE_FOR_BEVY_0_20 } else { LOCK_FILE };
+    for (file, text) in FILES.into_iter().chain([("Cargo.toml", &*manifest), ("Cargo.lock", lock_file)]) {
         fs::write(folder.join(file), text).or_fail(&folder.join(file))?;
     }
-    println!("The game is in {}. Go there, and run `cargo run` or `cargo quorum playtest`.", folder.display());
+    println!("The game is in {}. Go there, and run `cargo quorum run` or `cargo quorum playtest`.", folder.display());
     Ok(())
 }
 

@@ -1,5 +1,6 @@
 //! Serves the feeds of broadcasts, in a way that lets caches do the fan-out.
 
+use crate::metrics::FeedStatistics;
 use axum::{
     body::{Body, Bytes, HttpBody, to_bytes},
     extract::Request,
@@ -96,15 +97,6 @@ struct Feed {
     store: watch::Sender<Store>,
     uploaded_at: Instant,
     _place: ConnectionPermit,
-}
-
-/// The figures for `/metrics`.
-#[derive(Default)]
-pub(crate) struct FeedStatistics {
-    pub feeds: usize,
-    pub bytes: usize,
-    pub requests: u64,
-    pub uploaded_bytes: u64,
 }
 
 impl Feeds {

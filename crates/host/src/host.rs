@@ -1,9 +1,10 @@
 //! The host's HTTP servers, and the responses that are neither pages nor signaling.
 
+#[cfg(feature = "feeds")]
+use crate::feeds::{Feeds, Resource};
 use crate::{
     Failure, Settings,
     client_limit::ClientLimit,
-    feeds::{Feeds, Resource},
     ice::Ice,
     kept_rooms::{KeptRoom, KeptRooms, State as KeptRoomState},
     metrics,
@@ -53,6 +54,7 @@ pub struct Host {
 struct Shared {
     pages: Pages,
     signaling: Signaling,
+    #[cfg(feature = "feeds")]
     feeds: Feeds,
     kept_rooms: Mutex<Option<KeptRooms>>,
     ice: Ice,
@@ -99,6 +101,7 @@ impl Host {
         let shared = Arc::new(Shared {
             pages,
             signaling: signaling(&settings, stun_server.as_ref()),
+            #[cfg(feature = "feeds")]
             feeds: Feeds::new(settings.feeds),
             kept_rooms: Mutex::default(),
             ice: settings.ice,
@@ -241,13 +244,14 @@ async fn any_path(
     request: Request,
 ) -> Response {
     if is_websocket(&request) {
-        shared.signaling.answer(peer, request).await
-    } else if let Some(resource) = Resource::of(&request) {
-        let client = client_address_behind(peer, request.headers(), shared.proxies);
-        shared.feeds.answer(client, resource, request.into_body()).await
-    } else {
-        shared.pages.answer(request).await
+        return shared.signaling.answer(peer, request).await;
     }
+    #[cfg(feature = "feeds")]
+    if let Some(resource) = Resource::of(&request) {
+        let client = client_address_behind(peer, request.headers(), shared.proxies);
+        return shared.feeds.answer(client, resource, request.into_body()).await;
+    }
+    shared.pages.answer(request).await
 }
 
 async fn page_config(
@@ -269,7 +273,11 @@ async fn health(State(shared): State<Arc<Shared>>) -> Response {
 
 async fn metrics(State(shared): State<Arc<Shared>>) -> Response {
     let (signaling, relayed_bytes) = (shared.signaling.statistics(), shared.signaling.relayed_bytes());
-    match metrics::with_feeds(&signaling, relayed_bytes, &shared.kept_rooms(), &shared.feeds.statistics()) {
+    #[cfg(feature = "feeds")]
+    let feeds = shared.feeds.statistics();
+    #[cfg(not(feature = "feeds"))]
+    let feeds = metrics::FeedStatistics::default();
+    match metrics::with_feeds(&signaling, relayed_bytes, &shared.kept_rooms(), &feeds) {
         Ok(text) => uncached(([(header::CONTENT_TYPE, METRICS_TYPE)], text)),
         Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
     }

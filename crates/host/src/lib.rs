@@ -7,6 +7,7 @@
 pub mod args;
 mod client_limit;
 pub mod failure;
+#[cfg(feature = "feeds")]
 pub mod feeds;
 pub mod host;
 pub mod ice;
@@ -17,6 +18,7 @@ pub mod pages;
 mod server;
 pub mod settings;
 mod tls;
+#[cfg(feature = "kept_rooms")]
 mod upgraded_rooms;
 mod write_timeout;
 

@@ -1,6 +1,6 @@
 //! Metrics in Prometheus's text format.
 
-use crate::{feeds::FeedStatistics, kept_rooms::KeptRoom};
+use crate::kept_rooms::KeptRoom;
 use bevy_quorum::signaling::{Refusal, Statistics};
 use prometheus_client::{
     encoding::{EncodeLabelSet, text::encode},
@@ -23,6 +23,15 @@ struct RoomLabel {
 struct RoleLabels {
     room: String,
     role: &'static str,
+}
+
+/// The figures of all feeds.
+#[derive(Default)]
+pub(crate) struct FeedStatistics {
+    pub feeds: usize,
+    pub bytes: usize,
+    pub requests: u64,
+    pub uploaded_bytes: u64,
 }
 
 /// Writes the current metrics as text.

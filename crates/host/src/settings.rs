@@ -1,10 +1,12 @@
 //! Validated settings, with defaults for those that are missing.
 
+#[cfg(feature = "feeds")]
+use crate::feeds::FeedLimits;
+#[cfg(feature = "kept_rooms")]
+use crate::upgraded_rooms;
 use crate::{
     Args, Failure,
-    feeds::FeedLimits,
     ice::{Ice, Turn},
-    upgraded_rooms,
 };
 use bevy_quorum::{
     link::IceServer,
@@ -25,6 +27,7 @@ const TURN_LIFETIME: Duration = Duration::from_secs(12 * 60 * 60);
 
 /// Enough for a class of pupils who open a page at the same time behind the same router.
 const HTTP_CONNECTIONS_PER_ADDRESS: usize = 256;
+#[cfg(feature = "feeds")]
 const FEED_BYTES: usize = 256 * 1024 * 1024;
 
 /// A host's settings.
@@ -51,6 +54,7 @@ pub struct Settings {
     /// The limits of the relay, or `None` if it is off.
     pub relay: Option<RelayLimits>,
     /// The limits for broadcasts.
+    #[cfg(feature = "feeds")]
     pub feeds: FeedLimits,
     /// Other STUN and TURN servers for the peers.
     pub ice: Ice,
@@ -89,6 +93,9 @@ impl Settings {
             }
             None => flags,
         };
+        if cfg!(not(feature = "feeds")) && args.feeds > Some(0) {
+            return Err(Failure::Usage("--feeds needs a host that was built with the feature `feeds`".into()));
+        }
         Ok(Self {
             listen: args.listen.unwrap_or(LISTEN.into()),
             admin: args.admin,
@@ -99,6 +106,7 @@ impl Settings {
             rendezvous: signaling_urls(&args.rendezvous)?,
             stun_listen: args.stun_listen,
             relay: relay(&args)?,
+            #[cfg(feature = "feeds")]
             feeds: FeedLimits { feeds: args.feeds.unwrap_or(0), bytes: args.feed_bytes.unwrap_or(FEED_BYTES) },
             ice: ice(&args)?,
             keep: rooms(&links(&args)?, args.data.as_deref().unwrap_or(Path::new(DATA)))?,
@@ -218,6 +226,12 @@ fn rooms(links: &str, data: &Path) -> Result<Vec<RoomToKeep>, Failure> {
     Ok(rooms)
 }
 
+#[cfg(not(feature = "kept_rooms"))]
+fn room(_link: &str, _data: &Path) -> Result<RoomToKeep, Failure> {
+    Err(Failure::Usage("--keep needs a host that was built with the feature `kept_rooms`".into()))
+}
+
+#[cfg(feature = "kept_rooms")]
 fn room(link: &str, data: &Path) -> Result<RoomToKeep, Failure> {
     if let Ok(outdated) = link.parse() {
         return upgraded_rooms::upgrade(&outdated, data);

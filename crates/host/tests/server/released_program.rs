@@ -4,6 +4,7 @@
 
 use crate::support::{Peer, TIMEOUT, folder, get};
 use bevy_quorum::{raft::Permission, wire::Invitation};
+use futures::{SinkExt, StreamExt};
 use serde_json::{Value, json};
 use std::{net::SocketAddr, process::Stdio, time::Duration};
 use tokio::{
@@ -11,6 +12,7 @@ use tokio::{
     process::{Child, ChildStdout, Command},
     time::{sleep, timeout},
 };
+use tokio_tungstenite::{connect_async, tungstenite::Message};
 
 /// A running host. Dropping it kills the process.
 struct Program {
@@ -130,4 +132,32 @@ async fn the_metrics_of_d793ea7_are_there() {
     for name in ["feeds", "feed_bytes", "feed_requests_total", "feed_uploaded_bytes_total", "relayed_bytes_total"] {
         assert!(metrics.contains(&format!("quorum_host_{name} 0\n")), "{name}: {metrics}");
     }
+}
+
+/// Sends one request about listed rooms, and returns the answer.
+async fn ask_list(address: SocketAddr, request: &[&[u8]]) -> Vec<u8> {
+    let (mut socket, _) = connect_async(format!("ws://{address}/list?list")).await.unwrap();
+    socket.send(Message::binary(request.concat())).await.unwrap();
+    let answer = timeout(TIMEOUT, socket.next()).await.expect("timed out waiting for the list");
+    answer.unwrap().unwrap().into_data().into()
+}
+
+#[tokio::test]
+async fn the_bytes_of_3097101_list_a_room_and_find_it() {
+    const POST: &[u8] = &[0];
+    const FIND: &[u8] = &[1];
+    const NO_ROOMS: &[u8] = &[0, 0];
+    const ONE_ROOM: &[u8] = &[0, 1];
+    let game = b"\x04coin".as_slice();
+    let name_and_data = b"\x03Ada\x00";
+    let invitation = bevy_quorum::wire::encode(&invitation()).unwrap();
+    let players_seats_and_round_trip = &[1, 4, 0];
+    let room = [game, name_and_data, &invitation, players_seats_and_round_trip].concat();
+    let poster_and_seconds = &[7, 90];
+
+    let mut host = Program::start(&[], &[]);
+    let address = host.address("serving").await;
+    assert_eq!(ask_list(address, &[FIND, game]).await, NO_ROOMS);
+    ask_list(address, &[POST, &room, poster_and_seconds]).await;
+    assert_eq!(ask_list(address, &[FIND, game]).await, [ONE_ROOM, &room].concat());
 }

@@ -145,7 +145,7 @@ fn keep_takes_links_as_in_49ecc69() {
 }
 
 #[test]
-fn keep_takes_a_file_as_in_13dc858() {
+fn keep_takes_a_file_as_in_the_second_release() {
     let invitations = invitations();
     let links = format!("{}\n{}\n", invitations[0], invitations[1]);
     let config = "keep = 'DIR/links'\ndata = 'kept'";
@@ -169,5 +169,12 @@ fn the_relay_the_feeds_and_the_stun_server_of_d793ea7_can_be_set() {
         assert_eq!(stun_listen.unwrap().to_string(), "127.0.0.1:1");
         assert_eq!(relay.map(|it| (it.connections, it.bytes_per_second, it.bytes_per_day)), Some((2, 3, 4)));
         assert_eq!((feeds.feeds, feeds.bytes), (5, 6));
+    }
+}
+
+#[test]
+fn the_proxies_of_3097101_can_be_set() {
+    for settings in read("--proxies 2", "proxies = 2", &[]) {
+        assert_eq!(settings.trusted_proxies(), 2);
     }
 }

@@ -1,9 +1,6 @@
 //! Finds the game in the current folder, and compiles it.
 
-use super::{
-    TARGET,
-    compiler::{cargo, output},
-};
+use super::compiler::{cargo, output};
 use crate::failure::Failure;
 use serde_json::Value;
 use std::{
@@ -79,7 +76,9 @@ impl Game {
             return Err(Failure::WhichProgram { known });
         };
         let mut options = vec![format!("--package={}", text(&package["id"]))];
-        options.extend(choice.features.iter().map(|features| format!("--features={features}")));
+        options.extend(
+            choice.features.iter().map(|features| format!("--features={}", features.replace(char::is_whitespace, ","))),
+        );
         options.extend(choice.no_default_features.then(|| "--no-default-features".into()));
         Ok(Self {
             name: text(&target["name"]).into(),
@@ -92,10 +91,16 @@ impl Game {
         })
     }
 
-    /// Returns the crates of the game's page by their names.
-    pub(super) fn dependencies(&self) -> Result<BTreeMap<String, Dependency>, Failure> {
+    /// Returns whether the game's program for this machine contains a crate whose name begins like this.
+    pub fn depends_on(&self, prefix: &str) -> Result<bool, Failure> {
+        Ok(self.dependencies(None)?.keys().any(|name| name.starts_with(prefix)))
+    }
+
+    /// Returns the game's crates by their names. Without a target, they are those for this machine.
+    pub(super) fn dependencies(&self, target: Option<&str>) -> Result<BTreeMap<String, Dependency>, Failure> {
         let (mut command, edges) = (cargo(), if self.kind == "bin" { "normal" } else { "normal,dev" });
-        command.args(["tree", "--target", TARGET, "--edges", edges, "--prefix", "none", "--format", "{f} {p}"]);
+        command.args(["tree", "--edges", edges, "--prefix", "none", "--format", "{f} {p}"]);
+        command.args(target.map(|target| format!("--target={target}")));
         let printed = output(command.args(&self.options))?;
         let read = |line: &str| {
             let mut words = line.split(' ');
@@ -110,9 +115,16 @@ impl Game {
         self.compile(cargo().arg("build").args(is_release.then_some("--release")))
     }
 
+    /// Returns the options with which cargo chooses this program and its features. None of them contains a space.
+    pub fn cargo_options(&self) -> Vec<String> {
+        let mut options = self.options.clone();
+        options.push(format!("--{}={}", self.kind, self.name));
+        options
+    }
+
     /// Completes and runs a `cargo build`, and returns the file that it has made.
     pub(super) fn compile(&self, build: &mut Command) -> Result<PathBuf, Failure> {
-        build.args(&self.options).arg(format!("--{}={}", self.kind, self.name));
+        build.args(self.cargo_options());
         let printed = output(build.arg("--message-format=json-render-diagnostics"))?;
         let messages = printed.rsplit(|byte| *byte == b'\n').flat_map(serde_json::from_slice::<Value>);
         let mut files = messages.filter_map(|message| message["executable"].as_str().map(PathBuf::from));

@@ -25,6 +25,7 @@ mod shrink;
 mod sizes;
 
 pub use bindings::own_version as bindings_version;
+pub use compiler::cargo;
 pub use game::{Choice, Game};
 pub use game_page::{Audience, PageBuilder, copy_folder};
 
