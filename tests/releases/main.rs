@@ -9,6 +9,7 @@ mod support;
 mod frame_handlers;
 mod games;
 mod names;
+mod new_game;
 mod programs;
 mod realtime_game;
 mod unchanged;

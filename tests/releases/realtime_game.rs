@@ -3,7 +3,7 @@
 use crate::{
     console::Console,
     program::program,
-    stores::{Stored, THIRD, folder_of, released_program},
+    stores::{FOURTH, Stored, THIRD, folder_of, released_program},
     support::Lab,
 };
 use bevy_quorum::wire::Invitation;
@@ -77,6 +77,9 @@ fn a_playtest_takes_every_released_variable_and_command() {
 fn the_examples_keep_their_flags() {
     for (example, flags) in [
         ("arena", "--server ws://127.0.0.1:9 --headless --online --bots --seconds 3"),
+        ("arena", "--quick"),
+        ("coop", "--server ws://127.0.0.1:9"),
+        ("tcp", "--listen 127.0.0.1:0"),
         ("scope", "--seed 1 --mutant NoPreVote --status-json"),
         ("simulate", "--first 1 --seeds 2 --mutants --mutant NoPreVote"),
     ] {
@@ -87,9 +90,19 @@ fn the_examples_keep_their_flags() {
 }
 
 #[test]
-#[ignore = "needs the release's own programs, which .ci/run builds"]
+#[ignore = "needs the release's own programs, which .ci/older-peers builds"]
 fn the_third_release_and_this_build_play_together_and_survive_each_other() {
-    let (old, new) = (released_program(GAME), program(GAME));
+    play_with(THIRD);
+}
+
+#[test]
+#[ignore = "needs the release's own programs, which .ci/older-peers builds"]
+fn the_fourth_release_and_this_build_play_together_and_survive_each_other() {
+    play_with(FOURTH);
+}
+
+fn play_with(release: &str) {
+    let (old, new) = (released_program(release, GAME), program(GAME));
     for (first, second) in [(&old, &new), (&new, &old)] {
         let lab = Lab::new();
         let ada = start(first, "store", &lab.path("ada"), lab.url());

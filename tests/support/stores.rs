@@ -10,16 +10,18 @@ use std::{
 pub const FIRST: &str = "49ecc69";
 pub const SECOND: &str = "13dc858";
 pub const THIRD: &str = "d793ea7";
+pub const FOURTH: &str = "3097101";
 
 /// Returns the folder of a release's stores.
 pub fn folder_of(release: &str) -> PathBuf {
     crate::in_repository("tests/releases/stores").join(release)
 }
 
-/// Returns a program that was built from the sources of the latest release.
-pub fn released_program(name: &str) -> PathBuf {
-    Path::new(&std::env::var_os("QUORUM_RELEASE").expect("`.ci/run` builds the release and sets QUORUM_RELEASE"))
-        .join(name)
+/// Returns a program that was built from the sources of a release.
+pub fn released_program(release: &str, name: &str) -> PathBuf {
+    let folder =
+        std::env::var_os("QUORUM_RELEASES").expect("`.ci/older-peers` builds the releases and sets QUORUM_RELEASES");
+    Path::new(&folder).join(release).join("programs").join(name)
 }
 
 /// What a release knew about a store when it wrote it.
@@ -33,8 +35,14 @@ impl Stored {
         let mut tar = Command::new("tar");
         tar.arg("-xzf").arg(stores.join(format!("{name}.tar.gz"))).arg("-C").arg(folder);
         assert!(tar.status().unwrap().success(), "{release}/{name} can't be unpacked");
-        let expected: Value = serde_json::from_slice(&fs::read(stores.join("expected.json")).unwrap()).unwrap();
-        Self(expected[name].clone())
+        Self::expected(release, name)
+    }
+
+    /// Returns what the release showed, without unpacking the store.
+    pub fn expected(release: &str, name: &str) -> Self {
+        let file = fs::read(folder_of(release).join("expected.json")).unwrap();
+        let all: Value = serde_json::from_slice(&file).unwrap();
+        Self(all[name].clone())
     }
 
     pub fn link(&self) -> &str {

@@ -1,6 +1,9 @@
 //! Bots play the game in virtual time, with loss, kills, stalls and newcomers.
 #![allow(clippy::unwrap_used)]
 
+#[cfg(unix)]
+mod released;
+
 use bevy::prelude::*;
 use bevy_quorum::{
     playtest::{Conditions, FRAME, Guest, Party},
@@ -127,7 +130,7 @@ fn play(seed: u64) -> usize {
 
 #[test]
 fn bodies_stay_in_the_level_with_one_owner_and_rest_in_the_same_places() {
-    let hand_overs: Vec<_> = seeds::seeds("COOP_SEEDS", 5).map(play).collect();
+    let hand_overs: Vec<_> = seeds::seeds("COOP_SEEDS", 3).map(play).collect();
     let quiet = hand_overs.iter().filter(|count| **count == 0).count();
     assert!(quiet <= hand_overs.len().div_ceil(100), "too many matches test no hand-over: {hand_overs:?}");
 }

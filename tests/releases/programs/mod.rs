@@ -1,9 +1,14 @@
 //! Programs exactly as they were written for each release. Never change one to make it compile.
 //!
 //! `readme_*.rs` are the programs in the releases' READMEs. Their `main` is only compiled, because it runs for ever.
-//! `game_d793ea7.rs` is built as an example.
+//! The README of `3097101` has the same program as that of `d793ea7`.
+//!
+//! `game_d793ea7.rs` and `game_3097101/`, which that release's `cargo quorum new` wrote, are built as examples.
 
 pub mod game_13dc858;
+#[allow(dead_code, reason = "its window uses the rest")]
+#[path = "game_3097101/src/game.rs"]
+pub mod game_3097101;
 pub mod game_49ecc69;
 
 mod readme_49ecc69 {

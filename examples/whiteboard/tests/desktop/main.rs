@@ -19,6 +19,8 @@ mod playtest;
 #[cfg(unix)]
 mod relayed;
 #[cfg(unix)]
+mod released;
+#[cfg(unix)]
 mod together;
 #[cfg(unix)]
 mod tools;
@@ -34,7 +36,9 @@ use std::process::ExitCode;
 
 /// The tests that always run. `.ci/whiteboard` runs the others, with `--include-ignored`.
 #[cfg(unix)]
-const MAIN_PATHS: [&str; 4] = [
+const MAIN_PATHS: [&str; 6] = [
+    "released::a_board_has_its_name_and_a_library_its_shape",
+    "released::a_kept_copy_opens",
     "tours::arrows",
     "tools::people_draw_change_and_delete_shapes_with_mouse_and_keyboard",
     "playtest::the_fight_goes_on_when_the_leader_is_killed_with_its_button",
@@ -89,6 +93,8 @@ fn trials() -> Vec<Trial> {
         lesson::a_teacher_writes_on_a_pdf_presents_it_and_exports_it,
         lesson::boards_are_named_saved_duplicated_and_deleted,
         lesson::a_library_stays_with_its_person,
+        released::a_board_has_its_name_and_a_library_its_shape,
+        released::a_kept_copy_opens,
         lesson::people_search_and_type_links_and_colours,
         windows::three_windows_show_the_same_strokes,
     });

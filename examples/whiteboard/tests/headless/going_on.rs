@@ -2,7 +2,7 @@
 
 use crate::{
     released_boards::{host_program, serve},
-    stores::released_program,
+    stores::{THIRD, released_program},
     support::{Lab, Status, StrokeFile, Whiteboard, strokes, wait_for_agreement},
 };
 use std::process::Command;
@@ -84,7 +84,7 @@ fn a_watcher_follows_a_broadcast_through_a_meeting() {
 }
 
 #[test]
-#[ignore = "needs the release's own programs, which .ci/run builds"]
+#[ignore = "needs the release's own programs, which .ci/older-peers builds"]
 fn a_guest_of_the_third_release_draws_while_the_owner_goes_on_and_loses_nothing_by_updating() {
     // A guest who leaves last commits his strokes alone. Otherwise, they wait in his outbox.
     for leaves_last in [true, false] {
@@ -92,7 +92,7 @@ fn a_guest_of_the_third_release_draws_while_the_owner_goes_on_and_loses_nothing_
         let old = |name: &str, more: &[&str]| {
             let data = lab.path(name).display().to_string();
             let arguments = [&["--headless", "--status-json", "--name", name, "--data", &data], more].concat();
-            Whiteboard::start_program(&released_program("whiteboard"), [], &arguments)
+            Whiteboard::start_program(&released_program(THIRD, "whiteboard"), [], &arguments)
         };
         let (file, ada) = (ten_strokes(&lab), old("Ada", &["--signal", lab.url()]));
         let (draw, bob) = (["--draw", file.as_ref()], old("Bob", &[&ada.invitation(), "--draw", file.as_ref()]));

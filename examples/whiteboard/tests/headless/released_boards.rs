@@ -1,7 +1,7 @@
 //! The whiteboard and the host open the boards of all releases.
 
 use crate::{
-    stores::{FIRST, SECOND, Stored, THIRD, folder_of, released_program},
+    stores::{FIRST, FOURTH, SECOND, Stored, THIRD, folder_of, released_program},
     support::{Lab, Status, StrokeFile, Whiteboard, program, run_and_fail, strokes, wait_for_agreement},
 };
 use std::{
@@ -71,7 +71,9 @@ fn at(lab: &Lab, link: &str) -> String {
 
 #[test]
 fn a_board_opens_with_every_element_and_again_after_a_kill() {
-    for (release, name) in [(FIRST, "board"), (FIRST, "board-killed"), (SECOND, "board"), (THIRD, "board")] {
+    for (release, name) in
+        [(FIRST, "board"), (FIRST, "board-killed"), (SECOND, "board"), (THIRD, "board"), (FOURTH, "board")]
+    {
         let lab = Lab::new();
         let stored = Stored::unpack(release, name, &lab.path("ada"));
         let ada = lab.open("ada");
@@ -87,7 +89,8 @@ fn a_board_opens_with_every_element_and_again_after_a_kill() {
         ada.wait("the guest's strokes", |status| status.strokes == stored.get::<usize>("strokes") + 2);
         let board = wait_for_agreement(&[&ada, &bob]);
         if release != FIRST {
-            bob.wait("the picture", |status| status.blobs.held == 1);
+            let pictures = if release == FOURTH { 3 } else { 1 };
+            bob.wait("the pictures", |status| status.blobs.held == pictures);
         }
         for whiteboard in &lab.restart([ada, bob], [&[], &[]]) {
             whiteboard.wait("old and new strokes", |status| status.digest == board.digest);
@@ -97,7 +100,7 @@ fn a_board_opens_with_every_element_and_again_after_a_kill() {
 
 #[test]
 fn the_old_link_opens_a_stored_board_every_time() {
-    for release in [FIRST, SECOND, THIRD] {
+    for release in [FIRST, SECOND, THIRD, FOURTH] {
         let lab = Lab::new();
         let stored = Stored::unpack(release, "board", &lab.path("ada"));
         for is_first_time in [true, false] {
@@ -170,21 +173,76 @@ fn a_host_continues_a_board_of_the_first_release_under_a_new_link() {
 /// The digest leaves out the background and the pictures' files, but a saved drawing has them.
 #[test]
 fn a_board_with_every_kind_of_element_is_saved_as_its_release_saved_it() {
+    assert_eq!(Stored::expected(THIRD, "board").get::<BTreeMap<String, usize>>("elements").len(), 10);
+    assert_saved_as_by(THIRD);
+}
+
+#[test]
+fn a_board_with_a_pdf_is_saved_as_its_release_saved_it() {
+    assert_saved_as_by(FOURTH);
+}
+
+fn assert_saved_as_by(release: &str) {
     let lab = Lab::new();
-    let stored = Stored::unpack(THIRD, "board", &lab.path("ada"));
-    assert_eq!(stored.get::<BTreeMap<String, usize>>("elements").len(), 10);
+    Stored::unpack(release, "board", &lab.path("ada"));
     let file = lab.path("board.excalidraw");
     let (code, errors) = lab.whiteboard("ada", &["--signal", lab.url(), "--export", file.to_str().unwrap()]).end();
     assert_eq!(code, Some(0), "{errors}");
     let read = |file| serde_json::from_slice::<serde_json::Value>(&fs::read(file).unwrap()).unwrap();
-    assert_eq!(read(file), read(folder_of(THIRD).join("board.excalidraw")));
+    assert_eq!(read(file), read(folder_of(release).join("board.excalidraw")));
 }
 
 #[test]
-#[ignore = "needs the release's own programs, which .ci/run builds"]
+fn two_stored_branches_open_alone_and_then_meet_with_all_strokes() {
+    let lab = Lab::new();
+    let names = ["branch-ada", "branch-bob"];
+    let branches = names.map(|name| {
+        let stored = Stored::unpack(FOURTH, name, &lab.path(name));
+        shows(&lab.open(name), &stored).branch
+    });
+    assert_ne!(branches[0], branches[1]);
+
+    let [ada, bob] = names.map(|name| lab.open(name));
+    for whiteboard in [&ada, &bob] {
+        whiteboard.wait("the common strokes, Ada's and Bob's", |status| status.strokes == 2 + 3 + 5);
+    }
+    assert_eq!(wait_for_agreement(&[&ada, &bob]).strokes, 2 + 3 + 5);
+}
+
+#[test]
+fn a_stored_twin_keeps_its_new_identity_and_draws_with_its_original() {
+    let lab = Lab::new();
+    let names = ["twin-original", "twin"];
+    let stores = names.map(|name| Stored::unpack(FOURTH, name, &lab.path(name)));
+    let twins = names.map(|name| lab.open(name));
+    for (twin, stored) in twins.iter().zip(&stores) {
+        shows(twin, stored);
+    }
+
+    let file = StrokeFile::write(lab.path("more.json"), &strokes(7, 1));
+    let draw = ["--signal", lab.url(), "--draw", file.as_ref()];
+    let twins = lab.restart(twins, [&draw, &draw]);
+    for (twin, stored) in twins.iter().zip(&stores) {
+        let status = twin.wait("a stroke of each", |status| status.strokes == stored.get::<usize>("strokes") + 2);
+        assert_eq!(status.node, stored.get::<String>("node"));
+    }
+}
+
+#[test]
+#[ignore = "needs the release's own programs, which .ci/older-peers builds"]
 fn the_third_release_and_this_build_share_a_board_a_host_and_a_broadcast() {
-    let (old, new) = (released_program("whiteboard"), program("whiteboard"));
-    for (owner, guest, host) in [(&old, &new, host_program()), (&new, &old, released_program("host"))] {
+    share_a_board_with(THIRD);
+}
+
+#[test]
+#[ignore = "needs the release's own programs, which .ci/older-peers builds"]
+fn the_fourth_release_and_this_build_share_a_board_a_host_and_a_broadcast() {
+    share_a_board_with(FOURTH);
+}
+
+fn share_a_board_with(release: &str) {
+    let (old, new) = (released_program(release, "whiteboard"), program("whiteboard"));
+    for (owner, guest, host) in [(&old, &new, host_program()), (&new, &old, released_program(release, "host"))] {
         let (lab, (_host, url)) = (Lab::new(), serve(&host));
         let start = |program: &Path, name: &str, more: &[&str]| {
             let data = lab.path(name).display().to_string();

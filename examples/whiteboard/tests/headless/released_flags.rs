@@ -34,10 +34,17 @@ const LINES_OF_D793EA7: &[&str] = &[
     "--broadcast --no-webrtc --page https://localhost/board/",
 ];
 
+/// What 3097101 added.
+const LINES_OF_3097101: &[&str] = &[
+    "--go-on --code draw --open worksheet.pdf",
+    "--code watch",
+    "--export board.pdf --frame Homework --transparent --dark --scale 0.5 --without-drawing",
+];
+
 /// The program reads the file of `--draw` right after its arguments, so a missing one ends it before it acts on them.
 #[test]
 fn every_released_command_line_is_accepted() {
-    for line in [LINES_OF_49ECC69, LINES_OF_13DC858, LINES_OF_D793EA7].concat() {
+    for line in [LINES_OF_49ECC69, LINES_OF_13DC858, LINES_OF_D793EA7, LINES_OF_3097101].concat() {
         let arguments: Vec<&str> = line.split(' ').chain(["--draw", "missing-strokes.json"]).collect();
         let (code, text) = run_and_fail(&arguments);
         assert!(code == Some(1) && text.contains("missing-strokes.json"), "`{line}` ends with {code:?}: {text}");

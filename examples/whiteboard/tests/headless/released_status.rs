@@ -10,6 +10,7 @@ const FIELDS_OF_49ECC69: &str =
 const FIELDS_OF_13DC858: &str = "permission blobs elements";
 /// `released_boards.rs` checks `audience`, which is there only during a broadcast.
 const FIELDS_OF_D793EA7: &str = "routes";
+const FIELDS_OF_3097101: &str = "branch";
 
 fn is_hexadecimal(value: &Value) -> bool {
     value.as_str().is_some_and(|text| !text.is_empty() && text.chars().all(|digit| digit.is_ascii_hexdigit()))
@@ -29,13 +30,16 @@ fn the_status_has_the_released_fields() {
             && status.routes.values().eq(["direct"])
     });
 
-    let fields = [FIELDS_OF_49ECC69, FIELDS_OF_13DC858, FIELDS_OF_D793EA7].into_iter().flat_map(|all| all.split(' '));
+    let fields = [FIELDS_OF_49ECC69, FIELDS_OF_13DC858, FIELDS_OF_D793EA7, FIELDS_OF_3097101]
+        .into_iter()
+        .flat_map(|all| all.split(' '));
     let position = |field| line.find(&format!("\"{field}\":")).unwrap_or_else(|| panic!("no {field} in {line}"));
     assert!(fields.map(position).is_sorted(), "{line}");
 
     let status: Value = serde_json::from_str(&line).unwrap();
     assert!(["node", "leader", "digest"].iter().all(|field| is_hexadecimal(&status[field])), "{line}");
     assert!(["term", "commit", "applied"].iter().all(|field| status[field].as_u64() > Some(0)), "{line}");
+    assert!(status["branch"].is_u64(), "{line}");
     let voters = status["voters"].as_array().unwrap();
     assert!(voters.contains(&status["node"]) && voters.contains(&status["leader"]), "{line}");
     for (field, value) in [
