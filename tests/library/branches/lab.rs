@@ -179,6 +179,20 @@ impl Lab {
         self.app(guest).world().resource::<Order>().0.clone()
     }
 
+    /// Opens each copy that a guest has kept as a room of its own, and returns the numbers in all of them.
+    pub fn numbers_in_copies(&mut self, guest: Guest) -> Vec<u32> {
+        let room = self.room(guest);
+        let copies = Vec::from_iter(room.copies().iter().map(|copy| room.open_copy(copy, "ws://in.process")));
+        let mut numbers = Vec::new();
+        for copy in copies {
+            let reader = self.enter(copy);
+            assert!(self.run_until(ms(5_000), |party| party.room(reader).is_caught_up()), "a copy doesn't open");
+            numbers.extend(self.numbers(reader));
+            self.kill(reader);
+        }
+        numbers
+    }
+
     pub fn entity_of(&mut self, guest: Guest, number: u32) -> (Entity, SharedId) {
         let world = self.app(guest).world_mut();
         let mut numbers = world.query::<(Entity, &SharedId, &Number)>();
@@ -200,6 +214,12 @@ impl Lab {
     /// Returns what `member` may do, as `guest` sees it.
     pub fn permission(&self, guest: Guest, member: NodeId) -> Option<Permission> {
         self.node(guest, |node| node.committed_membership().1.members.get(&member).map(|member| member.permission))
+    }
+
+    /// Asserts that a guest's app can tell its player why it isn't in the room.
+    pub fn assert_knows_it_is_outside(&mut self, guest: Guest) {
+        let failure = self.failure(guest);
+        assert!(matches!(failure, Some(RoomError::Uninvited)), "{guest:?} is shut out, but sees {failure:?}");
     }
 
     pub fn failure(&mut self, guest: Guest) -> Option<RoomError> {

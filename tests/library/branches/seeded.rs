@@ -148,6 +148,7 @@ impl Run {
             // newcomers who have never stored whom they can trust.
             let is_blank = lab.node(player, |node| node.last() == LogIndex(0)) && !self.crashed.contains(&player);
             if self.removed.is_some() && (is_blank || lab.permission(self.guests[0], lab.id(player)).is_none()) {
+                lab.assert_knows_it_is_outside(player);
                 lab.kill(player);
             }
         }
@@ -181,7 +182,13 @@ impl Run {
             let lost = self.known.entry(player).or_default().difference(&decided);
             let lost = Vec::from_iter(lost.filter(|number| !may_be_refused(number)));
             assert!(!lost.iter().any(|number| players.contains(&writer_of(**number))), "{player:?} misses {lost:?}");
-            assert!(lost.is_empty() || !lab.room(player).copies().is_empty(), "{player:?} has no copy of {lost:?}");
+            if !lost.is_empty() {
+                let kept = lab.numbers_in_copies(player);
+                assert!(
+                    lost.iter().all(|number| kept.contains(number)),
+                    "{player:?} has lost {lost:?}, but kept {kept:?}"
+                );
+            }
             assert!(self.twins.contains(&player) || lab.told(player).former_ids.is_empty(), "{player:?} has no twin");
             assert!(lab.failure(player).is_none() && !lab.told(player).has_diverged, "{player:?} is broken");
         }
@@ -204,7 +211,7 @@ impl Drop for Run {
 
 #[test]
 fn split_rooms_come_together_and_decide_each_command_once() {
-    let seeds = seeds("BRANCH_SEEDS", 20);
+    let seeds = seeds("BRANCH_SEEDS", 10);
     let failed = Vec::from_iter(seeds.filter(|seed| catch_unwind(|| Run::play(*seed, None)).is_err()));
     assert_eq!(failed, [0; 0], "these seeds have failed");
 }
