@@ -7,7 +7,7 @@ use bevy_quorum::{
     playtest::{Coverage, Simulation},
     raft::Mutant,
 };
-use bevy_quorum_examples::simulate::{hunt, linearizability, seeds, trial};
+use bevy_quorum_examples::simulate::{hunt, seeds, trial};
 use clap::Parser;
 use std::{panic::set_hook, process::ExitCode};
 

@@ -108,16 +108,16 @@ mod tests {
     use super::*;
     use crate::{
         raft::{LogIndex, LogTime, Serial, Term},
-        realtime::RealtimeAppExt,
-        replicate::QuorumPlugins,
-        state::{CommandInfo, Presence, SharedId, StateRegistry, StateWorld, seal},
+        state::{CommandInfo, Parked, Presence, SharedId, StateRegistry, StateWorld, seal},
         wire::{self, Rules},
     };
 
     #[test]
     fn a_newcomer_that_is_logged_before_a_leaver_gets_its_number() {
         let mut app = App::new();
-        let registry = app.add_plugins(QuorumPlugins).spawn_players(|_| ()).world().resource::<StateRegistry>();
+        // With `QuorumPlugins`, the unit tests would compile most of the library a second time.
+        register(app.replicate::<Owner>().replicate::<Parked>(), |_| ());
+        let registry = app.world().resource::<StateRegistry>();
         let (mut state, build) = (StateWorld::new(registry.clone()).unwrap(), seal(registry.build()).unwrap());
         let (term, rules) = (Term(1), Rules { players_max: Some(2), ..Rules::default() }.seal());
         let presence = seal(&Presence { term, nodes: [NodeId(1), NodeId(3)].into() }).unwrap();

@@ -56,6 +56,9 @@ impl Room {
     /// even if those authors are gone. So a command that was accepted can be rejected later. Only owners may
     /// [remove](Self::remove) members, change their permissions or renew the invitation.
     ///
+    /// **A world that lasts for several sessions can lose progress** that way, without any event that says so. Read
+    /// "Lasting worlds can lose progress" in `docs/games.md` first.
+    ///
     /// An owner can change this rule, but a room never loses it. Builds of this crate without it can't enter the room.
     ///
     /// ```

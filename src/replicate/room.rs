@@ -290,7 +290,7 @@ impl Room {
     ///
     /// Use it to show anything that depends on when commands happened, such as a countdown. It advances between
     /// commands, never runs backwards, and is never behind a command that the app has applied. It stops while the room
-    /// has no leader.
+    /// has no leader. With [`go_on`](Self::go_on), it can jump either way when this player gets another group's state.
     ///
     /// This is an estimate that differs from peer to peer. Handlers must use
     /// [`Decided::time`](crate::state::Decided::time).

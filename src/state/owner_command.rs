@@ -1,4 +1,4 @@
-//! What owners tell their room besides checkpoints. The release `d793ea7` knows none of it.
+//! What owners tell their room besides checkpoints. Release 3 knows none of it.
 
 use super::{Accepted, Change, CommandInfo, Envelope, OrReject, Portable, Reject, SharedId, StateWorld, Store, Value};
 use crate::raft::{LogIndex, NodeId};

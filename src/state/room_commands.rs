@@ -79,7 +79,8 @@ impl RoomCommands<'_> {
     /// Triggers an event in every app, once the app shows the command's changes. Use it for sounds and effects.
     ///
     /// The event is triggered once, and only if the command is accepted. An app that is catching up skips it, so keep
-    /// everything that matters in the shared state.
+    /// everything that matters in the shared state. In a room that goes on without a majority, a command that is decided
+    /// again triggers its event again.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;

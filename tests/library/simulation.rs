@@ -8,7 +8,7 @@ use bevy_quorum::{
     raft::Moment,
 };
 pub use bevy_quorum_examples::simulate::hunt;
-use bevy_quorum_examples::simulate::{linearizability, seeds, trial};
+use bevy_quorum_examples::simulate::{linearizability, seeds};
 use linearizability::is_linearizable;
 
 #[test]

@@ -7,7 +7,7 @@ use super::{
     run::{Run, TOO_LONG, TimedAct},
     stories::Chapter,
 };
-use bevy_ecs::resource::Resource;
+use bevy::ecs::resource::Resource;
 use bevy_quorum::{playtest::Simulation, raft::Mutant};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

@@ -187,7 +187,7 @@ impl Look {
         }
     }
 
-    /// Returns the nearest look that `d793ea7` can decode. It may share any board that doesn't go on without a majority.
+    /// Returns the nearest look that release 3 can decode. It may share any board that doesn't go on without a majority.
     pub fn for_older_builds(self) -> Self {
         let (shown, usual) = (self.shown_typeface(), Self { typeface: None, ..self }.shown_typeface());
         let nearest = Some(shown.for_older_builds()).filter(|nearest| *nearest != usual);

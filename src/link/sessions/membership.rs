@@ -66,7 +66,7 @@ impl PeerSessions {
         is_outdated
     }
 
-    /// Returns whether a connection leads to `d793ea7` or an earlier release.
+    /// Returns whether a connection leads to release 3 or an earlier one.
     pub(super) fn is_to_release(&self, link: LinkId) -> bool {
         let theirs = self.connections.get(&link).and_then(|connection| connection.theirs.as_ref());
         theirs.is_some_and(|it| !it.hello.nonce.ends_with(KNOWS_BRANCHES))

@@ -1,4 +1,4 @@
-// The latest release plays with this build over each route.
+// Earlier releases play with this build over each route.
 
 import { join } from "node:path";
 import { afterEach, test } from "node:test";
@@ -8,11 +8,14 @@ import { Internet, becomes, strokeFile } from "./network.mjs";
 
 afterEach(cleanUp);
 
-const [NEW, OLD] = [process.env.QUORUM_WHITEBOARD, join(process.env.QUORUM_RELEASE, "whiteboard")];
+const NEW = process.env.QUORUM_WHITEBOARD;
+const ROUTES = ["direct", "turn", "relay", "forwarded"];
+const CASES = ["d793ea7", "3097101"].flatMap((release) => ROUTES.map((route) => ({ release, route })));
 const PICTURE = fileURLToPath(new URL("../../../assets/whiteboard.png", import.meta.url));
 
-for (const route of ["direct", "turn", "relay", "forwarded"]) {
-    test(`the release and this build call each other on the route ${route}`, async () => {
+for (const { release, route } of CASES) {
+    const OLD = join(process.env.QUORUM_RELEASES, release, "programs/whiteboard");
+    test(`the release ${release} and this build call each other on the route ${route}`, async () => {
         const internet = new Internet();
         const [server, kind] = [await internet.server(), route === "direct" ? "ordinary" : "strict"];
         const ice = route === "turn" ? server.turn() : ["--ice-server", server.stun()];

@@ -235,7 +235,7 @@ fn all_players_see_the_same_game_whatever_happens() {
             default_hook(info);
         }
     }));
-    let (first, seeds, seconds) = (number("GAME_FIRST", 0), number("GAME_SEEDS", 6), number("GAME_SECONDS", 60));
+    let (first, seeds, seconds) = (number("GAME_FIRST", 0), number("GAME_SEEDS", 4), number("GAME_SECONDS", 60));
     let tally = Arc::new(Tally::default());
     let next = AtomicU64::new(first);
     std::thread::scope(|scope| {

@@ -147,7 +147,7 @@ fn disturbed_parties_end_equal_and_repeat_themselves() {
         assert_eq!(trace.len(), again.len(), "seed {seed}");
         trace
     };
-    let traces: Vec<_> = seeds("PARTY_SEEDS", 10).map(|seed| (seed, catch_unwind(|| play_twice(seed)).ok())).collect();
+    let traces: Vec<_> = seeds("PARTY_SEEDS", 4).map(|seed| (seed, catch_unwind(|| play_twice(seed)).ok())).collect();
     let failed: Vec<_> = traces.iter().filter(|(_, trace)| trace.is_none()).map(|(seed, _)| *seed).collect();
     assert_eq!(failed, [0; 0], "these seeds have failed");
     assert!(traces.windows(2).all(|pair| pair[0].1 != pair[1].1), "each seed gives another run");

@@ -4,15 +4,8 @@
 //! `cargo test --workspace --all-features --test library exhaustive:: -- --nocapture` prints the number of states in each scope,
 //! and with `--ignored`, it checks larger scopes.
 
-mod hashed;
-mod history;
-mod invariants;
-mod machine;
-mod model;
-mod network;
-mod properties;
-mod rooms;
 mod scopes;
-mod state;
 mod teeth;
 mod welcome;
+
+use bevy_quorum_test_model::{history, machine, model, properties, rooms, search_all, search_for_failure};

@@ -35,7 +35,7 @@ pub const CALM: Bounds = Bounds { crashes: false, slow_disks: false, heartbeats:
 /// and that there are at least `states_min` states: far fewer would mean that the scope had lost some of its events.
 pub fn explore(name: &str, scope: Scope, states_min: usize, reached: &[&str]) {
     let (bounds, start) = (scope.bounds, Instant::now());
-    let checker = scope.checker().threads(2).spawn_dfs().join();
+    let checker = super::search_all(scope);
     let seconds = start.elapsed().as_secs_f64();
     let (states, steps, depth) = (checker.unique_state_count(), checker.state_count(), checker.max_depth());
     println!("{name}: {states} states, {steps} steps, paths of up to {depth} steps, {seconds:.0} s; {bounds:?}");

@@ -13,7 +13,7 @@ use super::{
     scopes::{CALM, FREE, divergence, frequent_snapshots, lag, led},
 };
 use bevy_quorum::raft::{Config, Mutant, NodeId};
-use stateright::{Checker, HasDiscoveries, Model};
+use stateright::Checker;
 
 /// Returns each mistake with a scope that detects it and the invariant it breaks.
 fn mistakes() -> Vec<(Mutant, Scope, &'static str)> {
@@ -144,7 +144,7 @@ fn each_mistake_breaks_an_invariant() {
     for (mutant, scope, invariant) in mistakes() {
         let config = Config { mutant: Some(mutant), ..scope.config };
         let scope = Scope { config, cache: Cache::default(), ..scope };
-        let checker = scope.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
+        let checker = super::search_for_failure(scope);
         let states = checker.unique_state_count();
         match checker.discovery(invariant) {
             Some(path) => println!("{mutant:?}: {} steps, {states} states: {invariant}", path.into_actions().len()),

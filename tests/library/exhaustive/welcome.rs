@@ -2,38 +2,18 @@
 
 use super::{
     history::Step,
-    machine::{Action, Machine},
+    machine::Action,
     model::{Bounds, Scope},
     properties::*,
     rooms::{no_timeouts, room},
     scopes::{CALM, explore, led},
-    state::State,
 };
-use bevy_quorum::raft::{BranchMutant, Config, LogIndex, Membership, Node, NodeId, Role, Term};
-use stateright::{Checker, HasDiscoveries, Model};
+use bevy_quorum::raft::{BranchMutant, Config, NodeId, Term};
+use stateright::Checker;
 
 /// The first term of a room that goes on without a majority.
 const FIRST_TERM: Term = Term((1 << 62) + (1 << 20) + 1);
-const TRAVELLER: NodeId = NodeId(3);
-const FIRST_SESSION: LogIndex = LogIndex(1);
 const BOUNDS: Bounds = Bounds { terms: 3, entries: 4, departures: 1, ..CALM };
-
-pub fn may_return(machine: &Machine) -> bool {
-    machine.node.id() == TRAVELLER && machine.disk.session == Some(FIRST_SESSION)
-}
-
-pub fn actions_at(state: &State, bounds: &Bounds, at: usize) -> Vec<Action> {
-    let machine = &state.machines[at].value;
-    let welcome = |members: &Membership| Some(members.members[&TRAVELLER].session).filter(|it| *it > FIRST_SESSION);
-    if machine.is_away {
-        let committed = |node: &Node| node.position_at(welcome(node.committed_membership().1)?);
-        return state.nodes().filter_map(committed).map(|it| Action::Return(it, bounds.branch_mutant)).collect();
-    }
-    let is_asked = machine.node.role() == Role::Leader && state.machines.iter().any(|it| it.value.is_away);
-    let welcomes = (is_asked && welcome(machine.node.membership()).is_none()).then_some(Action::Welcome(TRAVELLER));
-    let departs = (state.used.departures < bounds.departures && may_return(machine)).then_some(Action::Depart);
-    welcomes.into_iter().chain(departs).collect()
-}
 
 fn three_voters(voters_max: usize, history: Vec<Step>, bounds: Bounds) -> Scope {
     let mut nodes = room(3, 0);
@@ -55,6 +35,6 @@ fn a_voter_leaves_and_returns_during_an_election() {
 #[test]
 fn a_returning_voter_does_not_elect_a_candidate_with_an_old_configuration() {
     explore("welcome and an outdated candidate", outdated_candidate(None), 100, &[RETURNED]);
-    let checker = outdated_candidate(Some(BranchMutant::VoteBeforeWelcome)).checker();
-    checker.finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join().assert_any_discovery(LEADER_COMPLETENESS);
+    let scope = outdated_candidate(Some(BranchMutant::VoteBeforeWelcome));
+    super::search_for_failure(scope).assert_any_discovery(LEADER_COMPLETENESS);
 }
