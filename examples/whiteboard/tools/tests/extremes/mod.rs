@@ -27,7 +27,7 @@ use std::{
 use values::Extremes;
 
 /// The seeds of a normal run.
-const SEEDS: Range<u64> = 0..1;
+const SEEDS: Range<u64> = 0..3;
 /// The number of rounds per seed. In each, Bob sends two commands, and he and the viewer send a whisper.
 const ROUNDS: usize = 120;
 /// The number of rounds after which Ada saves the board.
