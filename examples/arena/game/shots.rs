@@ -116,7 +116,7 @@ fn show_fired(
     if let Some((owner, shooter)) = copies.get(by).and_then(|copy| shooters.get(copy).ok())
         && owner.node() == fired.from
     {
-        trace!("{by} fires towards {direction:.2} from {:.0}", shooter.translation.xy());
+        trace!(target: "arena", "{by} fires towards {direction:.2} from {:.0}", shooter.translation.xy());
         commands.spawn(bullet(by, false, shooter, direction.normalize_or(Vec2::X)));
     }
 }
@@ -152,6 +152,6 @@ fn fly(
 fn log_hit(hit: On<Committed<Hit>>, copies: Single<&SharedEntities>, fighters: Query<(&Fighter, &Transform)>) {
     let [by, target] = [hit.by, hit.target].map(|id| fighters.get(copies.get(id)?).ok());
     if let Some(((by, place), (target, _))) = by.zip(target).filter(|_| !hit.replayed) {
-        debug!("{} hits {} from {:.0}", by.name(), target.name(), place.translation.xy());
+        debug!(target: "arena", "{} hits {} from {:.0}", by.name(), target.name(), place.translation.xy());
     }
 }
