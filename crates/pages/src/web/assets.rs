@@ -194,7 +194,7 @@ pub fn compress(file: &Path, profile: Profile) -> Result<(), Failure> {
     let bytes = fs::read(file).or_fail(file)?;
     let (quality, level) = match profile {
         Profile::Web => (11, 9),
-        // Phones in a playtest use plain HTTP, so they get gzip, whose lowest level packs unoptimised code poorly.
+        // Phones in a playtest use plain HTTP, so they get gzip, whose lowest level packs poorly.
         Profile::WebTest => (3, 5),
     };
     for (extension, packed) in [(BROTLI, brotli(&bytes, quality)), (GZIP, gzip(&bytes, level))] {

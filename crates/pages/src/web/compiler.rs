@@ -77,7 +77,6 @@ impl Compiler {
     fn worker_command(&self, subcommand: &str, profile: Profile, package: &str) -> Command {
         let mut command = self.cargo();
         command.args([subcommand, "--target", TARGET, "--profile", profile.name()]);
-        command.args(self.standard_library_options(profile, profile.name()));
         command.args(["--package", package, "--example", WORKER]);
         command
     }
@@ -99,22 +98,11 @@ impl Compiler {
     fn command(&self, subcommand: &str, profile: Profile, examples: &[Example]) -> Command {
         let mut command = self.cargo();
         command.args([subcommand, "--target", TARGET, "--profile", profile.name()]);
-        command.args(self.standard_library_options(profile, profile.name()));
         command.args(self.packages.iter().flat_map(|package| ["--package", package.as_str()]));
         command.args(examples.iter().flat_map(|example| ["--example", example.name.as_str()]));
         command
             .args(examples.iter().filter_map(|example| example.features.as_deref()).flat_map(|it| ["--features", it]));
         command
-    }
-
-    /// Returns cargo's options that optimise the standard library in a quick profile of this name. Rustup's library is
-    /// always optimised.
-    pub fn standard_library_options(&self, profile: Profile, name: &str) -> Vec<String> {
-        if self.kind == Kind::Installed || profile == Profile::Web {
-            return Vec::new();
-        }
-        let crates = ["alloc", "compiler_builtins", "core", "dlmalloc", "std"];
-        crates.map(|package| format!("--config=profile.{name}.package.{package}.opt-level=2")).into()
     }
 
     /// Returns a cargo command with the settings that this compiler needs.

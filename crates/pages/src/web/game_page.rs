@@ -30,9 +30,6 @@ const SCRIPTS: [(&str, &str); 3] = [
 /// These run in every frame or for every packet. Other dependencies are optimised only for size.
 const BUSY: &str = "avian2d avian3d bevy_camera bevy_ecs bevy_pbr bevy_render bevy_sprite_render bevy_transform blake3 \
                     bytes curve25519-dalek glam hashbrown parry2d parry3d wgpu-core wgpu-hal";
-/// The only crates that a quick page optimises: they save the most time in a frame for their time to compile.
-const HOT: &str =
-    "avian2d avian3d bevy_app bevy_ecs bevy_time blake3 curve25519-dalek fixedbitset parry2d parry3d sha2";
 
 /// The people who open a page.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -112,24 +109,15 @@ impl<'a> PageBuilder<'a> {
     fn options_for(&self, profile: Profile) -> Vec<String> {
         let (name, settings) = match profile {
             Profile::Web => ("page", "opt-level='s' lto='fat' codegen-units=1 package.'*'.opt-level='z'"),
-            Profile::WebTest => ("quick-page", "opt-level=0 lto='off' incremental=true package.'*'.codegen-units=1"),
+            Profile::WebTest => ("quick-page", "opt-level=1 lto='off' incremental=true package.'*'.codegen-units=1"),
         };
         let settings = format!("inherits='release' panic='abort' debug=false strip='debuginfo' {settings}");
-        let (optimised, level) = match profile {
-            Profile::Web => (BUSY, "'s'"),
-            Profile::WebTest => (HOT, "2"),
-        };
-        let optimised = optimised.split(' ').filter(|package| self.dependencies.contains_key(*package));
-        let levels = optimised.map(|package| format!("package.{package}.opt-level={level}"));
+        let busy = BUSY.split(' ').filter(|it| profile == Profile::Web && self.dependencies.contains_key(*it));
+        let all = settings.split(' ').map(String::from).chain(busy.map(|it| format!("package.{it}.opt-level='s'")));
         let manifest = fs::read_to_string(self.game.workspace_root.join("Cargo.toml")).unwrap_or_default();
         let is_defined = manifest.lines().any(|line| line.trim_start().starts_with(&format!("[profile.{name}]")));
-        let mut options = vec![format!("--profile={name}")];
-        if !is_defined {
-            let all = settings.split(' ').map(String::from).chain(levels);
-            options.extend(all.map(|setting| format!("--config=profile.{name}.{setting}")));
-            options.extend(self.compiler.standard_library_options(profile, name));
-        }
-        options
+        let options = all.filter(|_| !is_defined).map(|setting| format!("--config=profile.{name}.{setting}"));
+        options.chain([format!("--profile={name}")]).collect()
     }
 }
 
