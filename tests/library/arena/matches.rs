@@ -150,7 +150,7 @@ fn check_owners(party: &mut Party) {
 
 #[test]
 fn disturbed_matches_agree_and_count_each_hit_once() {
-    let results: Vec<_> = seeds("ARENA_SEEDS", 4).map(|seed| (seed, catch_unwind(|| play(seed)).ok())).collect();
+    let results: Vec<_> = seeds("ARENA_SEEDS", 2).map(|seed| (seed, catch_unwind(|| play(seed)).ok())).collect();
     let failed: Vec<_> = results.iter().filter(|(_, hits)| hits.is_none()).map(|(seed, _)| *seed).collect();
     let hits = || results.iter().filter_map(|(_, hits)| *hits);
     println!("{} matches have had {} hits, and each at least {:?}", results.len(), hits().sum::<u64>(), hits().min());

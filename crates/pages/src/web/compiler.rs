@@ -34,11 +34,13 @@ pub struct Compiler {
     kind: Kind,
     target_directory: PathBuf,
     packages: Vec<String>,
+    /// The values for cargo's option `--config`.
+    config: Vec<String>,
 }
 
 impl Compiler {
     /// Returns the requested compiler, or the first that works.
-    pub fn find(requested: Option<Kind>, manifest: &Manifest) -> Result<Self, Failure> {
+    pub fn find(requested: Option<Kind>, manifest: &Manifest, config: &[String]) -> Result<Self, Failure> {
         let kind = match requested {
             None => Kind::first_working(),
             Some(kind) => kind.works().then_some(kind),
@@ -50,13 +52,19 @@ impl Compiler {
             kind,
             target_directory: kind.target_directory(&manifest.target_directory),
             packages: manifest.packages.clone(),
+            config: config.to_vec(),
         })
     }
 
     /// Returns a compiler that works without a download.
     pub fn for_game(target_directory: &Path) -> Result<Self, Failure> {
         let kind = Kind::first_working().ok_or(Failure::NoCompiler)?;
-        Ok(Self { kind, target_directory: kind.target_directory(target_directory), packages: Vec::new() })
+        Ok(Self {
+            kind,
+            target_directory: kind.target_directory(target_directory),
+            packages: Vec::new(),
+            config: Vec::new(),
+        })
     }
 
     /// Compiles `examples` and returns the paths of their modules.
@@ -116,6 +124,7 @@ impl Compiler {
             }
         };
         command.env("CARGO_TARGET_DIR", &self.target_directory);
+        command.args(self.config.iter().map(|setting| format!("--config={setting}")));
         command
     }
 }
@@ -231,8 +240,12 @@ mod tests {
 
     #[test]
     fn debians_compiler_comes_first_and_may_build_the_standard_library() {
-        let compiler =
-            Compiler { kind: Kind::Distribution, target_directory: "/target-web".into(), packages: Vec::new() };
+        let compiler = Compiler {
+            kind: Kind::Distribution,
+            target_directory: "/target-web".into(),
+            packages: Vec::new(),
+            config: Vec::new(),
+        };
         let command = compiler.cargo();
         let variable = |name: &str| command.get_envs().find(|(key, _)| *key == name).and_then(|(_, value)| value);
         assert!(variable("PATH").is_some_and(|path| path.to_string_lossy().starts_with("/usr/bin")));

@@ -109,7 +109,7 @@ impl<'a> PageBuilder<'a> {
     fn options_for(&self, profile: Profile) -> Vec<String> {
         let (name, settings) = match profile {
             Profile::Web => ("page", "opt-level='s' lto='fat' codegen-units=1 package.'*'.opt-level='z'"),
-            Profile::WebTest => ("quick-page", "opt-level=1 lto='off' incremental=true package.'*'.codegen-units=1"),
+            Profile::WebTest => ("quick-page", "opt-level='z' lto='off' incremental=true package.'*'.codegen-units=1"),
         };
         let settings = format!("inherits='release' panic='abort' debug=false strip='debuginfo' {settings}");
         let busy = BUSY.split(' ').filter(|it| profile == Profile::Web && self.dependencies.contains_key(*it));

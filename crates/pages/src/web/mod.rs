@@ -56,6 +56,9 @@ pub struct Arguments {
     /// The compiler to use. Default: the first one that works.
     #[arg(long, value_enum)]
     compiler: Option<compiler::Kind>,
+    /// A setting or a file of settings for the build, as in `cargo --config`.
+    #[arg(long, value_name = "KEY=VALUE|PATH")]
+    config: Vec<String>,
     /// Runs clippy on the examples instead of building pages.
     #[arg(long, conflicts_with = "serve")]
     lint: bool,
@@ -91,7 +94,7 @@ impl Profile {
 pub fn run(arguments: &Arguments) -> Result<(), Failure> {
     let manifest = manifest::Manifest::read()?;
     let examples = manifest.select(&arguments.examples)?;
-    let compiler = compiler::Compiler::find(arguments.compiler, &manifest)?;
+    let compiler = compiler::Compiler::find(arguments.compiler, &manifest, &arguments.config)?;
     if arguments.lint {
         return compiler.lint(arguments.profile, &examples);
     }

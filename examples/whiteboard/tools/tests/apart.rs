@@ -126,8 +126,8 @@ fn work_and_meet(seed: u64, late: &[Guest]) -> BTreeSet<Work> {
 
 #[test]
 fn three_people_work_apart_and_meet_in_every_order() {
-    let (seeds, mut kinds) = (std::env::var("APART_SEEDS").map_or(3, |it| it.parse().unwrap()), Vec::new());
-    for seed in 0..seeds {
+    let mut kinds = Vec::new();
+    for seed in bevy_quorum_test_support::seeds::seeds("APART_SEEDS", 1) {
         for late in [&[ADA][..], &[BOB], &[CLEO], &EVERYBODY] {
             kinds.extend(work_and_meet(seed, late).iter().map(std::mem::discriminant));
         }

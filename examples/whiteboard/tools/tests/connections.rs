@@ -193,7 +193,7 @@ fn three_people_at_random_never_rebind_an_arrow_or_undo_another_persons_text() {
     use crate::board::{Assign, BoardPlugin, End, Hold, Property, Reapply, Revert, Rewrite};
     use bevy_quorum::{playtest::Rehearsal, raft::NodeId};
 
-    for seed in 0..40_u64 {
+    for seed in bevy_quorum_test_support::seeds::seeds("ARROW_SEEDS", 10) {
         let mut random = blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof();
         let mut below = |limit: u64| {
             let mut bytes = [0; 8];

@@ -181,7 +181,7 @@ impl Drop for Trial {
             let seed = self.lab.party.seed();
             self.events.iter().rev().for_each(|event| eprintln!("{event}"));
             eprintln!(
-                "to repeat: EXTREMES_SEEDS={seed}..{} cargo test --workspace --all-features --example whiteboard extremes",
+                "to repeat: EXTREMES_SEEDS={seed}..{} cargo test --workspace --all-features --lib extremes",
                 seed + 1
             );
         }
