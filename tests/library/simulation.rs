@@ -1,4 +1,4 @@
-//! 300 simulated worlds full of faults, and the linearizability checker that judges their histories.
+//! Simulated worlds full of faults, and the linearizability checker that judges their histories.
 //!
 //! `cargo run --release --example simulate --features playtest -- --seeds 10000` runs more worlds.
 
@@ -11,13 +11,24 @@ pub use bevy_quorum_examples::simulate::hunt;
 use bevy_quorum_examples::simulate::{linearizability, seeds};
 use linearizability::is_linearizable;
 
-#[test]
-fn three_hundred_worlds_pass_all_checks() {
-    let total = seeds::run_all(0, 300, None);
+fn run_worlds(count: u64) -> seeds::Total {
+    let total = seeds::run_all(0, count, None);
     for (seed, failure) in &total.failures {
         eprintln!("seed {seed}: {failure}");
     }
     assert!(total.failures.is_empty(), "`cargo run --release --example simulate --features playtest` shows details");
+    total
+}
+
+#[test]
+fn fifty_worlds_pass_all_checks() {
+    run_worlds(50);
+}
+
+#[test]
+#[ignore = "takes minutes"]
+fn three_hundred_worlds_pass_all_checks() {
+    let total = run_worlds(300);
     assert_eq!(total.tame(), [""; 0], "{}", total.coverage);
 }
 

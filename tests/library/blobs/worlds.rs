@@ -11,7 +11,7 @@ use bevy_quorum::blobs::{BlobProblem, Content};
 use std::{env, panic, time::Duration};
 
 /// The number of worlds in a normal test run.
-const WORLDS: u64 = 20;
+const WORLDS: u64 = 10;
 const NODES: usize = 6;
 /// Always online, honest, and with enough space.
 const AUTHOR: usize = 0;

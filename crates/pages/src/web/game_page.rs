@@ -112,7 +112,7 @@ impl<'a> PageBuilder<'a> {
             Profile::WebTest => ("quick-page", "opt-level='z' lto='off' incremental=true package.'*'.codegen-units=1"),
         };
         let settings = format!("inherits='release' panic='abort' debug=false strip='debuginfo' {settings}");
-        let busy = BUSY.split(' ').filter(|it| profile == Profile::Web && self.dependencies.contains_key(*it));
+        let busy = BUSY.split(' ').filter(|it| self.dependencies.contains_key(*it));
         let all = settings.split(' ').map(String::from).chain(busy.map(|it| format!("package.{it}.opt-level='s'")));
         let manifest = fs::read_to_string(self.game.workspace_root.join("Cargo.toml")).unwrap_or_default();
         let is_defined = manifest.lines().any(|line| line.trim_start().starts_with(&format!("[profile.{name}]")));

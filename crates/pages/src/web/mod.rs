@@ -56,6 +56,9 @@ pub struct Arguments {
     /// The compiler to use. Default: the first one that works.
     #[arg(long, value_enum)]
     compiler: Option<compiler::Kind>,
+    /// Leaves out the pages' workers. Without its worker, the whiteboard can't open PDF documents.
+    #[arg(long)]
+    no_workers: bool,
     /// A setting or a file of settings for the build, as in `cargo --config`.
     #[arg(long, value_name = "KEY=VALUE|PATH")]
     config: Vec<String>,
@@ -93,7 +96,10 @@ impl Profile {
 /// Builds the pages, prints their sizes, and serves them if requested.
 pub fn run(arguments: &Arguments) -> Result<(), Failure> {
     let manifest = manifest::Manifest::read()?;
-    let examples = manifest.select(&arguments.examples)?;
+    let mut examples = manifest.select(&arguments.examples)?;
+    if arguments.no_workers {
+        examples.iter_mut().for_each(|example| example.worker = None);
+    }
     let compiler = compiler::Compiler::find(arguments.compiler, &manifest, &arguments.config)?;
     if arguments.lint {
         return compiler.lint(arguments.profile, &examples);
