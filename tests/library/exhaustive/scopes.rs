@@ -159,51 +159,51 @@ fn a_lagging_follower_receives_a_snapshot_during_an_election() {
 #[ignore = "takes minutes"]
 fn three_voters_elect_two_leaders_in_a_row_despite_crashes() {
     let scope = Scope::new(room(3, 0), no_timeouts(), Vec::new(), Bounds { terms: 3, crashes: true, ..CALM });
-    explore("two elections and crashes", scope, 1, &[TWO_LEADERS, TRUNCATED]);
+    explore("two elections and crashes", scope, 540_000, &[TWO_LEADERS, TRUNCATED]);
 }
 
 #[test]
 #[ignore = "takes minutes"]
 fn three_voters_elect_two_leaders_in_a_row_on_slow_disks() {
     let scope = Scope::new(room(3, 0), no_timeouts(), Vec::new(), Bounds { terms: 3, slow_disks: true, ..CALM });
-    explore("two elections on slow disks", scope, 1, &[TWO_LEADERS, TRUNCATED]);
+    explore("two elections on slow disks", scope, 2_300_000, &[TWO_LEADERS, TRUNCATED]);
 }
 
 #[test]
 #[ignore = "takes minutes"]
 fn diverged_logs_are_repaired_over_two_elections_despite_crashes() {
     let scope = Scope::new(room(3, 0), no_timeouts(), divergence(), Bounds { terms: 5, crashes: true, ..CALM });
-    explore("repair over two elections and crashes", scope, 1, &[TRUNCATED, COMMIT_KNOWN]);
+    explore("repair over two elections and crashes", scope, 500_000, &[TRUNCATED, COMMIT_KNOWN]);
 }
 
-fn pair_shrinks_to_one_twice(bounds: Bounds) {
+fn pair_shrinks_to_one_twice(bounds: Bounds, states_min: usize) {
     let scope =
         Scope::new(room(2, 0), no_timeouts(), Vec::new(), Bounds { terms: 3, entries: 5, silences: 2, ..bounds });
-    explore("two to one, twice", scope, 1, &[PAIR_REDUCED, PAIR_MADE]);
+    explore("two to one, twice", scope, states_min, &[PAIR_REDUCED, PAIR_MADE]);
 }
 
 #[test]
 #[ignore = "takes minutes"]
 fn a_pair_shrinks_to_one_twice_despite_crashes() {
-    pair_shrinks_to_one_twice(Bounds { crashes: true, heartbeats: true, ..CALM });
+    pair_shrinks_to_one_twice(Bounds { crashes: true, heartbeats: true, ..CALM }, 2_700_000);
 }
 
 #[test]
 #[ignore = "takes minutes"]
 fn a_pair_shrinks_to_one_twice_on_slow_disks() {
-    pair_shrinks_to_one_twice(Bounds { slow_disks: true, ..CALM });
+    pair_shrinks_to_one_twice(Bounds { slow_disks: true, ..CALM }, 200_000);
 }
 
 #[test]
 #[ignore = "takes minutes"]
 fn the_configuration_changes_during_an_election_despite_crashes() {
-    explore("one change and crashes", change(Bounds { crashes: true, ..CALM }), 1, &[CHANGED, ROLLED_BACK]);
+    explore("one change and crashes", change(Bounds { crashes: true, ..CALM }), 2_100_000, &[CHANGED, ROLLED_BACK]);
 }
 
 #[test]
 #[ignore = "takes minutes"]
 fn the_configuration_changes_during_an_election_on_slow_disks() {
-    explore("one change on slow disks", change(Bounds { slow_disks: true, ..CALM }), 1, &[CHANGED, ROLLED_BACK]);
+    explore("one change on slow disks", change(Bounds { slow_disks: true, ..CALM }), 720_000, &[CHANGED, ROLLED_BACK]);
 }
 
 #[test]
@@ -211,5 +211,5 @@ fn the_configuration_changes_during_an_election_on_slow_disks() {
 fn a_lagging_follower_receives_a_snapshot_despite_crashes() {
     let bounds = Bounds { terms: 3, entries: 7, crashes: true, ..CALM };
     let scope = Scope::new(room(3, 0), frequent_snapshots(), lag(), bounds);
-    explore("a lagging follower and crashes", scope, 1, &[INSTALLED, TWO_LEADERS]);
+    explore("a lagging follower and crashes", scope, 250_000, &[INSTALLED, TWO_LEADERS]);
 }
