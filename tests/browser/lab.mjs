@@ -60,7 +60,13 @@ const cleanups = new Set();
 
 /** Stops everything the test started, most recent first. Tests pass it to `after` or `afterEach`. */
 export async function cleanUp() {
-    for (const clean of [...cleanups].reverse()) await clean().catch(() => {});
+    for (const clean of [...cleanups].reverse()) {
+        try {
+            await clean();
+        } catch {
+            // The other things still have to be stopped.
+        }
+    }
     cleanups.clear();
 }
 

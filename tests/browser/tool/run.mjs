@@ -45,7 +45,7 @@ test("three windows play together, move to a new build when a file is saved, and
     await seesThreePlayersIn("coins");
 
     const source = readFileSync("src/main.rs", "utf8");
-    onCleanUp(async () => writeFileSync("src/main.rs", source));
+    onCleanUp(() => writeFileSync("src/main.rs", source));
     writeFileSync("src/main.rs", source.replace('env!("CARGO_PKG_NAME")', '"gems"'));
     await seesThreePlayersIn("gems");
 

@@ -83,8 +83,7 @@ impl Compiler {
     }
 
     fn worker_command(&self, subcommand: &str, profile: Profile, package: &str) -> Command {
-        let mut command = self.cargo();
-        command.args([subcommand, "--target", TARGET, "--profile", profile.name()]);
+        let mut command = self.for_browsers(subcommand, profile);
         command.args(["--package", package, "--example", WORKER]);
         command
     }
@@ -104,12 +103,19 @@ impl Compiler {
     }
 
     fn command(&self, subcommand: &str, profile: Profile, examples: &[Example]) -> Command {
-        let mut command = self.cargo();
-        command.args([subcommand, "--target", TARGET, "--profile", profile.name()]);
+        let mut command = self.for_browsers(subcommand, profile);
         command.args(self.packages.iter().flat_map(|package| ["--package", package.as_str()]));
         command.args(examples.iter().flat_map(|example| ["--example", example.name.as_str()]));
         command
             .args(examples.iter().filter_map(|example| example.features.as_deref()).flat_map(|it| ["--features", it]));
+        command
+    }
+
+    fn for_browsers(&self, subcommand: &str, profile: Profile) -> Command {
+        let mut command = self.cargo();
+        command.args([subcommand, "--target", TARGET, "--profile", profile.name()]);
+        // Clippy only gets the options that follow its name.
+        command.args(self.config.iter().map(|setting| format!("--config={setting}")));
         command
     }
 
@@ -124,7 +130,6 @@ impl Compiler {
             }
         };
         command.env("CARGO_TARGET_DIR", &self.target_directory);
-        command.args(self.config.iter().map(|setting| format!("--config={setting}")));
         command
     }
 }
@@ -236,6 +241,19 @@ mod tests {
         let target = Path::new("/target");
         assert_eq!(Kind::Installed.target_directory(target), Path::new("/target"));
         assert_eq!(Kind::Distribution.target_directory(target), Path::new("/target-web"));
+    }
+
+    #[test]
+    fn settings_follow_the_subcommand() {
+        let compiler = Compiler {
+            kind: Kind::Installed,
+            target_directory: "/target".into(),
+            packages: Vec::new(),
+            config: vec!["quick.toml".into()],
+        };
+        let command = compiler.command("clippy", Profile::WebTest, &[]);
+        let arguments: Vec<_> = command.get_args().collect();
+        assert_eq!(arguments, ["clippy", "--target", TARGET, "--profile", "web-test", "--config=quick.toml"]);
     }
 
     #[test]

@@ -27,7 +27,7 @@ use std::{
 use values::Extremes;
 
 /// The seeds of a normal run.
-const SEEDS: Range<u64> = 0..3;
+const SEEDS: u64 = 3;
 /// The number of rounds per seed. In each, Bob sends two commands, and he and the viewer send a whisper.
 const ROUNDS: usize = 120;
 /// The number of rounds after which Ada saves the board.
@@ -57,9 +57,7 @@ fn count_panics() {
 }
 
 fn seeds() -> Range<u64> {
-    let Ok(seeds) = std::env::var("EXTREMES_SEEDS") else { return SEEDS };
-    let (first, end) = seeds.split_once("..").expect("the seeds are a range, such as 0..100");
-    first.parse().unwrap()..end.parse().unwrap()
+    bevy_quorum_test_support::seeds::seeds("EXTREMES_SEEDS", SEEDS)
 }
 
 fn png() -> Vec<u8> {
@@ -247,7 +245,7 @@ fn no_command_or_whisper_makes_a_whiteboard_panic() {
         missing = &missing - &trial.lab.get::<Arrived>().0;
     }
     // A few seeds needn't reach every command.
-    let is_long = seeds().count() >= SEEDS.count();
+    let is_long = seeds().count() as u64 >= SEEDS;
     assert!(missing.is_empty() || !is_long, "{missing:?} never took effect; has their encoding changed?");
 }
 
