@@ -8,6 +8,10 @@ pub mod arena {
     pub mod game;
 }
 
+pub mod farm {
+    pub mod game;
+}
+
 #[cfg(target_arch = "wasm32")]
 pub mod loading_screen;
 

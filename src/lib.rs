@@ -114,6 +114,7 @@
 //! | limit a lobby | [`Room::max_players`](replicate::Room::max_players), [`Room::only_owners_remove`](replicate::Room::only_owners_remove) |
 //! | tell the player that the connection is lost | [`Connection`](replicate::Connection), [`Room::timeout`](replicate::Room::timeout) |
 //! | keep playing without a majority, with [weaker guarantees](#rooms-that-go-on-without-a-majority) | [`Room::go_on`](replicate::Room::go_on), [`GoOn`](replicate::GoOn), [`Rejoined`](replicate::Rejoined) |
+//! | share a world for weeks, save it and load it | [`Room::lasting`](replicate::Room::lasting), [`Room::save`](replicate::Room::save), [`Room::load`](replicate::Room::load) |
 //! | keep a duel going when its host crashes | [`Room::go_on_alone_after`](replicate::Room::go_on_alone_after), [`Rejoined`](replicate::Rejoined) |
 //! | share components and resources | [`replicate`](replicate::QuorumAppExt::replicate), [`replicate_as`](replicate::QuorumAppExt::replicate_as) for those of other crates, [`replicate_resource`](replicate::QuorumAppExt::replicate_resource) |
 //! | change them | [`add_command`](replicate::QuorumAppExt::add_command), [`propose`](replicate::Room::propose) |
@@ -209,14 +210,13 @@
 //!
 //! - With [`GoOn::drop_commands`](replicate::GoOn::drop_commands), everything that the replaced group committed while
 //!   it was apart is discarded. The game that `cargo quorum new` creates uses this setting.
-//! - Otherwise, that group's commands run again on the remaining state, at most once each and in each author's order.
-//!   They get another time and other random numbers. An accepted command can then be rejected, and a rejected one
-//!   accepted. Commands with a time limit, ticks and streamed values aren't repeated.
+//! - Otherwise, the group that has done less gives way. Its commands are added to the remaining state, at most once each,
+//!   in order, and with their time, ticks and dice. **Work that a player saw accepted is still there, or the player is
+//!   [told](replicate::CopyKept) and can get that world back.**
 //! - Until they reconnect, two groups can take the same coin, and a read sees only its own group's commands.
 //!
-//! **A lasting world with `go_on` can lose progress**, without a message or a saved copy. For example, an old save can
-//! replace a world that was played for many evenings, whose commands then fail when they run again. For such a world,
-//! leave `go_on` off and add a [witness](replicate::Room::witness). `docs/games.md` lists the known cases.
+//! [`Room::lasting`](replicate::Room::lasting) sets this rule for a world that friends share on any evening.
+//! `docs/lasting-worlds.md` says what can't be merged.
 //!
 //! [`Room::go_on_alone_after`](replicate::Room::go_on_alone_after) is a narrower rule for two players: the follower
 //! continues when its leader is gone. What the former leader has committed alone in the meantime is taken back and runs

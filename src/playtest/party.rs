@@ -43,6 +43,8 @@ pub struct Party {
     options: Box<dyn Fn(Room) -> Room>,
     /// The time between two updates of an app.
     frame: Duration,
+    /// The speed of the next apps' clocks.
+    clock_percent: u32,
     seats: Vec<Seat>,
     /// The number of started rooms. Each gets its own seed.
     starts: u64,
@@ -68,6 +70,7 @@ impl Party {
             config: Config::default(),
             options: Box::new(|room| room),
             frame: FRAME,
+            clock_percent: 100,
             seats: Vec::new(),
             starts: 0,
             restores: true,
@@ -121,6 +124,11 @@ impl Party {
     #[must_use]
     pub fn frame(self, frame: Duration) -> Self {
         Self { frame, ..self }
+    }
+
+    /// Gives the rooms that start from now on a wrong clock, which runs at this percentage of the right speed.
+    pub fn set_clock_speed(&mut self, percent: u32) {
+        self.clock_percent = percent.max(1);
     }
 
     /// Doesn't check that handlers behave the same after a restart. Otherwise, one app's state is restored from its
@@ -365,7 +373,7 @@ impl Party {
             // the apps will differ.
             app.insert_resource(Provocation { restores_always: self.restores && self.starts % 3 == 2 });
         }
-        Seat::new(app, room, disk, address, self.now)
+        Seat::new(app, room, disk, address, self.now, self.clock_percent)
     }
 
     /// Makes keys and ids follow from the seed, until the result is dropped.

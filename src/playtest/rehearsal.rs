@@ -75,7 +75,7 @@ impl Rehearsal {
     pub fn play<T: Portable>(&mut self, author: NodeId, command: &T) -> Result<(), Reject> {
         self.index = self.index.next();
         let (index, time) = (self.index, self.time);
-        let info = CommandInfo { term: Term(1), index, author, serial: Serial(index.0), time, handler: 0 };
+        let info = CommandInfo::new(Term(1), index, author, Serial(index.0), time);
         let body = seal(command).expect("serde can encode the command");
         let mut twin = self.state.lock().state().twin();
         let result = self.carry_out(&body, info, false);
@@ -107,7 +107,7 @@ impl Rehearsal {
         for ArchivedCommand { index, time, term, command: Command { author, serial, body } } in archive.commands() {
             let (index, time, term, author, serial) = (*index, *time, *term, *author, *serial);
             // Those that were rejected then are rejected again.
-            let _ = self.carry_out(body, CommandInfo { term, index, author, serial, time, handler: 0 }, true);
+            let _ = self.carry_out(body, CommandInfo::new(term, index, author, serial, time), true);
             (self.index, self.time) = (index, time);
         }
         let Some(end) = archive.end() else { return };

@@ -28,11 +28,14 @@ pub(super) struct Seat {
     next_frame: Moment,
     /// When the app's clock was last set. `None` if the game sets it itself.
     clock: Option<Moment>,
+    /// When the driver's clock was right, and its speed since then.
+    started: Moment,
+    clock_percent: u32,
 }
 
 impl Seat {
     /// Starts an app in a room, and runs its first frame.
-    pub fn new(mut app: App, room: Room, disk: MemoryDisk, address: Address, now: Moment) -> Self {
+    pub fn new(mut app: App, room: Room, disk: MemoryDisk, address: Address, now: Moment, clock_percent: u32) -> Self {
         finish_plugins(&mut app);
         let mut strategy = app.world_mut().resource_mut::<TimeUpdateStrategy>();
         let clock = matches!(*strategy, TimeUpdateStrategy::Automatic).then(|| {
@@ -57,6 +60,8 @@ impl Seat {
             former: None,
             next_frame: now,
             clock,
+            started: now,
+            clock_percent,
         }
     }
 
@@ -82,7 +87,17 @@ impl Seat {
     /// Returns when the next step is due.
     pub fn deadline(&self) -> Moment {
         let frame = self.app.as_ref().map(|_| self.next_frame.max(self.frozen_until));
-        self.driver().and_then(|driver| driver.deadline()).into_iter().chain(frame).min().unwrap_or(Moment::NEVER)
+        let step =
+            self.driver().and_then(|driver| driver.deadline()).map(|due| self.scale(due, 100, self.clock_percent));
+        step.into_iter().chain(frame).min().unwrap_or(Moment::NEVER)
+    }
+
+    /// Converts between the party's time and the driver's.
+    fn scale(&self, time: Moment, factor: u32, divisor: u32) -> Moment {
+        if time <= self.started || time == Moment::NEVER {
+            return time;
+        }
+        self.started + (time - self.started) * factor / divisor
     }
 
     /// Runs consensus, and a frame if one is due.
@@ -91,7 +106,7 @@ impl Seat {
         if let Some(former) =
             self.app.as_ref().zip(self.former).and_then(|(app, it)| app.world().get::<DrivenByHand>(it))
         {
-            lock(&former.0).step(now);
+            lock(&former.0).step(self.scale(now, self.clock_percent, 100));
         }
         self.step_consensus(now);
         if self.next_frame <= now && self.frozen_until <= now {
@@ -102,6 +117,7 @@ impl Seat {
     }
 
     fn step_consensus(&mut self, now: Moment) {
+        let now = self.scale(now, self.clock_percent, 100);
         if self.driver().is_some_and(|mut driver| driver.step(now).is_none()) && !self.is_in_room() {
             self.driver = None;
         }

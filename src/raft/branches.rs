@@ -6,7 +6,7 @@
 
 use super::{
     Ballot, BranchMutant, Command, Config, Durable, Entry, Founding, Ledger, LogIndex, Membership, Moment, Node,
-    NodeId, Payload, Reason, Role, Rule, Serial, Standing, Term, role::Stage,
+    NodeId, Payload, Reason, Role, Rule, Serial, Standing, Stretch, Term, role::Stage,
 };
 use bytes::Bytes;
 use std::collections::BTreeMap;
@@ -139,16 +139,34 @@ impl Node {
         }
     }
 
-    /// Sets aside the entries up to `last`, which are about to leave the log, if another branch may need them.
+    /// Returns the stored snapshot and the entries up to `last`.
+    pub(crate) fn stretch(&self, last: LogIndex) -> Stretch {
+        // The entries that a snapshot with a chronicle covers were retired when it was stored.
+        let is_retired = self.snapshot().and_then(|it| it.ledger()).is_some_and(|ledger| ledger.chronicle.is_some());
+        let after = if is_retired { self.snapshots.stored_index() } else { self.base().index };
+        let entries = self.log.entries_between(after.next(), last).cloned().collect();
+        Stretch { snapshot: self.snapshot().cloned(), entries }
+    }
+
+    /// Sets aside the entries up to `last`, which a snapshot is about to replace, if another branch may need them.
     pub(super) fn retire(&mut self, last: LogIndex) {
-        if self.term().is_branching() {
-            self.retired.extend(self.log.entries_between(self.log.base().index.next(), last).cloned());
+        let continues_snapshot = self.base().index <= self.snapshots.stored_index();
+        if self.term().is_branching() && continues_snapshot && self.ledger().is_none_or(|it| !it.rule.drops_commands) {
+            self.retired.push(self.stretch(last));
         }
     }
 
-    /// Returns the committed entries that have left the log since the last call.
-    pub(crate) fn take_retired(&mut self) -> Vec<Entry> {
+    /// Returns what snapshots have replaced since the last call.
+    pub(crate) fn take_retired(&mut self) -> Vec<Stretch> {
         std::mem::take(&mut self.retired)
+    }
+
+    /// Returns whether this leader knows that every editor, present or not, has the log up to `index`.
+    pub(crate) fn have_all_editors(&self, index: LogIndex) -> bool {
+        let Some(leadership) = self.role.leadership() else { return false };
+        let mut others =
+            self.membership().members.keys().filter(|it| **it != self.id && self.membership().may_edit(**it));
+        others.all(|editor| leadership.peers.get(editor).is_some_and(|progress| progress.matched >= index))
     }
 
     /// Returns whether the node should make this mistake.

@@ -28,6 +28,8 @@ pub(super) struct Snapshots {
     too_large: Option<usize>,
     /// Whether the driver wants a mark before it is due.
     is_requested: bool,
+    /// Entries up to here had other effects before the game was updated. Set until a later snapshot is stored.
+    outdated_until: Option<LogIndex>,
 }
 
 impl Snapshots {
@@ -79,6 +81,38 @@ impl Node {
         self.dirty = true;
     }
 
+    /// Replaces the entries up to `index` with a snapshot, because running them again gives another state than they had.
+    /// The leader's digest decides alone then: a majority may have run them again.
+    pub(crate) fn outdate_entries(&mut self, index: LogIndex) {
+        if index > self.snapshots.stored_index() && index <= self.last() {
+            self.snapshots.outdated_until = self.snapshots.outdated_until.max(Some(index));
+            self.dirty = true;
+        }
+    }
+
+    /// Returns the last of those entries, until they are replaced.
+    pub(crate) fn outdated_until(&self) -> Option<LogIndex> {
+        self.snapshots.outdated_until
+    }
+
+    /// Returns the last index that the stored snapshot covers.
+    pub(crate) fn snapshot_index(&self) -> LogIndex {
+        self.snapshots.stored_index()
+    }
+
+    /// Returns the agreed mark at which this node's state has yet to be confirmed or replaced.
+    pub(crate) fn unconfirmed_mark(&self) -> Option<LogIndex> {
+        Some(self.snapshots.agreed())
+            .filter(|mark| self.config.makes_snapshots && *mark > self.snapshots.stored_index())
+    }
+
+    /// Returns whether this leader hears a witness that has no snapshot from `index` on.
+    pub(crate) fn witness_lacks_snapshot(&self, index: LogIndex) -> bool {
+        let peers = self.role.leadership().into_iter().flat_map(|leadership| &leadership.peers);
+        let mut reports = peers.filter(|(peer, _)| self.hears(**peer)).filter_map(|(_, progress)| progress.marked);
+        reports.any(|marked| !marked.makes && marked.made.is_none_or(|(made, _)| made < index))
+    }
+
     /// Returns whether the others could agree on a snapshot although this leader and `peer` have different states.
     pub(crate) fn can_settle_difference(&self, peer: NodeId) -> bool {
         let (makers, _) = self.count_digests(LogIndex(0));
@@ -97,7 +131,8 @@ impl Node {
         let entries = self.last().0 - mark.0;
         // A small log limit requires marks at shorter intervals.
         let bytes_max = self.config.mark_bytes.min(self.config.log_bytes_max / 2) as u64;
-        let is_requested = std::mem::take(&mut self.snapshots.is_requested);
+        let is_requested =
+            std::mem::take(&mut self.snapshots.is_requested) || Some(mark) < self.snapshots.outdated_until;
         let is_due = is_requested || bytes >= bytes_max || entries >= self.config.mark_entries;
         let RoleState::Leader(leadership) = &self.role else { return };
         let is_free = self.config.makes_snapshots && mark <= self.snapshots.agreed() && leadership.transfer.is_none();
@@ -114,10 +149,11 @@ impl Node {
             return;
         }
         let (makers, counts) = self.count_digests(mark);
-        let Some(digest) = counts.iter().find(|(_, count)| **count >= majority(makers)).map(|(digest, _)| *digest)
-        else {
-            return;
+        let digest = match self.snapshots.outdated_until {
+            Some(_) => self.marked().made.filter(|(made, _)| *made == mark).map(|(_, digest)| digest),
+            None => counts.iter().find(|(_, count)| **count >= majority(makers)).map(|(digest, _)| *digest),
         };
+        let Some(digest) = digest else { return };
         self.append(Payload::Agreed { mark, digest });
         if let Some(leadership) = self.role.leadership_mut() {
             leadership.agreed = mark;
@@ -210,6 +246,7 @@ impl Node {
         self.note(Action::Store(image.index()));
         self.durability.stage_snapshot(image.snapshot.clone());
         let index = image.index();
+        self.retire(index);
         self.snapshots.draft.take_if(|draft| draft.position.index <= index);
         self.snapshots.made.take_if(|made| made.index() <= index);
         self.snapshots.stored = Some(image);
@@ -229,7 +266,8 @@ impl Node {
     /// need, including those that follow a snapshot being sent to them.
     fn compact_log(&mut self) {
         let Some(stored) = &self.snapshots.stored else { return };
-        let mut base = self.log.base_before(stored.index(), self.config.tail_bytes);
+        let is_outdated = self.snapshots.outdated_until.take_if(|last| *last <= stored.index()).is_some();
+        let mut base = self.log.base_before(stored.index(), if is_outdated { 0 } else { self.config.tail_bytes });
         // Without the first entry, newcomers get the snapshot instead of a longer tail.
         if stored.len() < self.log.bytes() {
             base = base.max(LogIndex(1));
@@ -242,7 +280,6 @@ impl Node {
             base = needed.fold(base, LogIndex::min);
         }
         if base > self.log.base().index {
-            self.retire(base);
             self.log.compact(base);
             self.durability.stage_compaction(self.log.base());
         }

@@ -3,7 +3,7 @@
 //! A kept command travels as the body of an ordinary one, with a header that names its author and its serial. So any
 //! editor can propose it again, and the [ledger](super::ledger) lets it count only once.
 
-use super::{COMMAND_BYTES_MAX, Command, Entry, InvitationKeys, LogPosition, NodeId, Payload, Serial, Term};
+use super::{COMMAND_BYTES_MAX, Command, Entry, InvitationKeys, LogPosition, NodeId, Past, Payload, Serial, Term};
 use bincode::{config::standard, serde as codec};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -17,7 +17,7 @@ const U64_TAG: u8 = 253;
 
 /// The lowest bits of a serial count the commands of its run, and the next ones are random.
 const NUMBER_BITS: u32 = 20;
-/// Set if the room carries the commands of losing branches.
+/// Set if the run is players' work, which is carried without gaps. Other runs may skip commands.
 const LASTING: u64 = 1 << 60;
 /// Set in all runs. Commands from before the rule keep the serials of their sessions, and form run zero.
 const IN_RUN: u64 = 1 << 61;
@@ -37,6 +37,9 @@ pub(crate) struct Kept {
     pub invitations: u32,
     /// Where a command from before the rule was committed.
     pub origin: Option<LogPosition>,
+    /// `None` until a branch has decided it.
+    #[serde(skip)]
+    pub past: Option<Past>,
     #[serde(skip)]
     pub body: Bytes,
 }
@@ -49,21 +52,26 @@ impl Kept {
     pub fn seal(&self) -> Bytes {
         let mut header = [MARK; HEADER_BYTES_MAX];
         let length = codec::encode_into_slice(self, &mut header[1..], standard()).expect("a header is small");
-        [&header[..=length], &self.body].concat().into()
+        let past = self.past.map(Past::seal).unwrap_or_default();
+        [&header[..=length], &past, &self.body].concat().into()
     }
 
     /// Returns `None` if the bytes aren't a kept command.
     #[inline]
     pub fn open(bytes: &Bytes) -> Option<Self> {
-        Self::header(bytes).map(|(header, length)| Self { body: bytes.slice(length..), ..header })
+        let (header, length) = Self::header(bytes)?;
+        let (_, body) = Past::split(&bytes[length..]);
+        Some(Self { body: bytes.slice(bytes.len() - body.len()..), ..header })
     }
 
-    /// Returns a kept command without its body, and where that begins.
+    /// Returns a kept command without its body, and where its past or its body begins.
     #[inline(always)]
-    pub(super) fn header(bytes: &[u8]) -> Option<(Self, usize)> {
+    pub fn header(bytes: &[u8]) -> Option<(Self, usize)> {
         let rest = bytes.strip_prefix(&[MARK])?;
         let (header, length) = Self::usual_header(rest).or_else(|| codec::decode_from_slice(rest, standard()).ok())?;
-        (header.serial < Serial::MAX && rest.len() - length <= COMMAND_BYTES_MAX).then_some((header, 1 + length))
+        let (past, body) = Past::split(&rest[length..]);
+        (header.serial < Serial::MAX && body.len() <= COMMAND_BYTES_MAX)
+            .then_some((Self { past, ..header }, 1 + length))
     }
 
     /// Reads the header of a new command in the middle of a run, whose fields are always in the same places. Every peer
@@ -76,7 +84,10 @@ impl Kept {
         let length = bytes.len() - rest.strip_prefix(&[0])?.len();
         let (author, serial) = (NodeId(u64::from_le_bytes(*author)), Serial(u64::from_le_bytes(*serial)));
         let (invitations, body) = (u32::from_le_bytes(*invitations), Bytes::new());
-        Some((Self { is_carried: false, author, serial, after: None, invitations, origin: None, body }, length))
+        Some((
+            Self { is_carried: false, author, serial, after: None, invitations, origin: None, past: None, body },
+            length,
+        ))
     }
 
     pub fn in_entry(entry: &Entry) -> Option<Self> {
@@ -94,15 +105,15 @@ impl Kept {
 
     /// Returns an upper bound on the encoded size.
     pub fn bytes(&self) -> usize {
-        HEADER_BYTES_MAX + self.body.len()
+        HEADER_BYTES_MAX + self.past.map_or(0, |_| Past::BYTES_MAX) + self.body.len()
     }
 }
 
 impl Command {
-    /// Returns this command of an entry from `term` as its author gave it.
+    /// Returns this command of an entry from `term` as its author gave it. A carried one keeps its [`Past`].
     pub(crate) fn as_given(&self, term: Term) -> Self {
-        match term.is_branching().then(|| Kept::open(&self.body)).flatten() {
-            Some(Kept { author, serial, body, .. }) => Self { author, serial, body },
+        match term.is_branching().then(|| Kept::header(&self.body)).flatten() {
+            Some((Kept { author, serial, .. }, length)) => Self { author, serial, body: self.body.slice(length..) },
             None => self.clone(),
         }
     }
@@ -111,7 +122,7 @@ impl Command {
 impl Term {
     /// Returns the largest body of an entry's command in this term.
     pub(super) fn body_bytes_max(self) -> usize {
-        COMMAND_BYTES_MAX + if self.is_branching() { HEADER_BYTES_MAX } else { 0 }
+        COMMAND_BYTES_MAX + if self.is_branching() { HEADER_BYTES_MAX + Past::BYTES_MAX } else { 0 }
     }
 }
 
@@ -126,6 +137,11 @@ impl Serial {
 
     pub(crate) fn run(self) -> u64 {
         if self.0 >= IN_RUN { self.0 >> NUMBER_BITS } else { 0 }
+    }
+
+    /// Returns the first serial of the same run.
+    pub(super) fn start_of_run(self) -> Self {
+        Self(self.run() << NUMBER_BITS)
     }
 
     /// Returns the number of earlier commands in the run.
@@ -149,12 +165,21 @@ impl InvitationKeys {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::raft::LogIndex;
+    use crate::raft::{LogIndex, LogTime};
 
     #[test]
     fn the_usual_header_has_27_bytes_and_both_decoders_agree_on_any_change_to_it() {
         let (author, serial, body) = (NodeId(u64::MAX / 7), Serial::first_of_run(9, true), Bytes::new());
-        let kept = Kept { author, serial, after: None, invitations: 1 << 20, origin: None, is_carried: false, body };
+        let kept = Kept {
+            author,
+            serial,
+            after: None,
+            invitations: 1 << 20,
+            origin: None,
+            past: None,
+            is_carried: false,
+            body,
+        };
         let sealed = kept.seal();
         assert_eq!((sealed.len(), Kept::usual_header(&sealed[1..])), (27, Some((kept, 26))));
         for (position, byte) in (0..26).flat_map(|position| (0..=255).map(move |byte| (position, byte))) {
@@ -173,12 +198,20 @@ mod tests {
             after: Some((NodeId(u64::MAX), Serial(u64::MAX))),
             invitations: u32::MAX,
             origin: Some(LogPosition { term: Term(u64::MAX), index: LogIndex(u64::MAX) }),
+            past: None,
             is_carried: true,
             body: vec![7; COMMAND_BYTES_MAX].into(),
         };
         let sealed = kept.seal();
         assert!(sealed.len() <= Term(1 << 63).body_bytes_max());
         assert!((0..sealed.len() - COMMAND_BYTES_MAX).all(|end| Kept::open(&sealed.slice(..end)).is_none()));
-        assert_eq!(Kept::open(&sealed), Some(kept));
+        assert_eq!(Kept::open(&sealed).as_ref(), Some(&kept));
+
+        let position = kept.origin.unwrap_or_default();
+        let past = Past { depth: u32::MAX, position, time: LogTime(u64::MAX), pause_ms: u32::MAX, ..Past::default() };
+        let carried = Kept { past: Some(past), ..kept };
+        assert_eq!(past.seal().len(), Past::BYTES_MAX);
+        assert!(carried.seal().len() <= Term(1 << 63).body_bytes_max());
+        assert_eq!(Kept::open(&carried.seal()), Some(carried));
     }
 }

@@ -1,16 +1,21 @@
 //! The ledger: which kept commands a branch has decided. Unlike sessions, it outlives memberships and never forgets.
 
 use super::{
-    ClientSessions, Command, Decision, Entry, Kept, KeptId, LogIndex, LogPosition, Membership, NodeId, Permission,
-    Serial,
+    ClientSessions, Command, Decision, Entry, IdRange, Kept, KeptId, KeptIds, LogIndex, LogPosition, LogTime,
+    Membership, NodeId, Permission, Serial,
 };
 use bincode::{config::standard, serde as codec};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    time::Duration,
+};
 
 /// The maximum number of runs in a ledger.
 const RUNS_MAX: usize = 65_536;
+/// The number of rulings that it remembers.
+const RULINGS_MAX: usize = 1_024;
 
 /// When and how a room goes on without a majority.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -26,7 +31,8 @@ impl Rule {
     }
 }
 
-/// The command that begins a branch. If an owner proposes it, it only changes the rule.
+/// The command that begins a branch. If a member proposes it, it only begins the [`Chronicle`], and an owner's also
+/// changes the rule.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Founding {
     pub rule: Rule,
@@ -42,13 +48,72 @@ impl Founding {
     pub const AUTHOR: NodeId = NodeId(0);
     /// The envelope of a game's command with that name.
     const ENVELOPE: &[u8] = b"\x0broom:branch\0\0";
+    /// Follows the fields, except in the logs of release 4. Those have to keep their effects.
+    const WITH_CHRONICLE: u8 = 1;
 
     pub fn seal(self) -> Bytes {
-        [Self::ENVELOPE, &codec::encode_to_vec(self, standard()).expect("numbers always encode")].concat().into()
+        let fields = codec::encode_to_vec((self, Self::WITH_CHRONICLE), standard()).expect("numbers always encode");
+        [Self::ENVELOPE, &fields].concat().into()
+    }
+
+    /// Returns the rule in a founding that begins the [`Chronicle`].
+    pub fn chronicled_rule(body: &[u8]) -> Option<Rule> {
+        let fields = body.strip_prefix(Self::ENVELOPE)?;
+        let ((founding, mark), _): ((Self, u8), _) = codec::decode_from_slice(fields, standard()).ok()?;
+        (mark == Self::WITH_CHRONICLE).then_some(founding.rule)
     }
 
     pub fn open(body: &[u8]) -> Option<Self> {
         codec::decode_from_slice(body.strip_prefix(Self::ENVELOPE)?, standard()).ok().map(|(founding, _)| founding)
+    }
+}
+
+/// The random id of an owner's decision about somebody's rights. As a command, it says that the branch has had that
+/// decision, so that the owner doesn't repeat it after a newer one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Ruling(pub u64);
+
+impl Ruling {
+    const ENVELOPE: &[u8] = b"\x0broom:ruling\0\0";
+
+    pub fn seal(self) -> Bytes {
+        [Self::ENVELOPE, &self.0.to_le_bytes()].concat().into()
+    }
+
+    fn open(body: &[u8]) -> Option<Self> {
+        Some(Self(u64::from_le_bytes(body.strip_prefix(Self::ENVELOPE)?.try_into().ok()?)))
+    }
+}
+
+/// What a branch records to give its commands their [`Past`](super::Past), and about its owners' rulings.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Chronicle {
+    /// Whether the rule has ever been to carry work. From then on, dice and ids don't depend on the branch.
+    pub carries_work: bool,
+    /// The depth of the commands that are given now.
+    pub depth: u32,
+    /// When the last of those was given.
+    pub worked_at: LogTime,
+    /// The number of all rulings, and the latest ones.
+    pub ruling_count: u32,
+    pub rulings: VecDeque<Ruling>,
+}
+
+impl Chronicle {
+    fn add_ruling(&mut self, ruling: Ruling) {
+        if !self.rulings.contains(&ruling) {
+            self.ruling_count = self.ruling_count.saturating_add(1);
+            self.rulings.push_front(ruling);
+            self.rulings.truncate(RULINGS_MAX);
+        }
+    }
+
+    fn add_command(&mut self, kept: &Kept, time: LogTime) {
+        match kept.past {
+            Some(past) => self.depth = self.depth.max(past.depth.saturating_add(1)),
+            None if kept.serial.is_lasting() => self.worked_at = time,
+            None => {}
+        }
     }
 }
 
@@ -62,9 +127,27 @@ pub(crate) struct Ledger {
     pub start: LogPosition,
     /// The last decided serial in each of an author's runs.
     runs: BTreeMap<(NodeId, u64), Serial>,
+    /// `None` while only release 4 has written the log. Snapshots encode it after the other fields.
+    #[serde(skip)]
+    pub chronicle: Option<Chronicle>,
 }
 
 impl Ledger {
+    /// Returns all commands for which [`has`](Self::has) returns `true`.
+    pub fn ids(&self) -> KeptIds {
+        self.runs.iter().map(|(&(author, _), &last)| IdRange { author, first: last.start_of_run(), last }).collect()
+    }
+
+    /// Returns how many commands players have given. Of two branches, the one with more also has more that the other lacks.
+    pub fn work(&self) -> u64 {
+        let count = |last: &Serial| match last.run() {
+            0 => last.0,
+            _ if last.is_lasting() => last.number() + 1,
+            _ => 0,
+        };
+        self.runs.values().map(count).fold(0, u64::saturating_add)
+    }
+
     /// Returns whether the branch has decided the command with this id, or a later one of its run.
     pub fn has(&self, (author, serial): KeptId) -> bool {
         self.runs.get(&(author, serial.run())).is_some_and(|last| *last >= serial)
@@ -79,12 +162,12 @@ impl Ledger {
         kept.origin.is_some_and(|origin| origin.term <= self.start.term && origin.index <= self.start.index)
     }
 
-    /// Returns whether this ledger has all commands of a branch whose log began after `base`.
-    pub fn includes(&self, other: Option<&Self>, base: LogIndex) -> bool {
+    /// Returns whether this ledger has all commands from before the rule of a branch whose log began after `base`.
+    pub fn includes_run_zero(&self, other: Option<&Self>, base: LogIndex) -> bool {
         // Run zero begins with the sessions, which also count commands that aren't kept.
         let has_same_start = other.is_some_and(|other| other.start == self.start);
         let unlogged = other.map_or(base, |other| other.start.index.min(base));
-        let mut runs = other.iter().flat_map(|other| &other.runs).filter(|((_, run), _)| has_same_start || *run > 0);
+        let mut runs = other.iter().flat_map(|other| &other.runs).filter(|((_, run), _)| has_same_start && *run == 0);
         unlogged <= self.start.index && runs.all(|((author, _), last)| self.has((*author, *last)))
     }
 
@@ -116,7 +199,16 @@ impl Ledger {
 
     pub(super) fn is_valid(&self) -> bool {
         self.runs.len() <= RUNS_MAX
+            && self.chronicle.as_ref().is_none_or(|chronicle| chronicle.rulings.len() <= RULINGS_MAX)
             && self.runs.iter().all(|((_, run), last)| *last < Serial::MAX && last.run() == *run)
+    }
+
+    fn begin_chronicle(&mut self, founding: &[u8], time: LogTime) {
+        if let Some(rule) = Founding::chronicled_rule(founding) {
+            let chronicle =
+                self.chronicle.get_or_insert(Chronicle { depth: 1, worked_at: time, ..Chronicle::default() });
+            chronicle.carries_work |= !rule.drops_commands;
+        }
     }
 
     pub(super) fn forget_runs(&mut self) {
@@ -129,7 +221,9 @@ impl ClientSessions {
     pub(super) fn decide_on_branch(&mut self, entry: &Entry, command: &Command, membership: &Membership) -> bool {
         let founding = Founding::open(&command.body);
         if command.author == Founding::AUTHOR {
-            return founding.map(|founding| self.begin_branch(founding)).is_some();
+            return founding
+                .map(|founding| self.begin_branch(founding).begin_chronicle(&command.body, entry.time))
+                .is_some();
         }
         let decision = Decision { index: entry.index, rejection: None };
         let is_next = self.of_mut(command.author).is_some_and(|it| it.decide(command.serial, entry.time, decision));
@@ -140,13 +234,28 @@ impl ClientSessions {
         if let Some(founding) = founding.filter(|_| permission == Some(Permission::Owner)) {
             ledger.rule = founding.rule;
         }
-        Kept::header(&command.body).is_none_or(|(kept, _)| ledger.decide(&kept, membership))
+        let Some((kept, _)) = Kept::header(&command.body) else {
+            ledger.begin_chronicle(&command.body, entry.time);
+            let ruling = Ruling::open(&command.body).filter(|_| permission == Some(Permission::Owner));
+            if let Some((chronicle, ruling)) = ledger.chronicle.as_mut().zip(ruling) {
+                chronicle.add_ruling(ruling);
+            }
+            return true;
+        };
+        let counts = ledger.decide(&kept, membership);
+        if let Some(chronicle) = ledger.chronicle.as_mut().filter(|_| counts) {
+            chronicle.add_command(&kept, entry.time);
+        }
+        counts
     }
 
-    fn begin_branch(&mut self, Founding { rule, takes_over, fork }: Founding) {
+    fn begin_branch(&mut self, Founding { rule, takes_over, fork }: Founding) -> &mut Ledger {
         let runs = self.last_serials().map(|(author, last)| ((author, last.run()), last)).collect();
-        let ledger = self.ledger.get_or_insert_with(|| Box::new(Ledger { rule, generation: 0, start: fork, runs }));
+        let ledger = self
+            .ledger
+            .get_or_insert_with(|| Box::new(Ledger { rule, generation: 0, start: fork, runs, chronicle: None }));
         ledger.generation = ledger.generation.saturating_add(takes_over.into());
+        ledger
     }
 }
 
@@ -157,7 +266,16 @@ mod tests {
 
     fn carried(run: u64, number: u64) -> Kept {
         let (author, serial) = (NodeId(u64::MAX), Serial(Serial::first_of_run(run, true).0 + number));
-        Kept { author, serial, after: None, invitations: 0, origin: None, is_carried: true, body: Bytes::new() }
+        Kept {
+            author,
+            serial,
+            after: None,
+            invitations: 0,
+            origin: None,
+            past: None,
+            is_carried: true,
+            body: Bytes::new(),
+        }
     }
 
     #[test]

@@ -88,8 +88,8 @@ pub struct Node {
     pub(super) snapshots: Snapshots,
     /// The snapshot that the leader is sending.
     pub(super) incoming: Option<Incoming>,
-    /// The entries that have left the log of a branch, until the driver takes them.
-    pub(super) retired: Vec<Entry>,
+    /// The entries of a branch that snapshots have replaced, until the driver takes them.
+    pub(super) retired: Vec<super::Stretch>,
     pub(super) twins: Twins,
     pub(super) branch_mutant: Option<BranchMutant>,
     pub(super) ignored: u64,
@@ -173,6 +173,13 @@ impl Node {
         // A node that is alone has no leader to wait for or to disturb.
         if self.is_sole_voter() {
             self.election_at = self.now;
+        }
+    }
+
+    /// Commits the log up to an entry that an earlier process had applied. The stored commit index may lag behind that.
+    pub(crate) fn recall_commit(&mut self, applied: LogPosition) {
+        if self.log.holds(applied) && applied.index > self.commit {
+            self.commit_to(applied.index);
         }
     }
 

@@ -1,6 +1,39 @@
 //! Follows a committed log without taking part in consensus.
 
-use super::{Applied, ClientSessions, Decision, Entry, LogIndex, LogTime, Membership, Payload, Rejection, Snapshot};
+use super::{
+    Applied, ClientSessions, Decision, Entry, Ledger, LogIndex, LogTime, Membership, Payload, Rejection, Snapshot,
+};
+use std::sync::Arc;
+
+/// A snapshot, or the start of a room, and entries of the log. The first ones may be older than the snapshot.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Stretch {
+    pub snapshot: Option<Arc<Snapshot>>,
+    pub entries: Vec<Entry>,
+}
+
+impl Stretch {
+    /// Returns a replica at the snapshot.
+    pub fn start(&self) -> Replica {
+        self.snapshot.as_deref().map(Replica::at).unwrap_or_default()
+    }
+
+    /// Returns the commands that count after the snapshot.
+    pub fn commands(&self) -> impl Iterator<Item = Applied> {
+        let mut replica = self.start();
+        let start = replica.index;
+        self.entries
+            .iter()
+            .filter(move |entry| entry.index > start)
+            .filter_map(move |entry| replica.apply(entry.clone()))
+    }
+}
+
+impl Snapshot {
+    pub(crate) fn ledger(&self) -> Option<&Ledger> {
+        self.sessions.ledger.as_deref()
+    }
+}
 
 /// The room's own part of the state, which decides what each command counts for.
 #[derive(Debug, Default)]
@@ -15,6 +48,10 @@ impl Replica {
     pub fn at(snapshot: &Snapshot) -> Self {
         let (membership, sessions) = (snapshot.membership.clone(), snapshot.sessions.clone());
         Self { index: snapshot.position.index, time: snapshot.time, membership, sessions }
+    }
+
+    pub fn ledger(&self) -> Option<&Ledger> {
+        self.sessions.ledger.as_deref()
     }
 
     /// Applies the next entry as a node does. Returns its command, unless that is a duplicate.

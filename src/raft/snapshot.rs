@@ -69,6 +69,9 @@ impl Snapshot {
             sessions: &self.sessions,
         };
         let encoded = match &self.sessions.ledger {
+            Some(ledger) if let Some(chronicle) = &ledger.chronicle => {
+                bincode::serde::encode_to_vec((room, ledger, chronicle), bincode::config::standard())
+            }
             Some(ledger) => bincode::serde::encode_to_vec((room, ledger), bincode::config::standard()),
             None => bincode::serde::encode_to_vec(room, bincode::config::standard()),
         };
@@ -89,7 +92,9 @@ impl Snapshot {
         let Room { position, time, membership, membership_index, mut sessions }: Room<Membership, ClientSessions> =
             decoded;
         if position.term.is_branching() {
-            sessions.ledger = Some(bincode::serde::decode_from_slice(&room[read..], config).ok()?.0);
+            let (ledger, length) = bincode::serde::decode_from_slice(&room[read..], config).ok()?;
+            let chronicle = bincode::serde::decode_from_slice(&room[read + length..], config).ok();
+            sessions.ledger.insert(ledger).chronicle = chronicle.map(|(chronicle, _)| chronicle);
         }
         let snapshot = Self { position, time, membership, membership_index, sessions, state };
         let is_valid = membership_index <= position.index

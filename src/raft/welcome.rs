@@ -54,6 +54,18 @@ impl Node {
         self.ledger().is_some() && self.outbox.session().is_some_and(|it| it <= self.applied.min(self.durable()))
     }
 
+    /// Returns the last committed entry of each term since the snapshot, newest first.
+    pub(crate) fn ends_of_terms(&self) -> impl Iterator<Item = LogPosition> {
+        let before = |end: &LogPosition| Some(self.log.agreement(end.index, Term(end.term.0.checked_sub(1)?)));
+        let start = self.snapshots.stored_index().max(LogIndex(1));
+        std::iter::successors(self.position_at(self.commit), before).take_while(move |end| end.index >= start)
+    }
+
+    /// Returns the last entry that this log shares with one that has these [ends of terms](Self::ends_of_terms).
+    pub(crate) fn last_shared(&self, ends: &[LogPosition]) -> Option<LogPosition> {
+        ends.iter().find_map(|end| Some(self.log.agreement(end.index, end.term)).filter(|own| own.term == end.term))
+    }
+
     /// Returns whether this log is known to continue another one that ends at `end`.
     pub(crate) fn continues(&self, end: LogPosition) -> bool {
         end.index == LogIndex(0) || self.log.holds(end)

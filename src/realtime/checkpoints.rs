@@ -38,6 +38,7 @@ impl Checkpoints {
     pub fn save(&mut self, room: &Room, now: f64, (header, layouts): (StreamHeader, &[u32]), all: &mut [Outgoing]) {
         let applied = room.status().applied;
         match &mut self.in_flight {
+            Some((.., 0)) => self.finish(all, true),
             // The time counts only once the room decides again.
             Some((sent, before, _)) if applied == *before => *sent = now,
             Some((sent, ..)) if now >= *sent + PATIENCE => self.finish(all, false),
@@ -90,7 +91,7 @@ fn propose(
 ) -> usize {
     let mut writer = PacketWriter::new(header, BYTES_MAX);
     for outgoing in all {
-        let chosen = outgoing.items.iter().filter(|item| is_chosen(item));
+        let chosen = outgoing.items.iter().filter(|item| is_chosen(item) && !item.is_untouched);
         let batch = Batch { has_notes: false, ..outgoing.batch };
         chosen.for_each(|item| writer.sample(&batch, outgoing.is_sized, outgoing.saved_entry(item)));
     }

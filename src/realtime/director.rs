@@ -47,7 +47,10 @@ pub fn is_director(directors: Query<(), (With<Director>, With<Mine>)>) -> bool {
 /// }
 /// ```
 #[derive(SystemParam)]
-pub struct Directing<'w, 's>(Shared<'w, 's, &'static Owner, With<Director>>);
+pub struct Directing<'w, 's> {
+    directors: Shared<'w, 's, &'static Owner, With<Director>>,
+    room: RoomCommands<'w>,
+}
 
 impl HandlerParam for Directing<'_, '_> {
     fn uses(uses: &mut Vec<TypeUse>) {
@@ -58,14 +61,18 @@ impl HandlerParam for Directing<'_, '_> {
 impl Directing<'_, '_> {
     /// Returns the director. A new room has none for a moment.
     pub fn node(&self) -> Option<NodeId> {
-        self.0.iter().next().map(|(_, owner)| owner.node())
+        self.directors.iter().next().map(|(_, owner)| owner.node())
     }
 
     /// Returns the owner for what the director spawns.
     ///
     /// # Errors
-    /// Rejects any other author, including a director that has been replaced and doesn't know it yet.
+    /// Rejects any other author, including a director that has been replaced and doesn't know it yet. A
+    /// [carried](Decided::is_carried) command passes, because its author was the director of its own group.
     pub fn require(&self, author: NodeId) -> Result<Owner, Reject> {
+        if self.room.is_carried() {
+            return Ok(Owner::adoptable(self.node().unwrap_or(author)));
+        }
         self.node().filter(|node| *node == author).map(Owner::adoptable).or_reject("only the director can do this")
     }
 }

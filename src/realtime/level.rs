@@ -122,7 +122,7 @@ pub(super) fn handle(
             let earlier = (has_children && level.placed > 0).then(|| placed.iter()).into_iter().flatten();
             let mut ids: BTreeMap<_, _> = earlier.map(|(id, key)| (*key, id)).collect();
             for Piece { key, parent, is_owned, components } in pieces.iter().skip(known as usize).cloned() {
-                let id = room.spawn(key);
+                let id = room.place([level.number.into(), level.round.into(), level.file], level.placed, key);
                 if let Some(parent) = parent.and_then(|parent| ids.get(&parent)) {
                     room.insert(id, SharedChildOf(*parent));
                 }

@@ -9,8 +9,8 @@ use super::{
 use crate::{
     lifecycle::{OnDiscard, OnInsert},
     replicate::{
-        self, QuorumAppExt, QuorumSystems, Rejoined, Room, SharedIn,
-        placing::{self, PlacedKey, Unplaced},
+        self, QuorumAppExt, QuorumSystems, Room, SharedIn,
+        placing::{self, PlacedKey, Respawned, Unplaced},
         shared_state,
     },
     state::{self, SharedChildOf},
@@ -127,14 +127,15 @@ impl Plugin for LevelsPlugin {
             .add_command(level::handle)
             .add_observer(begin)
             .add_observer(end)
-            // All copies are new then.
-            .add_observer(|it: On<Rejoined>, mut loaders: Query<&mut Loader>| {
-                loaders
-                    .get_mut(it.room)
-                    .into_iter()
-                    .for_each(|mut loader| (loader.round, loader.bound_at) = (None, None));
-            })
+            .add_observer(load_again)
             .add_systems(PreUpdate, systems.after(replicate::queue_updates).before(StreamSystems::Receive));
+    }
+}
+
+fn load_again(respawned: On<Respawned>, mut loaders: Query<&mut Loader>) {
+    if let Ok(mut loader) = loaders.get_mut(respawned.room) {
+        loader.round = None;
+        loader.bound_at = None;
     }
 }
 

@@ -40,6 +40,8 @@ pub(super) struct Item {
     pub saved_at: f64,
     /// Whether it has changed since its last checkpoint, and whether that is still on its way.
     pub is_unsaved: bool,
+    /// Whether it still has the log's value, with which it became this app's. Checkpoints leave it out then.
+    pub is_untouched: bool,
     pub is_in_flight: bool,
 }
 
@@ -100,6 +102,7 @@ impl Outgoing {
         id: u64,
         note: Note,
         happenings: Happenings,
+        is_untouched: impl FnOnce() -> bool,
         pack: impl FnOnce(&mut Vec<u8>) -> Option<usize>,
     ) -> bool {
         let (start, now) = (self.bytes.len(), self.batch.time);
@@ -121,6 +124,7 @@ impl Outgoing {
                 changed_at: now,
                 saved_at: now,
                 is_unsaved,
+                is_untouched: is_untouched(),
                 is_in_flight,
             });
             return true;
@@ -132,6 +136,7 @@ impl Outgoing {
             // The next checkpoint is due a second after the movement has begun.
             item.saved_at = if former.is_active() { former.saved_at } else { now };
             (item.changed_at, item.is_unsaved) = (now, true);
+            item.is_untouched &= !has_changed && !differs_from_log;
         }
         self.items.push(item);
         true

@@ -124,7 +124,7 @@ mod tests {
         for (number, (author, body)) in (1..).zip([(1, &build), (1, &rules), (2, &build), (3, &build), (1, &presence)])
         {
             let (index, author, serial) = (LogIndex(number), NodeId(author), Serial(number));
-            state.carry_out(body, CommandInfo { term, index, author, serial, time: LogTime(0), handler: 0 }).unwrap();
+            state.carry_out(body, CommandInfo::new(term, index, author, serial, LogTime(0))).unwrap();
         }
         let player =
             |id| wire::decode::<Player>(&state.store().get(SharedId(id), Player::NAME).unwrap().bytes, 64).unwrap();

@@ -45,6 +45,8 @@ struct Taken<T> {
     on_platform: Option<T>,
     note: Note,
     happenings: Happenings,
+    /// The committed value, in a room that carries work.
+    logged: Option<T>,
 }
 
 /// The last values of this app's entities that were despawned since the last samples, with their rooms.
@@ -89,15 +91,18 @@ impl<T: Streamable> Sampler<'_, '_, T> {
         let differs_from_log =
             !note.is_early && track.news.take().is_some() && stream.differs(&value, &track.committed);
         let happenings = Happenings { differs_from_log, ..std::mem::take(&mut track.happenings) };
-        Some(Taken { id, value, on_platform, note, happenings })
+        // At a meeting, the checkpoint of a friend who has only adopted a thing would move it back.
+        let logged = (moments.carries_work && !note.is_early).then(|| track.committed.clone());
+        Some(Taken { id, value, on_platform, note, happenings, logged })
     }
 }
 
-impl<T> Taken<T> {
+impl<T: Streamable> Taken<T> {
     /// Returns `false` if the value can't be sent.
     #[inline]
     fn add_to(&self, outgoing: &mut Outgoing, stream: &Stream<T>) -> bool {
-        outgoing.add(self.id, self.note, self.happenings, |bytes| {
+        let is_untouched = || self.logged.as_ref().is_some_and(|logged| !stream.differs(&self.value, logged));
+        outgoing.add(self.id, self.note, self.happenings, is_untouched, |bytes| {
             let end =
                 stream.packing.pack(self.on_platform.as_ref().unwrap_or(&self.value), bytes).then_some(bytes.len());
             end.filter(|_| self.on_platform.is_none() || stream.packing.pack(&self.value, bytes))
@@ -230,9 +235,13 @@ fn record<T: Streamable>(
         recorded.begin(batch, stream.packing.size().is_some());
         for (id, _, value, mut track) in shown {
             let has_jumped = std::mem::take(&mut track.has_unrecorded_jump);
-            recorded.add(id.0, Note::default(), Happenings { has_jumped, ..Happenings::default() }, |bytes| {
-                stream.packing.pack(value, bytes).then_some(bytes.len())
-            });
+            recorded.add(
+                id.0,
+                Note::default(),
+                Happenings { has_jumped, ..Happenings::default() },
+                || false,
+                |bytes| stream.packing.pack(value, bytes).then_some(bytes.len()),
+            );
         }
     }
 }

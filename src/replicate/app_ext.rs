@@ -134,6 +134,19 @@ pub trait QuorumAppExt {
     /// Panics if another whisper has the same name.
     fn add_whisper<T: Portable>(&mut self) -> &mut Self;
 
+    /// Lets worlds open that contain a component or resource which the game no longer has. `name` is its former
+    /// [`Portable::NAME`]. The stored values are ignored, and vanish with their entities.
+    ///
+    /// Without this, such a world fails to open, because it may as well be from a newer version of the game.
+    fn retire(&mut self, name: &'static str) -> &mut Self
+    where
+        Self: BorrowMut<App>,
+    {
+        let app: &mut App = self.borrow_mut();
+        app.world_mut().get_resource_or_init::<StateRegistry>().retire(name);
+        self
+    }
+
     /// Registers a type for [`Room::send_to`](super::Room::send_to) and [`On<Received<T>>`](super::Received).
     ///
     /// # Panics

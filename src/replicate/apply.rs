@@ -2,7 +2,7 @@
 
 use super::{
     BlobLoaded, BlobUnavailable, Carried, CopyKept, Diverged, NewIdentity, Outcome, Proposal, Read, Room, RoomState,
-    Undelivered, continue_as_new, inspect,
+    Saved, Undelivered, continue_as_new, inspect,
     machine::{Report, Step},
     moments::Moments,
     outcomes::{finish_read, restore_outbox, settle, settle_rest, with_pending},
@@ -12,7 +12,10 @@ use super::{
     shared_state::{self, SharedState},
     whisper,
 };
-use crate::room::{Connection, RoomError, Shared, StateError, Update};
+use crate::{
+    room::{Connection, Request, RoomError, RoomStatus, Shared, StateError, Update},
+    state::Conflict,
+};
 use bevy_ecs::prelude::*;
 use bevy_reflect::prelude::*;
 use std::{sync::Arc, time::Duration};
@@ -67,7 +70,9 @@ fn apply_updates(world: &mut World, rooms: &mut QueryState<Entity, With<Room>>) 
         room.apply_updates(world, frame);
         prediction::refresh(world, room.entity);
         with(world, room.entity, |it: &mut Moments| {
-            it.knows_owner_commands = room.state.lock().shown().knows_owner_commands()
+            let machine = room.state.lock();
+            it.knows_owner_commands = machine.shown().knows_owner_commands();
+            it.carries_work = machine.state().store().work.is_carried;
         });
         inspect::fill_tail(world, room.entity, &room.state);
         if let Some(mut room) = world.get_mut::<Room>(room.entity)
@@ -161,13 +166,27 @@ impl RunningRoom {
     fn lasting_conflict(&self, world: &mut World) -> Option<StateError> {
         self.end(world).filter(|end| *end == End::Running)?;
         let status = world.get::<Room>(self.entity)?.status();
-        let conflict = self.state.lock().state().conflict(status.node?, &status.peers);
+        let conflict = self.conflict(status);
         let (now, mut progress) = (self.shared.now(), world.get_mut::<Progress>(self.entity)?);
         progress.conflict_since = conflict.as_ref().map(|_| progress.conflict_since.unwrap_or(now));
         let since = progress.conflict_since?;
         // In a quiet room, no other update would come.
         self.shared.wake_app();
         conflict.filter(|_| now >= since + CONFLICT_PATIENCE).map(StateError::from)
+    }
+
+    /// A peer on another branch can't tell this one about its update, so its build may be out of date here. Where there are
+    /// branches, players therefore compare with their leader, unless that is a witness.
+    fn conflict(&self, status: &RoomStatus) -> Option<Conflict> {
+        let machine = self.state.lock();
+        let state = machine.state();
+        let with_any_peer = state.conflict(status.node?, &status.peers)?;
+        match self.shared.view(|view| view.goes_on.then(|| view.fellows.clone())) {
+            Some(fellows) if state.store().builds.contains_key(&status.leader?) => {
+                state.conflict(status.node?, &fellows)
+            }
+            _ => Some(with_any_peer),
+        }
     }
 }
 
@@ -188,7 +207,9 @@ fn apply_update(world: &mut World, room: Entity, update: Update) {
         Update::CopyKept(number) => {
             let copy = world.get::<Room>(room).and_then(|room| room.copies.iter().find(|copy| copy.number == number));
             copy.cloned().into_iter().for_each(|copy| world.trigger(CopyKept { room, copy }));
+            with(world, room, |room: &mut Room| _ = room.request(Request::CopyReported(number)));
         }
+        Update::Saved { save, missing_blobs } => world.trigger(Saved { room, save, missing_blobs }),
         Update::Invited(invitation) => with(world, room, |room: &mut Room| room.invited(invitation)),
         Update::Accepted { ticket, serial } => {
             with_pending(world, room, |pending| pending.accept(Proposal(ticket), serial));

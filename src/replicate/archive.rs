@@ -2,7 +2,7 @@
 
 use crate::{
     blobs::Content,
-    raft::{Command, LogIndex, LogTime, NodeId, Term},
+    raft::{Command, LogIndex, LogTime, NodeId, Past, Term},
     state::{Archived, Blob, Envelope, Portable, StateRegistry},
     wire::{self, DECODE_BYTES_MAX, Expiring},
 };
@@ -101,9 +101,12 @@ impl ArchivedCommand {
     /// Decodes the command. Returns `None` if it has another type, had expired, or can't be decoded.
     #[must_use]
     pub fn open<T: Portable>(&self) -> Option<T> {
-        let body = match Expiring::open(&self.command.body) {
-            Some(expiring) => Some(expiring.command).filter(|_| !expiring.is_over(self.time))?,
-            None => &self.command.body,
+        let (past, body) = Past::split(&self.command.body);
+        let body = match Expiring::open(body) {
+            Some(expiring) => {
+                Some(expiring.command).filter(|_| !expiring.is_over(past.map_or(self.time, |past| past.time)))?
+            }
+            None => body,
         };
         Envelope::read(body).filter(|envelope| envelope.name == T::NAME)?.open_catching_panics()
     }

@@ -3,7 +3,7 @@
 use super::game_state::GameState;
 use crate::{
     state::{self, Envelope, Portable},
-    wire::{self, WireError},
+    wire::WireError,
 };
 use bytes::Bytes;
 
@@ -12,7 +12,7 @@ use bytes::Bytes;
 /// # Errors
 /// Returns an error if the state can't be encoded.
 pub fn game_state(bytes: &[u8]) -> Option<Result<Vec<u8>, WireError>> {
-    GameState::open(bytes).ok().map(|state| wire::encode(&state))
+    GameState::open(bytes).and_then(|state| state.seal()).ok().map(|sealed| Ok(sealed.into()))
 }
 
 /// Encodes a value with its envelope.

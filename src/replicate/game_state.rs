@@ -5,7 +5,7 @@ use crate::{
     raft::{LogIndex, SNAPSHOT_BYTES_MAX},
     room::StateError,
     state::{Store, StoreHead},
-    wire::{self, BlobKey, ClusterId, DECODE_BYTES_MAX, Rules},
+    wire::{self, BlobKey, ClusterId, Rules, Tally},
 };
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -21,7 +21,7 @@ pub struct Parent {
 }
 
 /// Everything that a room's commands have changed, with the same bytes on every peer.
-#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct GameState {
     /// The room that this one continues.
     pub parent: Option<Parent>,
@@ -37,7 +37,10 @@ impl GameState {
     /// # Errors
     /// Returns an error if the state is too large.
     pub fn seal(&self) -> Result<Bytes, StateError> {
-        let bytes = wire::encode(self).expect("names, numbers and bytes can always be encoded");
+        let mut bytes =
+            wire::encode(&(self.parent, &self.rejections)).expect("names and numbers can always be encoded");
+        self.shared.seal_onto(&mut bytes);
+        bytes.shrink_to_fit();
         match bytes.len() {
             ..=SNAPSHOT_BYTES_MAX => Ok(bytes.into()),
             bytes => Err(StateError::TooLarge { bytes, limit: SNAPSHOT_BYTES_MAX }),
@@ -49,8 +52,18 @@ impl GameState {
     /// # Errors
     /// Returns an error if the bytes aren't the canonical encoding of a valid state.
     pub fn open(bytes: &[u8]) -> Result<Self, StateError> {
-        let state = wire::decode_canonical::<Self>(bytes, DECODE_BYTES_MAX).map_err(|_| StateError::Malformed)?;
-        if state.rejections.is_valid() { Ok(state) } else { Err(StateError::Malformed) }
+        let is_valid = |state: &Self| state.rejections.is_valid() && state.seal().is_ok_and(|sealed| sealed == bytes);
+        Self::decode(bytes).filter(is_valid).ok_or(StateError::Malformed)
+    }
+
+    /// Decodes a state on whose bytes the room has agreed, so that they needn't be checked again.
+    pub fn decode(bytes: &[u8]) -> Option<Self> {
+        let ((parent, rejections), rest) = wire::decode_front(bytes)?;
+        Some(Self { parent, rejections, shared: Store::open(rest)? })
+    }
+
+    pub fn tally(bytes: &[u8]) -> Option<Tally> {
+        Some(Self::decode(bytes)?.shared.work.tally)
     }
 
     /// Returns the rules in an encoded state, without decoding its entities.
@@ -62,9 +75,8 @@ impl GameState {
     /// Returns up to `count` blobs to which an encoded state refers, or `None` if it can't be decoded. That needs none
     /// of the game's types.
     pub fn blobs(bytes: &[u8], count: usize) -> Option<BTreeSet<BlobKey>> {
-        // The room has agreed on the bytes, so they needn't be checked again.
-        let state: Self = wire::decode(bytes, DECODE_BYTES_MAX).ok()?;
-        Some(state.shared.blobs().take(count).collect())
+        let blobs: BTreeSet<_> = Self::decode(bytes)?.shared.blobs().collect();
+        Some(blobs.into_iter().take(count).collect())
     }
 }
 
@@ -116,7 +128,7 @@ mod tests {
             let index = u.int_in_range(0..=changed.len() - 1)?;
             changed[index] ^= u.int_in_range(1..=255)?;
             if let Ok(state) = GameState::open(&changed) {
-                assert_eq!(wire::encode(&state).unwrap(), changed);
+                assert_eq!(state.seal().unwrap(), changed);
             }
             Ok(())
         });

@@ -51,13 +51,13 @@ impl GoOn {
 impl Room {
     /// Sets a rule: any group of editors goes on without the others, under the same invitation, and admits newcomers.
     ///
-    /// When groups meet again, the larger one usually keeps its state. The other's players get that state and a
-    /// [`Rejoined`](super::Rejoined) event. Their commands are decided again: once each, in their authors' order, and
-    /// even if those authors are gone. So a command that was accepted can be rejected later. Only owners may
-    /// [remove](Self::remove) members, change their permissions or renew the invitation.
+    /// When groups meet again, the one that has done more keeps its world. The other's players get that world and a
+    /// [`Rejoined`](super::Rejoined) event. Their commands are then added to it, with their time and their dice: once each,
+    /// in order, and even if their authors are gone. If one that was accepted no longer fits, its world is
+    /// [kept as a copy](CopyKept). Only owners may [remove](Self::remove) members, change their permissions or renew the
+    /// invitation.
     ///
-    /// **A world that lasts for several sessions can lose progress** that way, without any event that says so. Read
-    /// "Lasting worlds can lose progress" in `docs/games.md` first.
+    /// For a world that friends play in on different days, call [`lasting`](Self::lasting).
     ///
     /// An owner can change this rule, but a room never loses it. Builds of this crate without it can't enter the room.
     ///
@@ -75,7 +75,15 @@ impl Room {
         self.with_entry(|entry| entry.options.node.go_on = Some(wanted))
     }
 
-    /// Returns whether the room has that rule, as far as this player knows.
+    /// Sets the rule for a world that friends share on any evening: whoever opens it can play within two seconds, alone or
+    /// offline, and everybody's work comes together when they meet. Also give the room a [store](Self::store) or a
+    /// [profile](Self::profile). `docs/lasting-worlds.md` has an example.
+    #[must_use]
+    pub fn lasting(self) -> Self {
+        self.go_on(GoOn::after(Duration::from_secs(2)).even_offline())
+    }
+
+    /// Returns whether the room goes on without a majority, as far as this player knows.
     pub fn goes_on(&self) -> bool {
         self.shared().is_some_and(|shared| shared.view(|view| view.goes_on))
     }
@@ -110,11 +118,17 @@ impl Room {
     /// }
     /// ```
     pub fn open_copy(&self, copy: &RoomCopy, rendezvous: impl Into<String>) -> Self {
-        let room = Self::enter(OpenMode::Copy { rendezvous: rendezvous.into(), copy: copy.clone() });
-        room.with_entry(|entry| entry.copies = self.handle().map(|handle| (handle, copy.clone())))
+        let room = match copy.save() {
+            Some(save) => Self::open(rendezvous).starting_from(save.clone()),
+            None => Self::enter(OpenMode::Copy { rendezvous: rendezvous.into(), copy: copy.clone() }),
+        };
+        room.with_entry(|entry| {
+            entry.options.node.go_on = copy.rule.map(|rule| WantedRule { rule, spares_older_builds: false });
+            entry.copies = self.handle().map(|handle| (handle, copy.clone()));
+        })
     }
 
-    /// Deletes one of these copies. Nothing else does.
+    /// Deletes one of these copies. A copy from a meeting also goes once the room has all of its work.
     pub fn delete_copy(&self, copy: &RoomCopy) {
         self.request(Request::DeleteCopy(copy.number));
     }
@@ -136,15 +150,17 @@ pub struct Carried {
     pub commands: usize,
 }
 
-/// Triggered on the room's entity if nobody could bring along all that this player's former group had done. That
-/// happens if the commands reached it only in a snapshot, or if their authors may no longer edit.
+/// Triggered on the room's entity if the room's world lacks work that this player has seen accepted. That happens if
+/// carried commands are rejected or have to wait, if their authors may no longer edit, and when an owner loads a save.
+///
+/// A player who was away at the time gets it on returning. [`RoomCopy::missing`] says how much is missing.
 #[derive(EntityEvent, Clone, Debug)]
 #[non_exhaustive]
 pub struct CopyKept {
     /// The room.
     #[event_target]
     pub room: Entity,
-    /// The room as that group had it. It stays in the store.
+    /// The world that has this work. It stays in the store.
     pub copy: RoomCopy,
 }
 

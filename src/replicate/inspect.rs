@@ -78,6 +78,7 @@ impl LogTail {
 }
 
 fn name_of(body: &[u8]) -> String {
+    let (_, body) = crate::raft::Past::split(body);
     let inner = Expiring::open(body).and_then(|expiring| Envelope::read(expiring.command));
     inner.or_else(|| Envelope::read(body)).map_or("", |envelope| envelope.name).to_owned()
 }

@@ -9,7 +9,10 @@ use super::{
     recording::{Playback, Recorder},
     shared_state::{self, SharedState},
 };
-use crate::{lifecycle::OnRemove, room::Connection};
+use crate::{
+    lifecycle::{OnDiscard, OnRemove},
+    room::Connection,
+};
 use bevy_ecs::prelude::*;
 
 /// Cleans up after a room that was despawned, or removed from its entity.
@@ -23,6 +26,13 @@ pub(super) fn clean_up(removed: OnRemove<Room>, mut commands: Commands) {
             }
         }
     });
+}
+
+/// Ends a recording at once. The state machine goes on until its last state is stored.
+pub(super) fn stop_recording(left: OnDiscard<SharedState>, states: Query<&SharedState>) {
+    if let Ok(state) = states.get(left.entity) {
+        state.lock().taps.recorder = None;
+    }
 }
 
 /// Removes the state and the peers of a former room from its entity, and its resources from the app.

@@ -28,6 +28,7 @@ mod log_problems;
 mod machine;
 mod members;
 pub(crate) mod moments;
+mod old_store;
 mod online;
 #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
 mod open_here;
@@ -54,6 +55,7 @@ mod roller;
 mod room;
 mod room_handle;
 mod room_internals;
+mod saving;
 pub(crate) mod shared_state;
 mod start;
 mod start_options;
@@ -93,6 +95,7 @@ pub(crate) use reports::show_executed;
 pub use roller::Roller;
 pub use room::{Room, RoomState, WhisperError};
 pub use room_handle::RoomHandle;
+pub use saving::{SaveLoaded, Saved};
 #[cfg(feature = "playtest")]
 pub(crate) use start::DrivenByHand;
 pub use state_events::{Diverged, Rejoined, StateRestored};
@@ -103,7 +106,7 @@ pub(crate) use whisper::Whispers;
 
 pub use crate::{
     compat::{HasStart, IntoHandler},
-    room::{Connection, RoomCopy},
+    room::{Connection, RoomCopy, RoomSave, SaveError},
 };
 // Where the first release had it. A hidden path would make `cargo-semver-checks` take the trait for sealed.
 #[doc(no_inline)]

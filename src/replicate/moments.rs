@@ -33,6 +33,7 @@ pub(crate) struct Moments {
     pub(super) cause: Cause,
     /// Whether all builds know [`OwnerCommand`] and the notes of samples.
     pub knows_owner_commands: bool,
+    pub carries_work: bool,
     /// The time of the last tick, until the streams have taken it.
     pub ticked: Option<LogTime>,
     departing: BTreeMap<SharedId, (f64, Entity)>,

@@ -10,7 +10,7 @@ use crate::{
     lifecycle::OnDiscard,
     raft::{LogIndex, Serial},
     room::ReadError,
-    wire::{Expiring, is_from_room},
+    wire::{Expiring, is_from_room, is_load},
 };
 use bevy_ecs::prelude::*;
 use bytes::Bytes;
@@ -23,7 +23,8 @@ pub(super) fn with_pending<T>(world: &World, room: Entity, change: impl FnOnce(&
 
 /// Creates proposals for commands that are in the outbox although the app isn't waiting for them.
 pub(super) fn restore_outbox(world: &mut World, room: Entity, outbox: Vec<(Serial, Bytes)>) {
-    let is_waiting = |(_, body): &(Serial, Bytes)| !is_from_room(body) && Expiring::open(body).is_none();
+    let is_waiting =
+        |(_, body): &(Serial, Bytes)| !is_from_room(body) && !is_load(body) && Expiring::open(body).is_none();
     for (serial, body) in outbox.into_iter().filter(is_waiting) {
         let proposal = with_pending(world, room, |pending| {
             let proposal = pending.issue_proposal(body.clone())?;

@@ -25,6 +25,12 @@ impl Portable for PlacedKey {
 #[derive(Component, Default)]
 pub(crate) struct Unplaced(pub BTreeMap<PlacedKey, SharedId>);
 
+/// Triggered when another branch or a save has replaced all copies, so that the level has to be loaded again.
+#[derive(Event)]
+pub(crate) struct Respawned {
+    pub room: Entity,
+}
+
 /// Returns whether the spawn with which these changes begin has to wait for its loaded entity.
 pub(super) fn withhold(world: &mut World, room: Entity, changes: &[Change]) -> bool {
     let Some(placed) = world.resource::<StateRegistry>().by_name(PlacedKey::NAME) else { return false };

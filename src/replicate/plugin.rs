@@ -83,6 +83,7 @@ impl Plugin for QuorumPlugin {
             .add_observer(start_room)
             .add_observer(outcomes::settle_on_leaving)
             .add_observer(leaving::clean_up)
+            .add_observer(leaving::stop_recording)
             .add_observer(copies::despawn_all)
             .add_observer(copies::notice_despawn)
             .add_observer(blobs::keep)

@@ -11,7 +11,7 @@ use super::{
 use crate::{
     raft::{LogIndex, Serial},
     state::{
-        Change, CommandInfo, Envelope, Owner, Portable, PredictedState, RealIds, Reject, Reseal, SharedChildOf,
+        Age, Change, CommandInfo, Envelope, Owner, Portable, PredictedState, RealIds, Reject, Reseal, SharedChildOf,
         SharedId, Value,
     },
 };
@@ -248,7 +248,7 @@ impl Predictions {
             if may_edit && Envelope::read(command).is_some_and(|command| wanted.0.contains(command.name)) {
                 let index = LogIndex(room.status().applied.0 + 1 + self.guesses.len() as u64);
                 let (term, serial, time) = (room.status().term, Serial(proposal.0), room.time());
-                let info = CommandInfo { term, index, author, serial, time, handler: 0 };
+                let info = CommandInfo::new(term, index, author, serial, time);
                 self.guesses.push(Guess {
                     proposal,
                     command: command.clone(),
@@ -271,7 +271,10 @@ impl Predictions {
     /// Returns the provisional and the real ids of the spawns that have turned out as predicted.
     fn confirm(&mut self, guess: &Guess, committed: &[Change]) -> Vec<(SharedId, SharedId)> {
         let mut confirmed = Vec::new();
-        for ((provisional, predicted), (id, kinds)) in guess.spawns.iter().zip(spawns(committed)) {
+        let age = self.state.predicted().registry().by_name(Age::NAME);
+        for ((provisional, predicted), (id, mut kinds)) in guess.spawns.iter().zip(spawns(committed)) {
+            // Only a real id needs one.
+            kinds.retain(|kind| Some(*kind) != age);
             if *predicted == kinds && self.spawned.remove(provisional) {
                 let values: Vec<_> = self.covered.extract_if(keys_of(*provisional), |_, _| true).collect();
                 self.covered.extend(values.into_iter().map(|((_, kind), value)| ((id, kind), value)));

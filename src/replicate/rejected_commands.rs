@@ -59,6 +59,20 @@ impl Rejections {
         }
     }
 
+    /// Returns the outcome of a command that is known to be rejected, by `index` at the latest.
+    pub fn rejection(&self, author: NodeId, serial: Serial, index: LogIndex) -> Outcome {
+        match self.outcome(author, serial, index) {
+            Outcome::Committed(_) | Outcome::Unknown => {
+                Outcome::of(index, Err(Reject::because("it doesn't fit what the others have done in the meantime")))
+            }
+            rejected => rejected,
+        }
+    }
+
+    pub fn ids(&self) -> impl Iterator<Item = (NodeId, Serial)> {
+        self.recent.iter().flat_map(|(author, recent)| recent.iter().map(|rejection| (*author, rejection.serial)))
+    }
+
     /// Returns whether [`record`](Self::record) could have produced this value.
     pub fn is_valid(&self) -> bool {
         let valid = |recent: &VecDeque<Rejection>| {

@@ -1,7 +1,7 @@
 //! Shows the reports of a room's state machine in the app: first the changes, then their events.
 
 use super::{
-    Archive, CaughtUp, Outcome, Read, Rejoined, Room, Settled, StateRestored, Upgraded,
+    Archive, CaughtUp, Outcome, Read, Rejoined, Room, SaveLoaded, Settled, StateRestored, Upgraded,
     command_handlers::{CommandContext, CommandEvents},
     copies,
     inspect::Digested,
@@ -44,6 +44,10 @@ pub(super) fn show(world: &mut World, room: Entity, report: Report) -> Step {
                 finish_read(world, room, read, Err(Blocked::NoLeader.into()));
             }
             with(world, room, |room: &mut Room| room.forget_store());
+        }
+        Report::Loaded { is_replayed } => {
+            world.trigger(SaveLoaded { room, replayed: is_replayed });
+            world.flush();
         }
         Report::Repeated(commands) => restore_outbox(world, room, commands),
         Report::Rejoined(rejoin) => show_rejoined(world, room, rejoin),
@@ -183,8 +187,11 @@ fn show_accepted(world: &mut World, mut accepted: Accepted, context: CommandCont
 }
 
 fn show_restored(world: &mut World, room: Entity, restoration: Restoration) {
-    let Restoration { index, parent, differed, upgraded } = restoration;
+    let Restoration { index, parent, differed, upgraded, has_respawned } = restoration;
     with(world, room, |room: &mut Room| room.restored(index, parent));
+    if has_respawned {
+        world.trigger(super::placing::Respawned { room });
+    }
     world.trigger(StateRestored { room, index, differed });
     world.flush();
     // This peer's own store ends with the upgraded snapshot only when it is opened for the first time.
@@ -197,7 +204,7 @@ fn show_restored(world: &mut World, room: Entity, restoration: Restoration) {
 fn show_rejoined(world: &mut World, room: Entity, rejoin: Rejoin) {
     let Rejoin { repeated, carried, dropped, expired, has_gap } = rejoin;
     let rejoined = Rejoined { room, repeated: repeated.len(), carried, dropped, expired, has_gap };
-    if rejoined.repeated + expired > 0 || has_gap {
+    if expired > 0 || has_gap {
         tracing::warn!(
             "the room went on without this player; {} of its commands are decided again, and {expired} have expired{}",
             rejoined.repeated,

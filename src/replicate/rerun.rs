@@ -81,8 +81,7 @@ impl Rerun {
     pub fn prepare<T: Portable>(&mut self, command: &T) -> Result<(), Reject> {
         let body = seal(command).map_err(|error| Reject::because(error.to_string()))?;
         let time = self.state.store().time;
-        let info =
-            CommandInfo { term: Term(0), index: LogIndex(0), author: NodeId(0), serial: Serial(0), time, handler: 0 };
+        let info = CommandInfo::new(Term(0), LogIndex(0), NodeId(0), Serial(0), time);
         self.has_moved = true;
         self.state.carry_out(&body, info).map_err(|error| Reject::because(error.to_string()))?.result
     }
@@ -94,7 +93,7 @@ impl Rerun {
     pub fn carry_out(&mut self, command: &ArchivedCommand) -> Result<bool, StateError> {
         let &ArchivedCommand { index, time, term, command: Command { author, serial, ref body } } = command;
         self.has_moved = true;
-        let effects = self.state.carry_out(body, CommandInfo { term, index, author, serial, time, handler: 0 })?;
+        let effects = self.state.carry_out(body, CommandInfo::new(term, index, author, serial, time))?;
         Ok(effects.accepted.iter().any(|accepted| !accepted.name.starts_with(RESERVED)))
     }
 

@@ -5,7 +5,7 @@ use crate::{
     raft::LogTime,
     state::joint_roll::{JointRoll, Part, RollStep, Step},
 };
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 /// A step is made again after this time, because a handler may have rejected its command.
 const REPEAT_MS: u64 = 2_000;
@@ -44,7 +44,10 @@ impl Roller {
         let (me, now) = (room.status().node.filter(|_| room.is_caught_up())?, room.time());
         room.status().permission.filter(|it| it.may_edit()).and(roll.awaited().next())?;
         let due = roll.players.get(&me).filter(|_| roll.awaited().any(|player| player == me));
-        let (key, is_late) = ((roll.id, due.map(|part| *part == Part::Missing)), now >= roll.deadline());
+        let key = (roll.id, due.map(|part| *part == Part::Missing));
+        // Nobody could use the time that a meeting has added.
+        let has_jumped = room.shared()?.clock().has_jumped_within(Duration::from_millis(roll.patience_ms));
+        let is_late = now >= roll.deadline() && !has_jumped;
         self.made.retain(|_, made| now.0.abs_diff(made.0) < REPEAT_MS);
         if (due.is_none() && !is_late) || self.made.contains_key(&key) {
             return None;

@@ -64,6 +64,9 @@ pub struct Room {
     pub(super) hiding: Hiding,
     #[reflect(ignore)]
     pub(super) copies: Vec<super::RoomCopy>,
+    /// The state machine, if its state can be saved.
+    #[reflect(ignore)]
+    pub(super) machine: std::sync::Weak<std::sync::Mutex<super::machine::Machine>>,
     #[reflect(ignore)]
     pub(super) recorder: Option<Recorder>,
     #[cfg(feature = "webrtc")]
@@ -178,7 +181,7 @@ impl Room {
     /// Use it for shots, jumps and everything else that must not happen long after the key was pressed. Allow for a round
     /// trip and an election: half a second suits most games. The command also expires if this app restarts.
     ///
-    /// A command that has reached the leader in time can still take effect late, if the leader loses its majority just then.
+    /// A command that was in time can still take effect late: if the leader loses its majority just then, or if it is carried.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -290,7 +293,8 @@ impl Room {
     ///
     /// Use it to show anything that depends on when commands happened, such as a countdown. It advances between
     /// commands, never runs backwards, and is never behind a command that the app has applied. It stops while the room
-    /// has no leader. With [`go_on`](Self::go_on), it can jump either way when this player gets another group's state.
+    /// has no leader. It jumps ahead when the evenings of a group that [played apart](Self::go_on) are added. Only in a
+    /// room that drops that group's commands, or in a pair, does it take the other group's time, which can be earlier.
     ///
     /// This is an estimate that differs from peer to peer. Handlers must use
     /// [`Decided::time`](crate::state::Decided::time).

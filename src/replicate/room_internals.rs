@@ -23,6 +23,7 @@ impl Room {
             is_watcher: false,
             hiding: Hiding::default(),
             copies: Vec::new(),
+            machine: std::sync::Weak::new(),
             recorder: None,
             #[cfg(feature = "webrtc")]
             doors: Default::default(),

@@ -6,9 +6,11 @@ use super::{
     game_state::GameState,
     leaving,
     machine::MachineRunner,
+    old_store,
     pending::Pending,
     progress::{Progress, with},
     recording::{self, Recorder},
+    saving,
     shared_state::{self, SharedState},
     start_options::Entry,
     whisper::Whispers,
@@ -17,7 +19,7 @@ use crate::{
     raft::Config,
     room::{
         BlobRequest, Connection, ManualDriver, NodeOptions, OpenMode, ReferenceReader, Reports, Request, RoomClock,
-        RoomError, bridge, drive,
+        RoomError, StoreLocation, bridge, drive,
     },
     state::{self, Archived, Portable, StateRegistry},
 };
@@ -85,8 +87,15 @@ fn try_start(world: &mut World, entity: Entity, mut entry: Entry, is_witness: bo
     let has_joined = entry.options.node.reports.build.is_none();
     with(world, entity, |progress: &mut Progress| progress.has_joined = has_joined);
     if state.lock().can_skip() {
-        let runner = MachineRunner::new(Arc::downgrade(&state.0), entry.manual_start.is_some());
-        entry.options.node.runner = Some(Box::new(runner));
+        let node = &mut entry.options.node;
+        node.runner = Some(Box::new(MachineRunner::new(state.0.clone(), entry.manual_start.is_some())));
+        node.is_stored = !matches!(entry.options.store.location, StoreLocation::Memory);
+        if node.is_stored {
+            state.lock().track_changes();
+            let registry = world.resource::<StateRegistry>().clone();
+            node.check_old_store = Some(Box::new(move |own, log| old_store::check(&registry, own, log)));
+        }
+        with(world, entity, |room: &mut Room| room.machine = Arc::downgrade(&state.0));
     } else {
         entry.options.node.early_mark_entries = None;
     }
@@ -100,7 +109,8 @@ fn fit_to_game(options: &mut NodeOptions, registry: &StateRegistry, is_witness: 
     options.config.witness |= is_witness;
     options.config.makes_snapshots = registry.has_types();
     options.rules_in_state = GameState::rules;
-    options.reader = Some(ReferenceReader { in_state: GameState::blobs, in_command: state::announced });
+    options.reader =
+        Some(ReferenceReader { in_state: GameState::blobs, in_command: state::announced, tally: GameState::tally });
     options.references = options.reader.filter(|_| is_witness);
     let interval = registry.tick_interval();
     if registry.plays() && !options.config.witness {
@@ -124,7 +134,11 @@ fn launch(
     inheritance: Option<Inheritance>,
     state: &SharedState,
 ) -> Result<(), RoomError> {
-    let Entry { mut options, manual_start, recording, copies, .. } = entry;
+    let Entry { mut options, manual_start, recording, copies, save, .. } = entry;
+    let saved_blobs = match save {
+        Some(save) => saving::begin_with(&save, &mut options.store.mode, world.resource::<StateRegistry>().clone())?,
+        None => Vec::new(),
+    };
     let (seed, mut parent, mut pending, mut archive) = (options.node.seed, None, Pending::default(), None);
     if let (OpenMode::Open { rendezvous }, Some(inheritance)) = (&options.store.mode, inheritance) {
         options.store.mode = OpenMode::Continue { rendezvous: rendezvous.clone(), start: inheritance.start };
@@ -149,6 +163,7 @@ fn launch(
         }
     };
     state.lock().connect(handle.clone());
+    saving::add_blobs(&handle, saved_blobs);
     if let Some((old, copy)) = copies {
         blobs::pass_on(copy.blobs(), &old, &handle);
     }

@@ -14,6 +14,8 @@ pub(super) struct Entry {
     pub continues: Option<Entity>,
     /// The copy that the new room starts as, and the room that has its blobs.
     pub copies: Option<(super::RoomHandle, crate::room::RoomCopy)>,
+    /// The world that the new room begins with.
+    pub save: Option<crate::room::RoomSave>,
     /// The start time of a room that a test drives by hand. `None` if the room gets its own driver.
     pub manual_start: Option<Moment>,
     /// Where the room is recorded.
@@ -34,6 +36,7 @@ impl Entry {
             options: RoomOptions::new(mode),
             continues: None,
             copies: None,
+            save: None,
             manual_start: None,
             recording: None,
             replay: None,

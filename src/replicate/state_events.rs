@@ -60,8 +60,8 @@ pub struct Diverged {
 /// Triggered on the room's entity when this player returns to a room that has
 /// gone on without it, [in any group](super::Room::go_on) or [as a pair](super::Room::go_on_alone_after).
 ///
-/// By then, the app shows the others' state, in new copies of all entities. The commands that this player had
-/// committed apart are no longer part of it. They are proposed again: each gets a [`Restored`](super::Restored) event
+/// By then, the app shows the others' state. Entities are spawned anew, unless the room carries work and has no streams.
+/// The commands that this player had committed apart are proposed again: each gets a [`Restored`](super::Restored) event
 /// after this one, and is then settled with its new outcome.
 ///
 /// ```
@@ -80,7 +80,7 @@ pub struct Rejoined {
     pub room: Entity,
     /// The number of commands that are proposed again.
     pub repeated: usize,
-    /// The number of commands that aren't, because they were proposed [with a time limit](super::Room::propose_within).
+    /// The number of commands [with a time limit](super::Room::propose_within) that aren't.
     pub expired: usize,
     /// The number of other players' commands that this one brings along.
     pub carried: usize,

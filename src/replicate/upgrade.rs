@@ -148,6 +148,6 @@ impl Backlog {
                 "the stored command `{name}` at index {index} has no handler; register one with `add_command`"
             );
         }
-        Some((body, CommandInfo { term, index, author, serial, time, handler: 0 }))
+        Some((body, CommandInfo::new(term, index, author, serial, time)))
     }
 }

@@ -1,6 +1,6 @@
 //! Updates from the consensus world: those for the app, and those for the state machine in log order.
 
-use super::{RoomCopy, RoomError, StateError};
+use super::{Patch, RoomCopy, RoomError, RoomSave, StateError};
 use crate::blobs::{BlobId, BlobProblem};
 use crate::{
     raft::{
@@ -45,6 +45,11 @@ pub(crate) enum Update {
     Copies(Vec<RoomCopy>),
     /// The one with this number is new.
     CopyKept(u32),
+    /// A save has got its blobs, except for this many.
+    Saved {
+        save: RoomSave,
+        missing_blobs: usize,
+    },
     /// A new invitation replaces the current one.
     Invited(Invitation),
     /// A proposal is in the outbox, under this serial.
@@ -108,6 +113,12 @@ pub(crate) enum LogUpdate {
     Rejoined(Rejoin),
     /// These commands of this node are proposed again.
     Repeated(Vec<(Serial, Bytes)>),
+    /// One of those was accepted on its own branch, but has been rejected here.
+    Lost { author: NodeId, serial: Serial },
+    /// What an earlier process had made of the commands that follow. It counts instead of what this build makes of them.
+    Resume(Vec<Patch>),
+    /// Send back what has changed after an index. Nothing up to `snapshot` will be asked for again.
+    Patch { ticket: Ticket, after: LogIndex, snapshot: LogIndex },
     /// Every command up to this index has been delivered.
     Delivered(LogIndex),
 }
@@ -153,7 +164,15 @@ impl LogUpdate {
 
     /// Returns whether the app needs this even if a snapshot replaces the commands around it.
     fn outlasts_commands(&self) -> bool {
-        matches!(self, Self::Read { .. } | Self::Settled { .. } | Self::Rejoined(_) | Self::Repeated(_))
+        matches!(
+            self,
+            Self::Read { .. }
+                | Self::Settled { .. }
+                | Self::Rejoined(_)
+                | Self::Repeated(_)
+                | Self::Lost { .. }
+                | Self::Patch { .. }
+        )
     }
 
     /// Returns the log index of a command or of a snapshot request.

@@ -1,15 +1,14 @@
 //! The bridge between the main world and the consensus world: requests go one way, updates the other.
 
 use super::{
-    BlobReply, BlobRequest, Connection, Fingerprints, OutgoingMessage, PacketQueue, ReceivedPacket, RoomClock,
-    RoomError, RoomStatus, RoomView,
-    app_updates::{Horizon, Inbox, LogUpdate, Rejoin, Ticket, Update},
+    Connection, Fingerprints, PacketQueue, ReceivedPacket, Request, RoomClock, RoomError, RoomStatus, RoomView,
+    app_updates::{Horizon, Inbox, LogUpdate, Rejoin, Update},
 };
 use crate::{
-    blobs::{BlobId, BlobKey, BlobProblem, BlobProgress},
+    blobs::{BlobId, BlobKey, BlobProgress},
     link::{Obstacle, Route},
     mutex::lock,
-    raft::{LogIndex, LogTime, MemberChange, Moment, NodeId, NotAccepted, Permission, Snapshot},
+    raft::{LogIndex, LogTime, Moment, NodeId, Permission, Snapshot},
 };
 use bytes::Bytes;
 use std::{
@@ -34,70 +33,6 @@ pub(crate) const FRAME_PATIENCE: Duration = Duration::from_millis(250);
 /// How long a sleeping app stays asleep after its room has lost its leader. In a browser, frames run on the driver's
 /// thread and would delay the election, which is usually over by then.
 pub(crate) const ELECTION_GRACE: Duration = Duration::from_millis(250);
-
-/// A request from the main world.
-pub(crate) enum Request {
-    Propose {
-        ticket: Ticket,
-        body: Bytes,
-        /// After this time, the command expires.
-        lifetime: Option<Duration>,
-    },
-    Message(OutgoingMessage),
-    Whisper {
-        /// `None` for everybody.
-        to: Option<NodeId>,
-        kind: u64,
-        body: Bytes,
-    },
-    Read {
-        ticket: Ticket,
-    },
-    ChangeMember(MemberChange),
-    /// Gives the room the rule to go on, whatever builds its members have.
-    ShutOutOlderBuilds,
-    DeleteCopy(u32),
-    /// Begins a snapshot, if this node leads.
-    Mark,
-    /// Replaces the addresses in the invitation.
-    SetRendezvous(Vec<String>),
-    /// Starts the broadcast at a server, or stops it.
-    #[cfg(feature = "webrtc")]
-    Broadcast(Option<String>),
-    Blob(BlobRequest),
-    /// Tells the room something in a command that nobody waits for.
-    Announce(Bytes),
-    /// The same, but the command expires after this time.
-    AnnounceWithin(Duration, Bytes),
-    /// Packets of streams, each with its receiver.
-    Packets(Vec<(NodeId, Bytes)>),
-    /// The state machine has carried out everything that was committed before this node entered the room.
-    CaughtUp,
-    /// The app has said which blobs that state refers to.
-    KnowsReferences,
-    /// The state that [`LogUpdate::Snapshot`] asked for, in canonical bytes.
-    Snapshotted {
-        index: LogIndex,
-        state: Bytes,
-    },
-    Leave,
-}
-
-impl Request {
-    /// Answers for a driver without a node, such as a replay's, so that the app doesn't wait for ever.
-    pub fn refuse(self, app: &Shared) {
-        let reason = NotAccepted::ViewOnly;
-        app.notify(match self {
-            Self::Propose { ticket, .. } => Update::NotAccepted { ticket, reason },
-            Self::Read { ticket } => Update::ReadNotAccepted { ticket, reason },
-            Self::Message(message) => Update::Undelivered { to: message.to, name: message.name },
-            Self::Blob(BlobRequest::Load { blob, reply: BlobReply::App }) => {
-                Update::BlobUnavailable { blob, problem: BlobProblem::Missing }
-            }
-            _ => return,
-        });
-    }
-}
 
 /// A whisper or a reliable message from another node.
 pub(crate) struct ReceivedWhisper {
@@ -151,6 +86,8 @@ pub(crate) struct Shared {
     fingerprints: Mutex<Fingerprints>,
     /// Whether something may be waiting for the main world.
     has_updates: AtomicBool,
+    /// Whether the app has left, so that the state machine waits for no frame.
+    is_left: AtomicBool,
     views: Mutex<Views>,
     /// Counts the views.
     view_version: AtomicU64,
@@ -221,6 +158,18 @@ impl Shared {
     /// Returns since when the state machine has had work, without a frame that works on it.
     pub fn waiting_since(&self) -> Option<Moment> {
         lock(&self.inbox).waiting_since
+    }
+
+    pub fn set_left(&self) {
+        self.is_left.store(true, Ordering::Release);
+    }
+
+    pub fn is_left(&self) -> bool {
+        self.is_left.load(Ordering::Acquire)
+    }
+
+    pub fn clock(&self) -> &RoomClock {
+        &self.clock
     }
 
     pub fn fingerprints(&self) -> MutexGuard<'_, Fingerprints> {
@@ -393,12 +342,12 @@ impl Shared {
         self.clock.is_manual()
     }
 
-    /// Returns the room's current log time, as far as this node can tell.
+    /// Returns the room's current time for its game, as far as this node can tell.
     pub fn log_time(&self) -> LogTime {
         self.clock.log_time()
     }
 
-    /// Returns the same, unless it may be far behind the leader's.
+    /// Returns the time of its log, unless that may be far behind the leader's.
     pub fn reliable_log_time(&self) -> Option<LogTime> {
         self.clock.reliable_log_time()
     }
@@ -432,6 +381,7 @@ pub(crate) fn bridge(app: Waker, clock: RoomClock) -> (AppSide, RoomSide) {
         packets: PacketQueue::default(),
         fingerprints: Mutex::new(Fingerprints::after(LogIndex(0))),
         has_updates: AtomicBool::new(false),
+        is_left: AtomicBool::new(false),
         views: Mutex::default(),
         view_version: AtomicU64::new(0),
         downloads: Mutex::default(),

@@ -4,8 +4,9 @@ use super::{
     Horizon, NetworkOptions, NodeOptions, RoomError, RoomOptions, RoomSide, Transport, Update, set_invitation,
     systems::{
         self, BLOBS_BYTES_MAX, Background, Blobs, Branches, Bridge, Bypass, Clock, Comparison, ConsensusNode, Contact,
-        Effects, Expiry, FETCH_BYTES_MIN, History, Members, Messages, Notices, References, Replacement, Reporter,
-        RoomRules, Seats, Sessions, Shutdown, Store, ViewState, WITNESS_BYTES_MAX, Whispers, withdraw_stored,
+        Effects, Expiry, ExtraSnapshots, FETCH_BYTES_MIN, History, Members, Messages, Notices, Patches, References,
+        Replacement, Reporter, RoomRules, Seats, Sessions, Shutdown, Store, ViewState, WITNESS_BYTES_MAX, Whispers,
+        withdraw_stored,
     },
 };
 use crate::{
@@ -86,7 +87,16 @@ impl ConsensusWorld {
         node.set_branch_mutant(options.mutant);
         let damaged = || StorageError::Damaged { path: "this store".into(), damage: Damage::Value { what: "shelf" } };
         let branch_seed = public_seed("bevy_quorum 2026-12 seed of a room's branches", seed);
-        let mut branches = Branches::open(&mut *storage, &identity, options.reader, branch_seed).ok_or_else(damaged)?;
+        let (mut branches, patches) =
+            Branches::open(&mut *storage, &identity, options.reader, branch_seed).ok_or_else(damaged)?;
+        let mut patches = Patches::new(options.is_stored && options.runner.is_some(), patches);
+        if patches.is_on() && (is_new || node.last() == LogIndex(0)) {
+            branches.shelf.adopt();
+        }
+        if let Some(check) = options.check_old_store.filter(|_| !branches.shelf.is_adopted()) {
+            check(node.id(), &node.stretch(node.last()))?;
+        }
+        patches.start(&mut node, &mut branches.shelf);
         let (stored, outbox) = ((node.commit(), node.last()), branches.start(now, &mut node, options.go_on));
         if branches.has_rule(&node) {
             sessions.expect_branches();
@@ -108,7 +118,7 @@ impl ConsensusWorld {
         let run = public_seed("bevy_quorum 2026-12 run of a room's messages", seed);
         let direct = (Whispers::default(), Messages::new(run), Notices::default(), bypass);
         let checks = (Contact::new(now, options.join_timeout), Comparison::new(now, options.early_mark_entries));
-        let rest = (References::new(options.references), Shutdown::default());
+        let rest = (References::new(options.references), Shutdown::default(), patches, ExtraSnapshots::default());
         let node = world.spawn((core, app, members, direct, checks, rest)).id();
         #[cfg(feature = "webrtc")]
         world.entity_mut(node).insert(systems::Broadcast::new(options.public_whispers));
@@ -167,16 +177,20 @@ impl ConsensusWorld {
             None => self.node().id(),
         };
         let (config, stored) = (self.node().config().clone(), durable.commit);
+        let is_arriving = stored == LogIndex(0) || durable.session > Some(stored);
         let mut node = Node::new(id, config, self.seed ^ durable.ballot.term.0, durable, now);
         node.take_priority_of(self.node());
         node.watch_for_twins();
+        let mut parts = self.world.query::<(&mut Patches, &mut Branches)>();
+        let (mut patches, mut branches) = parts.single_mut(&mut self.world).expect("the world has one node");
+        patches.start(&mut node, &mut branches.shelf);
         self.get::<Seats>().link_again(now, &mut node);
         self.get::<Members>().start_over();
         self.get::<RoomRules>().start_over();
         self.get::<Reporter>().start_over();
         self.get::<References>().start_over();
         // The app keeps what it shows until the other branch has arrived.
-        let catch_up = if stored == LogIndex(0) { LogIndex(u64::MAX) } else { stored };
+        let catch_up = if is_arriving { LogIndex(u64::MAX) } else { stored };
         let horizon = Horizon { node: Some(id), history: stored, catch_up, is_known: false };
         self.get::<Bridge>().0.shared.rejoin(rejoin, horizon);
         self.get::<Effects>().delivered = LogIndex(0);

@@ -90,6 +90,9 @@ pub enum RoomError {
     /// A code or a quick match has led to no room.
     #[error(transparent)]
     Lobby(super::LobbyError),
+    /// The save that the room was to [start from](crate::replicate::Room::starting_from) can't be loaded.
+    #[error(transparent)]
+    Save(super::SaveError),
 }
 
 impl From<StorageError> for RoomError {
@@ -207,6 +210,17 @@ pub enum StateError {
     #[non_exhaustive]
     OtherLayout {
         /// The type's name.
+        name: Arc<str>,
+    },
+    /// The store is from release 4 or earlier, and has commands without the state that they had led to. This build would
+    /// compute another one, so it leaves the store as it is.
+    #[error(
+        "this world can't be opened without changing it, because this version of the game handles {name:?} differently; \
+         it is untouched, so open it with a version that has the old rules"
+    )]
+    #[non_exhaustive]
+    OtherRules {
+        /// The command or input that differs.
         name: Arc<str>,
     },
 }

@@ -19,6 +19,8 @@ mod lobby_error;
 mod options;
 mod packets;
 mod replay_error;
+mod request;
+mod save;
 #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
 mod site;
 mod status;
@@ -40,13 +42,16 @@ pub use lobby_error::LobbyError;
 pub(crate) use options::*;
 pub(crate) use packets::{PacketQueue, ReceivedPacket};
 pub use replay_error::ReplayError;
+pub(crate) use request::Request;
+pub use save::{RoomSave, SaveError};
 #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
 pub use site::{Site, SiteError};
 pub(crate) use status::RoomView;
 pub use status::{PeerStatus, RendezvousState, RoomStatus};
 pub(crate) use store::*;
 pub(crate) use systems::{
-    ABSENCE_MIN, BlobReply, BlobRequest, MISSED_MAX, OutgoingMessage, ReferenceReader, Runner, WantedRule,
+    ABSENCE_MIN, BlobReply, BlobRequest, Capture, MISSED_MAX, OutgoingMessage, Patch, ReferenceReader, Runner, Summary,
+    WantedRule,
 };
 pub use systems::{LEAVE_TIMEOUT, RoomCopy, RoomSystems};
 pub(crate) use time::*;

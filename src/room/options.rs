@@ -1,9 +1,11 @@
 //! Everything that is decided before a room starts.
 
-use super::{OpenMode, ReferenceReader, RoomError, Runner, Transport, WantedRule, add_or_replace, in_memory};
+use super::{
+    OpenMode, ReferenceReader, RoomError, Runner, StateError, Transport, WantedRule, add_or_replace, in_memory,
+};
 use crate::{
     link::Link,
-    raft::{Config, NodeId, Term},
+    raft::{Config, NodeId, Stretch, Term},
     storage::Opened,
     wire::{ClusterId, Invitation, PUBLIC_NOSTR_RELAYS, RENDEZVOUS_MAX, Rules, nostr_relay},
 };
@@ -72,6 +74,10 @@ pub(crate) struct NodeOptions {
     /// The number of entries from which on a small state is worth a snapshot. `None` if only `config` decides.
     pub early_mark_entries: Option<u64>,
     pub runner: Option<Box<dyn Runner>>,
+    /// Whether the store outlasts the process.
+    pub is_stored: bool,
+    /// Checks that the game would compute the same state from a store of an earlier release as it did then.
+    pub check_old_store: Option<Box<dyn FnOnce(NodeId, &Stretch) -> Result<(), StateError> + Send + Sync>>,
     /// The kinds of the game's whispers to everybody, which a broadcast carries.
     pub public_whispers: BTreeSet<u64>,
 }
@@ -128,6 +134,8 @@ impl RoomOptions {
                 join_timeout: None,
                 early_mark_entries: None,
                 runner: None,
+                is_stored: false,
+                check_old_store: None,
                 public_whispers: BTreeSet::new(),
             },
         }

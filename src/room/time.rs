@@ -34,6 +34,11 @@ struct LogClock {
     returned: LogTime,
     /// Whether this node has had a leader ever since the newest entry arrived. If not, the room's time may have gone on.
     is_reliable: bool,
+    /// How far the game's time is ahead of the log's, and when that last changed.
+    ahead_ms: u64,
+    jumped_at: Option<Moment>,
+    /// Whether the room carries work. Another branch then catches up with this one's time.
+    is_carried: bool,
 }
 
 impl LogClock {
@@ -55,7 +60,7 @@ impl LogClock {
     /// Returns the current log time. A new leader continues from the last entry's time, which can be behind the
     /// estimate. In that case, time stops here until the leader's has caught up.
     fn now(&mut self, now: Moment) -> LogTime {
-        self.returned = self.returned.max(self.estimate(now));
+        self.returned = self.returned.max(LogTime(self.estimate(now).0.saturating_add(self.ahead_ms)));
         self.returned
     }
 }
@@ -99,7 +104,23 @@ impl RoomClock {
 
     /// Forgets the log time, because another branch of the log has its own.
     pub fn start_over(&self) {
-        *lock(&self.log) = LogClock::default();
+        let mut log = lock(&self.log);
+        let returned = if log.is_carried { log.returned } else { LogTime(0) };
+        *log = LogClock { returned, is_carried: log.is_carried, ..LogClock::default() };
+    }
+
+    /// Follows the time that carried work and loaded saves have added to the game's.
+    pub fn set_ahead(&self, ahead_ms: u64, is_carried: bool) {
+        let mut log = lock(&self.log);
+        log.is_carried |= is_carried;
+        if std::mem::replace(&mut log.ahead_ms, ahead_ms) != ahead_ms {
+            log.jumped_at = Some(self.now());
+        }
+    }
+
+    /// Returns whether they have added any within this time.
+    pub fn has_jumped_within(&self, time: std::time::Duration) -> bool {
+        lock(&self.log).jumped_at.is_some_and(|jumped_at| self.now() - jumped_at < time)
     }
 
     pub fn follow(&self, newest: (LogIndex, LogTime), has_leader: bool) {

@@ -1,13 +1,32 @@
 //! What the builds of a game know, so that different versions can play together where that is possible.
 
-use super::{Age, Archived, Layout, OwnerCommand, Parked, Portable, StateRegistry, StreamCommand, inputs::UPGRADE};
+use super::{
+    Age, Archived, Joined, Layout, Left, OwnerCommand, Parked, Portable, StateRegistry, StreamCommand, inputs::UPGRADE,
+};
 use crate::{
-    raft::COMMAND_BYTES_MAX,
+    raft::{COMMAND_BYTES_MAX, NodeId, Past},
     room::StateError,
-    wire::{Expiring, RESERVED, Rules},
+    wire::{Expiring, LOAD, RESERVED, Rules},
 };
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::RangeInclusive,
+    sync::Arc,
+};
+
+/// The commands that depend on the version of this library, and not on the game.
+const LIBRARY_COMMANDS: [&str; 5] = [Expiring::NAME, Rules::NAME, OwnerCommand::NAME, Past::NAME, LOAD];
+/// Begins a layout's name if that is only a hash, in a build with many types.
+const HASHED: char = '\u{4}';
+
+/// Says that these members have been away for so long that their builds hold back no command.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct ForgetBuilds(pub BTreeSet<NodeId>);
+
+impl Portable for ForgetBuilds {
+    const NAME: &'static str = "room:forget_builds";
+}
 
 /// What a type is used for. Its number begins the name under which a build lists the type's layout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -60,7 +79,7 @@ impl Build {
     pub fn of(registry: &StateRegistry) -> Self {
         // Builds without a handler for upgrades would take it for a conflict, even in a room that was never upgraded.
         let commands = registry.commands().filter(|(name, _)| *name != UPGRADE);
-        let commands = commands.chain([Expiring::NAME, Rules::NAME].map(|name| (name, (0, 0))));
+        let commands = commands.chain([Expiring::NAME, Rules::NAME, Past::NAME, LOAD].map(|name| (name, (0, 0))));
         let streams = registry.has_streams().then(|| registry.stream_layout());
         let commands = commands.chain(streams.map(|layout| (StreamCommand::NAME, (layout, layout))));
         let commands = commands.chain(registry.by_name(Parked::NAME).map(|_| (OwnerCommand::NAME, (0, 0))));
@@ -74,6 +93,10 @@ impl Build {
         let mut build = plain.clone();
         build.commands.extend(registry.layouts().filter_map(listed_layout));
         let fits = |build: &Self| super::seal(build).is_ok_and(|command| command.len() <= COMMAND_BYTES_MAX);
+        if fits(&build) {
+            return build;
+        }
+        build.commands = build.commands.into_iter().map(|(name, versions)| (shortened(&name), versions)).collect();
         if fits(&build) {
             return build;
         }
@@ -100,6 +123,26 @@ impl Build {
     pub fn understands(&self, command: &str, version: u16) -> bool {
         let range = self.commands.get(command);
         self.is_unlisted || range.is_some_and(|(oldest, latest)| (*oldest..=*latest).contains(&version))
+    }
+
+    /// Returns the game's commands that this build knows and another doesn't know yet, with those versions.
+    pub fn newer_than<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = (Arc<str>, RangeInclusive<u16>)> + 'a {
+        self.commands.iter().filter(|(name, _)| is_games_command(name) && !other.is_unlisted).filter_map(
+            |(name, own)| {
+                let (oldest, latest) = *own;
+                let first = other.commands.get(name).map_or(Some(oldest), |(_, known)| known.checked_add(1))?;
+                (first <= latest).then(|| (name.clone(), first..=latest))
+            },
+        )
+    }
+
+    /// Returns what this build would do differently with the same log, apart from its commands.
+    pub fn other_input(&self, other: &Self) -> Option<&'static str> {
+        match () {
+            () if self.is_unlisted || other.is_unlisted => None,
+            () if self.ticks != other.ticks => Some("ticks"),
+            () => [Joined::NAME, Left::NAME].into_iter().find(|input| self.lists(input) != other.lists(input)),
+        }
     }
 
     /// Returns the first difference that would make the states of both builds differ. What only one of them has does no
@@ -137,7 +180,7 @@ impl Build {
             other: &'a BTreeMap<Arc<str>, V>,
         ) -> Option<&'a str> {
             let mut names = one.keys().chain(other.keys()).map(|name| &**name);
-            names.find(|name| one.get(*name) != other.get(*name) && *name != OwnerCommand::NAME)
+            names.find(|name| one.get(*name) != other.get(*name) && !LIBRARY_COMMANDS.contains(name))
         }
         let name = first(&self.values, &other.values).or_else(|| first(&self.commands, &other.commands));
         let name = name.and_then(|name| name.trim_start_matches(char::is_control).split('@').next());
@@ -145,16 +188,43 @@ impl Build {
     }
 
     fn other_layout(&self, other: &Self) -> Option<Conflict> {
-        let mut layouts = self.commands.iter().take_while(|(key, _)| key.starts_with(char::is_control));
-        let (key, _) = layouts.find(|(key, own)| other.commands.get(*key).is_some_and(|other| other != *own))?;
-        Some(Conflict::Layout(key.get(1..)?.rsplit_once('@')?.0.into()))
+        let differing = |one: &Self, other: &Self| {
+            let mut layouts = one.commands.iter().take_while(|(key, _)| key.starts_with(char::is_control));
+            let listed = |key| other.commands.get(key).or_else(|| other.commands.get(&shortened(key)));
+            layouts.find(|(key, own)| listed(*key).is_some_and(|other| other != *own)).map(|(key, _)| key.clone())
+        };
+        let key = differing(self, other).or_else(|| differing(other, self))?;
+        let values = self.values.iter().map(|(name, version)| layout_key(Usage::Value, name, *version));
+        let commands = self.commands.iter().map(|(name, (_, version))| layout_key(Usage::Command, name, *version));
+        let key = values.chain(commands).find(|long| shortened(long) == key).unwrap_or(key);
+        let name = key.get(1..)?.rsplit_once('@').map_or("a whisper or a message", |(name, _)| name);
+        Some(Conflict::Layout(name.into()))
     }
+}
+
+/// Returns whether a name in a build is one of the game's own commands.
+pub(crate) fn is_games_command(name: &str) -> bool {
+    !name.starts_with(char::is_control) && !name.starts_with(RESERVED) && !LIBRARY_COMMANDS.contains(&name)
+}
+
+fn layout_key(usage: Usage, name: &str, version: u16) -> Arc<str> {
+    format!("{}{name}@{version}", char::from(usage as u8)).into()
+}
+
+/// Replaces the name of a layout with a hash of five letters. Returns any other name unchanged.
+fn shortened(name: &Arc<str>) -> Arc<str> {
+    if !name.starts_with(char::is_control) || name.starts_with(HASHED) {
+        return name.clone();
+    }
+    let hash = super::mix_bytes(0, name.as_bytes()).to_le_bytes();
+    let letters = hash[..5].iter().map(|byte| char::from(b'A' + byte % 62));
+    [HASHED].into_iter().chain(letters).collect::<String>().into()
 }
 
 /// Returns the entry for a layout. Its name contains the version, because other versions are meant to differ.
 fn listed_layout((usage, name, version, layout): (Usage, &str, u16, &Layout)) -> Option<(Arc<str>, (u16, u16))> {
     let hash = layout.hash.filter(|_| !name.starts_with(RESERVED))?;
-    Some((format!("{}{name}@{version}", char::from(usage as u8)).into(), ((hash >> 16) as u16, hash as u16)))
+    Some((layout_key(usage, name, version), ((hash >> 16) as u16, hash as u16)))
 }
 
 #[cfg(test)]

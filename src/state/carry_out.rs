@@ -1,8 +1,9 @@
 //! Carries out commands and the room's own inputs in a room's world.
 
 use super::{
-    Age, Archived, Build, Change, Conflict, Envelope, Joined, Left, OrReject, OwnerCommand, Portable, Presence, Reject,
-    Seats, SharedId, StateWorld, StreamCommand, Tick,
+    Age, Archived, Build, Change, Conflict, Envelope, ForgetBuilds, Load, OrReject, OwnerCommand, Portable, Presence,
+    Reject, SharedId, StateWorld, StreamCommand, Tick,
+    decided::Seed,
     handler::CommandValue,
     panics,
     predicting::Predicting,
@@ -11,14 +12,13 @@ use super::{
     seal,
 };
 use crate::{
-    raft::{Dice, Founding, LogIndex, LogTime, NodeId, Serial, Term},
+    raft::{Dice, Founding, KeptId, LogIndex, LogTime, NodeId, Past, Serial, Term, Verdict},
     room::StateError,
-    wire::{Expiring, RESERVED, Rules},
+    wire::{Expiring, Merged, RESERVED, Rules, Worth, bare, is_load},
 };
-use std::{collections::BTreeSet, sync::Arc};
 
 /// The maximum number of ticks of one kind that are made up for at once.
-const TICKS_MAX: u64 = 64;
+pub(super) const TICKS_MAX: u64 = 64;
 
 /// What a handler learns about its command, apart from the value.
 #[derive(Clone, Copy, Debug)]
@@ -31,12 +31,31 @@ pub(crate) struct CommandInfo {
     pub time: LogTime,
     /// Which of an input's handlers runs. Zero for commands.
     pub handler: u32,
+    pub occasion: Occasion,
+}
+
+/// How a handler's run differs in a room that carries work.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Occasion {
+    pub(super) is_carried: bool,
+    /// What the random numbers follow from, in place of the entry.
+    pub(super) seed: Option<Seed>,
+    /// The id of the first spawn, in place of a counted one.
+    pub(super) first_id: Option<SharedId>,
+}
+
+impl Occasion {
+    pub(super) const CARRIED: Self = Self { is_carried: true, seed: None, first_id: None };
 }
 
 impl CommandInfo {
+    pub fn new(term: Term, index: LogIndex, author: NodeId, serial: Serial, time: LogTime) -> Self {
+        Self { term, index, author, serial, time, handler: 0, occasion: Occasion::default() }
+    }
+
     /// Describes an input without an author.
     fn of_room(index: LogIndex, time: LogTime) -> Self {
-        Self { term: Term(0), index, author: NodeId(0), serial: Serial(0), time, handler: 0 }
+        Self::new(Term(0), index, NodeId(0), Serial(0), time)
     }
 }
 
@@ -59,9 +78,16 @@ pub(crate) struct Accepted {
     pub triggers: Vec<Trigger>,
 }
 
+impl Accepted {
+    /// Returns changes for which the app gets no event.
+    pub(super) fn silent(info: CommandInfo, changes: Vec<Change>) -> Self {
+        Self { name: Merged::NAME, info, value: None, changes, triggers: Vec::new() }
+    }
+}
+
 /// Identifies a handler: by the command's name, or by the tick's number.
 #[derive(Clone, Copy)]
-enum HandlerId<'a> {
+pub(super) enum HandlerId<'a> {
     Command(&'a str),
     Tick(usize),
 }
@@ -72,26 +98,88 @@ impl StateWorld {
     /// # Errors
     /// Returns an error if all other builds know the command, but not this one. Its state would be wrong from here on.
     pub fn carry_out(&mut self, body: &[u8], info: CommandInfo) -> Result<Effects, StateError> {
-        let mut accepted = self.run_ticks(info);
-        let body = match Expiring::open(body).filter(|_| self.is_known_to_all(Expiring::NAME, 0)) {
-            Some(expiring) if expiring.is_over(info.time) => {
-                return Ok(Effects { accepted, result: Err(Reject::EXPIRED) });
-            }
-            Some(expiring) => expiring.command,
-            None => body,
+        let mut accepted = Vec::new();
+        while let Some(ticks) = self.pass_pause(body, info) {
+            accepted.extend(ticks);
+        }
+        self.pause = None;
+        let log_time = info.time;
+        let mut info = self.in_game_time(info);
+        accepted.extend(self.run_ticks(info));
+
+        let id = (info.author, info.serial);
+        let (past, body) = if info.term.is_branching() { Past::split(body) } else { (None, body) };
+        if info.term.is_branching() && self.store.work.tally.loaded.contains(id) {
+            return Ok(Effects { accepted, result: Ok(()) });
+        }
+        let is_work = self.carries_work(info) && Worth::of(body) == Worth::Work;
+        info.occasion = self.occasion(info, past, is_work);
+        let expiring = Expiring::open(body).filter(|_| self.is_known_to_all(Expiring::NAME, 0));
+        let command = expiring.map_or(body, |expiring| expiring.command);
+        let result = match past {
+            _ if expiring.is_some_and(|it| it.is_over(past.map_or(log_time, |past| past.time))) => Err(Reject::EXPIRED),
+            Some(past) => self.decide_again(command, past, info, &mut accepted)?,
+            None => self.decide(command, info, &mut accepted)?,
         };
+
+        // A load would count its own parts as work that it has replaced.
+        if is_work && (!is_load(command) || Load::is_finish(command)) {
+            let verdict = match past {
+                _ if result.is_ok() => Verdict::Accepted,
+                Some(past) if past.verdict != Verdict::Refused && result != Err(Reject::EXPIRED) => Verdict::Lost,
+                _ => Verdict::Refused,
+            };
+            self.store.work.tally.record(id, verdict);
+        }
+        Ok(Effects { accepted, result })
+    }
+
+    /// Returns whether the room carries work at an entry.
+    pub(super) fn carries_work(&self, info: CommandInfo) -> bool {
+        self.store.work.is_carried && info.term.is_branching()
+    }
+
+    /// Gives a command that can be carried the same dice and ids on every branch.
+    fn occasion(&self, info: CommandInfo, past: Option<Past>, is_work: bool) -> Occasion {
+        let serial = info.serial;
+        let seed = match past {
+            Some(past) if !past.has_lasting_dice => Some(Seed { index: past.position.index, serial, time: past.time }),
+            _ => is_work.then_some(Seed { serial, ..Seed::default() }),
+        };
+        let is_lasting = is_work || (serial.is_lasting() && info.term.is_branching());
+        let first_id = is_lasting.then(|| SharedId::first_lasting(info.author, serial));
+        Occasion { is_carried: past.is_some(), seed, first_id }
+    }
+
+    /// Notes which commands were rejected before the room began to record that.
+    pub fn recall_refusals(&mut self, refused: impl Iterator<Item = KeptId>) {
+        refused.for_each(|id| self.store.work.tally.record(id, Verdict::Refused));
+    }
+
+    /// Decides a command that has neither a past nor a time limit around it.
+    pub(super) fn decide(
+        &mut self,
+        body: &[u8],
+        info: CommandInfo,
+        accepted: &mut Vec<Accepted>,
+    ) -> Result<Result<(), Reject>, StateError> {
         if let Some(Envelope { name, version, .. }) = self.unhandled(body)
             && self.store.current_builds().next().is_some()
             && self.is_known_to_all(name, version)
         {
             return Err(StateError::Outdated { command: name.into() });
         }
-        let result = self.decide(body, info, &mut accepted);
-        Ok(Effects { accepted, result })
+        match Envelope::read(body) {
+            Some(envelope) if envelope.name == Load::NAME => self.run_load(envelope, info, accepted),
+            _ => Ok(self.dispatch(body, info, accepted)),
+        }
     }
 
-    fn decide(&mut self, body: &[u8], info: CommandInfo, accepted: &mut Vec<Accepted>) -> Result<(), Reject> {
+    fn dispatch(&mut self, body: &[u8], info: CommandInfo, accepted: &mut Vec<Accepted>) -> Result<(), Reject> {
         let envelope = Envelope::read(body).or_reject("the command can't be decoded")?;
+        if info.term.is_branching() {
+            self.store.work.is_carried |= Founding::chronicled_rule(body).is_some_and(|rule| !rule.drops_commands);
+        }
         match envelope.name {
             Presence::NAME => {
                 // A report that was delayed until another leader took over doesn't count.
@@ -110,6 +198,13 @@ impl StateWorld {
             Founding::NAME if info.author == Founding::AUTHOR => {
                 let is_first = Founding::open(body).is_some_and(|founding| !founding.fork.term.is_branching());
                 self.store.begin_branch(Dice::new(info.term.0).roll(), is_first);
+                // Whoever was carrying may be gone.
+                self.end_merge(info, accepted);
+            }
+            Merged::NAME if info.term.is_branching() => self.end_merge(info, accepted),
+            ForgetBuilds::NAME if self.store.others_know_saves(info.author) => {
+                let ForgetBuilds(members) = envelope.open().or_reject("the command can't be decoded")?;
+                self.store.forget_builds(&members);
             }
             Rules::NAME => self.store.set_rules(Rules::open(body).or_reject("the rules can't be decoded")?),
             StreamCommand::NAME => {
@@ -120,7 +215,7 @@ impl StateWorld {
                 return Err(Reject::because("only the room itself can give this command"));
             }
             name if !self.is_known_to_all(name, envelope.version) => {
-                return Err(Reject::because("somebody plays a version of the game that doesn't know this yet"));
+                return Err(Reject::NOT_KNOWN_TO_ALL);
             }
             OwnerCommand::NAME => {
                 accepted.push(self.guard(envelope, info, |state| state.run_owner_command(envelope, info))?);
@@ -154,11 +249,11 @@ impl StateWorld {
     /// Returns the command if this app has no handler for it.
     pub fn unhandled<'a>(&self, body: &'a [u8]) -> Option<Envelope<'a>> {
         let is_rooms = |name: &str| {
-            name.starts_with(RESERVED) || [Rules::NAME, Expiring::NAME, OwnerCommand::NAME].contains(&name)
+            name.starts_with(RESERVED)
+                || [Rules::NAME, Expiring::NAME, OwnerCommand::NAME, Load::NAME, Past::NAME].contains(&name)
         };
         let has_handler = |name: &str| self.handlers.commands.contains_key(name) || is_rooms(name);
-        let body = Expiring::open(body).map_or(body, |expiring| expiring.command);
-        Envelope::read(body).filter(|envelope| !has_handler(envelope.name))
+        Envelope::read(bare(body)).filter(|envelope| !has_handler(envelope.name))
     }
 
     /// Returns whether everybody in the room can carry out a command. Every peer gets the same answer.
@@ -176,7 +271,7 @@ impl StateWorld {
     }
 
     /// Runs the ticks that are due since the last command. If there are too many, the earliest are skipped.
-    fn run_ticks(&mut self, info: CommandInfo) -> Vec<Accepted> {
+    pub(super) fn run_ticks(&mut self, info: CommandInfo) -> Vec<Accepted> {
         let (before, now) = (self.store.time.0, info.time.0.max(self.store.time.0));
         self.store.time = LogTime(now);
         let mut due: Vec<(u64, usize, u64)> = Vec::new();
@@ -204,34 +299,13 @@ impl StateWorld {
         accepted
     }
 
-    /// Compares the members that are in the room with those that were there before.
-    fn update_presence(&mut self, nodes: BTreeSet<NodeId>, info: CommandInfo, accepted: &mut Vec<Accepted>) {
-        let before = self.store.set_present(nodes);
-        let nodes = self.store.present.clone();
-        let rules = self.store.rules().filter(|_| self.store.knows_owner_commands());
-        self.world.insert_resource(Seats(rules.and_then(|rules| rules.players_max)));
-        for &node in before.difference(&nodes) {
-            accepted.extend(self.run_handlers(Left { node }, CommandInfo { author: node, ..info }));
-        }
-        for &node in nodes.difference(&before) {
-            accepted.extend(self.run_handlers(Joined { node }, CommandInfo { author: node, ..info }));
-        }
-    }
-
-    /// Runs all handlers of an input. The app gets one event, even if there are none.
-    fn run_handlers<T: Portable>(&mut self, input: T, info: CommandInfo) -> Vec<Accepted> {
-        let Some(count) = self.handlers.commands.get(T::NAME).map(Vec::len) else {
-            let (changes, triggers) = (Vec::new(), Vec::new());
-            return vec![Accepted { name: T::NAME, info, value: Some(Arc::new(input)), changes, triggers }];
-        };
-        let run = |handler| self.run_input(HandlerId::Command(T::NAME), &input, CommandInfo { handler, ..info });
-        let mut accepted: Vec<_> = (0..count as u32).filter_map(run).collect();
-        accepted.iter_mut().rev().skip(1).for_each(|earlier| earlier.value = None);
-        accepted
-    }
-
     /// Runs the handler of an input, if there is one. Nobody waits for the answer if it is rejected.
-    fn run_input<T: Portable>(&mut self, handler: HandlerId, input: &T, info: CommandInfo) -> Option<Accepted> {
+    pub(super) fn run_input<T: Portable>(
+        &mut self,
+        handler: HandlerId,
+        input: &T,
+        info: CommandInfo,
+    ) -> Option<Accepted> {
         let body = seal(input).expect("inputs contain only numbers");
         self.run(handler, Envelope::read(&body)?, info).ok()
     }
@@ -264,11 +338,11 @@ impl StateWorld {
     fn try_run(&mut self, handler: HandlerId, envelope: Envelope, info: CommandInfo) -> Result<Accepted, Reject> {
         let before = self.world.increment_change_tick();
         let last_id = self.world.get_resource::<Predicting>().map_or(self.store.last_id(), |it| it.last_id);
-        let is_lasting =
-            info.serial.is_lasting() && info.term.is_branching() && self.registry.by_name(Age::NAME).is_some();
         let mut recording = self.world.resource::<Recorder>().lock();
         recording.last_id = last_id;
-        recording.lasting_id = is_lasting.then(|| SharedId::first_lasting(info.author, info.serial));
+        recording.lasting_id = info.occasion.first_id.filter(|_| self.registry.by_name(Age::NAME).is_some());
+        recording.carries_work = self.carries_work(info);
+        recording.is_carried = info.occasion.is_carried;
         drop(recording);
         let found = match handler {
             HandlerId::Command(name) => {

@@ -56,6 +56,17 @@ pub(crate) enum Cause {
     Tick(LogTime),
 }
 
+impl Owner {
+    /// Returns whether a command may write a stream, if its author had applied this much of the log.
+    pub(super) fn lets_write(&self, info: CommandInfo, applied: LogIndex, stream: u32) -> bool {
+        if info.occasion.is_carried {
+            // Each group has adopted the other's things, and has a log of its own.
+            return self.node() == info.author || self.is_adoptable();
+        }
+        self.node() == info.author && applied >= self.valid_from(stream)
+    }
+}
+
 impl StateWorld {
     /// Carries out a [`StreamCommand`]. The parts that are outdated change nothing.
     pub(super) fn run_stream_command(&mut self, envelope: Envelope, info: CommandInfo) -> Result<Accepted, Reject> {
@@ -74,9 +85,16 @@ impl StateWorld {
         mut changes: Vec<Change>,
         info: CommandInfo,
     ) -> Result<Accepted, Reject> {
+        if info.occasion.is_carried {
+            // Its samples belong to another time, so the streams take its values as a handler's.
+            self.stamp_owners(&mut changes, info.index);
+        }
         self.store.fits(&changes, &self.registry).then_some(()).or_reject("the room is full")?;
         self.apply_all(&mut changes, 0).or_reject("a value can't be decoded after it is encoded")?;
         self.arrange_for_app(&mut changes);
+        if info.occasion.is_carried {
+            return Ok(Accepted::silent(info, changes));
+        }
         Ok(Accepted { name: C::NAME, info, value: Some(Arc::new(command)), changes, triggers: Vec::new() })
     }
 
@@ -98,9 +116,7 @@ impl StateWorld {
                 info.handler += 1;
                 let id = SharedId(entry.id);
                 let entity = self.world.get_entity(*self.entities.get(&id)?).ok()?;
-                entity
-                    .get()
-                    .filter(|it: &&Owner| it.node() == info.author && batch.applied >= it.valid_from(of.key()))?;
+                entity.get().filter(|owner: &&Owner| owner.lets_write(info, batch.applied, of.key()))?;
                 let bytes =
                     panics::catch(StreamCommand::NAME, info, || stream.unpack_into(entity, entry.value))??.into();
                 Some(Change::Set { id, kind, value: Value { version: of.version, bytes } })

@@ -24,22 +24,43 @@ pub struct Decided<T> {
     /// The command's number among its author's commands. In a room that [goes on](crate::replicate::Room::go_on), it
     /// starts at a random one after each start and move.
     pub serial: Serial,
-    /// The log time at which the leader appended it.
+    /// The [room's time](crate::replicate::Room::time) at which the leader appended it.
     pub time: LogTime,
     /// The command itself.
     pub value: Arc<T>,
+    pub(super) is_carried: bool,
+    pub(super) seed: Option<Seed>,
     /// How often the handler has asked for random numbers.
     pub(super) randoms: Cell<u64>,
     /// In a prediction, this is set when it asks.
     pub(super) asked: Option<Arc<AtomicBool>>,
 }
 
+/// What a handler's random numbers follow from, apart from the author.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Seed {
+    pub index: LogIndex,
+    pub serial: Serial,
+    pub time: LogTime,
+}
+
 impl<T> Decided<T> {
+    /// Returns whether this happened in a group that [played apart](crate::replicate::Room::go_on), and is now added to
+    /// this world. That group has accepted it, so a handler may skip checks that only concern the moment, such as whose
+    /// turn it is.
+    ///
+    /// It is also `true` for the ticks of that group's time, and for the `Joined` and `Left` of its absent players.
+    pub fn is_carried(&self) -> bool {
+        self.is_carried
+    }
+
     /// Returns random numbers that are the same on every peer, but differ between commands, ticks and calls.
     ///
     /// They follow from the command's index, author, serial and time, so they are fair only among unchanged programs. A
     /// changed one can estimate those values and wait for a good moment, and as the leader it can choose them. Where
     /// players may cheat, use a [`JointRoll`](super::JointRoll).
+    ///
+    /// In a room that carries work, they follow only from the author and the serial, so a command keeps them at a meeting.
     ///
     /// ```
     /// # use bevy_quorum::prelude::*;
@@ -50,7 +71,9 @@ impl<T> Decided<T> {
     /// }
     /// ```
     pub fn random(&self) -> Random {
-        let Self { index, author, serial, time, randoms, .. } = self;
+        let Self { author, randoms, .. } = self;
+        let of_entry = Seed { index: self.index, serial: self.serial, time: self.time };
+        let Seed { index, serial, time } = self.seed.unwrap_or(of_entry);
         self.asked.iter().for_each(|asked| asked.store(true, Ordering::Relaxed));
         let call = randoms.replace(randoms.get() + 1);
         let mut hasher = blake3::Hasher::new_derive_key("bevy_quorum 2026 randomness of a command");
@@ -91,6 +114,8 @@ mod tests {
                 value: Arc::new(()),
                 randoms: Cell::default(),
                 asked: None,
+                is_carried: false,
+                seed: None,
             };
             [command.random().next_u64(), command.random().next_u64()]
         };

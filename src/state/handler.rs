@@ -1,6 +1,9 @@
 //! Runs the handlers of commands.
 
-use super::{CommandInfo, Decided, Envelope, HandlerParam, OrReject, Portable, Reject, panics, predicting::Predicting};
+use super::{
+    CommandInfo, Decided, Envelope, HandlerParam, OrReject, Portable, Reject, carry_out::Occasion, panics,
+    predicting::Predicting,
+};
 use bevy_ecs::{
     prelude::*,
     system::{System, SystemParamFunction},
@@ -62,11 +65,22 @@ impl<T: Portable> RunHandler for HandlerOf<T> {
         }
         let value = value.or_reject("this version of the game can't decode the command")?;
         let value = Arc::new(value);
-        let CommandInfo { index, author, serial, time, handler, .. } = info;
+        let CommandInfo { index, author, serial, time, handler, occasion: Occasion { is_carried, seed, .. }, .. } =
+            info;
         // Each handler of the same input gets other random numbers.
         let randoms = Cell::new(u64::from(handler) << 32);
         let asked = world.get_resource::<Predicting>().map(|it| it.has_asked_for_randomness.clone());
-        let decided = Decided { index, author, serial, time, value: value.clone(), randoms, asked: asked.clone() };
+        let decided = Decided {
+            index,
+            author,
+            serial,
+            time,
+            value: value.clone(),
+            is_carried,
+            seed,
+            randoms,
+            asked: asked.clone(),
+        };
         // Whether a value has changed since the handler's last run depends on when this peer restarted.
         self.0.set_last_run(world.change_tick());
         // The world is intact after a panic: handlers only change values, and these are restored from their bytes.

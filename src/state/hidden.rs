@@ -21,6 +21,7 @@ const END: u8 = 0x80;
 /// [key](crate::replicate::Room::key_of) in another command, whose handler [opens](Self::open) the value.
 ///
 /// Others see the value's size in steps of 32 bytes. Nothing forces an author to send its key, so give players a deadline.
+/// Store the author with the value, because a player who restores a backup reveals it under a new id.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -28,14 +29,14 @@ const END: u8 = 0x80;
 /// use serde::{Deserialize, Serialize};
 ///
 /// #[derive(Component, Serialize, Deserialize, Portable)]
-/// struct Bid { sealed: Hidden<u32>, open: Option<u32> }
+/// struct Bid { bidder: NodeId, sealed: Hidden<u32>, open: Option<u32> }
 ///
 /// #[derive(Serialize, Deserialize, Portable)]
 /// struct Reveal { bid: SharedId, key: HiddenKey }
 ///
 /// fn reveal(reveal: In<Decided<Reveal>>, mut bids: Shared<&mut Bid>) -> Result<(), Reject> {
 ///     let mut bid = bids.get_mut(reveal.bid)?;
-///     bid.open = Some(bid.sealed.open(reveal.author, &reveal.key)?);
+///     bid.open = Some(bid.sealed.open(bid.bidder, &reveal.key)?);
 ///     Ok(())
 /// }
 /// ```

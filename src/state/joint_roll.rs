@@ -23,7 +23,7 @@ pub struct JointRoll {
     /// Keeps a late step from counting for the next roll.
     pub(crate) id: u64,
     pub(crate) players: BTreeMap<NodeId, Part>,
-    patience_ms: u64,
+    pub(crate) patience_ms: u64,
     deadline: LogTime,
     is_over: bool,
 }
@@ -134,7 +134,7 @@ mod tests {
 
     fn by(author: NodeId, time: u64) -> Decided<()> {
         let (index, serial, value, randoms, asked) = Default::default();
-        Decided { index, author, serial, time: LogTime(time), value, randoms, asked }
+        Decided { index, author, serial, time: LogTime(time), value, randoms, asked, is_carried: false, seed: None }
     }
 
     fn begin(time: u64) -> JointRoll {

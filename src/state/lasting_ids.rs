@@ -29,9 +29,24 @@ impl Portable for Age {
 impl SharedId {
     /// Returns the id of a command's first spawn. Those of a run ascend, which keeps neighbours together in memory.
     pub(super) fn first_lasting(author: NodeId, serial: Serial) -> Self {
-        let hash = blake3::hash([author.0, serial.run()].map(u64::to_le_bytes).as_flattened());
+        // Only run zero can be longer than the others.
+        let run = if serial.run() == 0 { serial.0 / Serial::RUN_LENGTH } else { serial.run() };
+        Self::derived([author.0, run], serial.number())
+    }
+
+    /// Returns the id of the first spawn by a handler of `Joined`, after this many earlier ones have spawned for the player.
+    pub(super) fn of_greeting(player: NodeId, earlier: u32) -> Self {
+        Self::derived([player.0, u64::MAX - u64::from(earlier)], 0)
+    }
+
+    pub(super) fn of_placing(level: [u64; 3], number: u32) -> Self {
+        Self::derived(level, number.into())
+    }
+
+    fn derived<const N: usize>(key: [u64; N], offset: u64) -> Self {
+        let hash = blake3::hash(key.map(u64::to_le_bytes).as_flattened());
         let hash = u64::from_le_bytes(*hash.as_bytes().first_chunk().expect("a hash has 32 bytes"));
-        Self(LASTING_IDS.start + hash % (LASTING_IDS.start - RUN_SPAN) + serial.number())
+        Self(LASTING_IDS.start + hash % (LASTING_IDS.start - RUN_SPAN) + offset)
     }
 
     /// Returns the id of the same command's next spawn.

@@ -87,6 +87,11 @@ impl Owner {
         self.overruled.values().copied().fold(self.taken, LogIndex::max)
     }
 
+    /// Returns the same owner, as if the entry at `index` had set it for the first time.
+    pub(super) fn since_only(&self, index: LogIndex) -> Self {
+        Self { is_adoptable: self.is_adoptable, taken: index, handed_over: index, ..Self::fixed(self.node) }
+    }
+
     pub(crate) fn overruled(&self, key: u32) -> LogIndex {
         self.overruled.get(&key).copied().unwrap_or_default()
     }

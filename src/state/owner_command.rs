@@ -49,10 +49,11 @@ impl StateWorld {
             OwnerCommand::Close { layout, values } => {
                 values.iter().filter_map(|(id, packed)| self.close(*id, *layout, packed)).flatten().collect()
             }
-            OwnerCommand::Equip { layout, applied, values } => {
-                let own = values.iter().filter(|(id, _)| is_own(*id));
-                own.filter_map(|(id, value)| self.equip(*id, *layout, *applied, value.as_deref())).collect()
-            }
+            OwnerCommand::Equip { layout, applied, values } => values
+                .iter()
+                .filter_map(|(id, value)| self.equip(*id, *layout, info, *applied, value.as_deref()))
+                .collect(),
+            OwnerCommand::Bequeath(_) if info.occasion.is_carried => Vec::new(),
             OwnerCommand::Bequeath(heirs) => {
                 self.hand_over(heirs.iter().copied().filter(|(id, _)| is_own(*id)), info.index)
             }
@@ -68,10 +69,17 @@ impl StateWorld {
         Some([Change::Set { id, kind, value: Value { version: of.version, bytes } }, self.park(id, &parked)?])
     }
 
-    fn equip(&self, id: SharedId, layout: u32, applied: LogIndex, value: Option<&[u8]>) -> Option<Change> {
+    fn equip(
+        &self,
+        id: SharedId,
+        layout: u32,
+        info: CommandInfo,
+        applied: LogIndex,
+        value: Option<&[u8]>,
+    ) -> Option<Change> {
         let (kind, stream) = self.registry.stream(layout)?;
         let of = self.registry.get(kind);
-        if applied < self.owner(id)?.valid_from(of.key()) || self.store.has_any(id, of.name) == value.is_some() {
+        if !self.owner(id)?.lets_write(info, applied, of.key()) || self.store.has_any(id, of.name) == value.is_some() {
             return None;
         }
         let Some(value) = value else { return Some(Change::Remove { id, kind }) };

@@ -1,6 +1,6 @@
 //! The values of one shared entity, in canonical bytes.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use std::{iter::from_fn, sync::Arc};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -10,8 +10,15 @@ pub(super) struct StoredType {
 }
 
 /// The values of one entity, ordered by the numbers of their types. Each is stored as number, length and bytes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub(super) struct Record(pub Arc<[u8]>);
+
+/// The derived code would write the same bytes, but one by one.
+impl Serialize for Record {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_bytes(&self.0)
+    }
+}
 
 impl Default for Record {
     fn default() -> Self {

@@ -31,6 +31,9 @@ pub(super) struct Recording {
     pub last_id: u64,
     /// The id of the next spawn, if the command outlasts its branch.
     pub lasting_id: Option<SharedId>,
+    /// Whether the room carries work, and whether this command comes from another branch.
+    pub carries_work: bool,
+    pub is_carried: bool,
     /// The entities whose components the handler could change.
     pub lent: Vec<Lent>,
     pub operations: Vec<(SharedId, Operation)>,

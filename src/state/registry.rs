@@ -10,7 +10,10 @@ use super::{
     streamed_types::StreamedTypes,
     value_type::ValueType,
 };
-use crate::{room::StateError, wire::RESERVED};
+use crate::{
+    room::StateError,
+    wire::{RESERVED, Rules},
+};
 use bevy_ecs::prelude::*;
 use std::{
     any::TypeId,
@@ -27,6 +30,8 @@ pub(crate) struct StateRegistry {
     pub(super) streams: StreamedTypes,
     by_name: BTreeMap<&'static str, usize>,
     by_type: HashMap<TypeId, usize>,
+    /// The names of types that earlier builds of the game had.
+    retired: Vec<&'static str>,
     /// The handlers of commands, each with the earliest and the latest version that it can read.
     handlers: BTreeMap<&'static str, ((u16, u16), Vec<Arc<dyn RegisteredHandler>>)>,
     /// The handlers of ticks, each with its interval in milliseconds.
@@ -102,6 +107,15 @@ impl StateRegistry {
             self.add_type(ValueType::component::<Age>());
         }
         self.add_type(new);
+    }
+
+    pub fn retire(&mut self, name: &'static str) {
+        self.retired.push(name);
+    }
+
+    /// Returns whether the stored values with this name have no type in this build, and need none.
+    pub fn ignores(&self, name: &str) -> bool {
+        name == Rules::NAME || (self.retired.contains(&name) && self.by_name(name).is_none())
     }
 
     /// Adds a type that peers send each other outside of the log.

@@ -32,6 +32,8 @@ impl Reject {
     /// The reason for a command that has expired. Snapshots contain it.
     pub(crate) const EXPIRED: Self = Self(Cow::Borrowed("the command expired before the room could decide on it"));
     pub(crate) const PANICKED: Self = Self(Cow::Borrowed("the command's handler panicked"));
+    pub(crate) const NOT_KNOWN_TO_ALL: Self =
+        Self(Cow::Borrowed("somebody plays a version of the game that doesn't know this yet"));
     /// Only predictions are rejected for this reason.
     pub(crate) const UNPREDICTABLE: Self = Self(Cow::Borrowed("the handler uses random numbers"));
 }

@@ -56,6 +56,20 @@ impl RoomCommands<'_> {
         id
     }
 
+    /// Spawns one of a level's entities. It gets the same id on every branch that places the same level.
+    pub(crate) fn place(&mut self, level: [u64; 3], number: u32, bundle: impl Bundle) -> SharedId {
+        let mut recording = self.recorder.lock();
+        if recording.carries_work {
+            recording.lasting_id = Some(SharedId::of_placing(level, number));
+        }
+        drop(recording);
+        self.spawn(bundle)
+    }
+
+    pub(crate) fn is_carried(&self) -> bool {
+        self.recorder.lock().is_carried
+    }
+
     /// Adds components to an entity, or replaces them.
     pub fn insert<B: Bundle>(&mut self, id: SharedId, bundle: B) {
         let insert = move |world: &mut World, entity: Entity| {
@@ -79,8 +93,7 @@ impl RoomCommands<'_> {
     /// Triggers an event in every app, once the app shows the command's changes. Use it for sounds and effects.
     ///
     /// The event is triggered once, and only if the command is accepted. An app that is catching up skips it, so keep
-    /// everything that matters in the shared state. In a room that goes on without a majority, a command that is decided
-    /// again triggers its event again.
+    /// everything that matters in the shared state. A [carried](super::Decided::is_carried) command triggers nothing.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;

@@ -25,6 +25,8 @@ pub(crate) struct StateWorld {
     pub(super) scratch: Entity,
     /// For each type, the other registered types that its components require. Bevy inserts them automatically.
     pub(super) required: Vec<Vec<usize>>,
+    /// Set while the time before a carried command passes.
+    pub(super) pause: Option<super::carried::Pause>,
 }
 
 impl StateWorld {
@@ -51,7 +53,7 @@ impl StateWorld {
         });
         let required = required.collect();
         let (entities, store) = (EntitiesById::default(), Store::default());
-        Ok(Self { registry, world, entities, store, handlers, scratch, required })
+        Ok(Self { registry, world, entities, store, handlers, scratch, required, pause: None })
     }
 
     /// Creates a world with this state.
@@ -67,8 +69,7 @@ impl StateWorld {
     /// first, so that a handler that depends on their order in memory shows.
     #[cfg(feature = "playtest")]
     pub fn twin(&self) -> Self {
-        let bytes = crate::wire::encode(&self.store).expect("a state can be encoded");
-        let store: Store = crate::wire::decode_canonical(&bytes, bytes.len()).expect("it was just encoded");
+        let store = Store::open(&self.store.seal()).expect("it was just encoded");
         let mut changes = store.changes_since(&Store::default(), &self.registry).expect("the types are the same");
         changes.sort_by_key(|change| (!matches!(change, Change::Spawn(_)), std::cmp::Reverse(change.id())));
         let twin = Self::new(self.registry.clone()).and_then(|empty| empty.with(store, &changes));

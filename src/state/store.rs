@@ -5,6 +5,7 @@ use super::{
     lasting_ids::LASTING_IDS,
     record::{Record, StoredType, number_of},
     registry::StateRegistry,
+    work::Work,
 };
 use crate::{
     raft::{LogIndex, LogTime, MEMBERS_MAX, NodeId},
@@ -20,13 +21,13 @@ use std::{
 
 /// The maximum size of a room's shared state in bytes, which leaves room for the other parts of a snapshot. A command
 /// that would exceed it is rejected.
-const STATE_BYTES_MAX: usize = 56 * 1024 * 1024;
+pub(super) const STATE_BYTES_MAX: usize = 56 * 1024 * 1024;
 /// The maximum size for spawning entities. The rest is reserved for changing them, so that a full room stays usable.
 const SPAWN_BYTES_MAX: usize = 48 * 1024 * 1024;
 /// How long the build of a member that has left still counts, in milliseconds of log time.
 const ABSENCE_MAX_MS: u64 = 10 * 60 * 1_000;
 /// What an entity counts towards that size, apart from its values.
-const ENTITY_BYTES: usize = 12;
+pub(super) const ENTITY_BYTES: usize = 12;
 /// The maximum size of a value's number and length.
 const VALUE_BYTES: usize = 8;
 /// How many records to step over before looking up the next one. A step takes a fraction of the time.
@@ -37,18 +38,21 @@ const ID_JUMP_MAX: u64 = 1 << 36;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub(crate) struct Store {
     /// The types of all values, in the order in which the room first used them. Records refer to them by position.
-    types: Vec<StoredType>,
+    pub(super) types: Vec<StoredType>,
     /// The last id given to an entity.
-    last_id: u64,
+    pub(super) last_id: u64,
     /// The time of the last command.
     pub time: LogTime,
     /// The members that were in the room at that time.
     pub present: BTreeSet<NodeId>,
     /// The builds of the game that members play with.
     pub builds: BTreeMap<NodeId, MemberBuild>,
-    records: BTreeMap<SharedId, Record>,
+    pub(super) records: BTreeMap<SharedId, Record>,
     #[serde(skip)]
-    bytes: usize,
+    pub(super) bytes: usize,
+    /// Follows the other fields in a [sealed](Self::seal_onto) store, unless it is empty. Releases 2 to 4 don't have it.
+    #[serde(skip)]
+    pub work: Work,
 }
 
 /// The build of the game that a member plays with.
@@ -86,6 +90,17 @@ impl Store {
         let is_current =
             |build: &MemberBuild| build.left.is_none_or(|left| self.time.0 < left.0.saturating_add(ABSENCE_MAX_MS));
         self.builds.iter().filter(move |(_, build)| is_current(build)).map(|(member, build)| (*member, build))
+    }
+
+    /// Forgets the builds of those of these members that have left.
+    pub fn forget_builds(&mut self, members: &BTreeSet<NodeId>) {
+        self.builds.retain(|member, build| build.left.is_none() || !members.contains(member));
+    }
+
+    /// Returns whether everybody in the room, apart from `author`, has a build that can load saves and forget builds.
+    pub fn others_know_saves(&self, author: NodeId) -> bool {
+        let mut others = self.builds.iter().filter(|(member, it)| it.left.is_none() && **member != author);
+        others.all(|(_, member)| member.build.understands(wire::LOAD, 0))
     }
 
     /// Records the room's rules. They are kept like a resource, but no build registers a type for them.
@@ -278,7 +293,7 @@ impl Store {
                 continue;
             }
             let same = |stored: &StoredType, bytes: &[u8]| {
-                *stored.name == *Rules::NAME || former.has(*id, &stored.name, stored.version, bytes)
+                registry.ignores(&stored.name) || former.has(*id, &stored.name, stored.version, bytes)
             };
             for (number, bytes) in record.values().filter(|(number, bytes)| !same(&self.types[*number], bytes)) {
                 let value = Value { version: self.types[number].version, bytes: Bytes::copy_from_slice(bytes) };
@@ -338,7 +353,7 @@ impl Store {
         Ok(())
     }
 
-    fn is_valid(&self) -> bool {
+    pub(super) fn is_valid(&self) -> bool {
         let is_unique = |(index, kind): (usize, &StoredType)| !self.types[..index].contains(kind);
         self.types.iter().enumerate().all(is_unique)
             && self.records.last_key_value().is_none_or(|(last, _)| last.0 <= self.last_id || last.is_lasting())
@@ -363,7 +378,7 @@ impl<'de> Deserialize<'de> for Store {
         let (types, last_id, time, present, builds, records): (_, _, _, _, _, BTreeMap<SharedId, Record>) =
             Deserialize::deserialize(deserializer)?;
         let bytes = records.values().map(|record| record.0.len() + ENTITY_BYTES).sum();
-        let store = Self { types, last_id, time, present, builds, records, bytes };
+        let store = Self { types, last_id, time, present, builds, records, bytes, work: Work::default() };
         if store.is_valid() { Ok(store) } else { Err(D::Error::custom("not a valid state")) }
     }
 }

@@ -62,7 +62,8 @@ pub(super) fn read<R: Records>(records: &R) -> Result<Contents, Refusal<R::Error
     let meta = Meta(records);
     let shelf = match meta.value(VERSION)? {
         STORE_VERSION => Shelf::new(),
-        SHELF_VERSION => read_shelf(records)?,
+        // Version 6 only has fewer kinds of items.
+        6 | SHELF_VERSION => read_shelf(records)?,
         found => return Err(Refusal::Version(found)),
     };
     let identity = Identity { key: SigningKey::from_bytes(&meta.value(KEY)?), invitation: meta.value(INVITATION)? };

@@ -94,6 +94,13 @@ pub(crate) fn decode_prefix<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
     T::deserialize(&mut Decoder::new(bytes)).ok()
 }
 
+/// Like [`decode_prefix`], but also returns the rest.
+pub(crate) fn decode_front<T: DeserializeOwned>(bytes: &[u8]) -> Option<(T, &[u8])> {
+    let mut decoder = Decoder::new(bytes);
+    let value = T::deserialize(&mut decoder).ok()?;
+    Some((value, &bytes[bytes.len() - decoder.remaining()..]))
+}
+
 /// Like [`decode`], but accepts only the bytes that [`encode`] produces for the value.
 ///
 /// Use it for values that are hashed, compared or stored, so that each has exactly one encoding.

@@ -8,9 +8,12 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct Rank {
     /// How often the invitations were renewed. Only owners do that, so no crowd can undo a removal.
     pub epoch: u32,
+    /// In a room that carries work: how often owners have changed somebody's rights, and how many commands players have given.
+    pub rulings: u32,
+    pub work: u64,
     /// The number of editors and witnesses who are present.
     pub editors: u16,
-    /// The latest snapshot in a room that goes on offline, so that less has to be carried.
+    /// The latest snapshot in a room that goes on offline and drops commands, so that less is dropped.
     pub snapshot: LogIndex,
     /// The number of takeovers, so that a survivor wins against a leader that returns.
     pub generation: u32,
@@ -48,12 +51,13 @@ pub(crate) enum Stance {
 }
 
 /// Asks the leader of a better branch to take the sender.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Ask {
     /// Changes whenever the sender changes its branch, so that no welcome is used twice.
     pub ticket: u64,
     pub rank: Rank,
-    pub commit: LogPosition,
+    /// The last committed entries of the sender's latest terms, newest first.
+    pub ends: Vec<LogPosition>,
 }
 
 /// The answer, once the leader has committed the welcome.
@@ -62,6 +66,6 @@ pub(crate) struct Welcome {
     pub ticket: u64,
     pub term: Term,
     pub index: LogIndex,
-    /// The commit position from the question, if the leader's log has it.
+    /// The last entry that both logs are known to have.
     pub shared: Option<LogPosition>,
 }

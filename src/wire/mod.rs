@@ -18,13 +18,14 @@ mod room_commands;
 mod secret;
 mod signaling_address;
 pub(crate) mod streams;
+mod tally;
 
 pub use blob::{
     BLOB_BYTES_MAX, BlobId, BlobIdError, BlobKey, BlobMessage, CHUNK_BYTES, GROUP_CHUNKS, GROUPS_MAX, GroupSet,
     PIECE_BYTES, SOUGHT_MAX,
 };
 pub use codec::{DECODE_BYTES_MAX, decode, decode_canonical, encode};
-pub(crate) use codec::{decode_prefix, encode_finite_onto, encode_onto, is_finite};
+pub(crate) use codec::{decode_front, decode_prefix, encode_finite_onto, encode_onto, is_finite};
 pub use error::{InvitationError, WireError};
 pub(crate) use former_room::FormerRoom;
 pub use frame::{
@@ -43,7 +44,10 @@ pub(crate) use online::{NO_SERVER, is_default_relay};
 pub use online::{PUBLIC_NOSTR_RELAYS, PUBLIC_STUN_SERVERS};
 pub(crate) use online::{nostr_address, nostr_relay};
 pub use outdated_link::OutdatedLink;
-pub(crate) use room_commands::{BLOB_ANNOUNCEMENT, Expiring, RESERVED, Rules, is_from_room, is_kept, name_of};
+pub(crate) use room_commands::{
+    ARRIVAL, BLOB_ANNOUNCEMENT, Expiring, LOAD, Merged, RESERVED, Rules, Worth, bare, is_checkpoint, is_from_room,
+    is_kept, is_load, name_of, type_of,
+};
 pub use secret::Secret;
 #[cfg(feature = "playtest")]
 pub(crate) use secret::SeededSecrets;
@@ -56,6 +60,7 @@ pub use signaling_address::{RENDEZVOUS_BYTES_MAX, RENDEZVOUS_MAX};
 #[cfg(feature = "webrtc")]
 pub(crate) use signaling_address::{check as check_address, host_of, is_private_host, origin};
 pub(crate) use signaling_address::{is_authority, is_local_address};
+pub(crate) use tally::Tally;
 
 /// How a signaling server's reason begins if only one room is full. All of its limits share one close code, which released
 /// clients rely on, so these words are part of the protocol.

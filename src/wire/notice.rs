@@ -1,8 +1,8 @@
 //! What rooms tell each other outside of consensus. A notice travels as a whisper of a reserved kind, which programs
 //! that don't know it ignore.
 
-use super::{Ask, Payload, WHISPER_BYTES_MAX, Welcome, Where, Whisper, decode, encode};
-use crate::raft::{LogIndex, NodeId, Serial, Term};
+use super::{Ask, BlobKey, Payload, WHISPER_BYTES_MAX, Welcome, Where, Whisper, decode, encode};
+use crate::raft::{KeptIds, LogIndex, LogPosition, NodeId, Serial, Term};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
@@ -50,6 +50,18 @@ pub(crate) enum Notice {
         of: NodeId,
         signature: [[u8; 32]; 2],
     },
+    /// Asks the leader for a snapshot that covers this entry.
+    AskForSnapshot {
+        covering: LogPosition,
+        /// Whether the entries up to there had other effects before the game was updated.
+        is_outdated: bool,
+    },
+    /// The sender has these commands only in a snapshot.
+    AskForJournal(KeptIds),
+    /// The answer: a blob that the sender lends.
+    Journal(BlobKey),
+    /// Every editor has the leader's log up to this snapshot.
+    SharedByAll(LogPosition),
 }
 
 /// A reliable message from one member's app to another's.

@@ -4,13 +4,17 @@
 //! treated like any other that lacks a command.
 
 use super::{decode, encode};
-use crate::raft::LogTime;
+use crate::raft::{LogTime, Past};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 /// The names of commands that only the room itself can give begin with this.
 pub(crate) const RESERVED: &str = "room:";
 pub(crate) const BLOB_ANNOUNCEMENT: &str = "room:announce_blob";
+/// Follows a player's build in a room that carries work, so that another branch learns that this player was there.
+pub(crate) const ARRIVAL: &[u8] = b"\x0croom:arrival\0\0";
+/// The name of the commands with which an owner loads a save.
+pub(crate) const LOAD: &str = "quorum:load";
 
 /// What the owner of a room has chosen for it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,7 +41,7 @@ impl Rules {
 
     /// Returns whether a command would set rules, with or without a time limit.
     pub fn are_in(command: &[u8]) -> bool {
-        open(Self::NAME, Expiring::open(command).map_or(command, |expiring| expiring.command)).is_some()
+        open(Self::NAME, bare(command)).is_some()
     }
 
     /// Returns a command that every build rejects. It takes the place of forbidden rules, because serials have no gaps.
@@ -78,6 +82,74 @@ impl<'a> Expiring<'a> {
     }
 }
 
+/// Ends the commands that a node has carried.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Merged {
+    /// How long their branch went on after the last of them.
+    pub idle_ms: u32,
+    /// The time that their branch had reached.
+    pub time: LogTime,
+}
+
+impl Merged {
+    pub const NAME: &str = "room:merged";
+
+    pub fn seal(self) -> Bytes {
+        seal(Self::NAME, &encode(&self).expect("it contains only numbers"))
+    }
+
+    pub fn open(command: &[u8]) -> Option<Self> {
+        let body = open(Self::NAME, command)?;
+        decode(body, body.len()).ok()
+    }
+}
+
+/// What a command means to a room that carries work.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Worth {
+    /// A player's own doing, which must not get lost.
+    Work,
+    /// What the library does for a player, such as saving positions. It is carried, but counts for no rank and no copy.
+    Chore,
+    /// It only concerns its own branch.
+    Local,
+}
+
+impl Worth {
+    pub fn of(command: &[u8]) -> Self {
+        let expiring = Expiring::open(command);
+        match name_in(expiring.map_or(command, |expiring| expiring.command)) {
+            b"room:announce_blob" | b"room:arrival" | b"quorum:level" | b"quorum:owned" => Self::Chore,
+            // With a time limit, these two take entities from their owners.
+            b"room:streams" | b"quorum:take" if expiring.is_none() => Self::Chore,
+            b"quorum:take" | b"quorum:direct" | b"quorum:rules" => Self::Local,
+            name if name.starts_with(RESERVED.as_bytes()) => Self::Local,
+            _ => Self::Work,
+        }
+    }
+}
+
+/// Returns a command without its past and its time limit.
+pub(crate) fn bare(command: &[u8]) -> &[u8] {
+    let (_, command) = Past::split(command);
+    Expiring::open(command).map_or(command, |expiring| expiring.command)
+}
+
+pub(crate) fn is_load(command: &[u8]) -> bool {
+    name_in(bare(command)) == LOAD.as_bytes()
+}
+
+pub(crate) fn is_checkpoint(command: &[u8]) -> bool {
+    name_in(command) == b"room:streams"
+}
+
+/// Returns the name and the version of a command's type.
+pub(crate) fn type_of(command: &[u8]) -> Option<(&str, u16)> {
+    let command = bare(command);
+    let name = std::str::from_utf8(name_in(command)).ok()?;
+    Some((name, u16::from_le_bytes(*command.get(1 + name.len()..)?.first_chunk()?)))
+}
+
 /// Returns whether the room itself has given a command, and not its game.
 pub(crate) fn is_from_room(command: &[u8]) -> bool {
     command.get(1..).is_some_and(|name| name.starts_with(RESERVED.as_bytes())) || open(Rules::NAME, command).is_some()
@@ -85,12 +157,15 @@ pub(crate) fn is_from_room(command: &[u8]) -> bool {
 
 /// Returns the name of a command's type, which is empty if the command is malformed.
 pub(crate) fn name_of(command: &[u8]) -> String {
-    let name = command.split_first().and_then(|(length, rest)| rest.get(..usize::from(*length)));
-    String::from_utf8_lossy(name.unwrap_or_default()).into_owned()
+    String::from_utf8_lossy(name_in(bare(command))).into_owned()
 }
 
-/// Returns whether a command means the same on another branch: it is the game's own and has no time limit, or it
-/// announces a blob.
+fn name_in(command: &[u8]) -> &[u8] {
+    command.split_first().and_then(|(length, rest)| rest.get(..usize::from(*length))).unwrap_or_default()
+}
+
+/// Returns whether a command that is still waiting means the same on another branch: it is the game's own and has no
+/// time limit, or it announces a blob.
 pub(crate) fn is_kept(command: &[u8]) -> bool {
     (!is_from_room(command) && open(Expiring::NAME, command).is_none()) || open(BLOB_ANNOUNCEMENT, command).is_some()
 }

@@ -1,8 +1,10 @@
 //! Games open what they have stored with either release.
 
 use crate::{
+    console::Console,
+    program::program,
     programs::{game_13dc858 as second, game_49ecc69 as first},
-    stores::{FIRST, SECOND, Stored},
+    stores::{FIRST, SECOND, Stored, THIRD},
     support::{Lab, TIMEOUT},
 };
 use bevy_app::{App, AppExit};
@@ -12,6 +14,7 @@ use bevy_quorum::{
     replicate::{Upgrade, Upgraded},
 };
 use std::{
+    process::Command,
     thread,
     time::{Duration, Instant},
 };
@@ -203,4 +206,25 @@ fn pending_commands_of_the_second_release_are_committed_once_the_leader_is_back(
         bob.app.update();
         [ada, &bob].iter().all(|player| player.resource::<second::Bank>().0 == 385)
     });
+}
+
+#[test]
+fn a_store_that_a_changed_game_cannot_replay_says_so_and_stays_as_it_was() {
+    #[derive(serde::Serialize, serde::Deserialize, Portable)]
+    #[portable(version = 2)]
+    struct Take {
+        coins: u32,
+    }
+    fn changed(app: &mut App) {
+        app.replicate::<second::Purse>().add_command(|_: In<Decided<Take>>| Ok(()));
+    }
+    let lab = Lab::new();
+    Stored::unpack(THIRD, "game", &lab.path("ada"));
+    // A store that had been upgraded wouldn't be checked again.
+    for _ in 0..2 {
+        let error = Player::resume(changed, &lab, "ada").failure();
+        assert!(error.contains("\"take\""), "{error}");
+    }
+    let mut unchanged = Command::new(program("game_d793ea7"));
+    Console::start(unchanged.arg("store").arg(lab.path("ada")).arg(lab.url())).after("ships=[300] coins=12");
 }

@@ -9,7 +9,9 @@ use crate::{
 use std::time::Duration;
 
 /// The end of every nonce from a build that can go on without a majority. Older builds accept no other field in a hello.
-pub(super) const KNOWS_BRANCHES: &[u8] = b"qb\x01";
+pub(super) const KNOWS_BRANCHES: &[u8] = b"wkqb\x01";
+/// The part of it that release 4 sends. That release carries commands without their past.
+const SINCE_RELEASE_4: &[u8] = b"qb\x01";
 
 /// How long a node waits for the proof of a peer that has refused its invitation.
 const PROOF_GRACE: Duration = Duration::from_secs(2);
@@ -50,7 +52,7 @@ impl PeerSessions {
         }
     }
 
-    /// Allows for peers whose branch has renewed the invitations in another way, and turns away builds without branches.
+    /// Allows for peers whose branch has renewed the invitations in another way, and turns away older builds.
     pub(crate) fn expect_branches(&mut self) {
         if !std::mem::replace(&mut self.authority.has_branches, true) {
             self.links().into_iter().for_each(|link| _ = self.refuse_if_outdated(link));
@@ -59,7 +61,7 @@ impl PeerSessions {
 
     /// Closes a connection to a build that the room has left behind.
     pub(super) fn refuse_if_outdated(&mut self, link: LinkId) -> bool {
-        let is_outdated = self.authority.has_branches && self.is_to_release(link);
+        let is_outdated = self.authority.has_branches && self.nonce_lacks(link, KNOWS_BRANCHES);
         if is_outdated {
             self.refuse(link, RefusalReason::Outdated);
         }
@@ -68,8 +70,12 @@ impl PeerSessions {
 
     /// Returns whether a connection leads to release 3 or an earlier one.
     pub(super) fn is_to_release(&self, link: LinkId) -> bool {
+        self.nonce_lacks(link, SINCE_RELEASE_4)
+    }
+
+    fn nonce_lacks(&self, link: LinkId, end: &[u8]) -> bool {
         let theirs = self.connections.get(&link).and_then(|connection| connection.theirs.as_ref());
-        theirs.is_some_and(|it| !it.hello.nonce.ends_with(KNOWS_BRANCHES))
+        theirs.is_some_and(|it| !it.hello.nonce.ends_with(end))
     }
 
     fn links(&self) -> Vec<LinkId> {

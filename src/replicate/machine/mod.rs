@@ -4,9 +4,12 @@
 //! instead, and the results wait for the app.
 
 mod background_task;
+mod builds;
+mod patches;
 mod queue;
 mod report;
 mod runner;
+mod saves;
 mod snapshots;
 mod taps;
 
@@ -15,9 +18,9 @@ use super::RecentCommands;
 use super::{Archive, ArchivedCommand, Outcome, Parent, RoomHandle, recording::Event, rejected_commands::Rejections};
 use crate::{
     compat::{self, HandlerKinds},
-    raft::{Applied, Decision, LogIndex, LogTime, NodeId, Serial},
+    raft::{Applied, Decision, LogIndex, LogTime, NodeId, Past, Serial},
     room::{Horizon, LogUpdate, Request, StateError},
-    state::{Change, CommandInfo, Envelope, Reject, StateRegistry, StateWorld, Store, fingerprint},
+    state::{Change, CommandInfo, Envelope, Load, Reject, StateRegistry, StateWorld, Store, fingerprint},
     wire::is_from_room,
 };
 use bevy_ecs::prelude::*;
@@ -46,6 +49,12 @@ pub(crate) struct Machine {
     /// An update that was taken, but has to wait for one step.
     next: Option<LogUpdate>,
     snapshots: Snapshots,
+    patching: patches::Patching,
+    acquaintances: builds::Acquaintances,
+    /// The hash of what has changed in the time before the next command.
+    fingerprint: u64,
+    /// Whether the log has started over on another branch.
+    has_moved: bool,
     queue: Queue,
     entrance: Entrance,
     handlers: HandlerKinds,
@@ -100,6 +109,10 @@ impl Machine {
             horizon: Horizon::default(),
             next: None,
             snapshots: Snapshots::default(),
+            patching: patches::Patching::default(),
+            acquaintances: builds::Acquaintances::default(),
+            fingerprint: 0,
+            has_moved: false,
             queue: Queue::default(),
             entrance: Entrance::CatchingUp,
             handlers,
@@ -116,6 +129,11 @@ impl Machine {
     /// Connects the machine to its room's driver.
     pub fn connect(&mut self, handle: RoomHandle) {
         self.handle = Some(handle);
+    }
+
+    /// Tracks what changes from now on, because the store outlasts the process.
+    pub fn track_changes(&mut self) {
+        self.patching.switch_on();
     }
 
     /// Notes that the app will show `store` by itself, which is the state at `index` of the room that this one continues.
@@ -192,6 +210,11 @@ impl Machine {
             (update, self.horizon) = self.handle.as_ref()?.shared().next_from_log();
             update
         });
+        match &update {
+            Some(LogUpdate::Command(applied)) => self.resume_at(LogIndex(applied.index.0.saturating_sub(1)), false)?,
+            Some(LogUpdate::Snapshot(mark)) => self.resume_at(LogIndex(mark.index.0.saturating_sub(1)), false)?,
+            _ => {}
+        }
         let index = update.as_ref().map_or(Some(self.applied.next()), LogUpdate::index);
         if self.queue.skips_until().zip(index).is_some_and(|(end, index)| index > end.max(self.horizon.catch_up)) {
             self.next = update;
@@ -204,6 +227,8 @@ impl Machine {
         }
         let step = if matches!(update, LogUpdate::Delivered(_)) { Step::Noted } else { Step::Worked };
         self.process(update, app)?;
+        self.resume_at(self.applied, false)?;
+        self.publish_time();
         self.follow_entrance();
         Ok(step)
     }
@@ -213,16 +238,26 @@ impl Machine {
             self.adopt_resources(app);
         }
         match update {
+            LogUpdate::Command(applied) if self.pass_pause(&applied, app) => {
+                self.next = Some(LogUpdate::Command(applied))
+            }
             LogUpdate::Command(applied) => self.apply_command(&applied, app)?,
             LogUpdate::Settled { author, serial, decision } => self.settle_unapplied(author, serial, decision),
             LogUpdate::Read { ticket, outcome } => self.queue.push(Report::Read { ticket, outcome }),
-            LogUpdate::Snapshot(position) => self.take_snapshot(position.index),
+            LogUpdate::Snapshot(position) => self.take_snapshot(position.index)?,
             LogUpdate::Restore(snapshot) => self.begin_restoring(snapshot),
             LogUpdate::StartOver => self.start_over()?,
             LogUpdate::Rejoined(rejoin) => self.queue.push(Report::Rejoined(rejoin)),
             LogUpdate::Repeated(commands) => self.queue.push(Report::Repeated(commands)),
+            LogUpdate::Lost { author, serial } => {
+                self.queue
+                    .push(Report::Settled { serial, outcome: self.rejections.rejection(author, serial, self.applied) });
+            }
+            LogUpdate::Resume(patches) => self.begin_resuming(patches),
+            LogUpdate::Patch { ticket, after, snapshot } => self.send_patch(ticket, after, snapshot),
             LogUpdate::Delivered(index) => {
                 self.applied = index;
+                self.forget_old_builds();
                 self.queue.push(Report::Applied(index));
             }
         }
@@ -236,16 +271,46 @@ impl Machine {
         }
     }
 
+    fn publish_time(&self) {
+        let work = &self.state.store().work;
+        if let Some(handle) = self.handle.as_ref().filter(|_| work.is_carried || work.ahead_ms > 0) {
+            handle.shared().clock().set_ahead(work.ahead_ms, work.is_carried);
+        }
+    }
+
+    /// Runs some of the ticks that a carried command brings along. Returns `false` if there are no more.
+    fn pass_pause(&mut self, applied: &Applied, app: Option<&World>) -> bool {
+        if self.handlers == HandlerKinds::Mixed && applied.term.is_branching() {
+            self.adopt_resources(app);
+        }
+        let info =
+            CommandInfo::new(applied.term, applied.index, applied.command.author, applied.command.serial, applied.time);
+        let Some(ticks) = self.state.pass_pause(&applied.command.body, info) else { return false };
+        let executed = Executed { replayed: self.is_replayed(applied.index), ..Executed::new(ticks, Ok(())) };
+        self.note_changes(&executed, applied.index);
+        self.queue.push(Report::Executed(executed));
+        true
+    }
+
     fn apply_command(&mut self, applied: &Applied, app: Option<&World>) -> Result<(), StateError> {
         let &Applied { index, term, time, ref command, rejection } = applied;
         let (author, serial) = (command.author, command.serial);
-        let info = CommandInfo { term, index, author, serial, time, handler: 0 };
+        let info = CommandInfo::new(term, index, author, serial, time);
+        let was_carried = self.state.store().work.is_carried;
+        let before_load = Load::is_finish(&command.body).then(|| (self.state.store().clone(), self.save_own_world()));
         let mut executed = match rejection {
             Some(rejection) => Executed::new(Vec::new(), Err(Reject::because(rejection.to_string()))),
-            None => self.execute(&command.body, info, app)?,
+            None => match self.execute(&command.body, info, app) {
+                // The stored state has what this command did.
+                Err(_) if self.patching.is_resuming() => Executed::new(Vec::new(), Ok(())),
+                executed => executed?,
+            },
         };
+        if self.state.store().work.is_carried && !was_carried {
+            self.state.recall_refusals(self.rejections.ids());
+        }
         (executed.replayed, executed.command) = (self.is_replayed(index), Some(info));
-        executed.is_own = self.horizon.node == Some(author) && !is_from_room(&command.body);
+        executed.is_own = self.horizon.node == Some(author) && !is_from_room(Past::split(&command.body).1);
         if let Some(archive) = self.archive.as_mut().filter(|_| rejection.is_none()) {
             let archived = ArchivedCommand { index, time, term, command: command.clone() };
             archive.add(archived.clone());
@@ -263,6 +328,9 @@ impl Machine {
             executed.result = Err(Reject::because("no handler is registered for this command"));
         }
         (self.applied, self.time) = (index, time);
+        if let Some((before, copy)) = before_load.filter(|_| executed.result.is_ok() && self.can_skip()) {
+            self.finish_loading(before, copy);
+        }
         self.tap_command(applied, info, &executed.result);
         self.report_executed(executed);
         self.answer_digest(applied, app);
@@ -289,12 +357,18 @@ impl Machine {
     }
 
     fn report_executed(&mut self, executed: Executed) {
+        self.note_changes(&executed, self.applied);
         if let Some(handle) = &self.handle {
-            let changes = executed.accepted.iter().map(|accepted| &accepted.changes);
-            let hash = changes.fold(0, |hash, changes| fingerprint(hash, changes, self.state.registry()));
-            handle.shared().fingerprints().record(self.applied, hash);
+            handle.shared().fingerprints().record(self.applied, std::mem::take(&mut self.fingerprint));
         }
         self.queue.push(Report::Executed(executed));
+    }
+
+    fn note_changes(&mut self, executed: &Executed, index: LogIndex) {
+        for accepted in &executed.accepted {
+            self.fingerprint = fingerprint(self.fingerprint, &accepted.changes, self.state.registry());
+            self.patching.note(accepted.changes.iter(), index);
+        }
     }
 
     fn is_replayed(&self, index: LogIndex) -> bool {
@@ -313,12 +387,16 @@ impl Machine {
         self.queue.push(Report::Settled { serial, outcome });
     }
 
-    /// Forgets the state, because the log starts over on another branch. Ids mean other entities there, so the app gets
-    /// new copies of all of them.
+    /// Forgets the state, because the log starts over on another branch. The app gets new copies of all
+    /// entities if ids mean other entities there, or if they have streams, which count on the log's indexes.
     fn start_over(&mut self) -> Result<(), StateError> {
         let fresh = Self::new(self.state.registry().clone(), self.handlers, self.start.clone())?;
         self.queue.skip(|| self.state.store().clone(), LogIndex(0));
         self.queue.forget_branch();
+        self.queue.replace_world(!self.state.store().work.is_carried || self.state.registry().has_streams());
+        self.patching.start_over();
+        self.acquaintances = fresh.acquaintances;
+        self.has_moved = true;
         self.queue.push(Report::StartedOver);
         (self.state, self.rejections, self.archive) = (fresh.state, fresh.rejections, fresh.archive);
         (self.snapshots, self.entrance) = (fresh.snapshots, fresh.entrance);
@@ -349,8 +427,8 @@ impl Machine {
         true
     }
 
-    /// A closed room needs no requests.
+    /// The driver still takes these requests after the app has left.
     fn request(&self, request: Request) {
-        self.handle.iter().zip([request]).for_each(|(handle, request)| _ = handle.request(request));
+        self.handle.iter().zip([request]).for_each(|(handle, request)| _ = handle.send(request));
     }
 }

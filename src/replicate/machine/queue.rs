@@ -36,7 +36,8 @@ struct Skipping {
     until: LogIndex,
     /// Whether this goes on until the app draws a frame again.
     is_open_ended: bool,
-    /// Whether the app's copies belong to another branch of the log.
+    /// Whether the app's copies belong to another branch of the log, and whether it needs new ones.
+    is_former: bool,
     respawns: bool,
     /// Set once commands are missing, which ends the events for all of them.
     restored: Option<Restoration>,
@@ -99,6 +100,7 @@ impl Queue {
             shown: self.shown.take().unwrap_or_else(store),
             until,
             is_open_ended: false,
+            is_former: false,
             respawns: false,
             restored: None,
             held: Vec::new(),
@@ -113,14 +115,21 @@ impl Queue {
     /// Notes that what has been skipped so far no longer counts. Call this while skipping.
     pub fn forget_branch(&mut self) {
         if let Some(skipping) = &mut self.skipping {
-            (skipping.until, skipping.respawns) = (LogIndex(0), true);
+            (skipping.until, skipping.is_former) = (LogIndex(0), true);
+        }
+    }
+
+    /// Notes that the state no longer follows from the commands that the app has seen. Call this while skipping.
+    pub fn replace_world(&mut self, respawns: bool) {
+        if let Some(skipping) = &mut self.skipping {
+            skipping.respawns |= respawns;
             skipping.hold(Report::Restored(Restoration::default()));
         }
     }
 
     /// Returns whether the app shows a branch of the log that the machine has left.
     pub fn shows_former_branch(&self) -> bool {
-        self.skipping.as_ref().is_some_and(|skipping| skipping.respawns)
+        self.skipping.as_ref().is_some_and(|skipping| skipping.is_former || skipping.respawns)
     }
 
     /// Returns the last index that is skipped in any case, or `None` if nothing is.
@@ -155,7 +164,14 @@ impl Queue {
         state.arrange_for_app(&mut changes);
         self.push(Report::Difference { changes, is_clearing: false });
         self.shown = Some(shown);
-        let restored = restored.map(|restored| Report::Restored(Restoration { index: applied, parent, ..restored }));
+        let restored = restored.map(|restored| {
+            Report::Restored(Restoration {
+                index: applied,
+                parent,
+                has_respawned: respawns || restored.has_respawned,
+                ..restored
+            })
+        });
         let rest = archive.cloned().map(Report::Archive).into_iter().chain(restored).chain(held);
         for report in rest {
             // Their observers may look at how much has been applied.
@@ -177,8 +193,9 @@ impl Skipping {
             Report::Executed(executed) => self.hold_events(executed),
             Report::Difference { is_clearing, .. } => self.respawns |= is_clearing,
             Report::Archive(_) | Report::DifferenceSettled | Report::Applied(_) => {}
-            Report::Restored(Restoration { differed, upgraded, .. }) => {
+            Report::Restored(Restoration { differed, upgraded, has_respawned, .. }) => {
                 let restored = self.restored.get_or_insert_default();
+                restored.has_respawned |= has_respawned;
                 restored.upgraded = restored.upgraded.or(upgraded);
                 if !differed.is_empty() {
                     restored.differed = differed;

@@ -24,7 +24,11 @@ pub(crate) enum Report {
     Restored(Restoration),
     /// This node has left its branch of the log.
     StartedOver,
-    /// What becomes of that branch's commands.
+    /// A save has replaced the state.
+    Loaded {
+        is_replayed: bool,
+    },
+    /// What becomes of the former branch's commands.
     Rejoined(Rejoin),
     /// These commands of this node are proposed again.
     Repeated(Vec<(Serial, bytes::Bytes)>),
@@ -76,6 +80,8 @@ pub(crate) struct Restoration {
     pub differed: Vec<String>,
     /// The index of the snapshot, if it contained a room of the first release.
     pub upgraded: Option<LogIndex>,
+    /// Whether all of the app's copies are new.
+    pub has_respawned: bool,
 }
 
 impl Executed {

@@ -6,13 +6,14 @@
 use super::{Machine, Step};
 use crate::{
     mutex::lock,
-    room::{FRAME_PATIENCE, Runner},
+    room::{Capture, FRAME_PATIENCE, Runner, Summary},
 };
 use std::{
     sync::{
-        Mutex, OnceLock, Weak,
+        Arc, Mutex, OnceLock, Weak,
         mpsc::{SyncSender, sync_channel},
     },
+    task::Poll,
     thread,
     time::Duration,
 };
@@ -23,9 +24,9 @@ const SLICE: Duration = Duration::from_millis(4);
 /// How often the thread looks whether a snapshot has been decoded.
 const TASK_INTERVAL: Duration = Duration::from_millis(2);
 
-/// The runner of one machine. It ends with the room.
+/// The runner of one machine. It keeps the machine until the driver has stored its last state.
 pub(crate) struct MachineRunner {
-    machine: Weak<Mutex<Machine>>,
+    machine: Arc<Mutex<Machine>>,
     /// Whether a test drives the room. All work is then done at once, so that the run is reproducible.
     is_driven_by_hand: bool,
     /// Wakes the thread, which is started when it is first needed.
@@ -33,12 +34,12 @@ pub(crate) struct MachineRunner {
 }
 
 impl MachineRunner {
-    pub fn new(machine: Weak<Mutex<Machine>>, is_driven_by_hand: bool) -> Self {
+    pub fn new(machine: Arc<Mutex<Machine>>, is_driven_by_hand: bool) -> Self {
         Self { machine, is_driven_by_hand, thread: OnceLock::new() }
     }
 
     fn start_thread(&self) -> SyncSender<()> {
-        let (machine, (wake, woken)) = (self.machine.clone(), sync_channel(1));
+        let (machine, (wake, woken)) = (Arc::downgrade(&self.machine), sync_channel(1));
         let run = move || {
             for () in woken {
                 while work(&machine, None) {
@@ -56,11 +57,27 @@ impl MachineRunner {
 impl Runner for MachineRunner {
     fn run(&self) -> bool {
         if self.is_driven_by_hand || cfg!(target_arch = "wasm32") {
-            return work(&self.machine, (!self.is_driven_by_hand).then_some(SLICE));
+            return work(&Arc::downgrade(&self.machine), (!self.is_driven_by_hand).then_some(SLICE));
         }
         // If this fails, the thread has been woken already.
         let _ = self.thread.get_or_init(|| self.start_thread()).try_send(());
         false
+    }
+
+    // Consensus never waits for a handler, so these only try the lock.
+    fn has_stopped(&self) -> bool {
+        self.machine.try_lock().is_ok_and(|machine| machine.is_paused || machine.has_failed)
+    }
+
+    fn summary(&self) -> Option<Summary> {
+        self.machine.try_lock().ok().map(|machine| machine.summary())
+    }
+
+    fn capture(&self) -> Poll<Option<Capture>> {
+        let Some(machine) = self.machine.try_lock().ok().filter(|machine| !machine.is_busy()) else {
+            return Poll::Pending;
+        };
+        Poll::Ready(machine.save().ok().map(|save| Capture { save, tally: machine.state.store().work.tally.clone() }))
     }
 }
 
@@ -81,7 +98,7 @@ impl Machine {
     fn step_without_app(&mut self) -> Step {
         let Some(shared) = self.handle.as_ref().map(|handle| handle.shared()) else { return Step::Idle };
         let now = shared.now();
-        if shared.waiting_since().is_none_or(|since| now < since + FRAME_PATIENCE) {
+        if shared.waiting_since().is_none_or(|since| now < since + FRAME_PATIENCE && !shared.is_left()) {
             return Step::Idle;
         }
         self.queue.prepare_to_wait(now, self.state.store());

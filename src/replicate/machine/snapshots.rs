@@ -75,7 +75,7 @@ impl Decoded {
 impl Machine {
     /// Archives the commands up to a mark, and starts saving the state there. A peer that starts with that snapshot begins
     /// with an empty archive, so all peers have the same one at the next mark.
-    pub(super) fn take_snapshot(&mut self, index: LogIndex) {
+    pub(super) fn take_snapshot(&mut self, index: LogIndex) -> Result<(), StateError> {
         self.applied = index;
         self.archive.iter().for_each(|_| self.record(|| Event::Mark(index)));
         if let Some((commands, content)) = self.archive.as_mut().and_then(|it| std::mem::take(it).finished(index)) {
@@ -83,7 +83,15 @@ impl Machine {
             let executed = self.report_archived(commands, index);
             self.report_executed(Executed { replayed: self.is_replayed(index), ..executed });
         }
+        self.resume_at(index, true)?;
         self.record_state(false);
+        self.encode_snapshot(index);
+        Ok(())
+    }
+
+    fn encode_snapshot(&mut self, index: LogIndex) {
+        // A second mark means that the room has agreed on the first.
+        self.patching.was_updated &= self.snapshots.marks.len() < 2;
         let Some((handle, workplace)) = self.handle.clone().zip(self.workplace()) else { return };
         let (registry, shared) = (self.state.registry().clone(), self.state.store().clone());
         if self.snapshots.marks.len() == MARKS_MAX {
@@ -95,7 +103,7 @@ impl Machine {
             // A mistake in the game's types shows during development. Checking takes as long as decoding everything.
             let checked = if cfg!(debug_assertions) { state.shared.check_encodings(&registry) } else { Ok(()) };
             let sent =
-                checked.and_then(|()| state.seal()).map(|state| handle.request(Request::Snapshotted { index, state }));
+                checked.and_then(|()| state.seal()).map(|state| handle.send(Request::Snapshotted { index, state }));
             // The room continues as long as other nodes take their snapshots or its log has space.
             let error = sent
                 .inspect_err(|error| tracing::error!("can't take a snapshot of the room at index {index}: {error}"));
@@ -117,9 +125,27 @@ impl Machine {
         self.snapshots.decoding = Some((snapshot, decoding));
     }
 
+    /// Does all of that in one call.
+    pub(super) fn restore_at_once(&mut self, snapshot: &Snapshot) -> Result<(), StateError> {
+        self.restore(snapshot, Decoded::new(snapshot, self.state.registry().clone(), &self.start)?);
+        while self.work_on_restoring(None)?.is_some() {}
+        Ok(())
+    }
+
+    /// Returns whether an update has been taken, but hasn't been carried out completely.
+    pub(super) fn is_busy(&self) -> bool {
+        self.snapshots.decoding.is_some()
+            || self.snapshots.restoring.is_some()
+            || self.next.is_some()
+            || self.patching.is_resuming()
+    }
+
     /// Returns whether a snapshot or another branch is about to replace the state.
     pub fn is_restoring(&self) -> bool {
-        self.snapshots.decoding.is_some() || self.snapshots.restoring.is_some() || self.queue.shows_former_branch()
+        self.snapshots.decoding.is_some()
+            || self.snapshots.restoring.is_some()
+            || self.queue.shows_former_branch()
+            || self.patching.is_resuming()
     }
 
     /// Takes the next step in restoring a snapshot. Returns `None` if there is none.
@@ -154,14 +180,18 @@ impl Machine {
     fn restore(&mut self, snapshot: &Snapshot, decoded: Decoded) {
         let (index, Decoded { parent, rejections, state, backlog }) = (snapshot.position.index, decoded);
         let differed = self.differences(index, state.store());
+        self.keep_before_restoring(state.store(), !differed.is_empty());
+        self.patching.start_over();
         // The commands that were carried out after the snapshot are delivered again.
         self.queue.skip(|| self.state.store().clone(), self.applied);
         self.repeated = self.repeated.max(self.applied);
         (self.state, self.parent, self.rejections) = (state, parent, rejections);
         (self.applied, self.time) = (index, snapshot.time);
+        self.publish_time();
         self.archive.iter_mut().for_each(|archive| *archive = Archive::default());
         self.handle.iter().for_each(|handle| *handle.shared().fingerprints() = Fingerprints::after(index));
-        let restoration = Restoration { index, parent, differed, upgraded: backlog.is_some().then_some(index) };
+        let restoration =
+            Restoration { index, parent, differed, upgraded: backlog.is_some().then_some(index), has_respawned: false };
         self.snapshots.restoring = Some((restoration, backlog.unwrap_or_default()));
         if !self.can_skip() {
             self.stop_skipping();
@@ -175,8 +205,8 @@ impl Machine {
         let differed = differed.unwrap_or_else(|| own.differences(agreed, DIFFERENCES_MAX));
         if !differed.is_empty() {
             tracing::error!(
-                "up to index {index}, the same commands produced another state here than on other peers: {}; check that \
-                 the handlers are deterministic",
+                "up to index {index}, the same commands produced another state here than on other peers: {}; unless the \
+                 game was updated since they were given, check that the handlers are deterministic",
                 differed.join("; ")
             );
         }

@@ -9,7 +9,6 @@ use crate::{
         recording::{Event, Recorder},
     },
     state::{CommandInfo, Envelope, Portable, Reject},
-    wire,
 };
 use bevy_ecs::prelude::*;
 
@@ -42,7 +41,7 @@ impl Machine {
         let asks = Envelope::read(&applied.command.body).is_some_and(|command| command.name == AskForDigest::NAME);
         if asks && applied.rejection.is_none() && !self.is_replayed(applied.index) {
             self.adopt_resources(app);
-            let state = wire::encode(self.state.store()).expect("names, numbers and bytes can always be encoded");
+            let state = self.state.store().seal();
             self.queue.push(Report::Digested(applied.index, Digest(*blake3::hash(&state).as_bytes())));
         }
     }

@@ -1,6 +1,6 @@
 //! Compares the state with the leader's about once a second, and has snapshots taken early where that is cheap or needed.
 
-use super::components::*;
+use super::{components::*, patches::Patches};
 use crate::{
     raft::{LogIndex, Moment, Node, NodeId, Role},
     room::{Difference, Update},
@@ -51,14 +51,17 @@ impl Comparison {
 
 pub fn compare(
     clock: Res<Clock>,
-    mut nodes: Query<(&mut ConsensusNode, &mut Comparison, &Notices, &Sessions, &Bridge)>,
+    mut nodes: Query<(&mut ConsensusNode, &mut Comparison, &Patches, &Notices, &Sessions, &Bridge)>,
 ) {
-    for (node, mut comparison, notices, sessions, bridge) in &mut nodes {
+    for (node, mut comparison, patches, notices, sessions, bridge) in &mut nodes {
         let (now, node, app) = (clock.now, &mut node.into_inner().0, &bridge.0.shared);
+        // After an update of the game, a snapshot is about to settle any difference.
+        let is_comparable =
+            node.outdated_until().is_none() && node.unconfirmed_mark().is_none() && !patches.is_resuming();
         for (peer, _, notice) in notices.0.iter().filter(|(_, permission, _)| permission.may_edit()) {
             let Notice::Fingerprints { branch, sample } = notice else { continue };
             // Branches have different commands at the same indexes.
-            if *branch != node.term().branch() {
+            if *branch != node.term().branch() || !is_comparable {
                 continue;
             }
             let Some(Difference { first, last }) = app.fingerprints().compare(sample) else { continue };
@@ -80,7 +83,7 @@ pub fn compare(
             comparison.due = (comparison.repeats > 0).then_some(now + COMPARE_INTERVAL);
             let (sample, mut sessions) = (app.fingerprints().sample(), sessions.lock());
             let peers: Vec<_> = sessions.linked().filter(|peer| leads || node.leader() == Some(*peer)).collect();
-            if !sample.is_empty() && node.membership().may_edit(node.id()) {
+            if is_comparable && !sample.is_empty() && node.membership().may_edit(node.id()) {
                 let payload = Notice::Fingerprints { branch: node.term().branch(), sample }.payload();
                 let members = peers.into_iter().filter(|peer| node.membership().members.contains_key(peer));
                 members.for_each(|peer| _ = sessions.send(peer, payload.clone()));

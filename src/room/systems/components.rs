@@ -122,6 +122,10 @@ impl ViewState {
 pub struct Shutdown {
     /// When the app asked the node to leave.
     pub asked_at: Option<Moment>,
+    /// Whether the node has the snapshot that it needs before it leaves.
+    pub has_snapshot: bool,
+    /// Whether the game's last state is still on its way to the store.
+    pub is_saving: bool,
     /// When the node began to leave.
     pub leaving_since: Option<Moment>,
     /// The error that stopped the node.
@@ -133,7 +137,9 @@ pub struct Shutdown {
 impl Shutdown {
     /// Returns when the node begins to leave. Until `needed_until`, others may download its blobs.
     pub fn leaves_at(&self, needed_until: Moment) -> Moment {
-        self.asked_at.map_or(Moment::NEVER, |asked| needed_until.min(asked + LEAVE_TIMEOUT))
+        let Some(asked) = self.asked_at else { return Moment::NEVER };
+        let earliest = if self.has_snapshot { asked } else { asked + LEAVE_TIMEOUT / 2 };
+        needed_until.clamp(earliest, asked + LEAVE_TIMEOUT)
     }
 
     /// Returns when the node begins to leave, and then when it stops even if it has not handed over.

@@ -3,9 +3,9 @@
 //! Two clocks watch over each. It carries a deadline in log time, which every peer checks. But log time stands still while
 //! the room has no leader, so its author also withdraws it by its own clock.
 
-use super::components::*;
+use super::{branches::Branches, components::*};
 use crate::{
-    raft::{LogTime, Moment, Node, NotAccepted, Serial},
+    raft::{Kept, LogTime, Moment, Node, NotAccepted, Serial},
     wire::Expiring,
 };
 use bevy_ecs::prelude::*;
@@ -28,12 +28,13 @@ impl Expiry {
         &mut self,
         (now, log_time): (Moment, Option<LogTime>),
         node: &mut Node,
+        branches: &mut Branches,
         command: &[u8],
         lifetime: Duration,
     ) -> Result<Serial, NotAccepted> {
         let lifetime = lifetime.min(LIFETIME_MAX);
         let deadline = LogTime(log_time.map_or(u64::MAX, |time| time.0.saturating_add(lifetime.as_millis() as u64)));
-        let serial = node.propose(now, Expiring { deadline, command }.seal())?;
+        let serial = branches.propose(now, node, Expiring { deadline, command }.seal())?;
         self.0.insert((now + lifetime, serial));
         Ok(serial)
     }
@@ -45,18 +46,27 @@ impl Expiry {
 
 /// Withdraws the commands of an earlier process, because nobody knows how old they are.
 pub fn withdraw_stored(outbox: &mut BTreeMap<Serial, Bytes>) {
-    outbox.values_mut().filter(|body| Expiring::open(body).is_some()).for_each(|body| *body = Expiring::expired());
+    for body in outbox.values_mut().filter(|body| can_expire(body)) {
+        *body =
+            Kept::open(body).map_or_else(Expiring::expired, |kept| Kept { body: Expiring::expired(), ..kept }.seal());
+    }
 }
 
-pub fn withdraw(clock: Res<Clock>, mut nodes: Query<(&mut ConsensusNode, &mut Expiry)>) {
-    for (mut node, mut expiry) in &mut nodes {
-        if node.0.waiting() == 0 {
+/// Returns whether a command in an outbox has a time limit. A carried one has met its limit already.
+pub fn can_expire(body: &[u8]) -> bool {
+    let start = Kept::header(body).map_or(0, |(_, length)| length);
+    Expiring::open(&body[start..]).is_some()
+}
+
+pub fn withdraw(clock: Res<Clock>, mut nodes: Query<(&mut ConsensusNode, &mut Branches, &mut Expiry)>) {
+    for (mut node, mut branches, mut expiry) in &mut nodes {
+        if node.0.waiting() == 0 && !branches.holds_commands() {
             expiry.0.clear();
         }
         while expiry.deadline() <= clock.now
             && let Some((_, serial)) = expiry.0.pop_first()
         {
-            node.0.withdraw(serial, Expiring::expired());
+            branches.expire(&mut node.0, serial);
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Finds out which part of the log the app has missed, so that it shows only the net result.
 
-use super::components::*;
+use super::{branches::Branches, components::*};
 use crate::{
     raft::{LogIndex, MessageBody, Moment, Node, Role},
     room::Horizon,
@@ -14,6 +14,8 @@ pub(crate) const ABSENCE_MIN: Duration = Duration::from_secs(3);
 pub(crate) const MISSED_MAX: usize = 64;
 /// How long after an absence messages may still be old ones that were retransmitted.
 const RETURN_DURATION: Duration = Duration::from_secs(1);
+/// How long the app may keep showing an earlier state because the present one isn't final.
+const HOLD_MAX: Duration = Duration::from_secs(10);
 
 /// What this node has heard from leaders.
 #[derive(Component)]
@@ -29,6 +31,7 @@ pub struct History {
     /// When this node last heard from a leader, or led.
     pub heard_at: Option<Moment>,
     returning_until: Moment,
+    held_since: Option<Moment>,
 }
 
 impl History {
@@ -42,6 +45,7 @@ impl History {
             missed,
             heard_at: None,
             returning_until: Moment::ZERO,
+            held_since: None,
         }
     }
 
@@ -75,8 +79,8 @@ impl History {
 
 /// Reports which part of the log is history: everything that the first leader this node heard from had committed by then.
 /// If the node becomes leader before it hears from one, history is what was in the node's store.
-pub fn report(clock: Res<Clock>, mut nodes: Query<(&ConsensusNode, &mut History, &Bridge)>) {
-    for (ConsensusNode(node), mut history, bridge) in &mut nodes {
+pub fn report(clock: Res<Clock>, mut nodes: Query<(&ConsensusNode, &mut History, &Branches, &Bridge)>) {
+    for (ConsensusNode(node), mut history, branches, bridge) in &mut nodes {
         let leads = node.role() == Role::Leader;
         if leads {
             (history.heard_at, history.leader_commit) = (Some(clock.now), node.commit());
@@ -88,7 +92,19 @@ pub fn report(clock: Res<Clock>, mut nodes: Query<(&ConsensusNode, &mut History,
         if horizon.is_known {
             // The app shows what it has if the rest isn't coming.
             let coming = if node.leader().is_some() { history.leader_commit } else { LogIndex(0) };
+            if history.held_since.is_some() && horizon.catch_up == LogIndex(u64::MAX) {
+                history.missed = history.missed.max(node.commit());
+            }
             horizon.catch_up = history.missed.max(horizon.history).min(coming.max(node.commit()));
+            // This player's work is still being added, or an updated game may have made something else of the missed commands.
+            let is_provisional =
+                branches.is_merging() || node.unconfirmed_mark().is_some_and(|it| it <= horizon.catch_up);
+            let has_arrived = node.commit() >= horizon.catch_up;
+            history.held_since =
+                is_provisional.then(|| history.held_since.filter(|_| has_arrived).unwrap_or(clock.now));
+            if node.leader().is_some() && history.held_since.is_some_and(|since| clock.now < since + HOLD_MAX) {
+                horizon.catch_up = LogIndex(u64::MAX);
+            }
         }
         if horizon != history.published {
             history.published = horizon;

@@ -10,9 +10,11 @@ mod comparison;
 mod components;
 mod connection;
 mod expiry;
+mod extra_snapshots;
 mod history;
 mod members;
 mod messages;
+mod patches;
 mod publish;
 mod receive;
 mod references;
@@ -26,7 +28,7 @@ mod whispers;
 
 use crate::raft::Moment;
 pub(super) use background::Background;
-pub(crate) use background::Runner;
+pub(crate) use background::{Capture, Runner, Summary};
 use bevy_ecs::prelude::*;
 pub(super) use blobs::{BLOBS_BYTES_MAX, Blobs};
 pub(crate) use blobs::{BlobReply, BlobRequest};
@@ -39,11 +41,14 @@ pub use components::LEAVE_TIMEOUT;
 pub(super) use components::*;
 pub(super) use connection::Contact;
 pub(super) use expiry::{Expiry, withdraw_stored};
+pub(super) use extra_snapshots::ExtraSnapshots;
 pub(super) use history::History;
 pub(crate) use history::{ABSENCE_MIN, MISSED_MAX};
 pub(super) use members::Members;
 pub(super) use messages::Messages;
 pub(crate) use messages::OutgoingMessage;
+pub(crate) use patches::Patch;
+pub(super) use patches::Patches;
 pub(crate) use references::ReferenceReader;
 pub(super) use references::{References, WITNESS_BYTES_MAX};
 pub(super) use report::Reporter;
@@ -88,8 +93,10 @@ pub(super) fn add_to(schedule: &mut Schedule) {
             members::apply_membership,
             members::request_changes,
             report::report,
+            extra_snapshots::request,
             step::collect_effects,
             branches::carry,
+            patches::save,
         )
             .chain()
             .in_set(Step),

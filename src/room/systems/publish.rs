@@ -69,7 +69,18 @@ pub fn publish_view(
         let obstacle = view.network.as_ref().filter(|_| contact.is_cut_off).map(|report| report.obstacle());
         let (goes_on, spared) = (branches.has_rule(&node.0), branches.spared(&node.0));
         let seats = (seats.players(&node.0), rules.current.players_max);
-        bridge.0.shared.publish(RoomView { goes_on, seats, spared, connection, only_owners_remove, obstacle, ..view });
+        let is_fellow = |peer: &NodeId| goes_on && (node.0.leader() == Some(*peer) || node.0.is_proven(*peer));
+        let fellows = view.status.peers.iter().copied().filter(is_fellow).collect();
+        bridge.0.shared.publish(RoomView {
+            goes_on,
+            fellows,
+            seats,
+            spared,
+            connection,
+            only_owners_remove,
+            obstacle,
+            ..view
+        });
     }
 }
 
@@ -152,7 +163,8 @@ fn view(
 /// Ends the room after a failure, or once the node has left. Leaving takes at most [`LEAVE_TIMEOUT`].
 pub fn shut_down(clock: Res<Clock>, mut nodes: Query<(&ConsensusNode, &Sessions, &Bridge, &mut Shutdown)>) {
     for (node, sessions, bridge, mut shutdown) in &mut nodes {
-        let left = shutdown.leaving_since.is_some_and(|since| node.0.has_left() || clock.now - since >= LEAVE_TIMEOUT);
+        let is_done = node.0.has_left() && !shutdown.is_saving;
+        let left = shutdown.leaving_since.is_some_and(|since| is_done || clock.now - since >= LEAVE_TIMEOUT);
         if shutdown.done || !(left || shutdown.failure.is_some()) {
             continue;
         }

@@ -9,6 +9,7 @@ use super::{
     history::History,
     members::Members,
     messages::Messages,
+    patches::Patches,
     report::Reporter,
     rules::{self, RoomRules},
     seats::Seats,
@@ -42,6 +43,7 @@ pub struct Requested {
     history: &'static History,
     members: &'static mut Members,
     branches: &'static mut Branches,
+    patches: &'static mut Patches,
     reporter: &'static mut Reporter,
     whispers: &'static mut Whispers,
     messages: &'static mut Messages,
@@ -56,8 +58,8 @@ pub fn take_requests(clock: Res<Clock>, mut nodes: Query<(Requested, &mut Bypass
         let requests = lock(&room.bridge.0.requests);
         for count in 1..=REQUESTS_PER_STEP_MAX {
             match bypass.request.take().map_or_else(|| requests.try_recv(), Ok) {
-                Ok(Request::Leave) | Err(TryRecvError::Disconnected) => {
-                    room.shutdown.asked_at.get_or_insert(clock.now);
+                Err(TryRecvError::Disconnected) => {
+                    room.handle(clock.now, Request::Leave);
                     break;
                 }
                 Ok(request) => room.handle(clock.now, request),
@@ -120,11 +122,24 @@ impl RequestedItem<'_, '_> {
                 self.branches.wanted.iter_mut().for_each(|it| it.spares_older_builds = false)
             }
             Request::DeleteCopy(number) => self.branches.delete_copy(number),
+            Request::CopyReported(number) => self.branches.shelf.note(|notes| _ = notes.unreported.remove(&number)),
+            Request::KeepCopy(save, missing) => self.branches.keep_copy(save, missing),
+            Request::Save(save) => app.notify(self.branches.add_blobs(save, &mut self.blobs.lock().transfers)),
+            Request::Patched { ticket, index, bytes } => {
+                self.patches.receive(ticket, node.position_at(index), bytes, &mut self.branches.shelf);
+            }
+            Request::Resumed { outdated_until } => {
+                self.patches.finish_resuming();
+                outdated_until.into_iter().for_each(|index| node.outdate_entries(index));
+            }
             Request::SetRendezvous(addresses) => self.set_rendezvous(addresses),
             Request::CaughtUp => self.reporter.has_caught_up = true,
             Request::KnowsReferences => self.blobs.lock().transfers.set_knows_references(),
             Request::Snapshotted { index, state } => node.handle(now, Input::Snapshotted { index, state }),
-            Request::Leave => unreachable!("`take_requests` stops there"),
+            Request::Leave => {
+                self.shutdown.asked_at.get_or_insert(now);
+                app.set_left();
+            }
         }
     }
 
@@ -140,7 +155,7 @@ impl RequestedItem<'_, '_> {
     fn propose_within(&mut self, now: Moment, body: &[u8], lifetime: Duration) -> Result<Serial, NotAccepted> {
         let node = &mut self.node.0;
         let log_time = self.bridge.0.shared.reliable_log_time().filter(|_| node.last() >= self.history.leader_commit);
-        self.expiry.propose((now, log_time), node, body, lifetime)
+        self.expiry.propose((now, log_time), node, &mut self.branches, body, lifetime)
     }
 
     /// Returns what this node receives from itself.

@@ -7,6 +7,7 @@ use super::{blobs::Blobs, components::*};
 use crate::{
     blobs::{BlobKey, Priority, Transfers},
     raft::{LogIndex, Moment, Node, Payload},
+    wire::{Tally, bare},
 };
 use bevy_ecs::prelude::*;
 use std::collections::{BTreeSet, VecDeque};
@@ -23,6 +24,8 @@ pub(crate) struct ReferenceReader {
     pub in_state: fn(&[u8], usize) -> Option<BTreeSet<BlobKey>>,
     /// Returns the blob that a command announces.
     pub in_command: fn(&[u8]) -> Option<BlobKey>,
+    /// Returns the verdicts in a snapshot's state.
+    pub tally: fn(&[u8]) -> Option<Tally>,
 }
 
 /// The blobs that a witness keeps.
@@ -82,7 +85,7 @@ impl References {
         for entry in (first.0..=last.0).filter_map(|index| node.entry(LogIndex(index))) {
             // Leaders accept commands only from members who may edit.
             if let Payload::Command(command) = &entry.payload
-                && let Some(blob) = (reader.in_command)(&command.as_given(entry.term).body)
+                && let Some(blob) = (reader.in_command)(bare(&command.as_given(entry.term).body))
             {
                 self.announced.push_back((entry.index, blob));
                 has_news = true;

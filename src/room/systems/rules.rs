@@ -2,8 +2,8 @@
 
 use super::components::*;
 use crate::{
-    raft::{Kept, LogIndex, MemberChange, Membership, Moment, Node, NodeId},
-    wire::{Rules, is_kept},
+    raft::{Kept, LogIndex, MemberChange, Membership, Moment, Node, NodeId, Past},
+    wire::{Expiring, Rules, Worth, is_load},
 };
 use bevy_ecs::prelude::*;
 use bytes::Bytes;
@@ -51,12 +51,20 @@ impl RoomRules {
     }
 }
 
-/// Replaces a command that would set the rules, unless `author` owns the room. This has to happen before the command is
+/// Replaces a command that would set the rules or load a save, unless `author` owns the room. This has to happen before the command is
 /// appended, because every build obeys the rules that it finds in its log.
 pub fn void_unless_allowed(membership: &Membership, author: NodeId, command: &mut Bytes) {
     // The room's own commands are never carried, so nobody can give one in another member's name.
-    let is_smuggled = Kept::open(command).is_some_and(|kept| !is_kept(&kept.body));
-    if is_smuggled || (Rules::are_in(command) && !membership.is_owner(author)) {
+    let is_forbidden = match Kept::open(command) {
+        Some(kept) if is_load(&kept.body) && !membership.is_owner(kept.author) => {
+            // Its run has to go on.
+            return *command = Kept { body: Expiring::expired(), ..kept }.seal();
+        }
+        Some(kept) => Worth::of(&kept.body) == Worth::Local,
+        None if Past::split(command).0.is_some() => true,
+        None => (Rules::are_in(command) || is_load(command)) && !membership.is_owner(author),
+    };
+    if is_forbidden {
         tracing::debug!(%author, "refused rules from a member that doesn't own the room");
         *command = Rules::refused();
     }

@@ -28,6 +28,8 @@ pub struct SharedSnapshots {
     /// This node's own snapshots, the newest one last.
     offered: VecDeque<Offer>,
     is_hashing: bool,
+    /// The commands behind a snapshot that this node is downloading.
+    pub journal: Option<BlobKey>,
 }
 
 struct Offer {
@@ -47,9 +49,9 @@ pub fn exchange(clock: Res<Clock>, mut nodes: Query<(&mut ConsensusNode, &Blobs)
 }
 
 impl SharedSnapshots {
-    /// Returns whether a blob is the snapshot that this node needs.
+    /// Returns whether a blob is the snapshot that this node needs, or the commands behind one.
     pub fn fetches(&self, blob: BlobKey) -> bool {
-        self.fetched.is_some_and(|(fetched, _)| fetched == blob)
+        self.fetched.is_some_and(|(fetched, _)| fetched == blob) || self.journal == Some(blob)
     }
 
     /// Returns when there is more to do, even if nothing happens.

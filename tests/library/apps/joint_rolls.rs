@@ -1,6 +1,7 @@
 //! Whole apps roll dice together.
 
 use crate::coins::{node, secs};
+use crate::room_kinds;
 use bevy_app::{App, Update};
 use bevy_ecs::prelude::*;
 use bevy_quorum::{
@@ -61,8 +62,8 @@ fn outcomes(party: &mut Party, seconds: u64) -> Outcomes {
 
 #[test]
 fn forty_joint_rolls_at_once_show_all_sides() {
-    let mut party = Party::new(7, game).without_restores();
-    let players = party.gather::<3>();
+    let mut party = room_kinds::new_party(7, game).without_restores();
+    let players = room_kinds::gather::<3>(&mut party);
     (0..40).for_each(|_| begin(&party, &players));
     let all = outcomes(&mut party, 2);
     assert!(all.len() == 40 && (0..6).all(|side| all.contains(&Ok(side))), "{all:?}");
@@ -71,8 +72,8 @@ fn forty_joint_rolls_at_once_show_all_sides() {
 #[test]
 fn a_withholder_is_named_but_a_restarted_player_goes_on() {
     for (steps, restarts) in [(0, false), (1, false), (1, true)] {
-        let mut party = Party::new(7, game);
-        let players @ [.., cleo] = party.gather::<3>();
+        let mut party = room_kinds::new_party(7, game);
+        let players @ [.., cleo] = room_kinds::gather::<3>(&mut party);
         party.app(cleo).insert_resource(Steps(steps));
         begin(&party, &players);
         assert_eq!(outcomes(&mut party, 3), []);
@@ -84,3 +85,8 @@ fn a_withholder_is_named_but_a_restarted_player_goes_on() {
         assert_eq!(late, [(!restarts).then(|| vec![node(&party, cleo)])]);
     }
 }
+
+room_kinds::in_every_kind_of_room!(
+    forty_joint_rolls_at_once_show_all_sides,
+    a_withholder_is_named_but_a_restarted_player_goes_on,
+);

@@ -1,5 +1,6 @@
 //! Levels from the apps' own files, and the director.
 
+use crate::room_kinds::{self, trio};
 use crate::things::*;
 use bevy::ecs::system::RunSystemOnce;
 
@@ -65,8 +66,8 @@ fn has_started(party: &mut Party, guest: Guest) -> bool {
 
 #[test]
 fn a_newcomer_and_a_restarted_player_revive_nothing() {
-    let mut party = Party::new(7, game);
-    let [ada, bob] = party.gather();
+    let mut party = room_kinds::new_party(7, game);
+    let [ada, bob] = room_kinds::gather(&mut party);
     party.run_for(ms(1_000));
     party.propose(bob, Do::All(vec![Do::Destroy(1), Do::Put(2, Vec2::X)]));
     party.run_for(ms(500));
@@ -162,14 +163,14 @@ fn a_level_that_ends_while_it_loads_leaves_nothing_behind() {
 
 #[test]
 fn placed_children_vanish_with_their_parent_unless_they_have_left_it() {
-    let mut party = Party::new(7, |app| {
+    let mut party = room_kinds::new_party(7, |app| {
         app.add_plugins(things).share_levels().add_observer(|load: On<LoadLevel>, mut commands: Commands| {
             let thing = |number: u32| (Thing(number), Glide(0.0), Placed::key(number.to_string()));
             commands.spawn((thing(0), children![thing(1), (thing(2), children![thing(3)])]));
             commands.queue(load.finish(""));
         });
     });
-    let [ada] = party.gather();
+    let [ada] = room_kinds::gather(&mut party);
     party.run_for(ms(1_000));
     party.propose(ada, Do::All(vec![Do::Attach(2, None, None), Do::Destroy(0)]));
     party.run_for(ms(500));
@@ -194,3 +195,13 @@ fn a_repeated_key_and_an_oversized_entity_stay_local_and_the_level_starts() {
     });
     assert_eq!((party.agree(contents), has_started(&mut party, bob)), ((vec![0, 3], 4, 4), true));
 }
+
+room_kinds::in_every_kind_of_room!(
+    a_newcomer_and_a_restarted_player_revive_nothing,
+    a_slow_loader_is_awaited_and_keeps_its_things_but_not_for_ever,
+    a_player_with_another_file_is_told_and_gets_the_rooms_entities,
+    only_the_director_spawns_monsters_and_its_successor_runs_them_within_two_seconds,
+    a_level_that_ends_while_it_loads_leaves_nothing_behind,
+    placed_children_vanish_with_their_parent_unless_they_have_left_it,
+    a_repeated_key_and_an_oversized_entity_stay_local_and_the_level_starts,
+);

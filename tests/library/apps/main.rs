@@ -7,6 +7,7 @@ mod coins;
 mod log;
 mod lossy_line;
 mod number_board;
+mod room_kinds;
 #[cfg(feature = "transform")]
 mod ships;
 #[cfg(feature = "transform")]

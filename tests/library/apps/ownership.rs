@@ -1,5 +1,6 @@
 //! The log decides who owns an entity.
 
+use crate::room_kinds;
 use crate::{
     coins::{Go, cut_off, ms, node, secs},
     ships::*,
@@ -23,8 +24,8 @@ fn predicting(app: &mut App) {
 #[test]
 fn a_transfer_has_no_jump_for_anybody() {
     for game in [ships, predicting] {
-        let mut party = Party::new(7, game).over(line(50));
-        let guests: [_; 3] = party.gather();
+        let mut party = room_kinds::new_party(7, game).over(line(50));
+        let guests: [_; 3] = room_kinds::gather(&mut party);
         let ball = launch(&mut party, guests[0], 1)[0];
         for next in [1, 2, 0, 2, 1, 0] {
             party.room(guests[next]).propose(&Grab(ball)).unwrap();
@@ -38,8 +39,8 @@ fn a_transfer_has_no_jump_for_anybody() {
 
 #[test]
 fn the_others_follow_only_the_new_owner_even_if_the_old_one_does_not_know_yet() {
-    let mut party = Party::new(7, ships).over(line(0));
-    let [leader, old, new] = party.gather();
+    let mut party = room_kinds::new_party(7, ships).over(line(0));
+    let [leader, old, new] = room_kinds::gather(&mut party);
     party.run_for(secs(2));
     let ball = launch(&mut party, old, 1)[0];
     // The old owner learns of the transfer late, and streams until then.
@@ -58,8 +59,8 @@ fn the_others_follow_only_the_new_owner_even_if_the_old_one_does_not_know_yet() 
 
 #[test]
 fn a_predicted_transfer_is_mine_at_once_and_glides_back_if_it_is_rejected() {
-    let mut party = Party::new(7, predicting).over(line(0));
-    let [owner, taker] = party.gather();
+    let mut party = room_kinds::new_party(7, predicting).over(line(0));
+    let [owner, taker] = room_kinds::gather(&mut party);
     let ball = launch(&mut party, owner, 1)[0];
     set_flying(&mut party, taker, false);
     party.room(owner).propose(&Lock(ball)).unwrap();
@@ -78,8 +79,8 @@ fn one_player_adopts_what_a_silent_owner_had_but_not_its_ship() {
     let silence: [fn(&mut Party, Guest); 3] =
         [Party::kill, |party, guest| party.freeze(guest, secs(6)), |party, guest| cut_off(party, guest)];
     for (way, silence) in silence.into_iter().enumerate() {
-        let mut party = Party::new(7, ships).over(line(20));
-        let [one, two, silent] = party.gather();
+        let mut party = room_kinds::new_party(7, ships).over(line(20));
+        let [one, two, silent] = room_kinds::gather(&mut party);
         party.run_for(secs(2));
         let (things, own) = (launch(&mut party, silent, 200), ship(&mut party, silent));
         let former = node(&party, silent);
@@ -105,8 +106,8 @@ fn one_player_adopts_what_a_silent_owner_had_but_not_its_ship() {
 #[test]
 #[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn a_player_that_was_cut_off_and_a_newcomer_adopt_nothing_from_a_running_owner() {
-    let mut party = Party::new(7, ships).over(line(50));
-    let [owner, _, away] = party.gather();
+    let mut party = room_kinds::new_party(7, ships).over(line(50));
+    let [owner, _, away] = room_kinds::gather(&mut party);
     party.run_for(secs(2));
     let ball = launch(&mut party, owner, 1)[0];
     let before = copy(&mut party, owner, ball).get::<Owner>().cloned();
@@ -122,7 +123,7 @@ fn a_player_that_was_cut_off_and_a_newcomer_adopt_nothing_from_a_running_owner()
 
 #[test]
 fn players_get_the_lowest_free_numbers() {
-    let mut party = Party::new(7, |app| {
+    let mut party = room_kinds::new_party(7, |app| {
         ships(app);
         app.add_command(|_: In<Decided<Go>>, away: Shared<&Away>, mut room: RoomCommands| {
             away.iter().for_each(|(id, _)| room.despawn(id));
@@ -134,7 +135,7 @@ fn players_get_the_lowest_free_numbers() {
         numbers.sort_unstable();
         numbers
     };
-    let guests: [_; 3] = party.gather();
+    let guests: [_; 3] = room_kinds::gather(&mut party);
     let has_one = |party: &mut Party, guest: &Guest| {
         let id = ship(party, *guest);
         copy(party, *guest, id).get::<Player>().unwrap().number == 1
@@ -151,8 +152,8 @@ fn players_get_the_lowest_free_numbers() {
 
 #[test]
 fn a_resting_entity_returns_to_its_place_when_a_newcomers_prediction_is_rejected() {
-    let mut party = Party::new(7, predicting).over(line(0));
-    let [owner] = party.gather();
+    let mut party = room_kinds::new_party(7, predicting).over(line(0));
+    let [owner] = room_kinds::gather(&mut party);
     let ball = launch(&mut party, owner, 1)[0];
     set_flying(&mut party, owner, false);
     party.run_for(secs(1));
@@ -166,8 +167,8 @@ fn a_resting_entity_returns_to_its_place_when_a_newcomers_prediction_is_rejected
 
 #[test]
 fn what_an_owner_has_is_adopted_when_it_becomes_a_viewer() {
-    let mut party = Party::new(7, ships);
-    let [host, guest] = party.gather();
+    let mut party = room_kinds::new_party(7, ships);
+    let [host, guest] = room_kinds::gather(&mut party);
     let ball = launch(&mut party, guest, 1)[0];
     party.room(host).set_permission(node(&party, guest), Permission::Viewer).unwrap();
     party.run_for(secs(4));
@@ -176,14 +177,14 @@ fn what_an_owner_has_is_adopted_when_it_becomes_a_viewer() {
 
 #[test]
 fn an_owner_that_has_slept_through_two_transfers_goes_on_from_the_other_owners_value() {
-    let mut party = Party::new(7, |app| {
+    let mut party = room_kinds::new_party(7, |app| {
         ships(app);
         app.add_command(|keep: In<Decided<Go>>, things: Shared<&Owner, Without<Player>>, mut room: RoomCommands| {
             room.insert(things.single()?.0, Owner::fixed(keep.author));
             Ok(())
         });
     });
-    let [other, sleeper] = party.gather();
+    let [other, sleeper] = room_kinds::gather(&mut party);
     let ball = launch(&mut party, sleeper, 1)[0];
     let handle = party.room(sleeper).handle().unwrap();
     set_flying(&mut party, sleeper, false);
@@ -202,8 +203,8 @@ fn an_owner_that_has_slept_through_two_transfers_goes_on_from_the_other_owners_v
 #[test]
 #[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn two_players_that_cannot_reach_each_other_adopt_less_and_less_often() {
-    let mut party = Party::new(7, ships);
-    let [leader, one, two] = party.gather();
+    let mut party = room_kinds::new_party(7, ships);
+    let [leader, one, two] = room_kinds::gather(&mut party);
     [leader, one, two].into_iter().for_each(|guest| set_flying(&mut party, guest, false));
     let ball = launch(&mut party, one, 1)[0];
     party.freeze(leader, secs(100));
@@ -220,8 +221,8 @@ fn two_players_that_cannot_reach_each_other_adopt_less_and_less_often() {
 
 #[test]
 fn an_owner_that_has_ignored_its_successor_because_of_a_prediction_ends_at_the_committed_value() {
-    let mut party = Party::new(7, predicting);
-    let [new, old, _] = party.gather();
+    let mut party = room_kinds::new_party(7, predicting);
+    let [new, old, _] = room_kinds::gather(&mut party);
     party.run_for(secs(2));
     let ball = launch(&mut party, old, 1)[0];
     set_flying(&mut party, old, false);
@@ -236,3 +237,14 @@ fn an_owner_that_has_ignored_its_successor_because_of_a_prediction_ends_at_the_c
     assert_eq!(owners(&mut party, ball), [new]);
     assert!(place(&mut party, old, ball).distance(place(&mut party, new, ball)) < 0.03);
 }
+
+room_kinds::in_every_kind_of_room!(
+    a_transfer_has_no_jump_for_anybody,
+    the_others_follow_only_the_new_owner_even_if_the_old_one_does_not_know_yet,
+    a_predicted_transfer_is_mine_at_once_and_glides_back_if_it_is_rejected,
+    players_get_the_lowest_free_numbers,
+    a_resting_entity_returns_to_its_place_when_a_newcomers_prediction_is_rejected,
+    what_an_owner_has_is_adopted_when_it_becomes_a_viewer,
+    an_owner_that_has_slept_through_two_transfers_goes_on_from_the_other_owners_value,
+    an_owner_that_has_ignored_its_successor_because_of_a_prediction_ends_at_the_committed_value,
+);

@@ -1,6 +1,7 @@
 //! An app's own commands show in the next frame, and are confirmed or taken back without flicker.
 
 use crate::coins::*;
+use crate::room_kinds;
 use bevy::prelude::*;
 use bevy_quorum::{
     playtest::{FRAME, Guest, Party},
@@ -65,8 +66,8 @@ fn game(app: &mut App) {
 }
 
 fn party(seed: u64, loss_permille: u64) -> (Party, [Guest; 3]) {
-    let mut party = Party::new(seed, game).over(internet(loss_permille));
-    let guests = party.gather();
+    let mut party = room_kinds::new_party(seed, game).over(internet(loss_permille));
+    let guests = room_kinds::gather(&mut party);
     party.run_for(secs(2));
     (party, guests)
 }
@@ -252,3 +253,14 @@ fn predictions_end_with_their_room() {
     let totals = [1, 2].map(|_| sequence(&mut party, |party| total(party, guest))).concat();
     assert!(failure(&mut party, guest).is_some() && totals.starts_with(&[5]) && totals.ends_with(&[0]), "{totals:?}");
 }
+
+room_kinds::in_every_kind_of_room!(
+    a_spawn_shows_in_the_next_frame_and_keeps_its_entity,
+    predictions_stay_on_top_of_what_others_commit_and_events_wait_for_the_commit,
+    a_despawn_that_the_room_rejects_is_taken_back_with_the_newest_values,
+    a_spawn_that_turns_out_differently_gets_another_entity_but_its_child_stays,
+    random_numbers_are_not_predicted,
+    an_expired_command_is_taken_back_and_only_so_many_are_predicted,
+    a_command_never_counts_twice_while_its_app_catches_up,
+    predictions_end_with_their_room,
+);

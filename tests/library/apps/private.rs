@@ -1,6 +1,7 @@
 //! Whispers and messages to one member, and hidden values.
 
 use crate::coins::*;
+use crate::room_kinds;
 use bevy_app::App;
 use bevy_ecs::prelude::*;
 use bevy_quorum::{
@@ -105,8 +106,8 @@ fn a_message_that_cannot_arrive_is_reported() {
 
 #[test]
 fn only_its_author_can_read_a_hidden_hand_until_it_is_shown() {
-    let mut party = Party::new(7, game);
-    let [ada, bob, _] = party.gather();
+    let mut party = room_kinds::new_party(7, game);
+    let [ada, bob, _] = room_kinds::gather(&mut party);
     party.room(bob).propose(&Hand(party.room(bob).hide(&vec![3, 4]).unwrap())).unwrap();
     let hand = party.agree(|world| world.query::<&Hand>().single(world).unwrap().0.clone());
     assert_eq!((party.room(ada).peek(&hand), party.room(ada).key_of(&hand)), (None, None));
@@ -120,5 +121,7 @@ fn only_its_author_can_read_a_hidden_hand_until_it_is_shown() {
         party.room(player).propose(&Show(key.clone())).unwrap();
     }
     assert_eq!(party.agree(|world| world.resource::<Total>().0), 7);
-    assert!(matches!(outcomes(&mut party, ada)[..], [Outcome::Rejected { .. }]), "nobody can claim another's hand");
+    assert!(matches!(outcomes(&mut party, ada)[..], [.., Outcome::Rejected { .. }]), "nobody can claim another's hand");
 }
+
+room_kinds::in_every_kind_of_room!(only_its_author_can_read_a_hidden_hand_until_it_is_shown,);

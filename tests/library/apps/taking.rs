@@ -1,5 +1,6 @@
 //! What owners can do without commands of the game's own.
 
+use crate::room_kinds::{self, trio};
 use crate::{OnAdd, things::*};
 use bevy::ecs::system::RunSystemOnce;
 
@@ -152,3 +153,12 @@ fn only_so_many_commands_wait_behind_a_spawn_and_they_survive_leaving() {
     party.restart(bob);
     assert!(party.run_until(ms(10_000), |party| party.find(ada, 1).is_some()));
 }
+
+room_kinds::in_every_kind_of_room!(
+    a_thing_is_taken_at_once_and_the_first_in_the_log_keeps_it,
+    what_is_held_stays_until_it_is_released_given_back_or_orphaned,
+    a_command_can_name_what_the_player_has_just_built,
+    an_owner_adds_and_removes_streamed_components_for_everybody,
+    a_streamed_component_that_each_app_adds_reaches_newcomers_and_keeps_local_fields,
+    only_so_many_commands_wait_behind_a_spawn_and_they_survive_leaving,
+);

@@ -13,6 +13,8 @@ fn commands_are_carried_twice_without_their_author_and_count_once() {
         lab.cut(&[author, x]);
         lab.wait(6);
         lab.write(author, 1..=60);
+        lab.toil(y1, 70);
+        lab.toil(z[0], 140);
         lab.wait(3);
         lab.kill(author);
         lab.split(&z);
@@ -25,7 +27,7 @@ fn commands_are_carried_twice_without_their_author_and_count_once() {
         lab.split(&z);
         lab.wait(10);
         assert_eq!(lab.meet(), Vec::from_iter(0..=60));
-        assert_eq!(lab.told(z[0]).carried, 60);
+        assert_eq!(lab.told(z[0]).carried, 60 + 70);
     });
 }
 
@@ -36,6 +38,7 @@ fn carriers_that_do_not_hear_each_other_repeat_nothing() {
         let [ada, _, _, dan, eve] = lab.gather();
         lab.split(&[dan, eve]);
         lab.write(dan, 0..3_000);
+        lab.toil(ada, 3_001);
         lab.wait(8);
         lab.network().heal();
         lab.network().cut(lab.address(dan), lab.address(eve));
@@ -55,6 +58,12 @@ fn late_and_early() -> (Lab, [Guest; 3]) {
     let blob = lab.room(author).add_blob(vec![7; 5_000], "bin").unwrap();
     lab.room(author).propose(&Do::Hang(blob)).unwrap();
     lab.write(author, 1..=40);
+    // That is more than a newcomer fetches behind its snapshot.
+    (0..300).for_each(|_| _ = lab.room(author).propose(&Do::Pad(vec![0; 4_000])).unwrap());
+    lab.toil(winner, 500);
+    lab.until(30, |lab| lab.room(author).status().pending == 0);
+    lab.wait(3);
+    lab.toil(author, 60);
     lab.wait(3);
     let late = lab.join();
     lab.split(&[author, early, late]);
@@ -69,10 +78,25 @@ fn late_and_early() -> (Lab, [Guest; 3]) {
 #[test]
 fn a_carrier_with_only_the_later_commands_waits_for_the_earlier_ones() {
     let (mut lab, [_, late, early]) = late_and_early();
+    lab.meet();
     lab.write(late, [0]);
     assert_eq!(lab.meet(), [0]);
     lab.restart(early);
     assert_eq!(lab.meet(), Vec::from_iter(0..=42));
+    assert_eq!((lab.told(late).copies, lab.room(late).copies().len()), (1, 0));
+}
+
+#[test]
+fn a_new_command_waits_while_a_friend_may_still_carry_the_authors_earlier_ones() {
+    let (mut lab, [winner, late, early]) = late_and_early();
+    lab.write(late, [43]);
+    lab.until(10, |lab| lab.numbers(late).contains(&43));
+    lab.network().heal();
+    lab.until(10, |lab| lab.branch(late) == lab.branch(winner));
+    lab.write(late, [44]);
+    lab.wait(2);
+    lab.restart(early);
+    assert_eq!(lab.meet(), Vec::from_iter(1..=44));
 }
 
 #[test]
@@ -124,6 +148,7 @@ fn an_author_carries_a_command_whose_outcome_it_has_learnt_from_a_snapshot() {
     let mut lab = Lab::with(7, compacting(), |room| room.go_on(board()));
     let [ada, bob, author, dan, eve] = lab.gather();
     lab.split(&[dan, eve]);
+    lab.toil(dan, 200);
     lab.wait(15);
     lab.write(author, [1]);
     let last = lab.node(ada, |node| node.last());
@@ -135,7 +160,7 @@ fn an_author_carries_a_command_whose_outcome_it_has_learnt_from_a_snapshot() {
     lab.split(&[dan, eve]);
     lab.wait(3);
     [ada, bob].into_iter().for_each(|player| lab.kill(player));
-    assert_eq!(lab.meet(), [1]);
+    assert_eq!(lab.meet(), Vec::from_iter([1].into_iter().chain(100..200)));
 }
 
 #[test]
@@ -147,6 +172,7 @@ fn the_ledger_decides_although_the_winner_has_removed_the_idle_author() {
     lab.wait(1);
     lab.split(&[author, carrier]);
     lab.write(author, [2]);
+    lab.toil(ada, 2);
     lab.wait(20);
     assert_eq!(lab.permission(ada, lab.id(author)), None);
     lab.kill(author);
@@ -160,6 +186,7 @@ fn carried_entities_keep_their_ids_and_blobs_and_are_the_youngest() {
         let [ada, bob, cleo] = lab.gather();
         lab.split(&[cleo]);
         lab.write(cleo, [10, 30]);
+        lab.toil(ada, 5);
         for (player, number) in [(ada, 1), (bob, 2), (ada, 3)] {
             lab.write(player, [number]);
             lab.wait(2);
@@ -179,14 +206,15 @@ fn carried_entities_keep_their_ids_and_blobs_and_are_the_youngest() {
 }
 
 #[test]
-fn the_largest_command_is_carried_and_one_with_a_time_limit_is_not() {
+fn the_largest_command_is_carried_and_so_is_one_that_has_met_its_time_limit() {
     let mut lab = Lab::new(5, board());
     let [ada, _, cleo] = lab.gather();
     lab.split(&[cleo]);
     lab.wait(5);
+    lab.toil(ada, 3);
     assert!((4_000..4_100).rev().any(|bytes| lab.room(cleo).propose(&Do::Pad(vec![0; bytes])).is_ok()));
-    lab.room(cleo).propose_within(ms(600_000), &Do::Write(1)).unwrap();
+    lab.room(cleo).propose_within(ms(500), &Do::Write(1)).unwrap();
     lab.wait(1);
-    assert_eq!(lab.meet(), [0; 0]);
-    assert_eq!((lab.told(ada).carried, lab.told(cleo).rejoined[0].expired), (1, 1));
+    assert_eq!(lab.meet(), [1]);
+    assert_eq!((lab.told(ada).carried, lab.told(cleo).rejoined[0].expired), (2, 0));
 }

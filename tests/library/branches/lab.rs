@@ -1,6 +1,6 @@
 //! A game in which players write numbers, at a party that a referee watches.
 
-use crate::referee::Referee;
+use crate::referee::{Referee, lacks_welcome};
 pub use bevy_ecs::prelude::*;
 use bevy_quorum::replicate::{Carried, CopyKept, Diverged, NewIdentity, Rejoined};
 pub use bevy_quorum::{
@@ -145,6 +145,16 @@ impl Lab {
 
     pub fn write(&self, guest: Guest, numbers: impl IntoIterator<Item = u32>) {
         numbers.into_iter().for_each(|number| _ = self.room(guest).propose(&Do::Write(number)).unwrap());
+    }
+
+    /// Gives commands that change nothing, so that a guest's branch wins against one with less work.
+    pub fn toil(&self, guest: Guest, commands: usize) {
+        (0..commands).for_each(|_| _ = self.room(guest).propose(&Do::Pad(Vec::new())).unwrap());
+    }
+
+    /// Returns whether a guest has moved to a branch, and lacks the entry that has welcomed it there.
+    pub fn is_moving(&self, guest: Guest) -> bool {
+        lacks_welcome(self, guest)
     }
 
     /// Cuts a group off from everybody else, and ends earlier cuts.

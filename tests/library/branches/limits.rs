@@ -1,4 +1,4 @@
-//! A store that reaches a limit loses nothing.
+//! A store that reaches a limit keeps what it can.
 
 use crate::lab::*;
 use bevy_quorum::replicate::RoomCopy;
@@ -6,9 +6,10 @@ use bevy_quorum::replicate::RoomCopy;
 #[test]
 fn commands_that_a_full_journal_has_dropped_are_kept_in_a_copy() {
     let mut lab = Lab::with(1, Config { mark_entries: 500, ..compacting() }, |room| room.go_on(board()));
-    let [_, _, cleo] = lab.gather();
+    let [ada, _, cleo] = lab.gather();
     lab.split(&[cleo]);
     lab.write(cleo, [1]);
+    lab.toil(ada, 10_100);
     lab.wait(5);
     for _ in 0..100 {
         (0..100).for_each(|_| _ = lab.room(cleo).propose(&Do::Pad(vec![0; 4_000])).unwrap());
@@ -23,26 +24,18 @@ fn commands_that_a_full_journal_has_dropped_are_kept_in_a_copy() {
 }
 
 #[test]
-fn a_player_with_too_many_copies_stays_apart_until_it_deletes_one() {
+fn one_copy_too_many_replaces_the_oldest_and_locks_nobody_out() {
     let mut lab = Lab::new(2, board());
     let [ada, bob, cleo] = lab.gather();
-    for _ in 0..RoomCopy::COUNT_MAX {
+    for number in 0..=RoomCopy::COUNT_MAX as u32 {
         // The winner refuses the work of a stranger with an old link.
         let stranger = lab.invite(cleo);
         lab.split(&[ada, bob]);
         lab.room(ada).renew_invitation().unwrap();
-        lab.write(stranger, [66]);
-        lab.until(20, |lab| lab.numbers(cleo) == [66]);
+        lab.write(stranger, [number]);
+        lab.until(20, |lab| lab.numbers(cleo) == [number]);
         lab.kill(stranger);
         lab.meet();
     }
-    assert_eq!(lab.room(cleo).copies().len(), RoomCopy::COUNT_MAX);
-    lab.split(&[cleo]);
-    lab.write(cleo, [1]);
-    lab.wait(5);
-    lab.network().heal();
-    lab.wait(20);
-    assert_ne!(lab.branch(cleo), lab.branch(ada));
-    lab.room(cleo).delete_copy(&lab.room(cleo).copies()[0]);
-    assert_eq!(lab.meet(), [1]);
+    assert_eq!(lab.numbers_in_copies(cleo), Vec::from_iter(1..=RoomCopy::COUNT_MAX as u32));
 }

@@ -12,5 +12,6 @@ mod schedules;
 mod seeded;
 mod twins;
 mod upgrades;
+mod worlds;
 
 use bevy_quorum_test_support::seeds;

@@ -25,11 +25,25 @@ pub struct Referee {
     pub looks_away: bool,
 }
 
+/// Returns whether a player has no entry of its branch, or none since its leader has begun a session for it.
+pub fn lacks_welcome(party: &Party, player: Guest) -> bool {
+    let (id, term, last) = party.node(player, |node| (node.id(), node.term(), node.position_at(node.last())));
+    let Some(last) = last.filter(|last| last.term.branch() == term.branch()) else { return true };
+    let has_later_session = |leader: &Node| {
+        let session = leader.membership().members.get(&id).map(|member| member.session);
+        leader.role() == Role::Leader && leader.term() == term && session > Some(last.index)
+    };
+    party.players().into_iter().any(|other| party.node(other, has_later_session))
+}
+
 impl Referee {
     pub fn inspect(&mut self, party: &Party) {
         for player in party.players() {
             party.node(player, |node| self.record(party, player, node));
-            if self.looks_away || !party.node(player, |node| self.inspect_node(party.address(player), node)) {
+            if self.looks_away
+                || !party.node(player, |node| self.inspect_node(party.address(player), node))
+                || !lacks_welcome(party, player)
+            {
                 continue;
             }
             let (id, term) = party.node(player, |node| (node.id(), node.term()));
@@ -50,7 +64,7 @@ impl Referee {
         }
     }
 
-    /// Returns whether the node has changed its branch, and has no entry of the new one yet.
+    /// Returns whether the node has changed its branch.
     fn inspect_node(&mut self, process: Address, node: &Node) -> bool {
         let (term, branch) = (node.term(), node.term().branch());
         let before = self.reached.insert(process, (node.id(), term, node.commit()));
@@ -72,6 +86,6 @@ impl Referee {
             let last = committed.rfind(|(_, (_, by))| *by <= term).map(|(_, (position, _))| *position);
             assert!(last.is_none_or(|it| node.position_at(it.index) == Some(it)), "a leader lacks a committed entry");
         }
-        before.is_some() && here.is_none() && node.position_at(node.last()).is_none_or(|it| it.term.branch() != branch)
+        before.is_some() && here.is_none()
     }
 }

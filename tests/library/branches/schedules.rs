@@ -53,6 +53,8 @@ fn nine_of_twelve_close_their_laptops_and_reopen_together() {
     nine.iter().for_each(|player| lab.restart(*player));
     lab.split(three);
     lab.write(nine[0], [4]);
+    // With equal work, the larger group wins.
+    lab.toil(nine[0], 2);
     lab.wait(6);
     let numbers = lab.meet();
     assert_eq!((numbers[0], sorted(numbers)), (4, vec![1, 2, 3, 4]));
@@ -81,6 +83,7 @@ fn a_voter_that_returns_to_a_branch_without_its_log_has_no_vote() {
         let [ada, _, cleo] = lab.gather();
         lab.split(&[cleo]);
         lab.write(cleo, [1]);
+        lab.toil(ada, 2);
         lab.wait(5);
         assert_eq!(lab.room(ada).status().voters.len(), 3);
         assert_eq!(lab.meet(), [1]);
@@ -97,7 +100,7 @@ fn a_mover_crashes_and_the_winner_vanishes() {
     lab.wait(5);
     let left = lab.branch(cleo);
     lab.network().heal();
-    lab.until(10, |lab| lab.node(cleo, |node| node.last() == LogIndex(0)));
+    lab.until(10, |lab| lab.is_moving(cleo));
     [ada, bob, cleo].into_iter().for_each(|player| lab.kill(player));
     lab.restart(cleo);
     lab.write(cleo, [3]);
@@ -115,6 +118,7 @@ fn a_crash_between_any_two_writes_of_a_move_loses_and_repeats_nothing() {
         lab.split(&[cleo]);
         lab.write(ada, [1]);
         lab.write(cleo, [2, 3]);
+        lab.toil(ada, 3);
         lab.wait(5);
         lab.disk(cleo).hold();
         lab.network().heal();
@@ -168,6 +172,7 @@ fn a_witness_goes_on_alone_and_carries_what_it_has_seen() {
     let dan = lab.join();
     lab.split(&[ada, bob, cleo]);
     lab.write(dan, [1]);
+    lab.toil(ada, 2);
     lab.until(5, |lab| lab.numbers(dan) == [1]);
     lab.wait(1);
     lab.kill(dan);

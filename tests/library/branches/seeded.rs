@@ -111,14 +111,14 @@ impl Run {
         }
     }
 
-    /// Heals the network, and kills the first player that empties its log, after a few more writes.
+    /// Heals the network, and kills the first player that leaves its branch, after a few more writes.
     fn crash_while_moving(&mut self) {
-        let is_empty = |lab: &Lab, player: &Guest| lab.node(*player, |node| node.last() == LogIndex(0));
-        let players = Vec::from_iter(self.lab.players().into_iter().filter(|player| !is_empty(&self.lab, player)));
+        let is_moving = |lab: &Lab, player: &Guest| lab.is_moving(*player);
+        let players = Vec::from_iter(self.lab.players().into_iter().filter(|player| !is_moving(&self.lab, player)));
         self.lab.network().heal();
         let mover = (0..150).find_map(|_| {
             self.lab.step();
-            players.iter().copied().find(|player| is_empty(&self.lab, player))
+            players.iter().copied().find(|player| is_moving(&self.lab, player))
         });
         let Some(mover) = mover else { return };
         (0..self.below(30)).for_each(|_| self.lab.step());

@@ -1,10 +1,14 @@
 //! What a node does once it has its branch: it carries what the branch lacks, and tells the app.
 
-use super::{Branching, BranchingItem, carrier::Plan, journal::kept_in};
+use super::{
+    Branching, BranchingItem,
+    carrier::{Plan, is_open_work},
+    worlds::Missing,
+};
 use crate::{
-    raft::{Founding, Kept, Ledger, MemberChange, MembershipRequest, Moment, NodeId, Rule},
-    room::{LogUpdate, Rejoin, Update, systems::Clock},
-    wire::{is_from_room, name_of},
+    raft::{Founding, Kept, Ledger, LogIndex, LogPosition, Moment, NodeId, Rule},
+    room::{LogUpdate, Rejoin, Summary, Update, systems::Clock},
+    wire::{ARRIVAL, Notice, name_of},
 };
 use bevy_ecs::prelude::*;
 use std::{collections::BTreeMap, time::Duration};
@@ -20,9 +24,20 @@ pub struct Arrival {
     has_arrived: bool,
     /// An owner's twin becomes an owner only after it has arrived.
     has_repeated_changes: bool,
+    pub has_recorded_rulings: bool,
+    has_asked_for_chronicle: bool,
+    has_introduced_itself: bool,
+    /// Whether the node has left a world whose work has yet to be added to this one.
+    pub is_merging: bool,
+    /// The ledger at an index. The former worlds are compared with it once the state machine has got there.
+    probe: Option<(LogIndex, Ledger)>,
+    /// The last snapshot that every editor is known to have.
+    shared_by_all: Option<LogPosition>,
     next_check: Moment,
     /// The number of checks since anybody was carrying.
     quiet_checks: u32,
+    /// The number of checks in which this player's own work could only have come through others.
+    blocked_checks: u32,
 }
 
 /// Runs after the node's effects are collected, and before its writes are submitted.
@@ -36,6 +51,11 @@ pub fn carry(clock: Res<Clock>, mut rooms: Query<Branching>) {
         if std::mem::take(&mut branches.formers.has_news) {
             room.blobs.lock().transfers.pinned = branches.formers.blobs();
             room.bridge.0.shared.notify(Update::Copies(branches.formers.copies(&branches.shelf)));
+            branches
+                .formers
+                .new_copies
+                .drain(..)
+                .for_each(|number| room.bridge.0.shared.notify(Update::CopyKept(number)));
         }
     }
 }
@@ -45,10 +65,21 @@ impl BranchingItem<'_, '_> {
     fn carry(&mut self, now: Moment) -> bool {
         self.follow_log();
         let Some(rule) = self.branches.rule().filter(|_| self.node.0.has_arrived()) else { return false };
+        if self.node.0.ledger().is_some_and(|ledger| ledger.chronicle.is_none()) {
+            return self.ask_for_chronicle(now, rule);
+        }
+        if !rule.drops_commands && self.branches.is_keeper(&self.node.0) {
+            self.backfill(now);
+        }
         let (waiting, has_arrived) = (self.node.0.waiting(), self.branches.arrival.has_arrived);
         let is_due = now >= self.branches.arrival.next_check;
-        if !has_arrived || self.branches.carrier.needs_plan() || (is_due && self.branches.carrier.has_stuck()) {
-            self.plan(rule);
+        if !has_arrived {
+            if !is_due || !self.try_first_plan(now, rule) {
+                return false;
+            }
+        } else if self.branches.carrier.needs_plan() || (is_due && self.branches.carrier.has_stuck()) {
+            let Some(summary) = self.summary() else { return false };
+            self.plan(rule, &summary);
         }
         if !has_arrived {
             self.branches.arrival.has_arrived = true;
@@ -62,11 +93,45 @@ impl BranchingItem<'_, '_> {
             let has_turn = self.may_carry() && self.carriers(now).all(|other| other > self.node.0.id());
             self.branches.carrier.feed(now, &mut self.node.0, has_turn);
         }
+        if self.may_carry() {
+            self.branches.carrier.finish(now, &mut self.node.0);
+            self.introduce(now, rule);
+        }
+        self.branches.arrival.is_merging &= self.branches.carrier.is_carrying();
+        self.drop_shared_commands(is_due);
         if is_due {
             self.branches.arrival.next_check = now + CHECK_INTERVAL;
             self.tidy_up(now, rule);
         }
         self.node.0.waiting() > waiting
+    }
+
+    /// Begins the chronicle on a branch that release 4 has founded. Returns whether that was proposed just now.
+    fn ask_for_chronicle(&mut self, now: Moment, rule: Rule) -> bool {
+        let asks = self.may_carry() && !std::mem::replace(&mut self.branches.arrival.has_asked_for_chronicle, true);
+        if asks {
+            self.node.0.enqueue_at(now, Founding { rule, ..Founding::default() }.seal());
+        }
+        asks
+    }
+
+    /// Gives a newcomer a first command, with which it joins the game on other branches too.
+    fn introduce(&mut self, now: Moment, rule: Rule) {
+        if rule.drops_commands || std::mem::replace(&mut self.branches.arrival.has_introduced_itself, true) {
+            return;
+        }
+        let node = &mut self.node.0;
+        if node.ledger().is_some_and(|ledger| ledger.ids().ranges().all(|range| range.author != node.id())) {
+            let _ = self.branches.propose(now, node, ARRIVAL.into());
+        }
+    }
+
+    /// Returns what the state machine knows about this branch, or `None` if it can't tell yet.
+    fn summary(&self) -> Option<Summary> {
+        match self.background.runner().filter(|_| self.branches.formers.have_work()) {
+            Some(runner) => self.reporter.has_caught_up.then(|| runner.summary())?,
+            None => Some(Summary { applied: self.node.0.applied(), ..Summary::default() }),
+        }
     }
 
     /// A player joins the game before its commands follow.
@@ -90,8 +155,9 @@ impl BranchingItem<'_, '_> {
         }
         let retired = node.take_retired();
         if !retired.is_empty() && branches.is_keeper(node) && branches.rule().is_some_and(|it| !it.drops_commands) {
-            let invitations = node.committed_membership().1.invitations.fingerprint();
-            branches.carrier.journal.add(kept_in(&retired, node.commit(), invitations), &mut branches.shelf);
+            for stretch in &retired {
+                branches.carrier.journal.add_stretch(stretch, LogIndex(0), node.commit(), &mut branches.shelf);
+            }
         }
         branches.carrier.follow(node, &mut self.effects.updates, &mut branches.shelf);
         if branches.arrival.has_arrived {
@@ -107,23 +173,59 @@ impl BranchingItem<'_, '_> {
         let mut counts = BTreeMap::new();
         let entries = indexes().filter_map(|index| self.node.0.entry(index));
         for kept in entries.filter(|entry| entry.index > self.history.first_commit()).filter_map(Kept::carried_in) {
-            *counts.entry((kept.author, name_of(&kept.body))).or_default() += usize::from(!is_from_room(&kept.body));
+            *counts.entry((kept.author, name_of(&kept.body))).or_default() += usize::from(is_open_work(&kept));
         }
         for ((author, name), commands) in counts.into_iter().filter(|(_, commands)| *commands > 0) {
             self.bridge.0.shared.notify(Update::Carried { author, name, commands });
         }
     }
 
-    fn plan(&mut self, rule: Rule) {
+    /// Returns `false` if the node has to wait. A player's new commands may overtake those that it can't carry only once it
+    /// has been told that they are missing.
+    fn try_first_plan(&mut self, now: Moment, rule: Rule) -> bool {
+        let Some(summary) = self.summary() else { return false };
+        let blocked = self.blocked_worlds(&summary);
+        let arrival = &mut self.branches.arrival;
+        if !blocked.is_empty() && arrival.blocked_checks < CHECKS_BEFORE_COPY {
+            arrival.blocked_checks += 1;
+            arrival.next_check = now + CHECK_INTERVAL;
+            return false;
+        }
+        self.plan(rule, &summary);
+        let branches = &mut *self.branches;
+        for (number, missing) in blocked {
+            branches.formers.keep(number, &missing, &mut branches.shelf);
+        }
+        true
+    }
+
+    /// Returns the former worlds in which work of this player has to wait, unless they are copies already.
+    fn blocked_worlds(&self, summary: &Summary) -> Vec<(u32, Missing)> {
+        let Some(ledger) = self.node.0.ledger() else { return Vec::new() };
+        let branches = &*self.branches;
+        let waiting = branches.formers.waiting(ledger, &branches.carrier.journal, summary);
+        let has_own = |missing: &Missing| {
+            missing.lacking.intersection(&waiting).ranges().any(|range| branches.carrier.is_own(range.author))
+        };
+        let worlds = branches.formers.all().into_iter();
+        worlds
+            .filter(|(number, _)| !branches.shelf.record().copies.contains(number))
+            .map(|(number, world)| (number, world.missing_in(ledger, &summary.tally)))
+            .filter(|(_, missing)| has_own(missing))
+            .collect()
+    }
+
+    fn plan(&mut self, rule: Rule, summary: &Summary) {
         let (node, branches, updates) = (&self.node.0, &mut *self.branches, &mut self.effects.updates);
         let Some(ledger) = node.ledger() else { return };
-        let Plan { ledger, repeated, carried } = branches.carrier.plan(node, ledger, rule, updates);
-        let Some(former) = branches.formers.fallback(&branches.shelf) else {
+        let waiting = branches.formers.waiting(ledger, &branches.carrier.journal, summary);
+        let Plan { ledger, repeated, carried } = branches.carrier.plan(node, ledger, rule, &waiting, updates);
+        let Some((world, former)) = branches.formers.fallback(&branches.shelf) else {
             return updates.extend((!repeated.is_empty()).then_some(LogUpdate::Repeated(repeated)));
         };
-        let is_dropped = |kept: &&Kept| !ledger.covers(kept) && !is_from_room(&kept.body);
+        let is_dropped = |kept: &&Kept| !ledger.covers(kept) && is_open_work(kept);
         let dropped = former.commands().iter().filter(is_dropped).count();
-        let has_gap = former.is_needed_beside(&ledger);
+        let has_gap = world.missing_in(&ledger, &summary.tally).may_arrive();
         let expired = former.count_expired(node);
         updates.push(LogUpdate::Rejoined(Rejoin { repeated, carried, dropped, expired, has_gap }));
         branches.shelf.update(|record| record.fallback = None);
@@ -131,42 +233,75 @@ impl BranchingItem<'_, '_> {
 
     /// Sets the app's rule, and makes the changes to members that this branch lacks.
     fn repeat_owners_will(&mut self, now: Moment, rule: Rule) {
-        let node = &mut self.node.0;
-        if self.branches.arrival.has_repeated_changes || !node.committed_membership().1.is_owner(node.id()) {
+        // Until then, the log may lack a newer decision.
+        let is_up_to_date = self.reporter.has_caught_up || self.node.0.config().witness;
+        if !is_up_to_date || !self.node.0.committed_membership().1.is_owner(self.node.0.id()) {
             return;
         }
-        self.branches.arrival.has_repeated_changes = true;
-        self.branches.shelf.record().changes.iter().rev().for_each(|change| self.members.request(*change));
-        if let Some(wanted) = self.branches.wanted.filter(|wanted| wanted.rule != rule) {
-            let _ = node.propose(now, Founding { rule: wanted.rule, ..Founding::default() }.seal());
+        if !std::mem::replace(&mut self.branches.arrival.has_repeated_changes, true) {
+            self.repeat_rulings();
+            if let Some(wanted) = self.branches.wanted.filter(|wanted| wanted.rule != rule) {
+                let _ = self.node.0.propose(now, Founding { rule: wanted.rule, ..Founding::default() }.seal());
+            }
+        }
+        self.record_rulings(now);
+    }
+
+    /// Shrinks the journal once every editor has the latest snapshot. The leader finds that out, and tells the others.
+    fn drop_shared_commands(&mut self, is_due: bool) {
+        let node = &self.node.0;
+        let branches = &mut *self.branches;
+        let Some(snapshot) = node.snapshot().filter(|it| Some(it.position) != branches.arrival.shared_by_all) else {
+            return;
+        };
+        let Some(ledger) = snapshot.ledger().filter(|ledger| !ledger.rule.drops_commands) else { return };
+        let notice = Notice::SharedByAll(snapshot.position);
+        // An author who isn't a member here may still be playing on another branch.
+        let are_all_members =
+            |ledger: &Ledger| ledger.ids().ranges().all(|it| node.membership().members.contains_key(&it.author));
+        if is_due && node.have_all_editors(snapshot.position.index) && node.ledger().is_some_and(are_all_members) {
+            let mut sessions = self.sessions.lock();
+            node.membership().members.keys().for_each(|member| _ = sessions.send(*member, notice.payload()));
+        } else if !self.notices.0.iter().any(|(from, _, heard)| Some(*from) == node.leader() && *heard == notice) {
+            return;
+        }
+        branches.arrival.shared_by_all = Some(snapshot.position);
+        branches.carrier.journal.drop_shared(ledger, &mut branches.shelf);
+    }
+
+    /// Drops what is no longer needed, while nobody is carrying.
+    fn tidy_up(&mut self, now: Moment, rule: Rule) {
+        if self.node.0.leader().is_none() || self.carriers(now).next().is_some() || self.branches.carrier.is_carrying()
+        {
+            self.branches.arrival.quiet_checks = 0;
+            self.branches.arrival.probe = None;
+            return;
+        }
+        let branches = &mut *self.branches;
+        branches.arrival.quiet_checks = branches.arrival.quiet_checks.saturating_add(1);
+        branches.carrier.journal.trim(rule.drops_commands, &mut branches.shelf);
+        if !branches.formers.is_empty() && self.node.0.unconfirmed_mark().is_none() {
+            self.compare_worlds();
         }
     }
 
-    /// Drops what is no longer needed, and keeps a former branch as a copy if nobody carries the rest of it.
-    fn tidy_up(&mut self, now: Moment, rule: Rule) {
-        let is_busy = self.node.0.leader().is_none() || self.carriers(now).next().is_some();
-        let (node, branches) = (&self.node.0, &mut *self.branches);
-        let Some(ledger) = node.ledger().filter(|_| !is_busy && !branches.carrier.is_carrying()) else {
-            return branches.arrival.quiet_checks = 0;
-        };
-        branches.arrival.quiet_checks = branches.arrival.quiet_checks.saturating_add(1);
-        for (number, former) in branches.formers.undecided(&branches.shelf) {
-            if !former.is_needed_beside(ledger) {
+    /// Deletes the former worlds whose work has all taken effect, and keeps the others as copies.
+    fn compare_worlds(&mut self) {
+        let Some((summary, ledger)) = self.summary().zip(self.node.0.ledger()) else { return };
+        let branches = &mut *self.branches;
+        branches.arrival.probe.get_or_insert_with(|| (self.node.0.applied(), ledger.clone()));
+        let Some((_, ledger)) = branches.arrival.probe.take_if(|(index, _)| *index <= summary.applied) else { return };
+        for (number, world) in branches.formers.all() {
+            let missing = world.missing_in(&ledger, &summary.tally);
+            let is_copy = branches.shelf.record().copies.contains(&number);
+            if missing.is_empty() {
                 branches.formers.remove(number, &mut branches.shelf);
-            } else if branches.arrival.quiet_checks >= CHECKS_BEFORE_COPY {
-                branches.formers.keep(number, &mut branches.shelf);
-                self.bridge.0.shared.notify(Update::Copies(branches.formers.copies(&branches.shelf)));
-                self.bridge.0.shared.notify(Update::CopyKept(number));
+            } else if is_copy || !missing.may_arrive() || branches.arrival.quiet_checks >= CHECKS_BEFORE_COPY {
+                if !is_copy {
+                    branches.carrier.report_lost(&missing.lost, &mut self.effects.updates);
+                }
+                branches.formers.keep(number, &missing, &mut branches.shelf);
             }
-        }
-        branches.carrier.journal.trim(rule.drops_commands, &mut branches.shelf);
-        // Another owner may have overruled a change since.
-        let membership = node.committed_membership().1;
-        let invitations = membership.invitations;
-        let holds = |&change: &MemberChange| membership.includes(&MembershipRequest { change, invitations });
-        let is_settled = branches.arrival.has_repeated_changes && self.members.is_idle();
-        if is_settled && !branches.shelf.record().changes.iter().all(holds) {
-            branches.shelf.update(|record| record.changes.retain(holds));
         }
     }
 }

@@ -8,9 +8,9 @@ use super::{
     shelf::Shelf,
 };
 use crate::{
-    raft::{Dice, Kept, KeptId, Ledger, Moment, Node, NodeId, NotAccepted, Rule, Serial},
+    raft::{Dice, Kept, KeptId, KeptIds, Ledger, Moment, Node, NodeId, NotAccepted, Rule, Serial, Verdict},
     room::LogUpdate,
-    wire::{is_from_room, is_kept},
+    wire::{Expiring, Merged, Worth, is_kept},
 };
 use bytes::Bytes;
 use std::collections::{BTreeSet, VecDeque};
@@ -28,6 +28,8 @@ pub struct Carrier {
     /// This node's last kept command, and the serial of its next one if the run goes on.
     pub last: Option<KeptId>,
     next: Option<Serial>,
+    /// The same for its chores, which have runs of their own in a room that carries work.
+    next_chore: Option<Serial>,
     /// The kept commands in the outbox, by their serials there.
     sent: VecDeque<(Serial, Kept)>,
     /// The commands that follow them. `None` until the journal has been compared with this branch.
@@ -36,19 +38,36 @@ pub struct Carrier {
     stuck: Vec<Kept>,
     /// The commands whose outcomes the app waits for.
     awaited: BTreeSet<KeptId>,
+    /// Those that it has got back since the last move.
+    repeated: KeptIds,
+    /// What follows the backlog.
+    pub ending: Option<Merged>,
 }
 
 impl Carrier {
     pub fn new(journal: Journal, selves: Vec<NodeId>, last: Option<KeptId>, seed: u64) -> Self {
         let backlog = journal.commands().next().is_none().then(VecDeque::new);
-        let (invitations, next, sent, stuck, awaited) = Default::default();
-        Self { journal, selves, invitations, dice: Dice::new(seed), last, next, sent, backlog, stuck, awaited }
+        Self {
+            journal,
+            selves,
+            invitations: 0,
+            dice: Dice::new(seed),
+            last,
+            next: None,
+            next_chore: None,
+            sent: VecDeque::new(),
+            backlog,
+            stuck: Vec::new(),
+            awaited: BTreeSet::new(),
+            repeated: KeptIds::default(),
+            ending: None,
+        }
     }
 
     /// Finds this node's last kept command in its store, which its next one follows.
     pub fn resume(&mut self, node: &mut Node) {
         let logged = kept_in(node.entries(), node.commit(), 0);
-        let is_own = |kept: &&Kept| kept.author == node.id();
+        let is_own = |kept: &&Kept| kept.author == node.id() && is_in_sequence(kept);
         let own: Vec<_> = self.journal.commands().chain(&logged).filter(is_own).collect();
         // After a move, the journal may be ahead of the log. The last command is one that no other follows.
         let before = |kept: &&Kept| kept.after.unwrap_or((kept.author, Serial(kept.serial.0.wrapping_sub(1))));
@@ -63,7 +82,11 @@ impl Carrier {
         for (serial, body) in waiting {
             match Kept::open(&body) {
                 Some(kept) => {
-                    if kept.author == node.id() && !kept.is_carried && !followed.contains(&kept.id()) {
+                    if kept.author == node.id()
+                        && is_in_sequence(&kept)
+                        && !kept.is_carried
+                        && !followed.contains(&kept.id())
+                    {
                         self.last = Some(kept.id());
                     }
                     self.awaited.extend(self.selves.contains(&kept.author).then(|| kept.id()));
@@ -84,15 +107,18 @@ impl Carrier {
     fn own(&mut self, node: &Node, serial: Serial, body: Bytes) -> Kept {
         let is_first = serial.run() == 0 || serial.number() == 0;
         let (author, invitations) = (node.id(), self.invitations);
-        let after =
-            self.last.replace((author, serial)).filter(|last| is_first && (last.1 < serial || serial.run() > 0));
-        self.awaited.insert((author, serial));
-        Kept { author, serial, after, invitations, origin: None, is_carried: false, body }
+        let mut kept =
+            Kept { author, serial, after: None, invitations, origin: None, past: None, is_carried: false, body };
+        if is_in_sequence(&kept) {
+            kept.after = self.last.replace(kept.id()).filter(|last| is_first && (last.1 < serial || serial.run() > 0));
+        }
+        self.awaited.insert(kept.id());
+        kept
     }
 
     /// Returns this node's own commands in the outbox, as the app knows them.
     pub fn own_outbox(&self) -> Vec<(Serial, Bytes)> {
-        let own = self.sent.iter().filter(|(_, kept)| self.selves.contains(&kept.author));
+        let own = self.sent.iter().filter(|(_, kept)| self.selves.contains(&kept.author) && is_open_work(kept));
         own.map(|(_, kept)| (kept.serial, kept.body.clone())).collect()
     }
 
@@ -112,8 +138,10 @@ impl Carrier {
         if self.awaited.len() >= node.config().outbox_commands_max {
             return Err(NotAccepted::OutboxFull { waiting: self.awaited.len(), blocked: node.blocked() });
         }
-        let serial = self.next.unwrap_or_else(|| Serial::first_of_run(self.dice.roll(), !rule.drops_commands));
-        self.next = Some(serial.next()).filter(|next| next.number() > 0);
+        let is_chore = !rule.drops_commands && Worth::of(&body) == Worth::Chore;
+        let next = if is_chore { &mut self.next_chore } else { &mut self.next };
+        let serial = next.unwrap_or_else(|| Serial::first_of_run(self.dice.roll(), !rule.drops_commands && !is_chore));
+        *next = Some(serial.next()).filter(|next| next.number() > 0);
         let kept = self.own(node, serial, body);
         if self.backlog.as_ref().is_some_and(VecDeque::is_empty) {
             self.sent.push_back((node.enqueue_at(now, kept.seal()), kept));
@@ -127,6 +155,24 @@ impl Carrier {
     /// Makes this node's next command begin a new run, which doesn't wait for gaps in the present one.
     pub fn end_run(&mut self) {
         self.next = None;
+        self.next_chore = None;
+    }
+
+    /// Withdraws a kept command whose time is up.
+    pub fn expire(&mut self, node: &mut Node, serial: Serial) {
+        let id = (node.id(), serial);
+        let is_it = |kept: &Kept| kept.id() == id && kept.past.is_none();
+        if let Some((sent, kept)) = self.sent.iter_mut().find(|(_, kept)| is_it(kept)) {
+            kept.body = Expiring::expired();
+            node.withdraw(*sent, kept.seal());
+        } else if let Some(kept) = self.backlog.iter_mut().flatten().rfind(|kept| is_it(kept)) {
+            kept.body = Expiring::expired();
+        }
+    }
+
+    /// Returns whether this is the node's id, or was before.
+    pub fn is_own(&self, author: NodeId) -> bool {
+        self.selves.contains(&author)
     }
 
     pub fn change_author(&mut self, author: NodeId) {
@@ -134,11 +180,12 @@ impl Carrier {
         self.end_run();
     }
 
-    /// Puts `logged` and the outbox's kept commands into the journal, because the node leaves its branch. Returns the
+    /// Puts the outbox's kept commands into the journal, because the node leaves its branch. Returns the
     /// outbox's other commands.
-    pub fn pack(&mut self, node: &mut Node, mut logged: Vec<Kept>, shelf: &mut Shelf) -> Vec<(Serial, Bytes)> {
-        logged.extend(self.sent.drain(..).map(|(_, kept)| kept).chain(self.backlog.take().into_iter().flatten()));
-        self.journal.add(logged, shelf);
+    pub fn pack(&mut self, node: &mut Node, shelf: &mut Shelf) -> Vec<(Serial, Bytes)> {
+        let waiting = self.sent.drain(..).map(|(_, kept)| kept).chain(self.backlog.take().into_iter().flatten());
+        self.journal.add(waiting.collect(), shelf);
+        self.repeated = KeptIds::default();
         self.end_run();
         node.take_outbox().into_iter().filter(|(_, body)| Kept::open(body).is_none()).collect()
     }
@@ -198,32 +245,47 @@ impl Carrier {
     }
 
     /// Finds the commands that this branch lacks and would accept. Commands that the app waits for in vain are settled.
-    pub fn plan(&mut self, node: &Node, ledger: &Ledger, rule: Rule, updates: &mut Vec<LogUpdate>) -> Plan {
+    pub fn plan(
+        &mut self,
+        node: &Node,
+        ledger: &Ledger,
+        rule: Rule,
+        waiting: &KeptIds,
+        updates: &mut Vec<LogUpdate>,
+    ) -> Plan {
         let (mut ledger, membership) = (ledger.clone(), node.committed_membership().1);
         if self.backlog.is_none() {
             let lacking = self.journal.commands().filter(|kept| !ledger.covers(kept));
             self.stuck = lacking.map(|kept| Kept { is_carried: true, ..kept.clone() }).collect();
+            self.stuck.sort_by_key(|kept| (kept.past.is_none(), kept.past.map(|past| past.order())));
         }
         let backlog = self.backlog.get_or_insert_default();
         self.sent.iter().map(|(_, kept)| kept).chain(&*backlog).for_each(|kept| _ = ledger.decide(kept, membership));
-        let (known, mut skips_gaps) = (backlog.len(), false);
+        let known = backlog.len();
+        let mut coming: KeptIds = self.stuck.iter().map(Kept::id).filter(|id| !waiting.contains(*id)).collect();
         while membership.may_edit(node.id()) {
             let before = backlog.len();
             backlog.extend(self.stuck.extract_if(.., |kept| {
-                let is_next = rule.drops_commands || kept.after.is_none_or(|after| ledger.has(after));
-                // Nobody is more likely to have an earlier command than its author.
-                (is_next || (skips_gaps && self.selves.contains(&kept.author))) && ledger.decide(kept, membership)
+                // An earlier run that this node can't carry holds back only what no world has decided without it. And nobody
+                // is more likely to have that run than its author.
+                let may_skip = kept.past.is_some() || self.selves.contains(&kept.author);
+                let is_next = kept.after.is_none_or(|after| ledger.has(after) || (may_skip && !coming.contains(after)));
+                (is_next || rule.drops_commands) && !waiting.contains(kept.id()) && ledger.decide(kept, membership)
             }));
-            if backlog.len() == before && std::mem::replace(&mut skips_gaps, true) {
+            if backlog.len() == before && std::mem::take(&mut coming).is_empty() {
                 break;
             }
         }
+        if backlog.range(known..).any(|kept| kept.past.is_some()) {
+            self.ending.get_or_insert_default();
+        }
         self.stuck.retain(|kept| !ledger.covers(kept));
         let (mut repeated, mut carried) = (Vec::new(), 0);
-        for kept in backlog.range(known..).filter(|kept| !is_from_room(&kept.body)) {
+        for kept in backlog.range(known..).filter(|kept| is_open_work(kept)) {
             if !self.selves.contains(&kept.author) {
                 carried += 1;
             } else if self.awaited.insert(kept.id()) {
+                self.repeated.insert(kept.id());
                 repeated.push((kept.serial, kept.body.clone()));
             }
         }
@@ -232,6 +294,25 @@ impl Carrier {
             (self.last, self.next) = (None, None);
         }
         Plan { ledger, repeated, carried }
+    }
+
+    /// Tells the app about those of its lost commands that another node has carried.
+    pub fn report_lost(&mut self, lost: &KeptIds, updates: &mut Vec<LogUpdate>) {
+        let unreported = lost.without(&self.repeated);
+        for kept in
+            self.journal.commands().filter(|it| self.selves.contains(&it.author) && unreported.contains(it.id()))
+        {
+            updates.push(LogUpdate::Repeated(vec![(kept.serial, kept.body.clone())]));
+            updates.push(LogUpdate::Lost { author: kept.author, serial: kept.serial });
+        }
+        self.repeated.add(lost);
+    }
+
+    /// Ends a merge once the backlog is on its way.
+    pub fn finish(&mut self, now: Moment, node: &mut Node) {
+        if let Some(merged) = self.ending.take_if(|_| self.backlog.as_ref().is_some_and(VecDeque::is_empty)) {
+            node.enqueue_at(now, merged.seal());
+        }
     }
 
     /// Moves the next commands from the backlog to the outbox, unless it is another node's turn.
@@ -250,6 +331,16 @@ impl Carrier {
         self.backlog.as_ref().is_some_and(|backlog| !backlog.is_empty())
             || self.sent.front().is_some_and(|(_, kept)| kept.is_carried)
     }
+}
+
+/// Returns whether a command has a place in the order of its author's work.
+fn is_in_sequence(kept: &Kept) -> bool {
+    kept.serial.is_lasting() || kept.serial.run() == 0
+}
+
+/// Returns whether a command is a player's own, and hasn't been rejected.
+pub fn is_open_work(kept: &Kept) -> bool {
+    Worth::of(&kept.body) == Worth::Work && kept.past.is_none_or(|past| past.verdict == Verdict::Accepted)
 }
 
 /// What a node can carry.

@@ -1,27 +1,18 @@
-//! The branches that this node has left. Each stays in its store until the room has all of its kept commands. If that
-//! doesn't happen, it becomes a copy.
+//! The log of a branch that this node has left. The node goes on from it if its new branch vanishes.
 
-use super::{
-    journal::kept_in,
-    shelf::{Item, Shelf},
-};
+use super::journal::kept_in;
 use crate::{
     blobs::BlobKey,
     raft::{
-        Ballot, Config, Durable, Entry, InvitationKeys, Kept, Ledger, LogIndex, LogPosition, Member, Membership,
-        Moment, Node, NodeId, Payload, Permission, Rule, Serial, Snapshot, Standing, Term,
+        Ballot, Config, Durable, Entry, InvitationKeys, Kept, KeptIds, Ledger, LogIndex, LogPosition, Member,
+        Membership, Moment, Node, NodeId, Payload, Permission, Rule, Serial, Snapshot, Standing, Stretch, Term,
     },
     room::ReferenceReader,
-    storage::Identity,
-    wire::{Expiring, random_bytes},
+    wire::Expiring,
 };
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt,
-    sync::Arc,
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 /// The maximum number of blobs in a former branch's snapshot that are kept.
 const BLOBS_MAX: usize = 4_096;
@@ -35,12 +26,12 @@ pub struct Former {
     base: LogPosition,
     log: Vec<Entry>,
     commit: LogIndex,
-    ledger: Option<Ledger>,
+    pub ledger: Option<Ledger>,
     pub invitations: InvitationKeys,
     pub permission: Permission,
     /// Whether the node has to keep what the winner lacks.
     is_kept: bool,
-    blobs: BTreeSet<BlobKey>,
+    pub blobs: BTreeSet<BlobKey>,
 }
 
 impl Former {
@@ -57,7 +48,7 @@ impl Former {
             is_kept,
             blobs: BTreeSet::new(),
         };
-        if let Some(ReferenceReader { in_state, in_command }) = reader {
+        if let Some(ReferenceReader { in_state, in_command, .. }) = reader {
             former.blobs = former.commands().iter().filter_map(|kept| in_command(&kept.body)).collect();
             former.blobs.extend(node.snapshot().and_then(|it| in_state(&it.state, BLOBS_MAX)).into_iter().flatten());
         }
@@ -78,10 +69,33 @@ impl Former {
         self.log.iter().take_while(|entry| entry.index <= self.commit).filter(is_lost).filter(is_own).count()
     }
 
-    /// Returns whether a branch with this ledger lacks commands that the node has to keep.
-    pub fn is_needed_beside(&self, ledger: &Ledger) -> bool {
-        let has_runs = || ledger.includes(self.ledger.as_ref(), self.base.index);
-        self.is_kept && !(has_runs() && self.commands().iter().all(|it| ledger.covers(it)))
+    /// Returns the commands that the node has to look after.
+    pub fn decided(&self) -> KeptIds {
+        match &self.ledger {
+            _ if !self.is_kept => KeptIds::default(),
+            Some(ledger) => ledger.ids(),
+            None => self.commands().iter().map(Kept::id).collect(),
+        }
+    }
+
+    pub fn work(&self) -> u64 {
+        self.ledger.as_ref().map_or(0, Ledger::work)
+    }
+
+    /// Returns whether a branch with this ledger lacks commands from before the rule. Their serials have gaps, so they
+    /// can't be counted.
+    pub fn has_more_of_run_zero(&self, ledger: &Ledger) -> bool {
+        let has_logged = || self.commands().iter().all(|kept| kept.serial.run() > 0 || ledger.covers(kept));
+        self.is_kept && !(ledger.includes_run_zero(self.ledger.as_ref(), self.base.index) && has_logged())
+    }
+
+    pub fn last(&self) -> LogIndex {
+        self.log.last().map_or(self.base.index, |entry| entry.index)
+    }
+
+    pub fn stretch(&self) -> Stretch {
+        let snapshot = self.snapshot.clone().and_then(|(room, state)| Snapshot::from_parts(&room, state)).map(Arc::new);
+        Stretch { snapshot, entries: self.log.clone() }
     }
 
     /// Returns the store of a node that founds a branch from this one. It never resumes this one, because it has
@@ -93,8 +107,8 @@ impl Former {
         last_serial: Serial,
         invitations: Option<InvitationKeys>,
     ) -> Durable {
-        let snapshot = self.snapshot.clone().and_then(|(room, state)| Snapshot::from_parts(&room, state)).map(Arc::new);
-        let (ballot, log) = (Ballot { term: self.term, vote: None }, self.log.clone());
+        let Stretch { snapshot, entries: log } = self.stretch();
+        let ballot = Ballot { term: self.term, vote: None };
         let (base, commit) = (self.base, self.commit);
         // A session beyond the log makes the founder begin a new one.
         let session = Some(LogIndex(u64::MAX));
@@ -107,127 +121,5 @@ impl Former {
         membership.members.insert(id, Member { standing: Standing::Voter, permission, key, session: LogIndex(0) });
         node.found(Moment::ZERO, term, membership, rule, true);
         Durable { commit: node.last(), ..node.contents() }
-    }
-}
-
-/// A room as this player last had it before a meeting, with work that couldn't be brought along.
-///
-/// [`Room::copies`](crate::replicate::Room::copies) lists them, and
-/// [`Room::open_copy`](crate::replicate::Room::open_copy) opens one as a new room.
-#[derive(Clone)]
-pub struct RoomCopy {
-    pub(crate) number: u32,
-    former: Arc<Former>,
-    rule: Rule,
-}
-
-impl RoomCopy {
-    /// The maximum number of copies in a store. A player with that many stays on its branch until it deletes one.
-    pub const COUNT_MAX: usize = 16;
-
-    /// Returns a number that no other copy in the store has.
-    #[must_use]
-    pub fn number(&self) -> u32 {
-        self.number
-    }
-
-    /// Returns the last entry of the log that the copy includes.
-    #[must_use]
-    pub fn index(&self) -> LogIndex {
-        self.former.log.last().map_or(self.former.base.index, |entry| entry.index)
-    }
-
-    pub(crate) fn blobs(&self) -> &BTreeSet<BlobKey> {
-        &self.former.blobs
-    }
-
-    /// Returns the store of a new room with this copy's log. Its invitations have to outrank those in that log.
-    pub(crate) fn open(&self, mut identity: Identity) -> Option<(Identity, Durable)> {
-        // The log may end with a renewal that wasn't committed.
-        identity.invitation = identity.invitation.renewed(self.former.invitations.epoch.checked_add(2)?)?;
-        let term = self.former.term.branch_off(u64::from_le_bytes(random_bytes()))?;
-        let (owner, invitations) = ((identity.node(), identity.public_key()), identity.invitation.keys());
-        Some((identity, self.former.founded_by(owner, (term, self.rule), Serial(0), Some(invitations))))
-    }
-}
-
-impl fmt::Debug for RoomCopy {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("RoomCopy").field("index", &self.index()).finish_non_exhaustive()
-    }
-}
-
-/// All of them, by their numbers on the shelf.
-#[derive(Default)]
-pub struct Formers {
-    all: BTreeMap<u32, Arc<Former>>,
-    /// Whether the app and the blobs have to learn of a change.
-    pub has_news: bool,
-}
-
-impl Formers {
-    pub fn load(&mut self, number: u32, former: Arc<Former>) {
-        self.all.insert(number, former);
-        self.has_news = true;
-    }
-
-    pub fn is_full(&self) -> bool {
-        self.all.len() >= RoomCopy::COUNT_MAX
-    }
-
-    /// Adds a branch. If the node has a fallback already, only a part of this branch has arrived, but the app may have
-    /// shown that part.
-    pub fn add(&mut self, former: Former, shelf: &mut Shelf) {
-        let (former, earlier) = (Arc::new(former), self.undecided(shelf));
-        let number = shelf.add(&Item::Former(former.clone()));
-        shelf.update(|record| record.fallback = record.fallback.or(Some(number)));
-        // Otherwise, a connection that keeps breaking would fill the store with parts of one branch.
-        for (number, earlier) in earlier {
-            let ledger = former.ledger.as_ref().filter(|_| former.is_kept);
-            let is_needed = ledger.map_or(earlier.is_kept, |ledger| earlier.is_needed_beside(ledger));
-            if !is_needed && shelf.record().fallback != Some(number) {
-                self.remove(number, shelf);
-            }
-        }
-        self.load(number, former);
-    }
-
-    pub fn fallback(&self, shelf: &Shelf) -> Option<&Arc<Former>> {
-        self.all.get(&shelf.record().fallback?)
-    }
-
-    /// Returns those that aren't copies yet.
-    pub fn undecided(&self, shelf: &Shelf) -> Vec<(u32, Arc<Former>)> {
-        let undecided = self.all.iter().filter(|(number, _)| !shelf.record().copies.contains(number));
-        undecided.map(|(number, former)| (*number, former.clone())).collect()
-    }
-
-    pub fn keep(&mut self, number: u32, shelf: &mut Shelf) {
-        shelf.update(|record| _ = record.copies.insert(number));
-        tracing::warn!("some of what was done apart from the others can't be brought along; it is kept as a copy");
-        if self.is_full() {
-            tracing::warn!("this store has no space for more copies; delete one, or this player can't rejoin others");
-        }
-        self.has_news = true;
-    }
-
-    pub fn remove(&mut self, number: u32, shelf: &mut Shelf) {
-        shelf.update(|record| {
-            record.copies.remove(&number);
-            record.fallback.take_if(|fallback| *fallback == number);
-        });
-        shelf.remove(number);
-        self.all.remove(&number);
-        self.has_news = true;
-    }
-
-    pub fn copies(&self, shelf: &Shelf) -> Vec<RoomCopy> {
-        let rule = shelf.record().rule.unwrap_or_default();
-        let copy = |&number: &u32| Some(RoomCopy { number, former: self.all.get(&number)?.clone(), rule });
-        shelf.record().copies.iter().filter_map(copy).collect()
-    }
-
-    pub fn blobs(&self) -> BTreeSet<BlobKey> {
-        self.all.values().flat_map(|former| &former.blobs).copied().collect()
     }
 }

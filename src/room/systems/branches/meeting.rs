@@ -15,6 +15,10 @@ const COUNTING: Duration = Duration::from_millis(600);
 /// The shortest time between two moves. Without it, nodes that reach only some of the others may never come to rest.
 const MOVE_INTERVAL: Duration = Duration::from_secs(3);
 const ASK_INTERVAL: Duration = Duration::from_millis(200);
+/// How long a rank keeps its count of work during a meeting. If both groups play, a count that grew could change the winner.
+const COUNT_LIFETIME: Duration = Duration::from_secs(10);
+/// The number of terms in which a node looks for entries that its new branch has too.
+const TERMS_MAX: usize = 40;
 /// After this multiple of the room's patience, a node no longer waits for an election or for another founder.
 const PATIENCE_FACTOR_MAX: u32 = 4;
 
@@ -22,6 +26,8 @@ const PATIENCE_FACTOR_MAX: u32 = 4;
 pub struct Meeting {
     pub neighbours: Neighbours,
     ticket: u64,
+    /// This branch's work when a meeting began, and until when that counts.
+    counted: Option<(u64, Moment)>,
     /// The leader in the last step, and since when it has been this one or none.
     leader: (Option<NodeId>, Moment),
     last_step: Moment,
@@ -53,6 +59,7 @@ impl Meeting {
         (self.ticket, self.leader, self.last_step) = (ticket, (None, now), now);
         (self.asked, self.welcome, self.searching_since) = (None, None, None);
         self.next_move = if has_moved { now + MOVE_INTERVAL } else { now };
+        self.counted = None;
         self.guests.clear();
         self.neighbours.hurry();
     }
@@ -70,6 +77,15 @@ impl Meeting {
             let leads = node.role() == Role::Leader;
             self.awake_since = if leads { now + node.config().election_timeout_max } else { now };
         }
+    }
+
+    /// Returns the work for this node's rank.
+    pub fn count_work(&mut self, now: Moment, node: &Node, work: u64) -> u64 {
+        let has_rival = self.neighbours.rivals(now, node).next().is_some();
+        let counted = self.counted.filter(|(_, until)| now < *until).unwrap_or((work, now + COUNT_LIFETIME));
+        let is_leading = node.role() == Role::Leader && self.has_counted(now, node);
+        self.counted = (has_rival && is_leading).then_some(counted);
+        self.counted.map_or(work, |(work, _)| work)
     }
 
     pub fn note_offline(&mut self, now: Moment, rule: Rule) {
@@ -132,7 +148,8 @@ impl Meeting {
         }
         if let Some(((leader, _), rank)) = best.zip(rank).filter(|_| now >= self.next_ask) {
             self.next_ask = now + ASK_INTERVAL;
-            let _ = sessions.send(leader, Notice::Ask(Ask { ticket: self.ticket, rank, commit: own.commit }).payload());
+            let ends = node.ends_of_terms().take(TERMS_MAX).collect();
+            let _ = sessions.send(leader, Notice::Ask(Ask { ticket: self.ticket, rank, ends }).payload());
         }
     }
 
@@ -143,12 +160,12 @@ impl Meeting {
         }
     }
 
-    pub fn hear_ask(&mut self, now: Moment, from: NodeId, node: &Node, ask: Ask) {
+    pub fn hear_ask(&mut self, now: Moment, from: NodeId, node: &Node, ask: &Ask) {
         let Some(member) = node.membership().members.get(&from).filter(|_| node.role() == Role::Leader) else { return };
-        let new = || Guest { ask, since: now, welcome: None, waits_for_answer: true };
+        let new = || Guest { ask: ask.clone(), since: now, welcome: None, waits_for_answer: true };
         let guest = self.guests.entry(from).or_insert_with(new);
         if guest.ask.ticket == ask.ticket && guest.welcome.is_none_or(|welcome| welcome == member.session) {
-            (guest.ask, guest.waits_for_answer) = (ask, true);
+            (guest.ask, guest.waits_for_answer) = (ask.clone(), true);
         } else if now >= guest.since + MOVE_INTERVAL {
             *guest = new();
         }
@@ -163,12 +180,12 @@ impl Meeting {
     pub fn host(&mut self, now: Moment, node: &mut Node, own: &Where, sessions: &mut PeerSessions) {
         self.guests.retain(|guest, _| node.membership().members.contains_key(guest));
         for (peer, guest) in self.guests.iter_mut().filter(|(_, guest)| guest.waits_for_answer) {
-            let Ask { ticket, rank, commit } = guest.ask;
+            let Ask { ticket, rank, ref ends } = guest.ask;
             match guest.welcome {
                 _ if self.asked.is_some() || rank >= own.rank || own.rule.is_none() => guest.waits_for_answer = false,
                 None => guest.welcome = node.welcome(now, *peer),
                 Some(index) if index <= node.commit() => {
-                    let shared = Some(commit).filter(|commit| commit.index < index && node.continues(*commit));
+                    let shared = node.last_shared(ends).filter(|shared| shared.index < index);
                     let welcome = Welcome { ticket, term: node.term(), index, shared };
                     let _ = sessions.send(*peer, Notice::Welcome(welcome).payload());
                     guest.waits_for_answer = false;

@@ -1,40 +1,56 @@
 //! Lets a room go on without a majority, and brings its branches together again. `docs/design/branches.md` explains how.
 
 mod arrival;
+mod backfill;
 mod carrier;
+mod copy;
 mod former;
 mod journal;
 mod meeting;
 mod moves;
 mod neighbours;
 mod pair;
+mod rulings;
 mod shelf;
 mod twins;
+mod worlds;
 
 pub(super) use arrival::carry;
-pub use former::RoomCopy;
+pub use copy::RoomCopy;
 pub(super) use moves::meet;
 
 use super::{
-    blobs::Blobs, components::*, history::History, members::Members, report::Reporter, rules::RoomRules, seats::Seats,
+    background::Background,
+    blobs::Blobs,
+    components::*,
+    history::History,
+    members::Members,
+    patches::{Patch, Patches},
+    report::Reporter,
+    rules::RoomRules,
+    seats::Seats,
 };
 use crate::{
+    blobs::{BlobKey, Transfers},
     raft::{
-        Dice, Durable, MEMBERS_MAX, MemberChange, Membership, Message, Moment, Node, NodeId, NotAccepted, Permission,
-        Rule, Serial, Term,
+        Dice, Durable, KeptIds, Ledger, Message, Moment, Node, NodeId, NotAccepted, Permission, Rule, Serial, Term,
     },
-    room::{ReferenceReader, Rejoin},
+    room::{ReferenceReader, Rejoin, RoomSave, Update},
     storage::{Identity, Storage},
-    wire::{Invitation, is_kept, node_id_of},
+    wire::{Expiring, Invitation, Worth, is_kept, node_id_of},
 };
 use bevy_ecs::{prelude::*, query::QueryData};
 use bytes::Bytes;
 use carrier::Carrier;
 use ed25519_dalek::SigningKey;
-use former::Formers;
 use journal::Journal;
 use meeting::Meeting;
-use shelf::{Item, Shelf};
+pub(super) use shelf::{Item, Shelf};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+use worlds::{FormerWorld, Missing, Worlds};
 
 /// The rule that the app has asked for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,9 +76,10 @@ pub struct Branches {
     key: SigningKey,
     dice: Dice,
     reader: Option<ReferenceReader>,
-    shelf: Shelf,
+    pub shelf: Shelf,
+    backfill: backfill::Backfill,
     carrier: Carrier,
-    formers: Formers,
+    formers: Worlds,
     meeting: Meeting,
     arrival: arrival::Arrival,
     pair: pair::Pair,
@@ -83,6 +100,8 @@ pub struct Branching {
     effects: &'static mut Effects,
     members: &'static mut Members,
     shutdown: &'static mut Shutdown,
+    patches: &'static mut Patches,
+    background: &'static Background,
     rules: &'static RoomRules,
     history: &'static History,
     reporter: &'static Reporter,
@@ -94,22 +113,26 @@ pub struct Branching {
 }
 
 impl Branches {
-    /// Reads the store's shelf. Returns `None` if it can't be decoded.
+    /// Reads the store's shelf, and also returns the patches on it. Returns `None` if it can't be decoded.
     pub fn open(
         storage: &mut dyn Storage,
         identity: &Identity,
         reader: Option<ReferenceReader>,
         seed: u64,
-    ) -> Option<Self> {
+    ) -> Option<(Self, BTreeMap<u32, Patch>)> {
         let (shelf, items) = Shelf::open(storage.take_shelf())?;
-        let (mut journal, mut formers) = (Journal::default(), Formers::default());
+        let (mut journal, mut formers) = (Journal::default(), Worlds::default());
+        let mut patches = BTreeMap::new();
         for (number, item) in items {
             match item {
                 Item::Page(page) => journal.load(number, &page)?,
-                Item::Former(former) => formers.load(number, former),
-                Item::Record(_) => {}
+                Item::Former(former) => formers.load(number, Arc::new(FormerWorld::of_log(former))),
+                Item::World(world) => formers.load(number, world),
+                Item::Patch(patch) => _ = patches.insert(number, patch),
+                Item::Record(_) | Item::Notes(_) => {}
             }
         }
+        formers.new_copies.extend(&shelf.notes().unreported);
         let keys = shelf.record().keys.iter().map(SigningKey::from_bytes);
         let selves = keys.map(|key| id_of(&key)).chain([identity.node()]).collect();
         let mut dice = Dice::new(seed);
@@ -124,6 +147,7 @@ impl Branches {
             dice,
             reader,
             shelf,
+            backfill: backfill::Backfill::default(),
             carrier,
             formers,
             meeting,
@@ -135,7 +159,7 @@ impl Branches {
             review,
         };
         branches.follow_invitation(&identity.invitation);
-        Some(branches)
+        Some((branches, patches))
     }
 
     /// Prepares a node that has just been read from its store. Returns its own unsettled commands.
@@ -143,6 +167,9 @@ impl Branches {
         self.wanted = wanted;
         self.meeting.begin(now, self.dice.roll(), false);
         node.watch_for_twins();
+        if self.has_rule(node) && !self.shelf.notes().has_pasts {
+            self.migrate(node);
+        }
         if node.term().is_branching() {
             self.carrier.resume(node);
         } else if node.term() > Term(0) && self.rule().is_some() {
@@ -160,6 +187,20 @@ impl Branches {
             return self.carrier.own_outbox();
         }
         node.waiting_commands().1.map(|(serial, body)| (serial, body.clone())).collect()
+    }
+
+    /// Takes over what release 4 has left on the shelf.
+    fn migrate(&mut self, node: &Node) {
+        if self.rule().is_some_and(|rule| !rule.drops_commands) {
+            self.carrier.journal.adopt(&mut self.shelf);
+        }
+        self.shelf.record().changes.clone().into_iter().rev().for_each(|change| self.add_ruling(change));
+        self.shelf.update(|record| record.changes.clear());
+        let journaled = node.snapshot().and_then(|snapshot| snapshot.ledger()).map(Ledger::ids).unwrap_or_default();
+        self.shelf.note(|notes| {
+            notes.journaled = journaled;
+            notes.has_pasts = true;
+        });
     }
 
     fn rule(&self) -> Option<Rule> {
@@ -197,6 +238,7 @@ impl Branches {
     fn adopt_rule(&mut self, node: &mut Node, rule: Option<Rule>) {
         if !self.has_rule(node) {
             self.carrier.resume(node);
+            self.shelf.note(|notes| notes.has_pasts = true);
         }
         self.shelf.update(|record| record.rule = rule.or(record.rule));
     }
@@ -216,7 +258,8 @@ impl Branches {
 
     /// Proposes a command, and returns the serial under which the state machine will see it.
     pub fn propose(&mut self, now: Moment, node: &mut Node, body: Bytes) -> Result<Serial, NotAccepted> {
-        if self.has_rule(node) && is_kept(&body) {
+        let carries = self.rule().is_some_and(|rule| !rule.drops_commands);
+        if self.has_rule(node) && Worth::of(&body) != Worth::Local && (carries || is_kept(&body)) {
             return self.carrier.propose(now, node, body, &mut self.shelf);
         }
         node.propose(now, body)
@@ -254,27 +297,42 @@ impl Branches {
         node.leader().is_none_or(|it| it == leader) || branch > own
     }
 
-    /// Remembers an owner's change, to repeat it on a branch that lacks it.
-    pub fn remember(&mut self, node: &Node, change: MemberChange) {
-        if let Some(member) = change.member().filter(|_| self.has_rule(node)) {
-            let was_viewer = node.membership().members.get(&member).is_some_and(|it| !it.permission.may_edit());
-            let revokes = !matches!(change, MemberChange::Permit(_, permission) if was_viewer || permission.may_edit());
-            let revoked_epoch = self.invitation.filter(|_| revokes).map(|(epoch, _)| epoch);
-            self.shelf.update(|record| {
-                record.revoked_epoch = record.revoked_epoch.max(revoked_epoch);
-                record.changes.retain(|earlier| earlier.member() != Some(member));
-                record.changes.insert(0, change);
-                record.changes.truncate(MEMBERS_MAX);
-            });
+    /// Returns whether this node's commands wait outside of its outbox.
+    pub fn holds_commands(&self) -> bool {
+        self.carrier.is_carrying()
+    }
+
+    /// Withdraws a command whose time is up. `serial` is what [`propose`](Self::propose) has returned.
+    pub fn expire(&mut self, node: &mut Node, serial: Serial) {
+        match serial.run() {
+            0 => node.withdraw(serial, Expiring::expired()),
+            _ => self.carrier.expire(node, serial),
         }
     }
 
-    /// Returns what to request for a change now. A branch that lacks a removed member would still admit it, so its
-    /// invitations are renewed first.
-    pub fn next_step_of(&self, change: MemberChange, membership: &Membership) -> MemberChange {
-        let is_absent = change.member().is_some_and(|member| !membership.members.contains_key(&member));
-        let can_enter = Some(membership.invitations.epoch) <= self.shelf.record().revoked_epoch;
-        if is_absent && can_enter { MemberChange::RenewInvitations } else { change }
+    /// Returns whether the work of the world that this node has just left is being added to the present one.
+    pub fn is_merging(&self) -> bool {
+        self.arrival.is_merging
+    }
+
+    /// Keeps a world that a load or an update replaces.
+    pub fn keep_copy(&mut self, save: RoomSave, lost: KeptIds) {
+        let blobs = self.blobs_in(&save);
+        let world =
+            FormerWorld { save: Some(save), blobs, decided: lost.clone(), is_replaced: true, ..FormerWorld::default() };
+        let number = self.formers.add(world, &mut self.shelf);
+        self.formers.keep(number, &Missing { lacking: KeptIds::default(), lost, is_uncertain: true }, &mut self.shelf);
+    }
+
+    /// Completes a save with the blobs that this node has.
+    pub fn add_blobs(&self, mut save: RoomSave, transfers: &mut Transfers) -> Update {
+        let wanted = self.blobs_in(&save);
+        save.blobs = wanted.iter().filter_map(|blob| transfers.content(*blob)).collect();
+        Update::Saved { missing_blobs: wanted.len() - save.blobs.len(), save }
+    }
+
+    fn blobs_in(&self, save: &RoomSave) -> BTreeSet<BlobKey> {
+        self.reader.and_then(|reader| (reader.in_state)(&save.state, RoomSave::BLOBS_MAX)).unwrap_or_default()
     }
 
     pub fn delete_copy(&mut self, number: u32) {

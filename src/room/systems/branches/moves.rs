@@ -1,16 +1,16 @@
 //! Carries out what a meeting decides: founds a branch, or moves the node to another one.
 
 use super::{
-    Branching, BranchingItem, Replacement, arrival::Arrival, former::Former, journal::kept_in, meeting::is_disputed,
+    Branching, BranchingItem, Replacement, arrival::Arrival, former::Former, meeting::is_disputed, worlds::FormerWorld,
 };
 use crate::{
-    raft::{Ballot, Durable, LogIndex, MemberChange, Moment, Role, Rule, Serial},
-    room::{LogUpdate, systems::Clock},
-    wire::{Notice, Stance, Welcome, Where, is_from_room},
+    raft::{Ballot, Durable, Ledger, LogIndex, MemberChange, Moment, Role, Rule, Serial},
+    room::{Capture, LogUpdate, Patch, systems::Clock},
+    wire::{Merged, Notice, Stance, Welcome, Where, is_from_room},
 };
 use bevy_ecs::prelude::*;
 use bytes::Bytes;
-use std::time::Duration;
+use std::{sync::Arc, task::Poll, time::Duration};
 
 /// The time between two comparisons of branches, unless a notice arrives.
 const REVIEW_INTERVAL: Duration = Duration::from_millis(100);
@@ -64,12 +64,15 @@ impl BranchingItem<'_, '_> {
         if let Some(rule) = self.rule_to_found_with(now, &own) {
             return self.take_over(now, rule);
         }
-        let may_move = self.believes_rule(now) && !self.branches.formers.is_full();
+        let may_move = self.believes_rule(now);
         let (node, meeting) = (&mut self.node.0, &mut self.branches.meeting);
         if may_move {
             meeting.ask(now, node, &own, &mut self.sessions.lock());
         }
-        meeting.host(now, node, &own, &mut self.sessions.lock());
+        // A guest would run entries again that had other effects before an update.
+        if !self.patches.is_resuming() && node.outdated_until().is_none() {
+            meeting.host(now, node, &own, &mut self.sessions.lock());
+        }
         if let Some((welcome, (_, rule))) = meeting.welcome.zip(meeting.asked) {
             self.enter(now, welcome, rule, &own);
         }
@@ -81,7 +84,7 @@ impl BranchingItem<'_, '_> {
         for &(from, permission, ref notice) in &self.notices.0 {
             match *notice {
                 Notice::Where(place) => meeting.neighbours.hear(now, from, permission, place),
-                Notice::Ask(ask) if !self.seats.keeps_out(from) => meeting.hear_ask(now, from, node, ask),
+                Notice::Ask(ref ask) if !self.seats.keeps_out(from) => meeting.hear_ask(now, from, node, ask),
                 Notice::Welcome(welcome) => meeting.hear_welcome(from, node, welcome),
                 _ => continue,
             }
@@ -90,9 +93,12 @@ impl BranchingItem<'_, '_> {
         has_news
     }
 
-    fn locate(&self, now: Moment) -> Where {
-        let (node, branches) = (&self.node.0, &*self.branches);
-        let (meeting, fallback) = (&branches.meeting, branches.formers.fallback(&branches.shelf));
+    fn locate(&mut self, now: Moment) -> Where {
+        let (node, branches) = (&self.node.0, &mut *self.branches);
+        let fallback = branches.formers.fallback(&branches.shelf).map(|(_, log)| log);
+        let work = node.ledger().map_or(0, Ledger::work).max(fallback.map_or(0, |log| log.work()));
+        let work = branches.meeting.count_work(now, node, work);
+        let meeting = &branches.meeting;
         let keys = node.committed_membership().1.invitations;
         let keys = fallback.map(|it| it.invitations).filter(|it| it.epoch > keys.epoch).unwrap_or(keys);
         let can_found = fallback.map_or(node.can_found(), |former| former.permission.may_edit());
@@ -101,13 +107,16 @@ impl BranchingItem<'_, '_> {
             (fallback.is_some() || self.history.heard_at.is_some_and(|heard| heard >= meeting.awake_since))
                 && now >= meeting.reconnects_until
         };
-        let is_ahead =
-            || meeting.neighbours.editors(now).any(|(_, it)| it.rank.has_leader && it.rank.epoch < keys.epoch);
+        let has_less_work = |other: &Where| other.rank.work < work && other.rule.is_some_and(|it| !it.drops_commands);
+        let is_ahead = || {
+            meeting.neighbours.editors(now).any(|(_, it)| it.rank.has_leader && it.rank.epoch < keys.epoch)
+                || meeting.neighbours.rivals(now, node).any(|(_, it)| has_less_work(it))
+        };
         let may_found = can_found
             && node.term().branch_off(u64::MAX).is_some()
             && !node.ledger().is_some_and(|ledger| ledger.is_full())
             && branches.rule().is_some_and(|rule| rule.even_offline || was_left() || is_ahead());
-        let own = meeting.neighbours.locate(now, node, branches.rule(), keys, may_found);
+        let own = meeting.neighbours.locate(now, node, branches.rule(), keys, may_found, work);
         Where { is_carrying: branches.carrier.is_carrying() && self.may_carry(), ..own }
     }
 
@@ -171,44 +180,84 @@ impl BranchingItem<'_, '_> {
     /// Founds a branch from the node's log, or from its former one if the branch that it has moved to never arrived.
     fn take_over(&mut self, now: Moment, rule: Rule) {
         let branches = &mut *self.branches;
-        let Some(former) = branches.formers.fallback(&branches.shelf).cloned() else {
+        let Some((world, former)) = branches.formers.fallback(&branches.shelf) else {
             branches.review.0 = now;
             return branches.found(now, &mut self.node.0, rule, true);
         };
+        let save = world.save.clone();
+        let former = former.clone();
         let founder = (self.node.0.id(), branches.key.verifying_key().to_bytes());
-        let term = former.term.branch_off(branches.dice.roll()).filter(|_| self.bridge.0.shared.is_log_drained());
-        if let Some(term) = term {
-            tracing::debug!(branch = term.branch(), "the new branch has vanished; going on from the former one");
-            let last_serial = self.give_up_log(now, rule);
-            let durable = former.founded_by(founder, (term, rule), last_serial, None);
-            self.branches.replacement = Some(Replacement { durable, key: None, rejoin: None });
+        let Some(term) = former.term.branch_off(branches.dice.roll()) else { return };
+        let Some(last_serial) = self.give_up_log(now, rule) else { return };
+        tracing::debug!(branch = term.branch(), "the new branch has vanished; going on from the former one");
+        let durable = former.founded_by(founder, (term, rule), last_serial, None);
+        if let Some(save) = save
+            && let Some(last) = durable.log.iter().find(|entry| entry.index == save.index)
+        {
+            let patch = Patch { after: LogIndex(0), last: last.position(), is_whole: true, bytes: save.state };
+            self.patches.add(patch, &mut self.branches.shelf);
         }
+        self.branches.replacement = Some(Replacement { durable, key: None, rejoin: None });
     }
 
     /// Moves to the branch that has welcomed this node. If that continues its committed log, its state stays.
     fn enter(&mut self, now: Moment, Welcome { term, index, shared, .. }: Welcome, rule: Rule, own: &Where) {
-        if shared == Some(own.commit) && self.history.first_commit() <= own.commit.index {
+        let shared = shared.filter(|it| self.node.0.continues(*it) && self.node.0.outdated_until().is_none());
+        if shared.unwrap_or_default() == own.commit && self.history.first_commit() <= own.commit.index {
             tracing::debug!(branch = term.branch(), "moving to a branch that continues this log");
             let rooms_own = self.leave_branch(now, rule, own.commit.index);
             self.node.0.move_with_log(now, term, index);
             rooms_own.into_iter().for_each(|body| _ = self.node.0.propose(now, body));
-        } else if self.bridge.0.shared.is_log_drained() {
+        } else if let Some(last_serial) = self.give_up_log(now, rule) {
             tracing::debug!(branch = term.branch(), "moving to a better branch");
-            let (ballot, last_serial) = (Ballot { term, vote: None }, self.give_up_log(now, rule));
-            let durable = Durable { ballot, session: Some(index), last_serial, ..Durable::default() };
+            let node = &self.node.0;
+            let mut kept = Durable::default();
+            // What both branches have needn't be downloaded.
+            if let Some(shared) = shared.filter(|it| (node.snapshot_index()..=node.commit()).contains(&it.index)) {
+                kept = Durable { commit: shared.index, ..node.contents() };
+                kept.log.retain(|entry| entry.index <= shared.index);
+            }
+            let durable = Durable { ballot: Ballot { term, vote: None }, session: Some(index), last_serial, ..kept };
             self.branches.replacement = Some(Replacement { durable, key: None, rejoin: None });
         }
     }
 
-    /// Sets the node's log aside before its store is replaced. Returns the last serial of its outbox.
-    pub(super) fn give_up_log(&mut self, now: Moment, rule: Rule) -> Serial {
-        self.leave_branch(now, rule, LogIndex(0));
-        let (node, branches) = (&self.node.0, &mut *self.branches);
-        if node.last() > LogIndex(0) {
-            let former = Former::of(node, branches.is_keeper(node) && !rule.drops_commands, branches.reader);
-            branches.formers.add(former, &mut branches.shelf);
+    /// Sets the node's world aside before its store is replaced. Returns the last serial of its outbox, or `None` while the
+    /// state machine isn't done with the log.
+    pub(super) fn give_up_log(&mut self, now: Moment, rule: Rule) -> Option<Serial> {
+        if !self.bridge.0.shared.is_log_drained() {
+            return None;
         }
-        node.waiting_commands().0
+        let is_kept = self.branches.is_keeper(&self.node.0) && !rule.drops_commands;
+        let runner = self.background.runner().filter(|_| is_kept);
+        let Poll::Ready(capture) = runner.map_or(Poll::Ready(None), |runner| runner.capture()) else { return None };
+        self.leave_branch(now, rule, LogIndex(0));
+        if self.node.0.last() > LogIndex(0) {
+            self.set_world_aside(is_kept, capture);
+        }
+        self.branches.arrival.is_merging = is_kept;
+        Some(self.node.0.waiting_commands().0)
+    }
+
+    fn set_world_aside(&mut self, is_kept: bool, capture: Option<Capture>) {
+        let node = &self.node.0;
+        let branches = &mut *self.branches;
+        let mut world = FormerWorld::of_log(Arc::new(Former::of(node, is_kept, branches.reader)));
+        let (save, tally) = capture.map(|Capture { save, tally }| (save, tally)).unzip();
+        // A witness knows only the verdicts in its snapshot.
+        let in_snapshot = || (branches.reader.filter(|_| is_kept)?.tally)(&node.snapshot()?.state);
+        let tally = tally.or_else(in_snapshot).unwrap_or_default();
+        world.blobs.extend(save.iter().flat_map(|save| branches.blobs_in(save)));
+        world.save = save;
+        world.rejected = tally.rejected();
+        branches.carrier.journal.record_verdicts(&tally, &mut branches.shelf);
+        branches.formers.add_branch(world, &tally, &mut branches.shelf);
+
+        let chronicle = node.ledger().and_then(|ledger| ledger.chronicle.as_ref());
+        let idle =
+            chronicle.zip(node.entry(node.commit())).map(|(it, last)| last.time.0.saturating_sub(it.worked_at.0));
+        let idle_ms = u32::try_from(idle.unwrap_or(0)).unwrap_or(u32::MAX);
+        branches.carrier.ending = is_kept.then(|| Merged { idle_ms, time: self.bridge.0.shared.log_time() });
     }
 
     /// Empties the outbox, and keeps what another branch may lack of it and of the entries after `shared`. Returns the
@@ -216,10 +265,15 @@ impl BranchingItem<'_, '_> {
     fn leave_branch(&mut self, now: Moment, rule: Rule, shared: LogIndex) -> Vec<Bytes> {
         let (node, branches) = (&mut self.node.0, &mut *self.branches);
         branches.adopt_rule(node, Some(rule));
-        let carries = !rule.drops_commands && branches.is_keeper(node);
-        let lost = node.entries().filter(|entry| carries && entry.index > shared);
-        let logged = kept_in(lost, node.commit(), node.committed_membership().1.invitations.fingerprint());
-        let others = branches.carrier.pack(node, logged, &mut branches.shelf);
+        if !rule.drops_commands && branches.is_keeper(node) {
+            branches.carrier.journal.add_stretch(
+                &node.stretch(node.last()),
+                shared,
+                node.commit(),
+                &mut branches.shelf,
+            );
+        }
+        let others = branches.carrier.pack(node, &mut branches.shelf);
         let (rooms_own, void): (Vec<_>, Vec<_>) = others.into_iter().partition(|(_, body)| is_from_room(body));
         self.effects.updates.extend(void.into_iter().map(|(serial, _)| LogUpdate::unknown((node.id(), serial))));
         branches.meeting.begin(now, branches.dice.roll(), true);

@@ -84,19 +84,32 @@ impl Neighbours {
     }
 
     /// Returns where this node is, with the rank of its branch as it counts it itself.
-    pub fn locate(&self, now: Moment, node: &Node, rule: Option<Rule>, keys: InvitationKeys, may_found: bool) -> Where {
+    pub fn locate(
+        &self,
+        now: Moment,
+        node: &Node,
+        rule: Option<Rule>,
+        keys: InvitationKeys,
+        may_found: bool,
+        work: u64,
+    ) -> Where {
         let stance = self.stance(now, node);
         let mut rank = Rank { epoch: keys.epoch, branch: node.term().branch(), ..Rank::default() };
         // Without the rule, or stranded for good, a node gives way to any branch.
         if let Some(rule) = rule.filter(|_| may_found || stance != Stance::Stranded) {
             rank.editors = u16::try_from(self.count_editors(now, node)).unwrap_or(u16::MAX);
-            rank.snapshot =
-                node.snapshot().filter(|_| rule.even_offline).map(|it| it.position.index).unwrap_or_default();
+            if !rule.drops_commands {
+                rank.rulings = node.ledger().and_then(|it| it.chronicle.as_ref()).map_or(0, |it| it.ruling_count);
+                rank.work = work;
+            } else if rule.even_offline {
+                rank.snapshot = node.snapshot_index();
+            }
             rank.generation = node.ledger().map_or(0, |ledger| ledger.generation);
             rank.has_leader = node.leader().is_some();
         }
         if node.errs(BranchMutant::RankWithoutEpoch) {
             rank.epoch = 0;
+            rank.rulings = 0;
         }
         let [commit, last] = [node.commit(), node.last()].map(|index| node.position_at(index).unwrap_or_default());
         let (invitations, may_vote) = (keys.fingerprint(), node.may_vote());

@@ -1,17 +1,22 @@
-//! What a node stores beside its log: a record, the pages of its journal, and the branches that it has left.
+//! What a node stores beside its log: two records, the pages of its journal, its former worlds, and the patches of its state.
 
-use super::former::Former;
+use super::{former::Former, rulings::OwnRuling, worlds::FormerWorld};
 use crate::{
-    raft::{KeptId, MemberChange, Rule, Serial},
+    raft::{KeptId, KeptIds, MemberChange, Rule, Serial},
+    room::Patch,
     storage::{self, Storage},
 };
 use bincode::{config::standard, serde as codec};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 use zeroize::Zeroize;
 
 const RECORD: u32 = 0;
+const NOTES: u32 = u32::MAX;
 /// The largest item: a branch with a full snapshot and a full log.
 const ITEM_BYTES_MAX: usize = 512 * 1024 * 1024;
 
@@ -20,7 +25,26 @@ pub enum Item {
     Record(Record),
     /// Sealed kept commands.
     Page(Vec<Bytes>),
+    /// Only release 4 writes this.
     Former(Arc<Former>),
+    Notes(Notes),
+    World(Arc<FormerWorld>),
+    Patch(Patch),
+}
+
+/// What the [`Record`] of release 4 has no fields for.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct Notes {
+    /// Whether every command in the journal that a branch has decided has a past, unlike in release 4.
+    pub has_pasts: bool,
+    /// The commands that the journal has, or has dropped.
+    pub journaled: KeptIds,
+    /// What the room lacked of each copy when they were last compared.
+    pub missing: BTreeMap<u32, KeptIds>,
+    /// The copies that the app hasn't shown yet. If it ends first, the next one gets their events.
+    pub unreported: BTreeSet<u32>,
+    /// What this node has decided as an owner, the latest first.
+    pub rulings: Vec<OwnRuling>,
 }
 
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -31,7 +55,7 @@ pub struct Record {
     pub fallback: Option<u32>,
     /// The branches that are kept for good.
     pub copies: BTreeSet<u32>,
-    /// What this node has changed as an owner, to repeat it on other branches.
+    /// What release 4 had in place of [`Notes::rulings`].
     pub changes: Vec<MemberChange>,
     /// The latest epoch whose invitations a member knows that this node has removed or made a viewer.
     pub revoked_epoch: Option<u32>,
@@ -53,6 +77,9 @@ impl Drop for Record {
 #[derive(Default)]
 pub struct Shelf {
     record: Record,
+    notes: Notes,
+    /// Whether the store has notes, unlike those of earlier releases.
+    is_adopted: bool,
     last: u32,
     changes: Vec<(u32, Option<Bytes>)>,
 }
@@ -62,10 +89,16 @@ impl Shelf {
     pub fn open(stored: storage::Shelf) -> Option<(Self, Vec<(u32, Item)>)> {
         let (mut shelf, mut items) = (Self::default(), Vec::new());
         for (number, bytes) in stored {
-            shelf.last = number;
             match codec::decode_from_slice(&bytes, standard().with_limit::<ITEM_BYTES_MAX>()).ok()?.0 {
                 Item::Record(record) => shelf.record = record,
-                item => items.push((number, item)),
+                Item::Notes(notes) => {
+                    shelf.notes = notes;
+                    shelf.is_adopted = true;
+                }
+                item => {
+                    shelf.last = number;
+                    items.push((number, item));
+                }
             }
         }
         Some((shelf, items))
@@ -78,6 +111,27 @@ impl Shelf {
     pub fn update(&mut self, change: impl FnOnce(&mut Record)) {
         change(&mut self.record);
         self.set(RECORD, &Item::Record(self.record.clone()));
+    }
+
+    pub fn notes(&self) -> &Notes {
+        &self.notes
+    }
+
+    pub fn note(&mut self, change: impl FnOnce(&mut Notes)) {
+        change(&mut self.notes);
+        self.is_adopted = true;
+        self.set(NOTES, &Item::Notes(self.notes.clone()));
+    }
+
+    pub fn is_adopted(&self) -> bool {
+        self.is_adopted
+    }
+
+    /// Marks the store as one of this release.
+    pub fn adopt(&mut self) {
+        if !self.is_adopted {
+            self.note(|_| {});
+        }
     }
 
     /// Returns the item's number, which is above those of all others.

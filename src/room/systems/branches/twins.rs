@@ -3,7 +3,7 @@
 use super::{BranchingItem, Replacement, id_of};
 use crate::{
     raft::{Ballot, Decision, Durable, Message, MessageBody, Moment, Node, NodeId, Payload, Permission, Role},
-    room::{LogUpdate, RoomError},
+    room::{LogUpdate, RoomError, systems::expiry::can_expire},
     wire::{ClusterId, Expiring, Notice, Rules, random_bytes},
 };
 use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
@@ -30,7 +30,7 @@ impl Twins {
             self.impostor = Some(from);
             return false;
         }
-        !(node.shows_twin(entries, |body| Expiring::open(body).is_some() || Rules::are_in(body)) && node.find_twin())
+        !(node.shows_twin(entries, |body| can_expire(body) || Rules::are_in(body)) && node.find_twin())
     }
 }
 
@@ -58,7 +58,8 @@ impl BranchingItem<'_, '_> {
         let (key, doubtful) = (SigningKey::from_bytes(&random_bytes()), self.node.0.last_sent());
         let durable = if has_rule {
             let rule = self.branches.rule().unwrap_or_default();
-            Durable { last_serial: self.give_up_log(now, rule), ..Durable::default() }
+            let Some(last_serial) = self.give_up_log(now, rule) else { return };
+            Durable { last_serial, ..Durable::default() }
         } else {
             let ballot = Ballot { term: self.node.0.term(), vote: None };
             Durable { ballot, session: None, ..self.node.0.contents() }

@@ -1,0 +1,59 @@
+//! Finds the members whose builds hold back this build's commands, and lets a leader forget those that are long gone.
+
+use super::{Entrance, Machine};
+use crate::{
+    raft::{NodeId, Permission},
+    room::{Request, Summary},
+    state::{ForgetBuilds, seal},
+};
+use std::collections::BTreeSet;
+
+/// What this process knows about the other members.
+#[derive(Default)]
+pub(super) struct Acquaintances {
+    /// Those that have been in the room with it.
+    met: BTreeSet<NodeId>,
+    /// The absent ones that it has dealt with.
+    settled: BTreeSet<NodeId>,
+}
+
+impl Machine {
+    pub(super) fn summary(&self) -> Summary {
+        let store = self.state.store();
+        let others = store.current_builds().filter(|(member, _)| Some(*member) != self.horizon.node);
+        let too_new = others.flat_map(|(_, other)| self.state.registry().build().newer_than(&other.build)).collect();
+        Summary { applied: self.applied, tally: store.work.tally.clone(), too_new }
+    }
+
+    /// An absent member's build counts for ten minutes of log time, which stands still while the room is closed. So this
+    /// forgets it at once if the member left before this process began, or may no longer edit.
+    pub(super) fn forget_old_builds(&mut self) {
+        let store = self.state.store();
+        let Some((handle, own)) = self.handle.as_ref().zip(self.horizon.node) else { return };
+        let Acquaintances { met, settled } = &mut self.acquaintances;
+        if self.entrance == Entrance::Inside && !store.present.is_subset(met) {
+            met.extend(&store.present);
+        }
+        settled.retain(|member| store.builds.get(member).is_some_and(|build| build.left.is_some()));
+
+        let mut forgotten = BTreeSet::new();
+        for (member, absent) in store.current_builds().filter(|(member, it)| it.left.is_some() && *member != own) {
+            if settled.contains(&member) || self.entrance == Entrance::CatchingUp {
+                continue;
+            }
+            let may_return =
+                met.contains(&member) && handle.shared().permission_of(member).is_some_and(Permission::may_edit);
+            if may_return
+                || handle.shared().view(|view| view.status.leader != Some(own))
+                || !store.others_know_saves(own)
+            {
+                continue;
+            }
+            settled.insert(member);
+            forgotten.extend(self.state.registry().build().newer_than(&absent.build).map(|_| member));
+        }
+        if !forgotten.is_empty() {
+            self.request(Request::Announce(seal(&ForgetBuilds(forgotten)).expect("it contains only numbers")));
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! Encodes what the state has reached since its snapshot, and returns to that after a restart, whatever the game's
+//! handlers do by then.
+
+use super::{Machine, Report, Restoration};
+use crate::{
+    raft::LogIndex,
+    replicate::{game_state::GameState, rejected_commands::Rejections},
+    room::{Fingerprints, Patch, Request, StateError, Ticket},
+    state::{Change, SharedId, StateWorld, StorePatch},
+    wire,
+};
+use bevy_ecs::entity::EntityHash;
+use std::collections::{HashMap, VecDeque};
+
+#[derive(Default)]
+pub(super) struct Patching {
+    /// When each entity last changed. `None` if the store doesn't outlast the process.
+    changed: Option<HashMap<SharedId, LogIndex, EntityHash>>,
+    resuming: Option<Resuming>,
+    /// Whether this build has computed another state than the stored one, until a snapshot confirms the stored one.
+    pub was_updated: bool,
+}
+
+/// The stored commands run again, so that the app gets their events. The stored state then replaces the result.
+struct Resuming {
+    /// The state that the earlier process had, before `patches`.
+    stored: GameState,
+    patches: VecDeque<Patch>,
+    has_differed: bool,
+}
+
+impl Patching {
+    pub fn switch_on(&mut self) {
+        self.changed = Some(HashMap::default());
+    }
+
+    pub fn is_resuming(&self) -> bool {
+        self.resuming.is_some()
+    }
+
+    pub fn note<'a>(&mut self, changes: impl Iterator<Item = &'a Change>, index: LogIndex) {
+        self.note_ids(changes.map(Change::id), index);
+    }
+
+    fn note_ids(&mut self, ids: impl Iterator<Item = SharedId>, index: LogIndex) {
+        if let Some(changed) = &mut self.changed {
+            ids.for_each(|id| _ = changed.insert(id, index));
+        }
+    }
+
+    /// Forgets everything, because another state replaces this one.
+    pub fn start_over(&mut self) {
+        self.changed.iter_mut().for_each(HashMap::clear);
+        self.resuming = None;
+        self.was_updated = false;
+    }
+}
+
+impl Machine {
+    pub(super) fn send_patch(&mut self, ticket: Ticket, after: LogIndex, snapshot: LogIndex) {
+        let Some(changed) = &mut self.patching.changed else { return };
+        changed.retain(|_, index| *index > snapshot);
+        let mut ids: Vec<_> = changed.iter().filter(|(_, index)| **index > after).map(|(id, _)| *id).collect();
+        ids.sort_unstable();
+        let patch = (&self.rejections, self.state.store().patch(ids.into_iter()));
+        let bytes = wire::encode(&patch).expect("names, numbers and bytes can always be encoded").into();
+        self.request(Request::Patched { ticket, index: self.applied, bytes });
+    }
+
+    pub(super) fn begin_resuming(&mut self, patches: Vec<Patch>) {
+        self.queue.skip(|| self.state.store().clone(), patches.last().map_or(LogIndex(0), |patch| patch.last.index));
+        self.patching.resuming =
+            Some(Resuming { stored: self.game_state(), patches: patches.into(), has_differed: false });
+    }
+
+    /// Changes to the stored state once the log has been carried out up to its end, or up to a mark.
+    ///
+    /// # Errors
+    /// Returns an error if this build can't read that state.
+    pub(super) fn resume_at(&mut self, index: LogIndex, is_mark: bool) -> Result<(), StateError> {
+        let is_due = |resuming: &mut Resuming| {
+            resuming.patches.back().is_none_or(|patch| patch.last.index <= index)
+                || (is_mark && resuming.patches.iter().any(|patch| patch.last.index == index))
+        };
+        let Some(mut resuming) = self.patching.resuming.take_if(is_due) else { return Ok(()) };
+        while let Some(patch) = resuming.patches.pop_front_if(|patch| patch.last.index <= index) {
+            resuming.stored = self.apply_patch(resuming.stored, &patch).ok_or(StateError::Malformed)?;
+        }
+        if resuming.stored.shared != *self.state.store() || resuming.stored.rejections != self.rejections {
+            self.correct(resuming.stored.clone(), index)?;
+            resuming.has_differed = true;
+        }
+        if resuming.patches.is_empty() {
+            self.patching.was_updated = resuming.has_differed;
+            self.request(Request::Resumed { outdated_until: resuming.has_differed.then_some(index) });
+        } else {
+            self.patching.resuming = Some(resuming);
+        }
+        Ok(())
+    }
+
+    fn apply_patch(&mut self, state: GameState, patch: &Patch) -> Option<GameState> {
+        if patch.is_whole {
+            let whole = GameState::decode(&patch.bytes)?;
+            self.patching.note_ids(state.shared.ids().chain(whole.shared.ids()), patch.last.index);
+            return Some(whole);
+        }
+        let (rejections, changes): (Rejections, StorePatch) = wire::decode_prefix(&patch.bytes)?;
+        self.patching.note_ids(changes.ids(), patch.last.index);
+        Some(GameState { parent: state.parent, rejections, shared: state.shared.patched(changes)? })
+    }
+
+    fn correct(&mut self, stored: GameState, index: LogIndex) -> Result<(), StateError> {
+        tracing::info!("this version of the game would decide the stored commands differently; their results stay");
+        self.queue.skip(|| self.state.store().clone(), index);
+        self.state = StateWorld::restored(self.state.registry().clone(), stored.shared)?;
+        self.rejections = stored.rejections;
+        self.handle.iter().for_each(|handle| *handle.shared().fingerprints() = Fingerprints::after(index));
+        self.queue.push(Report::Restored(Restoration::default()));
+        self.record_state(true);
+        Ok(())
+    }
+}

@@ -1,0 +1,86 @@
+//! What the app sees of a world that is kept as a copy.
+
+use super::worlds::FormerWorld;
+use crate::{
+    blobs::BlobKey,
+    raft::{Durable, KeptIds, LogIndex, NodeId, Rule, Serial, Stretch},
+    room::RoomSave,
+    storage::Identity,
+    wire::random_bytes,
+};
+use std::{collections::BTreeSet, fmt, sync::Arc};
+
+/// A world as this player last had it, with work that the room's present world lacks.
+///
+/// [`Room::copies`](crate::replicate::Room::copies) lists them. [`Room::open_copy`](crate::replicate::Room::open_copy)
+/// opens one as a new room, and [`Room::restore_copy`](crate::replicate::Room::restore_copy) makes it this room's world.
+#[derive(Clone)]
+pub struct RoomCopy {
+    pub(crate) number: u32,
+    pub(super) world: Arc<FormerWorld>,
+    pub(super) missing: KeptIds,
+    pub(crate) rule: Option<Rule>,
+}
+
+impl RoomCopy {
+    /// The maximum number of copies in a store. Another one replaces the oldest.
+    pub const COUNT_MAX: usize = 16;
+
+    /// Returns a number that no other copy in the store has.
+    #[must_use]
+    pub fn number(&self) -> u32 {
+        self.number
+    }
+
+    /// Returns the last entry of the log that the copy includes.
+    #[must_use]
+    pub fn index(&self) -> LogIndex {
+        self.save().map(|save| save.index).or(self.world.log.as_ref().map(|log| log.last())).unwrap_or_default()
+    }
+
+    /// Returns how many commands took effect in this copy, but not in the room's world. It is zero if they can't be
+    /// counted, because the room didn't carry work when they were given.
+    #[must_use]
+    pub fn missing(&self) -> usize {
+        self.missing.count()
+    }
+
+    /// Returns how many of those are this author's.
+    #[must_use]
+    pub fn missing_of(&self, author: NodeId) -> usize {
+        self.missing.ranges().filter(|range| range.author == author).collect::<KeptIds>().count()
+    }
+
+    pub(crate) fn blobs(&self) -> &BTreeSet<BlobKey> {
+        &self.world.blobs
+    }
+
+    /// Returns the state without its blobs. If there is none, the copy has a [log](Self::stretch).
+    pub(crate) fn save(&self) -> Option<&RoomSave> {
+        self.world.save.as_ref()
+    }
+
+    pub(crate) fn stretch(&self) -> Option<Stretch> {
+        self.world.log.as_ref().map(|log| log.stretch())
+    }
+
+    /// Returns the store of a new room with this copy's log. Its invitations have to outrank those in that log.
+    pub(crate) fn open(&self, mut identity: Identity) -> Option<(Identity, Durable)> {
+        let log = self.world.log.as_ref()?;
+        // The log may end with a renewal that wasn't committed.
+        identity.invitation = identity.invitation.renewed(log.invitations.epoch.checked_add(2)?)?;
+        let term = log.term.branch_off(u64::from_le_bytes(random_bytes()))?;
+        let owner = (identity.node(), identity.public_key());
+        let durable = log.founded_by(owner, (term, self.rule?), Serial(0), Some(identity.invitation.keys()));
+        Some((identity, durable))
+    }
+}
+
+impl fmt::Debug for RoomCopy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RoomCopy")
+            .field("index", &self.index())
+            .field("missing", &self.missing())
+            .finish_non_exhaustive()
+    }
+}

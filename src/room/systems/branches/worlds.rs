@@ -1,0 +1,208 @@
+//! The worlds that this node has left. Each stays in the store until all of its work has taken effect in the room. If that
+//! doesn't happen soon, the app gets it as a copy.
+
+use super::{
+    copy::RoomCopy,
+    former::Former,
+    journal::Journal,
+    shelf::{Item, Shelf},
+};
+use crate::{
+    blobs::BlobKey,
+    raft::{Kept, KeptIds, Ledger},
+    room::{RoomSave, Summary},
+    wire::Tally,
+};
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// Invariant: it has a log, a save, or both.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct FormerWorld {
+    /// Dropped once it is a copy with a save.
+    pub log: Option<Arc<Former>>,
+    /// `None` for a witness, for a game whose state isn't all in the room, and from release 4.
+    pub save: Option<RoomSave>,
+    pub blobs: BTreeSet<BlobKey>,
+    pub decided: KeptIds,
+    pub rejected: KeptIds,
+    /// Whether a load or an update has replaced it. Its commands then don't tell whether it is still needed.
+    pub is_replaced: bool,
+}
+
+/// The work of a former world that another one doesn't have.
+pub struct Missing {
+    /// What hasn't arrived there.
+    pub lacking: KeptIds,
+    /// What has arrived, but has no effect.
+    pub lost: KeptIds,
+    /// Whether there may be more.
+    pub is_uncertain: bool,
+}
+
+impl Missing {
+    pub fn may_arrive(&self) -> bool {
+        !self.lacking.is_empty() || self.is_uncertain
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.lost.is_empty() && !self.may_arrive()
+    }
+
+    pub fn all(&self) -> KeptIds {
+        self.lacking.ranges().chain(self.lost.ranges()).collect()
+    }
+}
+
+impl FormerWorld {
+    pub fn of_log(log: Arc<Former>) -> Self {
+        Self { decided: log.decided(), blobs: log.blobs.clone(), log: Some(log), ..Self::default() }
+    }
+
+    /// Compares this world with one that has this ledger, and these verdicts on all commands in it.
+    pub fn missing_in(&self, ledger: &Ledger, tally: &Tally) -> Missing {
+        let accepted = self.decided.without(&self.rejected);
+        let has_more = self.log.as_ref().is_some_and(|log| log.has_more_of_run_zero(ledger));
+        Missing {
+            lacking: accepted.lasting().without(&ledger.ids()).without(&tally.decided),
+            lost: accepted.intersection(&tally.rejected()),
+            is_uncertain: has_more || self.is_replaced || (tally.is_incomplete && !accepted.is_empty()),
+        }
+    }
+}
+
+/// All of them, by their numbers on the shelf.
+#[derive(Default)]
+pub struct Worlds {
+    all: BTreeMap<u32, Arc<FormerWorld>>,
+    /// Whether the app and the blobs have to learn of a change, and which copies are new.
+    pub has_news: bool,
+    pub new_copies: Vec<u32>,
+}
+
+impl Worlds {
+    pub fn load(&mut self, number: u32, world: Arc<FormerWorld>) {
+        self.all.insert(number, world);
+        self.has_news = true;
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.all.is_empty()
+    }
+
+    pub fn have_work(&self) -> bool {
+        self.all.values().any(|world| !world.decided.is_empty())
+    }
+
+    pub fn all(&self) -> Vec<(u32, Arc<FormerWorld>)> {
+        self.all.iter().map(|(number, world)| (*number, world.clone())).collect()
+    }
+
+    pub fn add(&mut self, world: FormerWorld, shelf: &mut Shelf) -> u32 {
+        let world = Arc::new(world);
+        let number = shelf.add(&Item::World(world.clone()));
+        self.load(number, world);
+        number
+    }
+
+    /// Adds the world of a branch that the node leaves. If the node has a fallback already, only a part of this branch has
+    /// arrived, but the app may have shown that part.
+    pub fn add_branch(&mut self, world: FormerWorld, tally: &Tally, shelf: &mut Shelf) {
+        let ledger = world.log.as_ref().filter(|_| !world.decided.is_empty()).and_then(|log| log.ledger.clone());
+        let ledger = ledger.unwrap_or_default();
+        let mut earlier = self.all();
+        let number = self.add(world, shelf);
+        shelf.update(|record| record.fallback = record.fallback.or(Some(number)));
+        // Otherwise, a connection that keeps breaking would fill the store with parts of one branch.
+        earlier
+            .retain(|(number, _)| !shelf.record().copies.contains(number) && shelf.record().fallback != Some(*number));
+        for (age, (number, world)) in earlier.into_iter().rev().enumerate() {
+            let missing = world.missing_in(&ledger, tally);
+            if missing.is_empty() {
+                self.remove(number, shelf);
+            } else if age >= RoomCopy::COUNT_MAX {
+                self.keep(number, &missing, shelf);
+            }
+        }
+    }
+
+    /// Returns the world that the node has left, and its log, until the new branch has arrived.
+    pub fn fallback(&self, shelf: &Shelf) -> Option<(&Arc<FormerWorld>, &Arc<Former>)> {
+        let world = self.all.get(&shelf.record().fallback?)?;
+        Some((world, world.log.as_ref()?))
+    }
+
+    /// Returns the commands that have to wait. A world is carried whole or not at all, because any of its commands may
+    /// build on one that this node doesn't have, or that somebody's build doesn't know.
+    pub fn waiting(&self, ledger: &Ledger, journal: &Journal, summary: &Summary) -> KeptIds {
+        if self.is_empty() {
+            return KeptIds::default();
+        }
+        let carriable = journal.commands().filter(|kept| !ledger.covers(kept) && !summary.is_too_new(&kept.body));
+        let mut available: KeptIds = carriable.map(Kept::id).collect();
+        available.add(&ledger.ids());
+        let mut waiting = KeptIds::default();
+        let mut ready = KeptIds::default();
+        for world in self.all.values() {
+            let is_whole = world.decided.lasting().without(&world.rejected).without(&available).is_empty();
+            if is_whole { &mut ready } else { &mut waiting }.add(&world.decided);
+        }
+        waiting.without(&ready)
+    }
+
+    /// Makes a world a copy, or notes what the room lacks of it now.
+    pub fn keep(&mut self, number: u32, missing: &Missing, shelf: &mut Shelf) {
+        let Some(world) = self.all.get_mut(&number) else { return };
+        let ids = missing.all();
+        if shelf.notes().missing.get(&number) != Some(&ids) {
+            shelf.note(|notes| _ = notes.missing.insert(number, ids));
+            self.has_news = true;
+        }
+        if shelf.record().copies.contains(&number) {
+            return;
+        }
+        if world.save.is_some() && !missing.is_uncertain {
+            Arc::make_mut(world).log = None;
+            shelf.set(number, &Item::World(world.clone()));
+        }
+        shelf.update(|record| _ = record.copies.insert(number));
+        tracing::warn!("the room lacks work that this player has seen; the world that has it is kept as a copy");
+        shelf.note(|notes| _ = notes.unreported.insert(number));
+        self.new_copies.push(number);
+        self.has_news = true;
+        let copies = &shelf.record().copies;
+        if let Some(&oldest) = copies.iter().find(|it| **it != number).filter(|_| copies.len() > RoomCopy::COUNT_MAX) {
+            tracing::warn!("this store has too many copies, so the oldest one is deleted");
+            self.remove(oldest, shelf);
+        }
+    }
+
+    pub fn remove(&mut self, number: u32, shelf: &mut Shelf) {
+        shelf.update(|record| {
+            record.copies.remove(&number);
+            record.fallback.take_if(|fallback| *fallback == number);
+        });
+        shelf.note(|notes| {
+            notes.missing.remove(&number);
+            notes.unreported.remove(&number);
+        });
+        shelf.remove(number);
+        self.all.remove(&number);
+        self.has_news = true;
+    }
+
+    pub fn copies(&self, shelf: &Shelf) -> Vec<RoomCopy> {
+        let copy = |&number: &u32| {
+            let missing = shelf.notes().missing.get(&number).cloned().unwrap_or_default();
+            Some(RoomCopy { number, world: self.all.get(&number)?.clone(), missing, rule: shelf.record().rule })
+        };
+        shelf.record().copies.iter().filter_map(copy).collect()
+    }
+
+    pub fn blobs(&self) -> BTreeSet<BlobKey> {
+        self.all.values().flat_map(|world| &world.blobs).copied().collect()
+    }
+}

@@ -1,0 +1,89 @@
+//! What can't be merged is kept and reported.
+
+use super::valley::*;
+use bevy_quorum::replicate::SaveError;
+
+/// Returns three friends who have spent the same gold. The owner and Bob have a house each, but Cleo's two will stay.
+fn spent_twice() -> (Party, [Guest; 3]) {
+    let mut party = lasting(valley);
+    let friends @ [owner, bob, cleo] = party.friends();
+    party.act(owner, Do::Earn(20));
+    party.split(&[cleo]);
+    party.toil(cleo, 10);
+    for (buyer, plot) in [(owner, 1), (bob, 2), (cleo, 3), (cleo, 4)] {
+        party.act(buyer, Do::Buy(plot));
+    }
+    (party, friends)
+}
+
+#[test]
+fn each_author_is_told_once_and_keeps_a_copy_also_when_returning_later() {
+    for is_bob_away in [false, true] {
+        let (mut party, [owner, bob, cleo]) = spent_twice();
+        if is_bob_away {
+            party.quit(bob);
+            party.meet();
+            party.restart(bob);
+        }
+        party.meet();
+        assert_eq!((party.plots(bob), party.told(cleo).copies.len()), (vec![3, 4], 0));
+        assert!(party.valley(bob).days < 100, "waiting for the gold was taken back");
+        for author in [owner, bob] {
+            let Told { rejections, copies, .. } = party.told(author);
+            assert_eq!(rejections, ["too dear"]);
+            assert_eq!((copies.len(), copies[0].missing(), copies[0].missing_of(party.id(author))), (1, 2, 1));
+            let reader = party.open_copy(author, 0);
+            assert_eq!(party.plots(reader), [1, 2]);
+        }
+    }
+}
+
+#[test]
+fn a_player_whose_app_ends_before_it_shows_a_copy_is_told_at_the_next_start() {
+    let (mut party, [_, bob, _]) = spent_twice();
+    party.freeze(bob, ms(60_000));
+    party.meet();
+    for events in [0, 1, 0] {
+        assert_eq!(party.told(bob).copies.len(), events);
+        party.kill(bob);
+        party.start(&[bob]);
+    }
+}
+
+#[test]
+fn an_owner_makes_a_copy_the_world_again_and_everybody_keeps_the_other_one() {
+    let (mut party, friends @ [owner, bob, _]) = spent_twice();
+    party.meet();
+    party.night();
+    party.start(&friends);
+    let link = party.room(owner).invitation().cloned();
+    assert_eq!(party.room(bob).restore_copy(&party.room(bob).copies()[0]), Err(SaveError::NotOwner));
+    party.room(owner).restore_copy(&party.room(owner).copies()[0]).unwrap();
+    party.wait(5);
+    assert_eq!(party.room(owner).invitation().cloned(), link);
+    for friend in friends {
+        assert_eq!((party.plots(friend), party.room(friend).copies().len()), (vec![1, 2], 1));
+        let reader = party.open_copy(friend, 0);
+        assert_eq!(party.plots(reader), [3, 4]);
+    }
+}
+
+#[test]
+fn the_work_of_a_guest_whose_link_was_renewed_waits_in_a_copy_until_he_is_invited_again() {
+    let (mut party, [ada, bob, _]) = apart(valley);
+    let dan = party.invite(bob);
+    party.split(&[ada]);
+    party.act(dan, Do::Build(1));
+    party.quit(dan);
+    party.room(ada).renew_invitation().unwrap();
+    party.wait(2);
+    party.meet();
+    assert_eq!((party.plots(ada), party.room(bob).copies()[0].missing()), (vec![], 1));
+
+    let mut store = party.disk(dan).open().unwrap();
+    store.storage.set_invitation(party.room(ada).invitation().unwrap());
+    drop(store);
+    party.restart(dan);
+    party.meet();
+    assert_eq!((party.plots(ada), party.room(bob).copies().len()), (vec![1], 0));
+}
