@@ -1,24 +1,18 @@
 //! Tells this person whose work has arrived after people have drawn apart.
 
-use super::{Notice, People};
-use crate::board::{ElementId, Ink, Introduce, Member, Person, Picture, Shape};
+use super::{Notice, People, notice::Repetition};
+use crate::board::{Ink, Introduce, Member, Person, Picture, Shape};
 use bevy::{ecs::system::SystemParam, prelude::*};
 use bevy_quorum::{
     prelude::*,
     raft::NodeId,
-    replicate::{Carried, CopyKept, NewIdentity, Rejoined, RoomCopy},
+    replicate::{Carried, CopyKept, NewIdentity, Rejoined},
 };
 use std::{collections::BTreeSet, time::Duration};
 
 /// The work of several people comes in parts. The notice waits until none has come for this long.
 const QUIET: Duration = Duration::from_millis(700);
-/// More than a full board has.
-const KNOWN_MAX: usize = 400_000;
 const NAMES_MAX: usize = 3;
-const COPY_KEPT: &str =
-    "Some of what was drawn apart couldn't be added. A copy of the board has it: click the status to open that";
-const TOO_MANY_COPIES: &str =
-    "This board has too many kept copies to meet the others again. Click the status, and delete one";
 const NEW_IDENTITY: &str =
     "This board was copied or restored, so you go on as a new person. Your work stays, but undo starts over";
 
@@ -26,8 +20,9 @@ const NEW_IDENTITY: &str =
 struct Arrivals {
     authors: BTreeSet<NodeId>,
     latest: Duration,
-    /// The elements that have vanished since the last move, which replaces all of them.
-    known: BTreeSet<ElementId>,
+    /// The branch on which an element was last added, and the authors of what was added since this person came to it.
+    branch: u64,
+    authors_on_branch: BTreeSet<NodeId>,
 }
 
 pub(super) fn plugin(app: &mut App) {
@@ -35,7 +30,7 @@ pub(super) fn plugin(app: &mut App) {
         .add_observer(announce_copy)
         .add_observer(|_: On<NewIdentity>, mut notice: ResMut<Notice>| notice.show(NEW_IDENTITY))
         .add_observer(note_carried)
-        .add_observer(note_vanished)
+        .add_observer(note_added)
         .add_observer(note_rejoined)
         .add_systems(Update, announce.run_if(|arrivals: Res<Arrivals>| !arrivals.authors.is_empty()));
 }
@@ -47,29 +42,41 @@ fn note_carried(carried: On<Carried>, time: Res<Time<Real>>, mut arrivals: ResMu
     }
 }
 
-fn announce_copy(kept: On<CopyKept>, rooms: Query<&Room>, mut notice: ResMut<Notice>) {
-    let is_last = rooms.get(kept.room).is_ok_and(|room| room.copies().len() >= RoomCopy::COUNT_MAX);
-    notice.show(if is_last { TOO_MANY_COPIES } else { COPY_KEPT });
+fn announce_copy(kept: On<CopyKept>, mut repetition: ResMut<Repetition>, mut notice: ResMut<Notice>) {
+    let cause = repetition.first_refusal.take().map(|reason| format!(": {reason}")).unwrap_or_default();
+    let loss = describe_loss(kept.copy.missing());
+    notice.show(format!("{loss}{cause}. Click the status for a copy that has everything"));
 }
 
-fn note_vanished(removed: On<Remove, ElementId>, elements: Query<&ElementId>, mut arrivals: ResMut<Arrivals>) {
-    if arrivals.known.len() >= KNOWN_MAX {
-        arrivals.known.clear();
+/// Says how many commands only a copy has. Zero means that they can't be counted.
+pub fn describe_loss(commands: usize) -> String {
+    match commands {
+        0 => "Some changes that were made apart couldn't be added".to_owned(),
+        1 => "One change that was made apart couldn't be added".to_owned(),
+        _ => format!("{commands} changes that were made apart couldn't be added"),
     }
-    arrivals.known.extend(elements.get(removed.entity));
 }
 
-/// Finds the authors of what is new on the board to which this person has moved.
-fn note_rejoined(
-    _: On<Rejoined>,
-    elements: Query<(&ElementId, AnyOf<(&Ink, &Shape, &Picture)>)>,
-    time: Res<Time<Real>>,
+fn note_added(
+    added: On<Add, (Ink, Shape, Picture)>,
+    elements: Query<AnyOf<(&Ink, &Shape, &Picture)>>,
+    room: Single<&Room>,
     mut arrivals: ResMut<Arrivals>,
 ) {
-    let known = std::mem::take(&mut arrivals.known);
-    for (_, (ink, shape, picture)) in elements.iter().filter(|(id, _)| !known.contains(id)) {
-        let author = ink.map(|it| it.author).or(shape.map(|it| it.author)).or(picture.map(|it| it.author));
-        arrivals.authors.extend(author);
+    let Ok((ink, shape, picture)) = elements.get(added.entity) else { return };
+    let branch = room.status().term.branch();
+    if std::mem::replace(&mut arrivals.branch, branch) != branch {
+        arrivals.authors_on_branch.clear();
+    }
+    let author = ink.map(|it| it.author).or(shape.map(|it| it.author)).or(picture.map(|it| it.author));
+    arrivals.authors_on_branch.extend(author);
+}
+
+/// Notes the authors of what is new on the board to which this person has moved.
+fn note_rejoined(_: On<Rejoined>, room: Single<&Room>, time: Res<Time<Real>>, mut arrivals: ResMut<Arrivals>) {
+    let authors = std::mem::take(&mut arrivals.authors_on_branch);
+    if arrivals.branch == room.status().term.branch() {
+        arrivals.authors.extend(authors);
     }
     arrivals.latest = time.elapsed();
 }

@@ -4,6 +4,7 @@ use crate::platform::Clip;
 use bevy::prelude::*;
 use bevy_quorum::{
     prelude::{Outcome, Room, Settled},
+    replicate::Rejoined,
     wire::PROTOCOL_VERSION,
 };
 use web_time::Instant;
@@ -18,14 +19,33 @@ pub struct NoticePlugin;
 impl Plugin for NoticePlugin {
     fn build(&self, app: &mut App) {
         app.init_resource::<Notice>()
+            .init_resource::<Repetition>()
+            .add_observer(expect_repetition)
             .add_observer(report_refusal)
             .add_systems(Update, report_older_build)
             .add_plugins(super::arrivals::plugin);
     }
 }
 
-fn report_refusal(settled: On<Settled>, mut notice: ResMut<Notice>) {
+/// This person's changes that are being added to the board of another group.
+#[derive(Resource, Default)]
+pub(super) struct Repetition {
+    unsettled: usize,
+    /// Later refusals usually follow from this one, and their own reasons would mislead.
+    pub first_refusal: Option<String>,
+}
+
+fn expect_repetition(rejoined: On<Rejoined>, mut repetition: ResMut<Repetition>) {
+    *repetition = Repetition { unsettled: rejoined.repeated, first_refusal: None };
+}
+
+fn report_refusal(settled: On<Settled>, mut repetition: ResMut<Repetition>, mut notice: ResMut<Notice>) {
+    let is_repeated = repetition.unsettled > 0;
+    repetition.unsettled = repetition.unsettled.saturating_sub(1);
     match &settled.outcome {
+        Outcome::Rejected { reason, .. } if is_repeated => {
+            notice.show(repetition.first_refusal.get_or_insert_with(|| reason.to_string()).clone());
+        }
         Outcome::Rejected { reason, .. } => notice.show(reason.to_string()),
         Outcome::NotAccepted(reason) => notice.show(reason.to_string()),
         Outcome::Unknown => notice.show("you were away for a long time, and some of your changes may be lost"),

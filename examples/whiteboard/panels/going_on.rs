@@ -6,7 +6,11 @@ use super::{
 };
 use crate::{
     drawing::theme::Theme,
-    editor::{Command, Open, arrivals::Names, majority::ContinueAsNew},
+    editor::{
+        Command, Open,
+        arrivals::{Names, describe_loss},
+        majority::ContinueAsNew,
+    },
 };
 use bevy::prelude::*;
 use bevy_egui::EguiContexts;
@@ -53,12 +57,12 @@ pub fn offer_copy(
     let Some(copy) = room.copies().last().filter(|_| *open == Open::Copy) else { return Ok(()) };
     let (tokens, mut opens, mut deletes) = (theme.tokens(), false, false);
     let stays = widgets::dialog(contexts.ctx_mut()?, tokens, "A copy was kept", 430.0, |ui| {
-        ui.label("You drew apart from the others, and some of your group's work couldn't be added to this board.");
+        ui.label(format!("{} to this board.", describe_loss(copy.missing())));
         ui.add_space(8.0);
         fact(ui, tokens, Icon::Check, "The copy shows the board as your group had it. Only this device has it.");
         fact(ui, tokens, Icon::Help, "It opens as a new board. Copy from there what you miss, and paste it here.");
         if room.copies().len() >= RoomCopy::COUNT_MAX {
-            fact(ui, tokens, Icon::Alert, "There is no space for more copies. Delete one to meet the others again.");
+            fact(ui, tokens, Icon::Alert, "There is no space for more copies. The next one replaces the oldest.");
         }
         ui.add_space(10.0);
         opens = widgets::primary_button(ui, tokens, Icon::Check, "Open the copy").clicked();

@@ -2,23 +2,25 @@
 
 use crate::support::{Lab, Person, StrokeFile, VirtualScreen, strokes};
 
-/// So many that a newcomer gets them in a snapshot, from which nothing can be carried.
+/// So many that a newcomer gets them in a snapshot, and doesn't fetch the commands behind it.
 const STROKES: usize = 20_000;
+const WINNERS_STROKES: usize = STROKES + 100;
 
 pub fn work_that_cannot_be_added_opens_as_a_copy() {
     let (screen, lab) = (VirtualScreen::start(), Lab::new());
-    let [ada, bob, author] = lab.party(["ada", "bob", "author"]);
+    let [ada, author] = lab.party(["ada", "author"]);
     let (link, file) = (ada.invitation(), StrokeFile::write(lab.path("many.json"), &strokes(0, STROKES)));
-    drop((ada, bob));
+    drop(ada);
     let [author] = lab.restart([author], [&["--draw", file.as_ref()]]);
     author.wait("its strokes", |status| status.strokes == STROKES);
     lab.whiteboard("late", &[&link]).wait("the board", |status| status.strokes == STROKES && status.voters.len() == 2);
     drop(author);
 
-    let winners = ["ada", "bob"].map(|name| lab.whiteboard(name, &[]));
-    winners[0].wait("two voters", |status| status.voters.len() == 2);
+    let more = StrokeFile::write(lab.path("more.json"), &strokes(1, WINNERS_STROKES));
+    let winner = lab.whiteboard("ada", &["--draw", more.as_ref()]);
+    winner.wait("its strokes", |status| status.strokes == WINNERS_STROKES);
     let late = Person::start(&screen, &lab, &["--data", lab.path("late").to_str().unwrap(), "--name", "Late"]);
-    let old = late.window.wait("the winners' board", |status| status.strokes == 0 && status.voters.len() == 3);
+    let old = late.window.wait("the winner's board", |status| status.strokes == WINNERS_STROKES);
     ["Status", "A copy was kept…", "Open the copy"].into_iter().for_each(|control| late.choose(control));
     late.window.wait("the copy", |status| status.strokes == STROKES && status.node != old.node);
     late.press("p");

@@ -236,8 +236,31 @@ fn the_third_release_and_this_build_share_a_board_a_host_and_a_broadcast() {
 
 #[test]
 #[ignore = "needs the release's own programs, which .ci/older-peers builds"]
-fn the_fourth_release_and_this_build_share_a_board_a_host_and_a_broadcast() {
-    share_a_board_with(FOURTH);
+fn the_fourth_release_is_told_to_update_and_its_strokes_arrive_afterwards() {
+    let lab = Lab::new();
+    let (_host, url) = serve(&released_program(FOURTH, "host"));
+    let file = StrokeFile::write(lab.path("ten.json"), &strokes(0, 10));
+    let draw = ["--signal", &url, "--draw", file.as_ref()];
+    let old = |name: &str, more: &[&str]| {
+        let data = lab.path(name).display().to_string();
+        let arguments = [&["--headless", "--status-json", "--data", &data], more].concat();
+        Whiteboard::start_program(&released_program(FOURTH, "whiteboard"), [], &arguments)
+    };
+    let ada = old("ada", &draw);
+    let bob = old("bob", &[&ada.invitation()]);
+    bob.wait("Ada's strokes", |status| status.voters.len() == 2 && status.strokes == 10);
+    [ada, bob].into_iter().for_each(|one| _ = one.leave());
+
+    let ada = lab.whiteboard("ada", &draw);
+    let bob = old("bob", &draw);
+    for one in [&ada, &bob] {
+        one.wait_for_error("until they update");
+        one.wait("the own strokes", |status| status.strokes == 20 && status.pending == 0);
+    }
+    bob.leave();
+    let bob = lab.whiteboard("bob", &[]);
+    bob.wait("all strokes", |status| status.strokes == 30);
+    assert_eq!(wait_for_agreement(&[&ada, &bob]).strokes, 30);
 }
 
 fn share_a_board_with(release: &str) {

@@ -43,6 +43,14 @@ impl Lab {
         self
     }
 
+    /// Gives so many commands that this person's board wins at the next meeting.
+    fn outwork(&mut self, winner: Guest) -> &mut Self {
+        let name = self.party.app(winner).world().resource::<Myself>().0.clone();
+        let introduce = Introduce(Person { name, browser: None });
+        (0..20).for_each(|_| _ = self.party.room(winner).propose(&introduce).unwrap());
+        self.wait()
+    }
+
     pub(super) fn rewrite(&mut self, id: ElementId, text: &str) -> &mut Self {
         self.select(&[id]).run(Command::Write).write(text).stop_writing()
     }
@@ -118,7 +126,9 @@ fn work_and_meet(seed: u64, late: &[Guest]) -> BTreeSet<Work> {
     lab.party.agree(|world| {
         let files = Vec::from_iter(world.query::<&Blob>().iter(world).cloned());
         let room = world.query::<&Room>().single(world).unwrap();
-        assert!(files.iter().all(|file| room.has_blob(file)) && room.copies().is_empty());
+        assert!(files.iter().all(|file| room.has_blob(file)));
+        // A step is rejected if somebody else has erased its element.
+        assert!(room.copies().iter().all(|copy| copy.missing() > 0), "a copy is needless");
         (world.resource::<Board>().digest(), world.resource::<Board>().kinds())
     });
     &expected - &start
@@ -149,7 +159,8 @@ fn everybody_learns_whose_work_has_arrived_and_undoes_only_their_own() {
     let mut lab = Lab::going_on(1);
     lab.person = CLEO;
     lab.add(ShapeKind::Diamond, BOX);
-    let [adas, bobs] = [lab.isolate(&[BOB]).ada().add(ShapeKind::Ellipse, BOX), lab.bob().add(ShapeKind::Ellipse, BOX)];
+    let [adas, bobs] =
+        [lab.isolate(&[BOB]).outwork(CLEO).ada().add(ShapeKind::Ellipse, BOX), lab.bob().add(ShapeKind::Ellipse, BOX)];
     assert_eq!(lab.isolate(&[]).ada().get::<Notice>().text(), Some("The work of Bob has arrived"));
     assert_eq!(lab.bob().get::<Notice>().text(), Some("The work of Ada has arrived"));
     lab.run(Command::Undo).run(Command::Undo);
@@ -161,7 +172,8 @@ fn undoing_a_step_that_is_rejected_later_takes_back_no_other() {
     for is_continued in [false, true] {
         let mut lab = Lab::going_on(2);
         let [erased, other] = [(); 2].map(|()| lab.add(ShapeKind::Rectangle, BOX));
-        let own = lab.isolate(&[BOB]).ada().revise(erased, Change::Erase).bob().add(ShapeKind::Ellipse, BOX);
+        let own =
+            lab.isolate(&[BOB]).outwork(CLEO).ada().revise(erased, Change::Erase).bob().add(ShapeKind::Ellipse, BOX);
         let rest = Revise::also(is_continued.then_some(other), Change::Erase);
         lab.place(erased, area([0, 0, 9, 9])).propose(|drafts, room| drafts.edit(room, rest)).run(Command::Undo);
         assert_eq!(lab.isolate(&[]).work(), [own, other].map(Work::Element).into());
@@ -187,7 +199,7 @@ fn a_text_that_was_written_apart_survives_the_erasure_of_its_shape_whoever_wins(
     for loser in [ADA, BOB] {
         let mut lab = Lab::going_on(4);
         let id = lab.add(ShapeKind::Rectangle, BOX);
-        lab.isolate(&[loser]).ada().erase(id).bob().rewrite(id, "An idea");
+        lab.isolate(&[loser]).outwork(CLEO).ada().erase(id).bob().rewrite(id, "An idea");
         assert_eq!(lab.isolate(&[]).ada().work(), [Work::Text("An idea".to_owned())].into());
         assert_eq!(lab.erase(id).work(), [].into());
     }
@@ -199,7 +211,7 @@ fn a_text_arrives_although_its_element_was_deleted_for_good() {
         let mut lab = Lab::going_on(5);
         let id = lab.add(kind, BOX);
         // A new action ends the chance to redo the first one.
-        let other = lab.isolate(&[BOB]).ada().run(Command::Undo).add(ShapeKind::Ellipse, BOX);
+        let other = lab.isolate(&[BOB]).outwork(CLEO).ada().run(Command::Undo).add(ShapeKind::Ellipse, BOX);
         assert!(lab.get::<Board>().get(id).is_none());
         let area = |lab: &mut Lab| lab.get::<Board>().get(id).unwrap().drawn.area;
         let text = |lab: &mut Lab| lab.get::<Board>().get(id).unwrap().drawn.text.clone();
@@ -216,6 +228,27 @@ fn a_text_arrives_although_its_element_was_deleted_for_good() {
 fn a_new_name_is_not_announced_as_work() {
     let mut lab = Lab::going_on(6);
     let person = Person { name: PersonName::tidied("Robert").unwrap(), browser: None };
-    lab.isolate(&[BOB]).party.room(BOB).propose(&Introduce(person)).unwrap();
+    lab.isolate(&[BOB]).outwork(CLEO).party.room(BOB).propose(&Introduce(person)).unwrap();
     assert_eq!(lab.wait().isolate(&[]).ada().get::<Notice>().text(), None);
+}
+
+#[test]
+fn pictures_that_do_not_fit_stay_in_a_copy() {
+    let mut lab = Lab::going_on(7);
+    lab.isolate(&[BOB]).outwork(CLEO);
+    for number in 0..60 {
+        lab.ada().paste_picture(number);
+        lab.bob().paste_picture(60 + number);
+    }
+    let bobs = lab.wait().work();
+    assert_eq!(lab.isolate(&[]).work().len(), 100);
+    let notice = lab.get::<Notice>().text().unwrap().to_owned();
+    assert!(notice.starts_with("20 changes") && notice.contains("at most 100 different pictures"), "{notice}");
+
+    let copy = lab.party.room(BOB).open_copy(&lab.party.room(BOB).copies()[0], "ws://in.process");
+    lab.person = lab.party.enter(copy);
+    lab.party.run_for(Duration::from_secs(3));
+    assert_eq!(lab.work(), bobs);
+    let count_held = |files: Query<&Blob>, room: Single<&Room>| files.iter().filter(|it| room.has_blob(it)).count();
+    assert!(lab.world().run_system_once(count_held).unwrap() >= 60);
 }

@@ -1,7 +1,7 @@
 //! Opens and saves PDF documents.
 
 use super::*;
-use crate::support::first_hour;
+use crate::support::{Status, first_hour};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use image::{RgbImage, imageops};
 
@@ -88,4 +88,40 @@ fn a_page_has_opacity_and_only_harmless_links() {
         assert_eq!(String::from_utf8_lossy(&document).contains(link), is_kept, "{link}");
         assert!(first_page(&document).get_pixel(800, 800)[0].abs_diff(128) < 3);
     }
+}
+
+/// Returns a document whose pages have these numbers as their colours.
+fn with_colours(colours: std::ops::Range<u32>) -> Vec<u8> {
+    let page = |at: u32| {
+        let colour = format!("#{:06x}", at * 0x02_0713);
+        [
+            serde_json::json!({ "type": "frame", "x": 400 * at, "width": 300, "height": 9 }),
+            serde_json::json!({ "type": "rectangle", "x": 400 * at, "width": 9 + at, "height": 9, "strokeColor": colour }),
+        ]
+    };
+    let drawing = serde_json::json!({ "elements": Vec::from_iter(colours.flat_map(page)) });
+    Export::of_contents(drawing.to_string().as_bytes(), "pdf").flawless("the pages")
+}
+
+#[test]
+fn pages_that_do_not_fit_at_a_meeting_stay_in_a_copy_and_their_author_learns_why() {
+    let lab = Lab::new();
+    let names = ["ada", "bob"];
+    lab.party(names).into_iter().for_each(|one| _ = one.leave());
+    let has_pages = |count| move |it: &Status| it.elements.get("picture") == Some(&count) && it.pending == 0;
+    for (name, colours) in [("ada", 0..61), ("bob", 61..121)] {
+        let file = lab.path("pages.pdf");
+        fs::write(&file, with_colours(colours.clone())).unwrap();
+        let alone = lab.whiteboard(name, &["--open", file.to_str().unwrap()]);
+        alone.wait("the own pages", |it| {
+            has_pages(colours.len())(it) && it.elements.get("frame") == Some(&colours.len())
+        });
+        alone.leave();
+    }
+
+    let [ada, bob] = names.map(|name| lab.whiteboard(name, &[]));
+    bob.wait_for_error("couldn't be added: a board can show at most 100 different pictures");
+    ada.wait("a full board", has_pages(100));
+    let (_, errors) = bob.leave();
+    assert!(!errors.contains("erased"), "{errors}");
 }
