@@ -13,29 +13,34 @@ const ROUTES = ["direct", "turn", "relay", "forwarded"];
 const CASES = ["d793ea7", "3097101"].flatMap((release) => ROUTES.map((route) => ({ release, route })));
 const PICTURE = fileURLToPath(new URL("../../../assets/whiteboard.png", import.meta.url));
 
+const programOf = (release) => join(process.env.QUORUM_RELEASES, release, "programs/whiteboard");
+
 for (const { release, route } of CASES) {
-    const OLD = join(process.env.QUORUM_RELEASES, release, "programs/whiteboard");
     test(`the release ${release} and this build call each other on the route ${route}`, async () => {
         const internet = new Internet();
         const [server, kind] = [await internet.server(), route === "direct" ? "ordinary" : "strict"];
         const ice = route === "turn" ? server.turn() : ["--ice-server", server.stun()];
         const place = route === "relay" ? ["--signal", (await server.host()).url] : ["--online", "--nostr-relay", (await server.nostrRelay()).url];
-        const hub = await (await internet.server()).whiteboardOf(OLD, ...place, ...ice);
-        const guests = [[await internet.device(kind), await folder()], [await internet.device(kind), await folder()]];
+        // This release's boards don't go on without a majority, so all builds can share them.
+        const hub = await (await internet.server()).whiteboardOf(programOf("d793ea7"), ...place, ...ice);
         const link = await hub.link();
-        // The node with the greater id calls, so each build gets each store.
-        for (const [round, builds] of [[OLD, NEW], [NEW, OLD]].entries()) {
-            const boards = [];
-            for (const [index, [device, data]] of guests.entries()) {
-                const work = ["--draw", await strokeFile(strokes(2 * round + index, 2)), ...(round + index ? [] : ["--paste", PICTURE])];
-                boards.push(await device.whiteboardOf(builds[index], link, "--data", data, ...ice, ...work));
-            }
-            await agreed(4 * (round + 1), hub, ...boards);
-            for (const [board, other] of [boards, [...boards].reverse()]) {
-                const { node } = await other.status();
-                await becomes(board, route, (status) => status.routes[node] === route && status.blobs.held === 1);
-            }
-            for (const board of boards) await board.kill("SIGTERM");
+        const guests = [];
+        for (let number = 0; number < 3; number++) {
+            const device = await internet.device(kind);
+            const options = [link, "--data", await folder(), ...ice, "--draw", await strokeFile(strokes(number, 2))];
+            const board = await device.whiteboardOf(programOf(release), ...options);
+            await agreed(2 * (number + 1), hub, board);
+            guests.push({ device, options, board, node: (await board.status()).node });
+        }
+
+        // The node with the greater id calls, so the one in the middle calls one old build and is called by the other.
+        const [lower, middle, higher] = guests.sort((one, other) => (one.node < other.node ? -1 : 1));
+        await middle.board.kill("SIGTERM");
+        const updated = await middle.device.whiteboardOf(NEW, ...middle.options, "--paste", PICTURE);
+        await agreed(8, hub, updated, lower.board, higher.board);
+        for (const old of [lower, higher]) {
+            await becomes(updated, route, (status) => status.routes[old.node] === route);
+            await becomes(old.board, route, (status) => status.routes[middle.node] === route && status.blobs.held === 1);
         }
     });
 }
