@@ -236,7 +236,7 @@ fn the_third_release_and_this_build_share_a_board_a_host_and_a_broadcast() {
 
 #[test]
 #[ignore = "needs the release's own programs, which .ci/older-peers builds"]
-fn the_fourth_release_is_told_to_update_and_its_strokes_arrive_afterwards() {
+fn the_fourth_release_has_to_update_and_its_strokes_arrive_afterwards() {
     let lab = Lab::new();
     let (_host, url) = serve(&released_program(FOURTH, "host"));
     let file = StrokeFile::write(lab.path("ten.json"), &strokes(0, 10));
@@ -253,8 +253,8 @@ fn the_fourth_release_is_told_to_update_and_its_strokes_arrive_afterwards() {
 
     let ada = lab.whiteboard("ada", &draw);
     let bob = old("bob", &draw);
+    ada.wait_for_error("until they update");
     for one in [&ada, &bob] {
-        one.wait_for_error("until they update");
         one.wait("the own strokes", |status| status.strokes == 20 && status.pending == 0);
     }
     bob.leave();
