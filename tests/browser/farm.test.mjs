@@ -34,8 +34,9 @@ test("two friends farm on different evenings, meet, and return to a save", async
     let ada = await Story.open(browsers.ada, host.url, "farm/");
     const hash = await until("the link", () => ada.page.evaluate(() => location.hash.length > 1 && location.hash));
     const open = (name) => Story.open(browsers[name], host.url, `farm/${hash}`);
+    await plant(ada, 0);
     let bob = await open("bob");
-    await plant(bob, 0);
+    await shows(bob, 0, "crop");
     await bob.page.close();
 
     await plant(ada, 1);
@@ -44,6 +45,7 @@ test("two friends farm on different evenings, meet, and return to a save", async
     await ada.page.close();
 
     bob = await open("bob");
+    await shows(bob, 0, "crop");
     await plant(bob, 2);
     ada = await open("ada");
     await shows(ada, 2, "crop");

@@ -21,8 +21,14 @@ for (const { release, route } of CASES) {
         const [server, kind] = [await internet.server(), route === "direct" ? "ordinary" : "strict"];
         const ice = route === "turn" ? server.turn() : ["--ice-server", server.stun()];
         const place = route === "relay" ? ["--signal", (await server.host()).url] : ["--online", "--nostr-relay", (await server.nostrRelay()).url];
-        // This release's boards don't go on without a majority, so all builds can share them.
-        const hub = await (await internet.server()).whiteboardOf(programOf("d793ea7"), ...place, ...ice);
+        // While a member of d793ea7 is away, a board doesn't go on without a majority, so 3097101 can still share it.
+        const machine = await internet.server();
+        const hubOptions = ["--data", await folder(), ...place, ...ice];
+        const founder = await machine.whiteboardOf(programOf("d793ea7"), ...hubOptions);
+        const visitor = await (await internet.server()).whiteboardOf(programOf("d793ea7"), await founder.link(), ...ice);
+        await becomes(visitor, "a voter", (status) => status.voters.length === 2);
+        for (const board of [visitor, founder]) await board.kill("SIGTERM");
+        const hub = await machine.whiteboardOf(programOf(release), ...hubOptions);
         const link = await hub.link();
         const guests = [];
         for (let number = 0; number < 3; number++) {
