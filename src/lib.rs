@@ -211,8 +211,8 @@
 //! - With [`GoOn::drop_commands`](replicate::GoOn::drop_commands), everything that the replaced group committed while
 //!   it was apart is discarded. The game that `cargo quorum new` creates uses this setting.
 //! - Otherwise, the group that has done less gives way. Its commands are added to the remaining state, at most once each,
-//!   in order, and with their time, ticks and dice. **Work that a player saw accepted is still there, or the player is
-//!   [told](replicate::CopyKept) and can get that world back.**
+//!   in order, and with their time, ticks and dice. **The room keeps the work that it has accepted. If it can't, it
+//!   [tells the player](replicate::CopyKept) and keeps a copy of that world.**
 //! - Until they reconnect, two groups can take the same coin, and a read sees only its own group's commands.
 //!
 //! [`Room::lasting`](replicate::Room::lasting) sets this rule for a world that friends share on any evening.

@@ -60,7 +60,7 @@ pub struct Diverged {
 /// Triggered on the room's entity when this player returns to a room that has
 /// gone on without it, [in any group](super::Room::go_on) or [as a pair](super::Room::go_on_alone_after).
 ///
-/// By then, the app shows the others' state. Entities are spawned anew, unless the room carries work and has no streams.
+/// By then, the app shows the others' state. It respawns all entities, unless the room carries work and has no streams.
 /// The commands that this player had committed apart are proposed again: each gets a [`Restored`](super::Restored) event
 /// after this one, and is then settled with its new outcome.
 ///

@@ -198,7 +198,7 @@ impl StateWorld {
             Founding::NAME if info.author == Founding::AUTHOR => {
                 let is_first = Founding::open(body).is_some_and(|founding| !founding.fork.term.is_branching());
                 self.store.begin_branch(Dice::new(info.term.0).roll(), is_first);
-                // Whoever was carrying may be gone.
+                // The node that was carrying commands may be gone.
                 self.end_merge(info, accepted);
             }
             Merged::NAME if info.term.is_branching() => self.end_merge(info, accepted),

@@ -1,5 +1,5 @@
-//! The promise of lasting worlds: work that a player saw accepted is still there, or the player is told and can get that
-//! world back.
+//! The promise of lasting worlds: the room keeps the work that it has accepted. If it can't, it tells the player and keeps
+//! a copy of that world.
 
 mod evenings;
 mod valley;
