@@ -45,6 +45,7 @@ fn main() -> AppExit {
 }
 
 fn enter(mut commands: Commands) {
-    commands.spawn(Camera2d);
+    // Text and buttons have smooth edges anyway.
+    commands.spawn((Camera2d, Msaa::Off));
     commands.spawn(platform::stored_room().lasting());
 }

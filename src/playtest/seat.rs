@@ -94,7 +94,7 @@ impl Seat {
 
     /// Converts between the party's time and the driver's.
     fn scale(&self, time: Moment, factor: u32, divisor: u32) -> Moment {
-        if time <= self.started || time == Moment::NEVER {
+        if factor == divisor || time <= self.started || time == Moment::NEVER {
             return time;
         }
         self.started + (time - self.started) * factor / divisor

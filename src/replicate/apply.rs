@@ -1,8 +1,8 @@
 //! Brings the app up to date with its rooms, within a time budget per frame.
 
 use super::{
-    BlobLoaded, BlobUnavailable, Carried, CopyKept, Diverged, NewIdentity, Outcome, Proposal, Read, Room, RoomState,
-    Saved, Undelivered, continue_as_new, inspect,
+    BlobLoaded, BlobUnavailable, Carried, Diverged, NewIdentity, Outcome, Proposal, Read, Room, RoomState, Saved,
+    Undelivered, continue_as_new, inspect,
     machine::{Report, Step},
     moments::Moments,
     outcomes::{finish_read, restore_outbox, settle, settle_rest, with_pending},
@@ -13,7 +13,7 @@ use super::{
     whisper,
 };
 use crate::{
-    room::{Connection, Request, RoomError, RoomStatus, Shared, StateError, Update},
+    room::{Connection, RoomError, RoomStatus, Shared, StateError, Update},
     state::Conflict,
 };
 use bevy_ecs::prelude::*;
@@ -204,11 +204,6 @@ fn apply_update(world: &mut World, room: Entity, update: Update) {
         }
         Update::Carried { author, name, commands } => world.trigger(Carried { room, author, name, commands }),
         Update::Copies(copies) => with(world, room, |room: &mut Room| room.copies = copies),
-        Update::CopyKept(number) => {
-            let copy = world.get::<Room>(room).and_then(|room| room.copies.iter().find(|copy| copy.number == number));
-            copy.cloned().into_iter().for_each(|copy| world.trigger(CopyKept { room, copy }));
-            with(world, room, |room: &mut Room| _ = room.request(Request::CopyReported(number)));
-        }
         Update::Saved { save, missing_blobs } => world.trigger(Saved { room, save, missing_blobs }),
         Update::Invited(invitation) => with(world, room, |room: &mut Room| room.invited(invitation)),
         Update::Accepted { ticket, serial } => {

@@ -1,7 +1,7 @@
 //! Shows the reports of a room's state machine in the app: first the changes, then their events.
 
 use super::{
-    Archive, CaughtUp, Outcome, Read, Rejoined, Room, SaveLoaded, Settled, StateRestored, Upgraded,
+    Archive, CaughtUp, CopyKept, Outcome, Read, Rejoined, Room, SaveLoaded, Settled, StateRestored, Upgraded,
     command_handlers::{CommandContext, CommandEvents},
     copies,
     inspect::Digested,
@@ -49,6 +49,7 @@ pub(super) fn show(world: &mut World, room: Entity, report: Report) -> Step {
             world.trigger(SaveLoaded { room, replayed: is_replayed });
             world.flush();
         }
+        Report::CopyKept(number) => show_copy(world, room, number),
         Report::Repeated(commands) => restore_outbox(world, room, commands),
         Report::Rejoined(rejoin) => show_rejoined(world, room, rejoin),
         Report::Settled { serial, outcome } => {
@@ -199,6 +200,15 @@ fn show_restored(world: &mut World, room: Entity, restoration: Restoration) {
         world.trigger(Upgraded { room });
         world.flush();
     }
+}
+
+fn show_copy(world: &mut World, room: Entity, number: u32) {
+    let copy = world.get::<Room>(room).and_then(|room| room.copies.iter().find(|copy| copy.number == number));
+    if let Some(copy) = copy.cloned() {
+        world.trigger(CopyKept { room, copy });
+    }
+    with(world, room, |room: &mut Room| _ = room.request(Request::CopyReported(number)));
+    world.flush();
 }
 
 fn show_rejoined(world: &mut World, room: Entity, rejoin: Rejoin) {

@@ -43,8 +43,6 @@ pub(crate) enum Update {
     },
     /// The copies in the store.
     Copies(Vec<RoomCopy>),
-    /// The one with this number is new.
-    CopyKept(u32),
     /// A save has got its blobs, except for this many.
     Saved {
         save: RoomSave,
@@ -115,6 +113,10 @@ pub(crate) enum LogUpdate {
     Repeated(Vec<(Serial, Bytes)>),
     /// One of those was accepted on its own branch, but has been rejected here.
     Lost { author: NodeId, serial: Serial },
+    /// The copy with this number is new. The app learns that after the outcomes that explain it.
+    CopyKept(u32),
+    /// Send this back.
+    Echo(Ticket),
     /// What an earlier process had made of the commands that follow. It counts instead of what this build makes of them.
     Resume(Vec<Patch>),
     /// Send back what has changed after an index. Nothing up to `snapshot` will be asked for again.
@@ -171,6 +173,8 @@ impl LogUpdate {
                 | Self::Rejoined(_)
                 | Self::Repeated(_)
                 | Self::Lost { .. }
+                | Self::CopyKept(_)
+                | Self::Echo(_)
                 | Self::Patch { .. }
         )
     }

@@ -34,6 +34,8 @@ pub(crate) enum Request {
     CopyReported(u32),
     /// Keeps a world that another one is replacing, with the commands that only it has.
     KeepCopy(RoomSave, KeptIds),
+    /// The state machine has carried out all updates before this `LogUpdate::Echo`.
+    Echo(Ticket),
     /// Adds its blobs to a save.
     Save(RoomSave),
     /// The changes that `LogUpdate::Patch` asked for, up to `index`.

@@ -142,3 +142,21 @@ impl StateWorld {
         Ok(false)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        raft::{LogIndex, NodeId, Serial, Term},
+        state::{StateRegistry, Store},
+    };
+
+    #[test]
+    fn a_peer_cannot_bring_more_than_a_week_along() {
+        let mut state = StateWorld::restored(StateRegistry::default(), Store::default()).unwrap();
+        let merged = Merged { time: LogTime(u64::MAX), ..Merged::default() }.seal();
+        let info = CommandInfo::new(Term(1).branch_off(1).unwrap(), LogIndex(2), NodeId(1), Serial(1), LogTime(0));
+        while state.pass_pause(&merged, info).is_some() {}
+        assert_eq!(state.store.work.ahead_ms, PAUSE_MAX_MS);
+    }
+}

@@ -91,7 +91,7 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8], limit: usize) -> Result<T, Wire
 
 /// Decodes a value from the front of `bytes`, and ignores the rest.
 pub(crate) fn decode_prefix<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
-    T::deserialize(&mut Decoder::new(bytes)).ok()
+    decode_front(bytes).map(|(value, _)| value)
 }
 
 /// Like [`decode_prefix`], but also returns the rest.

@@ -61,3 +61,31 @@ impl Tally {
         self.is_incomplete |= self.lost.truncate(RANGES_MAX);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::raft::{NodeId, Serial};
+
+    /// Records commands of which no two are neighbours, so that each needs a range.
+    fn scattered(count: usize, verdict: Verdict) -> Tally {
+        let mut tally = Tally::default();
+        (0..count as u64).for_each(|number| tally.record((NodeId(1), Serial(2 * number + 1)), verdict));
+        tally
+    }
+
+    #[test]
+    fn a_tally_admits_when_it_cannot_list_all_losses() {
+        assert!(!scattered(RANGES_MAX, Verdict::Lost).is_incomplete);
+        let tally = scattered(RANGES_MAX + 1, Verdict::Lost);
+        assert!(tally.is_incomplete);
+        assert_eq!([tally.lost.count(), tally.decided.count()], [RANGES_MAX; 2]);
+    }
+
+    #[test]
+    fn the_oldest_refusal_is_forgotten_first() {
+        let rejected = scattered(REFUSALS_MAX + 1, Verdict::Refused).rejected();
+        assert_eq!(rejected.count(), REFUSALS_MAX);
+        assert!(!rejected.contains((NodeId(1), Serial(1))));
+    }
+}

@@ -42,7 +42,14 @@ fn note_carried(carried: On<Carried>, time: Res<Time<Real>>, mut arrivals: ResMu
     }
 }
 
-fn announce_copy(kept: On<CopyKept>, mut repetition: ResMut<Repetition>, mut notice: ResMut<Notice>) {
+fn announce_copy(
+    kept: On<CopyKept>,
+    mut repetition: ResMut<Repetition>,
+    mut arrivals: ResMut<Arrivals>,
+    mut notice: ResMut<Notice>,
+) {
+    // Their notice would replace this more important one.
+    arrivals.authors.clear();
     let cause = repetition.first_refusal.take().map(|reason| format!(": {reason}")).unwrap_or_default();
     let loss = describe_loss(kept.copy.missing());
     notice.show(format!("{loss}{cause}. Click the status for a copy that has everything"));

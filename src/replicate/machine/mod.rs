@@ -253,6 +253,8 @@ impl Machine {
                 self.queue
                     .push(Report::Settled { serial, outcome: self.rejections.rejection(author, serial, self.applied) });
             }
+            LogUpdate::CopyKept(number) => self.queue.push(Report::CopyKept(number)),
+            LogUpdate::Echo(ticket) => self.request(Request::Echo(ticket)),
             LogUpdate::Resume(patches) => self.begin_resuming(patches),
             LogUpdate::Patch { ticket, after, snapshot } => self.send_patch(ticket, after, snapshot),
             LogUpdate::Delivered(index) => {

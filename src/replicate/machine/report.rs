@@ -32,6 +32,8 @@ pub(crate) enum Report {
     Rejoined(Rejoin),
     /// These commands of this node are proposed again.
     Repeated(Vec<(Serial, bytes::Bytes)>),
+    /// The copy with this number is new.
+    CopyKept(u32),
     Settled {
         serial: Serial,
         outcome: Outcome,

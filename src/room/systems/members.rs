@@ -2,7 +2,7 @@
 
 use super::{branches::Branches, components::*, rules::RoomRules};
 use crate::{
-    raft::{LogIndex, MemberChange, MembershipRequest, Moment, Role},
+    raft::{LogIndex, MemberChange, MembershipRequest, Moment, Node, Role},
     room::Update,
     wire::Invitation,
 };
@@ -69,35 +69,46 @@ impl Members {
     }
 }
 
-/// Asks the leader for the next change, and again until it is committed.
-pub fn request_changes(
+pub fn follow(
     clock: Res<Clock>,
-    mut nodes: Query<(&mut ConsensusNode, &Sessions, &RoomRules, &Branches, &mut Members)>,
+    mut nodes: Query<(&mut ConsensusNode, &Sessions, &Store, &Bridge, &RoomRules, &Branches, &mut Members)>,
 ) {
-    for (mut node, sessions, rules, branches, mut members) in &mut nodes {
-        let valid = node.0.committed_membership().1.invitations.epoch;
-        let is_missing = node.0.role() == Role::Leader && sessions.lock().invitation().epoch < valid;
-        members.replace_missing_invitation(clock.now, is_missing);
-        if node.0.term().is_branching() && !node.0.has_arrived() {
-            // The log may still show a configuration from long ago.
-            members.retry_at = clock.now + RETRY_INTERVAL;
-            continue;
-        }
-        while let Some(change) = members.wanted.front().copied() {
-            let (_, membership) = node.0.committed_membership();
-            let (epoch, change) = (membership.invitations.epoch, branches.next_step_of(change, membership));
-            let invitation = members.invitation_after(epoch, sessions.lock().invitation());
-            let request = invitation.map(|it| MembershipRequest { change, invitations: it.keys() });
-            let is_possible =
-                membership.check_request(node.0.id(), change).is_ok() && rules.allow(&node.0, node.0.id(), change);
-            match request.filter(|request| is_possible && !membership.includes(request)) {
-                None => drop(members.wanted.pop_front()),
-                Some(_) if clock.now < members.retry_at => break,
-                Some(request) => {
-                    node.0.request_change(clock.now, request);
-                    members.retry_at = clock.now + RETRY_INTERVAL;
-                    break;
-                }
+    for (mut node, sessions, store, bridge, rules, branches, mut members) in &mut nodes {
+        apply_membership(&node.0, sessions, store, bridge, &mut members);
+        request_changes(clock.now, &mut node.0, sessions, rules, branches, &mut members);
+    }
+}
+
+/// Asks the leader for the next change, and again until it is committed.
+fn request_changes(
+    now: Moment,
+    node: &mut Node,
+    sessions: &Sessions,
+    rules: &RoomRules,
+    branches: &Branches,
+    members: &mut Members,
+) {
+    let valid = node.committed_membership().1.invitations.epoch;
+    let is_missing = node.role() == Role::Leader && sessions.lock().invitation().epoch < valid;
+    members.replace_missing_invitation(now, is_missing);
+    if node.term().is_branching() && !node.has_arrived() {
+        // The log may still show a configuration from long ago.
+        members.retry_at = now + RETRY_INTERVAL;
+        return;
+    }
+    while let Some(change) = members.wanted.front().copied() {
+        let (_, membership) = node.committed_membership();
+        let (epoch, change) = (membership.invitations.epoch, branches.next_step_of(change, membership));
+        let invitation = members.invitation_after(epoch, sessions.lock().invitation());
+        let request = invitation.map(|it| MembershipRequest { change, invitations: it.keys() });
+        let is_possible = membership.check_request(node.id(), change).is_ok() && rules.allow(node, node.id(), change);
+        match request.filter(|request| is_possible && !membership.includes(request)) {
+            None => drop(members.wanted.pop_front()),
+            Some(_) if now < members.retry_at => break,
+            Some(request) => {
+                node.request_change(now, request);
+                members.retry_at = now + RETRY_INTERVAL;
+                break;
             }
         }
     }
@@ -105,20 +116,18 @@ pub fn request_changes(
 
 /// Tells the sessions about a newly committed configuration. If its invitations are those that this node has created,
 /// they replace the current ones.
-pub fn apply_membership(mut nodes: Query<(&ConsensusNode, &Sessions, &Store, &Bridge, &mut Members)>) {
-    for (node, sessions, store, bridge, mut members) in &mut nodes {
-        let (index, membership) = node.0.committed_membership();
-        if index <= members.known {
-            continue;
-        }
-        members.known = index;
-        let mut sessions = sessions.lock();
-        sessions.set_membership(membership);
-        if let Some(next) = members.next_invitation.take_if(|next| next.keys() == membership.invitations) {
-            members.wanted.retain(|change| *change != MemberChange::RenewInvitations);
-            sessions.set_invitation(&next);
-            store.lock().set_invitation(&next);
-            bridge.0.shared.notify(Update::Invited(next));
-        }
+fn apply_membership(node: &Node, sessions: &Sessions, store: &Store, bridge: &Bridge, members: &mut Members) {
+    let (index, membership) = node.committed_membership();
+    if index <= members.known {
+        return;
+    }
+    members.known = index;
+    let mut sessions = sessions.lock();
+    sessions.set_membership(membership);
+    if let Some(next) = members.next_invitation.take_if(|next| next.keys() == membership.invitations) {
+        members.wanted.retain(|change| *change != MemberChange::RenewInvitations);
+        sessions.set_invitation(&next);
+        store.lock().set_invitation(&next);
+        bridge.0.shared.notify(Update::Invited(next));
     }
 }

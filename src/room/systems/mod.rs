@@ -11,6 +11,7 @@ mod components;
 mod connection;
 mod expiry;
 mod extra_snapshots;
+mod held_writes;
 mod history;
 mod members;
 mod messages;
@@ -90,8 +91,7 @@ pub(super) fn add_to(schedule: &mut Schedule) {
             snapshots::exchange,
             references::follow,
             blobs::check_timers,
-            members::apply_membership,
-            members::request_changes,
+            members::follow,
             report::report,
             extra_snapshots::request,
             step::collect_effects,
@@ -104,14 +104,12 @@ pub(super) fn add_to(schedule: &mut Schedule) {
         (send::send_messages, messages::exchange, blobs::carry_out_effects).chain().in_set(Send),
         (
             history::report,
-            publish::follow_log_time,
             publish::deliver_updates,
             background::run,
             connection::follow,
             #[cfg(feature = "webrtc")]
             broadcast::follow,
             publish::publish_view,
-            publish::wake_app,
             publish::shut_down,
             branches::meet,
         )

@@ -6,6 +6,7 @@ use super::{
     background::Background,
     branches::{Branches, Item, Shelf},
     components::*,
+    held_writes::HeldWrites,
 };
 use crate::{
     raft::{LogIndex, LogPosition, Moment, Node},
@@ -48,6 +49,7 @@ pub struct Patches {
     snapshot: LogIndex,
     due: Option<Moment>,
     stage: Stage,
+    pub(super) held: HeldWrites,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -82,6 +84,7 @@ impl Patches {
             }
         }
         self.asked.clear();
+        self.held.start_over();
         self.stage = Stage::Starting;
     }
 
@@ -194,7 +197,10 @@ pub fn save(
         let Some(runner) = background.runner() else { continue };
         if is_starting {
             patches.resume(&mut effects.updates);
+        } else if patches.is_on && effects.delivered > LogIndex(0) {
+            patches.held.look_for_snapshot(&mut effects);
         }
+        patches.held.hold_or_release(&mut effects, || !runner.has_stopped());
         patches.remove_included(node.durable(), &mut branches.shelf);
         patches.follow(clock.now, is_starting, &mut effects.updates, &mut branches.shelf);
         if let Some(snapshot) = effects.writes.iter().rev().find_map(|(_, write)| write.snapshot.as_ref()) {

@@ -4,7 +4,7 @@ use super::{branches::Branches, components::*, connection::Contact, rules::RoomR
 use crate::{
     link::{LinkStats, PeerSessions},
     raft::{Moment, Node, NodeId},
-    room::{PeerStatus, RoomStatus, RoomView, Update},
+    room::{PeerStatus, RoomStatus, RoomView, Shared, Update},
 };
 use bevy_ecs::prelude::*;
 use std::{collections::BTreeMap, time::Duration};
@@ -17,19 +17,18 @@ const VIEW_INTERVAL: Duration = Duration::from_millis(8);
 const STATS_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Runs before commands are delivered, so that an app never sees a command from the future.
-pub fn follow_log_time(nodes: Query<(&ConsensusNode, &Bridge)>) {
-    for (node, bridge) in &nodes {
-        let last = node.0.last();
-        let entry = node.0.entry(last).map(|entry| entry.time);
-        if let Some(time) = entry.or_else(|| node.0.snapshot().map(|snapshot| snapshot.time)) {
-            bridge.0.shared.follow_log_time((last, time), node.0.leader().is_some());
-        }
+fn follow_log_time(node: &Node, shared: &Shared) {
+    let last = node.last();
+    let entry = node.entry(last).map(|entry| entry.time);
+    if let Some(time) = entry.or_else(|| node.snapshot().map(|snapshot| snapshot.time)) {
+        shared.follow_log_time((last, time), node.leader().is_some());
     }
 }
 
 /// Delivers all updates up to the commit index. `collect_effects` runs first, so none are missing.
 pub fn deliver_updates(mut nodes: Query<(&ConsensusNode, &mut Effects, &Bridge)>) {
     for (node, mut effects, bridge) in &mut nodes {
+        follow_log_time(&node.0, &bridge.0.shared);
         let commit = node.0.commit();
         if let Some(snapshot) = node.0.snapshot() {
             bridge.0.shared.skip_to(snapshot, node.0.id());
@@ -50,6 +49,9 @@ pub fn publish_view(
         let earliest = state.published.map_or(clock.now, |published| published + VIEW_INTERVAL);
         if clock.now < earliest {
             state.due = Some(earliest);
+            if state.wake_app_at.is_some() {
+                wake_app(clock.now, &bridge.0.shared, &mut state);
+            }
             continue;
         }
         state.due = None;
@@ -81,23 +83,21 @@ pub fn publish_view(
             obstacle,
             ..view
         });
+        wake_app(clock.now, &bridge.0.shared, &mut state);
     }
 }
 
 /// Wakes a sleeping app when the room's status has changed. Updates wake it immediately, without this.
-pub fn wake_app(clock: Res<Clock>, mut nodes: Query<(&Bridge, &mut ViewState)>) {
-    for (bridge, mut state) in &mut nodes {
-        let shared = &bridge.0.shared;
-        let Some(delay) = shared.wake_delay() else {
-            (state.unseen_since, state.wake_app_at) = (None, None);
-            continue;
-        };
-        let wake_at = *state.unseen_since.get_or_insert(clock.now) + delay;
-        state.wake_app_at = Some(wake_at);
-        if wake_at <= clock.now {
-            shared.wake_for_status();
-            (state.unseen_since, state.wake_app_at) = (None, None);
-        }
+fn wake_app(now: Moment, shared: &Shared, state: &mut ViewState) {
+    let Some(delay) = shared.wake_delay() else {
+        (state.unseen_since, state.wake_app_at) = (None, None);
+        return;
+    };
+    let wake_at = *state.unseen_since.get_or_insert(now) + delay;
+    state.wake_app_at = Some(wake_at);
+    if wake_at <= now {
+        shared.wake_for_status();
+        (state.unseen_since, state.wake_app_at) = (None, None);
     }
 }
 

@@ -124,6 +124,7 @@ impl RequestedItem<'_, '_> {
             Request::DeleteCopy(number) => self.branches.delete_copy(number),
             Request::CopyReported(number) => self.branches.shelf.note(|notes| _ = notes.unreported.remove(&number)),
             Request::KeepCopy(save, missing) => self.branches.keep_copy(save, missing),
+            Request::Echo(ticket) => self.patches.held.answer(ticket),
             Request::Save(save) => app.notify(self.branches.add_blobs(save, &mut self.blobs.lock().transfers)),
             Request::Patched { ticket, index, bytes } => {
                 self.patches.receive(ticket, node.position_at(index), bytes, &mut self.branches.shelf);
@@ -135,7 +136,10 @@ impl RequestedItem<'_, '_> {
             Request::SetRendezvous(addresses) => self.set_rendezvous(addresses),
             Request::CaughtUp => self.reporter.has_caught_up = true,
             Request::KnowsReferences => self.blobs.lock().transfers.set_knows_references(),
-            Request::Snapshotted { index, state } => node.handle(now, Input::Snapshotted { index, state }),
+            Request::Snapshotted { index, state } => {
+                self.patches.held.own_snapshot = index;
+                node.handle(now, Input::Snapshotted { index, state });
+            }
             Request::Leave => {
                 self.shutdown.asked_at.get_or_insert(now);
                 app.set_left();

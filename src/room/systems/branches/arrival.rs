@@ -6,7 +6,7 @@ use super::{
     worlds::Missing,
 };
 use crate::{
-    raft::{Founding, Kept, Ledger, LogIndex, LogPosition, Moment, NodeId, Rule},
+    raft::{Founding, Kept, KeptIds, Ledger, LogIndex, LogPosition, Moment, NodeId, Rule},
     room::{LogUpdate, Rejoin, Summary, Update, systems::Clock},
     wire::{ARRIVAL, Notice, name_of},
 };
@@ -51,11 +51,7 @@ pub fn carry(clock: Res<Clock>, mut rooms: Query<Branching>) {
         if std::mem::take(&mut branches.formers.has_news) {
             room.blobs.lock().transfers.pinned = branches.formers.blobs();
             room.bridge.0.shared.notify(Update::Copies(branches.formers.copies(&branches.shelf)));
-            branches
-                .formers
-                .new_copies
-                .drain(..)
-                .for_each(|number| room.bridge.0.shared.notify(Update::CopyKept(number)));
+            room.effects.updates.extend(branches.formers.new_copies.drain(..).map(LogUpdate::CopyKept));
         }
     }
 }
@@ -79,7 +75,7 @@ impl BranchingItem<'_, '_> {
             }
         } else if self.branches.carrier.needs_plan() || (is_due && self.branches.carrier.has_stuck()) {
             let Some(summary) = self.summary() else { return false };
-            self.plan(rule, &summary);
+            self.plan(rule, &summary, &self.waiting(&summary));
         }
         if !has_arrived {
             self.branches.arrival.has_arrived = true;
@@ -184,14 +180,15 @@ impl BranchingItem<'_, '_> {
     /// has been told that they are missing.
     fn try_first_plan(&mut self, now: Moment, rule: Rule) -> bool {
         let Some(summary) = self.summary() else { return false };
-        let blocked = self.blocked_worlds(&summary);
+        let waiting = self.waiting(&summary);
+        let blocked = self.blocked_worlds(&summary, &waiting);
         let arrival = &mut self.branches.arrival;
         if !blocked.is_empty() && arrival.blocked_checks < CHECKS_BEFORE_COPY {
             arrival.blocked_checks += 1;
             arrival.next_check = now + CHECK_INTERVAL;
             return false;
         }
-        self.plan(rule, &summary);
+        self.plan(rule, &summary, &waiting);
         let branches = &mut *self.branches;
         for (number, missing) in blocked {
             branches.formers.keep(number, &missing, &mut branches.shelf);
@@ -199,13 +196,18 @@ impl BranchingItem<'_, '_> {
         true
     }
 
+    /// Returns the commands that can't be carried yet.
+    fn waiting(&self, summary: &Summary) -> KeptIds {
+        let Some(ledger) = self.node.0.ledger() else { return KeptIds::default() };
+        self.branches.formers.waiting(ledger, &self.branches.carrier.journal, summary)
+    }
+
     /// Returns the former worlds in which work of this player has to wait, unless they are copies already.
-    fn blocked_worlds(&self, summary: &Summary) -> Vec<(u32, Missing)> {
+    fn blocked_worlds(&self, summary: &Summary, waiting: &KeptIds) -> Vec<(u32, Missing)> {
         let Some(ledger) = self.node.0.ledger() else { return Vec::new() };
         let branches = &*self.branches;
-        let waiting = branches.formers.waiting(ledger, &branches.carrier.journal, summary);
         let has_own = |missing: &Missing| {
-            missing.lacking.intersection(&waiting).ranges().any(|range| branches.carrier.is_own(range.author))
+            missing.lacking.intersection(waiting).ranges().any(|range| branches.carrier.is_own(range.author))
         };
         let worlds = branches.formers.all().into_iter();
         worlds
@@ -215,11 +217,10 @@ impl BranchingItem<'_, '_> {
             .collect()
     }
 
-    fn plan(&mut self, rule: Rule, summary: &Summary) {
+    fn plan(&mut self, rule: Rule, summary: &Summary, waiting: &KeptIds) {
         let (node, branches, updates) = (&self.node.0, &mut *self.branches, &mut self.effects.updates);
         let Some(ledger) = node.ledger() else { return };
-        let waiting = branches.formers.waiting(ledger, &branches.carrier.journal, summary);
-        let Plan { ledger, repeated, carried } = branches.carrier.plan(node, ledger, rule, &waiting, updates);
+        let Plan { ledger, repeated, carried } = branches.carrier.plan(node, ledger, rule, waiting, updates);
         let Some((world, former)) = branches.formers.fallback(&branches.shelf) else {
             return updates.extend((!repeated.is_empty()).then_some(LogUpdate::Repeated(repeated)));
         };

@@ -89,7 +89,7 @@ impl Carrier {
                     {
                         self.last = Some(kept.id());
                     }
-                    self.awaited.extend(self.selves.contains(&kept.author).then(|| kept.id()));
+                    self.awaited.extend(self.is_own(kept.author).then(|| kept.id()));
                     self.sent.push_back((serial, kept));
                 }
                 None if is_kept(&body) => self.adopt(node, serial, body),
@@ -118,7 +118,7 @@ impl Carrier {
 
     /// Returns this node's own commands in the outbox, as the app knows them.
     pub fn own_outbox(&self) -> Vec<(Serial, Bytes)> {
-        let own = self.sent.iter().filter(|(_, kept)| self.selves.contains(&kept.author) && is_open_work(kept));
+        let own = self.sent.iter().filter(|(_, kept)| self.is_own(kept.author) && is_open_work(kept));
         own.map(|(_, kept)| (kept.serial, kept.body.clone())).collect()
     }
 
@@ -299,9 +299,7 @@ impl Carrier {
     /// Tells the app about those of its lost commands that another node has carried.
     pub fn report_lost(&mut self, lost: &KeptIds, updates: &mut Vec<LogUpdate>) {
         let unreported = lost.without(&self.repeated);
-        for kept in
-            self.journal.commands().filter(|it| self.selves.contains(&it.author) && unreported.contains(it.id()))
-        {
+        for kept in self.journal.commands().filter(|it| self.is_own(it.author) && unreported.contains(it.id())) {
             updates.push(LogUpdate::Repeated(vec![(kept.serial, kept.body.clone())]));
             updates.push(LogUpdate::Lost { author: kept.author, serial: kept.serial });
         }

@@ -87,3 +87,20 @@ fn the_work_of_a_guest_whose_link_was_renewed_waits_in_a_copy_until_he_is_invite
     party.meet();
     assert_eq!((party.plots(ada), party.room(bob).copies().len()), (vec![1], 0));
 }
+
+#[test]
+fn a_slow_app_learns_the_reasons_before_it_hears_of_the_copy() {
+    let mut party = lasting(valley);
+    let [ada, bob] = party.friends();
+    party.act(ada, Do::Earn(10));
+    party.split(&[ada]);
+    party.toil(ada, 100);
+    party.act(ada, Do::Buy(1));
+    party.act(bob, Do::Buy(2));
+    party.app(bob).add_observer(|_: On<bevy_quorum::replicate::CopyKept>, told: Res<Told>| {
+        assert_eq!(told.rejections, ["too dear"]);
+    });
+    party.freeze(bob, ms(20_000));
+    party.meet();
+    assert_eq!(party.told(bob).copies.len(), 1);
+}

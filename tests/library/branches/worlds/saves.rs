@@ -72,6 +72,28 @@ fn a_friend_who_has_missed_a_load_gets_that_world_and_keeps_his() {
 }
 
 #[test]
+fn a_crash_while_a_snapshot_brings_a_missed_load_keeps_the_copy() {
+    for lifetime in [20, 150, 300] {
+        let mut party = lasting(valley).config(compacting());
+        let [ada, bob, _] = party.friends();
+        let save = save(&mut party, ada);
+        party.act(bob, Do::Build(2));
+        party.quit(bob);
+        party.room(ada).load(&save).unwrap();
+        party.toil(ada, 50);
+        party.restart(bob);
+        party.freeze(bob, ms(10_000));
+        let stored = party.node(bob, |node| node.status().last);
+        assert!(party.run_until(ms(5_000), |party| party.node(bob, |node| node.status().snapshot) > stored));
+        party.run_for(ms(lifetime));
+        party.kill(bob);
+        party.start(&[bob]);
+        let reader = party.open_copy(bob, 0);
+        assert_eq!((party.plots(bob), party.plots(reader)), (vec![], vec![2]));
+    }
+}
+
+#[test]
 fn work_that_came_in_a_save_does_not_count_again_at_the_meeting() {
     for bobs_toil in [0, 200] {
         let (mut party, [ada, bob, _]) = apart(valley);
