@@ -211,6 +211,10 @@ impl Inbox {
                 // The restored state includes what the waiting commands would have done.
                 self.log.retain(LogUpdate::outlasts_commands);
                 self.log.push_front(update);
+            } else if matches!(update, LogUpdate::Delivered(_)) {
+                // This ends the node's own store. No snapshot skips that, because its state may have to become a copy.
+                self.start.append(&mut self.log);
+                self.start.push_back(update);
             } else {
                 self.log.push_back(update);
             }

@@ -203,6 +203,9 @@ pub fn save(
         patches.held.hold_or_release(&mut effects, || !runner.has_stopped());
         patches.remove_included(node.durable(), &mut branches.shelf);
         patches.follow(clock.now, is_starting, &mut effects.updates, &mut branches.shelf);
+        if is_starting && patches.is_on && node.applied() > LogIndex(0) {
+            effects.updates.push(LogUpdate::Delivered(node.applied()));
+        }
         if let Some(snapshot) = effects.writes.iter().rev().find_map(|(_, write)| write.snapshot.as_ref()) {
             patches.snapshot = snapshot.position.index;
         }
