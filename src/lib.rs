@@ -7,15 +7,18 @@
 //!
 //! # Quick start
 //!
-//! A room has shared entities, and every app in it has a copy of them. Only commands change them: a peer proposes one,
-//! and its handler then runs on every peer. This example plays a whole game in one process, with the feature
+//! Import [`game`]. A room has shared entities, and every app in it has replicas of them. There are two ways to change them.
+//! With [`sync`], one player's ordinary systems do: begin there if you have a single-player game.
+//!
+//! For what is contested, predicted or merged, a peer proposes a command, whose handler then runs on every peer.
+//! This example plays a whole game in one process, with the feature
 //! `playtest`:
 //!
 //! ```
 //! # #[cfg(feature = "playtest")] {
 //! use bevy_app::prelude::*;
 //! use bevy_ecs::prelude::*;
-//! use bevy_quorum::{playtest::Party, prelude::*};
+//! use bevy_quorum::{game::*, playtest::Party};
 //! use serde::{Deserialize, Serialize};
 //!
 //! /// A component of shared entities. Peers and stores know it by the name `coin`.
@@ -67,7 +70,7 @@
 //!
 //! ```no_run
 //! use bevy::{log::{DEFAULT_FILTER, LogPlugin}, prelude::*};
-//! use bevy_quorum::{LOG_FILTER, prelude::*};
+//! use bevy_quorum::game::*;
 //!
 //! fn enter(mut commands: Commands) {
 //!     let room = match std::env::args().nth(1) {
@@ -181,10 +184,8 @@
 //!
 //! **Updates.** Players can have different versions of a game. A new command works once everybody in the room knows it;
 //! until then, it is rejected. If a shared component has another [version](state::Portable::VERSION), the player who
-//! joined later gets an error that says what to install. After an update, the commands since the last snapshot run
-//! again, with the new handlers. So if a handler changes what it does, give its command a new version, and keep the
-//! handlers of commands that the game no longer uses. A new version doesn't preserve old results: if the new handler
-//! rejects a stored command, its effect is lost.
+//! joined later gets an error that says what to install. An update starts from the stored state. If a handler changes what
+//! it does, give its command a new version, and keep the handlers of commands that the game no longer uses.
 //!
 //! # Guarantees
 //!
@@ -235,7 +236,7 @@
 //!
 //! # For games, and internals
 //!
-//! Games use [`prelude`], [`replicate`], [`state`], [`realtime`], [`replay`] and `lobby`, and for tests `playtest::Party` and
+//! Games use [`game`]. Its items and rarer ones are in [`sync`], [`replicate`], [`state`], [`realtime`], [`replay`] and `lobby`, and for tests `playtest::Party` and
 //! `playtest::Rehearsal`. A web page also uses `page`, a program that helps players meet uses `signaling`, and a tool
 //! uses [`inspect`].
 //!
@@ -257,6 +258,7 @@ pub mod blobs;
 mod compat;
 #[cfg(feature = "webrtc")]
 pub mod feed;
+pub mod game;
 pub mod inspect;
 pub mod lifecycle;
 pub mod link;
@@ -276,6 +278,7 @@ pub mod room;
 pub mod signaling;
 pub mod state;
 pub mod storage;
+pub mod sync;
 pub mod wire;
 
 /// A filter for Bevy's `LogPlugin` that hides what the WebRTC crates log about every healthy connection.
@@ -299,7 +302,7 @@ pub const LOG_FILTER: &str = "rtc=error,webrtc=error,matchbox_socket=error";
 #[doc = include_str!("../README.md")]
 struct Readme;
 
-/// Everything a game needs: `use bevy_quorum::prelude::*;`.
+/// Rooms, commands, peers and consensus, for tools. Games import [`game`].
 pub mod prelude {
     #[doc(hidden)]
     #[allow(deprecated)]

@@ -225,6 +225,27 @@ impl Party {
         }
     }
 
+    /// Takes a running app into another match, with an empty disk. It [leaves](Self::leave) its present room first.
+    ///
+    /// `room` is `Room::open` with any address, or `Room::join` with another guest's invitation.
+    ///
+    /// # Panics
+    /// Panics if the guest was killed.
+    pub fn enter_next(&mut self, guest: Guest, room: Room) {
+        self.leave(guest);
+        self.run_for(2 * self.frame);
+        let disk = MemoryDisk::new();
+        let (room, address) = self.prepare(&disk, room);
+        let _secrets = self.seed_secrets();
+        let room = self.app(guest).world_mut().spawn(room).id();
+        let seat = &mut self.seats[guest.0];
+        self.network.kill(seat.address);
+        seat.move_to(room);
+        seat.disk = disk;
+        seat.address = address;
+        self.app(guest).update();
+    }
+
     /// Starts a new app from the disk of one that was killed or has left.
     pub fn restart(&mut self, guest: Guest) {
         if !self.seats[guest.0].is_in_room() {

@@ -2,8 +2,8 @@
 
 use super::{
     Streams,
+    orphans::Estate,
     outgoing::{Item, Outgoing},
-    ownership::Estate,
 };
 use crate::{
     lifecycle::OnDiscard,

@@ -7,7 +7,7 @@ use crate::{
     state::{Decided, HandlerParam, OrReject, Portable, Reject, RoomCommands, Shared, SharedId, TypeUse},
 };
 use bevy_app::prelude::*;
-use bevy_ecs::{prelude::*, system::SystemParam};
+use bevy_ecs::{entity_disabling::Disabled, prelude::*, system::SystemParam};
 use serde::{Deserialize, Serialize};
 
 /// Marks the one shared entity whose [`Owner`] is the director. It is adopted like any other.
@@ -15,10 +15,11 @@ use serde::{Deserialize, Serialize};
 /// The director isn't Raft's leader, which may be a witness. Whatever its successor needs must be shared or streamed.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
+#[component(clone_behavior = Ignore)]
 pub struct Director;
 
 impl Portable for Director {
-    const NAME: &'static str = "room:director";
+    const NAME: &'static str = crate::state::DIRECTOR;
 }
 
 /// Marks an entity that the [`Director`] owns, whoever that is. A shared component.
@@ -113,7 +114,7 @@ fn direct(
 fn review(
     mut rooms: Query<(Entity, &Room, &mut Streams)>,
     directors: Query<(&SharedIn, Has<Mine>), (With<Director>, With<Owner>)>,
-    strays: Query<&SharedIn, (With<Directed>, With<SharedId>, Without<Mine>)>,
+    strays: Query<&SharedIn, (With<Directed>, With<SharedId>, Without<Mine>, Allow<Disabled>)>,
 ) {
     for (entity, room, mut streams) in rooms.iter_mut().filter(|(.., streams)| streams.owners.own.is_some()) {
         let director = directors.iter().find(|(room, _)| room.0 == entity);

@@ -10,7 +10,7 @@ use crate::{
     state::{self, StateRegistry},
     wire,
 };
-use bevy_ecs::prelude::*;
+use bevy_ecs::{entity_disabling::Disabled, prelude::*};
 use std::collections::BTreeMap;
 
 /// The size of the entities in one command, and the number of commands that are on their way at once.
@@ -24,8 +24,12 @@ pub(super) struct Loaded {
     parts: Vec<Vec<Piece>>,
 }
 
+/// The entities of the level that this app has loaded last.
+#[derive(Resource)]
+pub(crate) struct PlacedEntities(pub BTreeMap<PlacedKey, Entity>);
+
 impl Placed {
-    fn hashed(&self) -> PlacedKey {
+    pub(crate) fn hashed(&self) -> PlacedKey {
         PlacedKey(state::mix_bytes(0, self.0.as_bytes()))
     }
 }
@@ -51,7 +55,7 @@ impl Loaded {
     pub fn collect(world: &mut World, mut file: u64) -> Self {
         let (mut entities, mut pieces) = (BTreeMap::new(), BTreeMap::new());
         for (entity, placed @ Placed(name)) in
-            world.query_filtered::<(EntityRef, &Placed), Without<SharedIn>>().iter(world)
+            world.query_filtered::<(EntityRef, &Placed), (Without<SharedIn>, Allow<Disabled>)>().iter(world)
         {
             let (piece, depth) = describe(world, entity, placed);
             let bytes = wire::encode(&piece).map_or(usize::MAX, |bytes| bytes.len());
@@ -77,6 +81,7 @@ impl Loaded {
             part.push(piece);
         }
         parts.push(part);
+        world.insert_resource(PlacedEntities(entities.clone()));
         Self { file, entities, parts }
     }
 

@@ -16,7 +16,7 @@ use crate::{
     state::{self, SharedChildOf},
 };
 use bevy_app::prelude::*;
-use bevy_ecs::prelude::*;
+use bevy_ecs::{entity_disabling::Disabled, prelude::*};
 use std::time::Duration;
 
 /// How long those who have loaded a level wait for the others.
@@ -86,6 +86,7 @@ pub struct Scenery;
 /// [`Directed`](super::Directed), the director owns it. A parent that is placed too becomes its [shared parent](SharedChildOf).
 #[derive(Component, Clone, Debug, PartialEq, Eq)]
 #[require(Scenery)]
+#[component(clone_behavior = Ignore)]
 pub struct Placed(pub(super) String);
 
 impl Placed {
@@ -144,7 +145,8 @@ fn begin(inserted: OnInsert<Streams>, mut rooms: Query<&mut Streams>, mut comman
     commands.entity(inserted.entity).try_insert((Loader::default(), Unplaced::default()));
 }
 
-type Remains<'w, 's> = Query<'w, 's, Entity, (With<Scenery>, Or<(Without<SharedIn>, With<Departing>)>)>;
+type Remains<'w, 's> =
+    Query<'w, 's, Entity, (With<Scenery>, Or<(Without<SharedIn>, With<Departing>)>, Allow<Disabled>)>;
 
 fn end(ended: OnDiscard<Streams>, loaders: Query<&Loader>, remains: Remains, mut commands: Commands) {
     if loaders.get(ended.entity).is_ok_and(|loader| loader.round.is_some()) {

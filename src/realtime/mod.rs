@@ -3,7 +3,7 @@
 //! ```
 //! # #[cfg(feature = "transform")] {
 //! use bevy::prelude::*;
-//! use bevy_quorum::{prelude::*, realtime::*};
+//! use bevy_quorum::game::*;
 //!
 //! /// Only this app's own ship is `Mine`. The others see it move smoothly.
 //! fn fly(mut ship: Single<&mut Transform, With<Mine>>, time: Res<Time>) {
@@ -36,14 +36,17 @@
 
 mod announce;
 mod checkpoints;
+mod couch;
 mod director;
 mod equipment;
 mod fade;
 mod frames;
+mod last_places;
 mod level;
 mod line;
 mod loaded;
 mod loading;
+mod orphans;
 mod outgoing;
 mod ownership;
 mod pace;
@@ -61,10 +64,13 @@ mod timeline;
 mod track;
 #[cfg(feature = "transform")]
 mod transform;
+pub(crate) mod watch;
 
+pub use couch::Couch;
 pub use director::{Directed, Directing, Director, is_director};
 pub use frames::RelativeTo;
 pub use level::{Levels, SharedLevel};
+pub(crate) use loaded::PlacedEntities;
 pub use loading::{LOADING_PATIENCE, LevelDiffers, LoadLevel, Placed, Scenery, everybody_has_loaded};
 pub use ownership::Stale;
 pub use players::{Away, Player};
@@ -155,6 +161,18 @@ pub trait RealtimeAppExt {
         self
     }
 
+    /// Lets [several players share one app](crate::replicate::Room::set_couch_players).
+    ///
+    /// # Panics
+    /// Panics unless the game [spawns players](Self::spawn_players) already, or if it is called twice.
+    fn allow_couch(&mut self) -> &mut Self
+    where
+        Self: BorrowMut<App>,
+    {
+        couch::register(self.borrow_mut());
+        self
+    }
+
     /// Lets players use [`Ownership`]. This also adds a director.
     fn allow_taking(&mut self) -> &mut Self
     where
@@ -184,6 +202,7 @@ impl RealtimeAppExt for App {
         }
         let kind = kind(self).expect("the type has just been registered");
         self.world_mut().resource_mut::<StateRegistry>().add_stream(kind, Arc::new(stream.clone()));
+        watch::stream::<T>(self, kind);
         sample::add_systems(self, &stream);
         show::add_systems(self, stream);
         self
@@ -203,7 +222,7 @@ impl RealtimeAppExt for App {
 
 /// The stages of streams in a frame.
 #[derive(SystemSet, Debug, Clone, PartialEq, Eq, Hash)]
-enum StreamSystems {
+pub(crate) enum StreamSystems {
     Receive,
     Show,
     Place,
@@ -213,7 +232,7 @@ enum StreamSystems {
 /// What all streams share. Games without any don't pay for it.
 struct StreamsPlugin;
 
-fn add_once<P: Plugin>(app: &mut App, plugin: P) {
+pub(crate) fn add_once<P: Plugin>(app: &mut App, plugin: P) {
     if !app.is_plugin_added::<P>() {
         app.add_plugins(plugin);
     }
@@ -238,7 +257,10 @@ impl Plugin for StreamsPlugin {
             .add_systems(Last, send::send.after(StreamSystems::Sample))
             .add_systems(
                 BeforeExit,
-                checkpoints::save_all.run_if(on_message::<AppExit>).before(replicate::leave_at_exit),
+                checkpoints::save_all
+                    .in_set(StreamSystems::Sample)
+                    .run_if(on_message::<AppExit>)
+                    .before(replicate::leave_at_exit),
             );
     }
 }

@@ -1,17 +1,23 @@
 //! Marks the copies that this app owns and those whose owners are silent, and adopts what it may.
 
-use super::{Directed, Director, Mine, Owner, Streams, announce, line::Line};
+use super::{
+    Director, Focus, Mine, Owner, Streams, announce,
+    line::Line,
+    orphans::{Candidate, Families, Orphan},
+};
 use crate::{
     lifecycle::OnRemove,
-    raft::{Dice, LogIndex, NodeId},
-    replicate::{Committed, Connection, LinkStats, Peer, PeerOf, Room, SharedIn, moments::Moments},
-    state::{Left, OwnerCommand, SharedId, StreamCommand},
+    raft::NodeId,
+    replicate::{Committed, Connection, DirectionHooks, LinkStats, Peer, PeerOf, Room, SharedIn},
+    state::{Left, StreamCommand},
 };
-use bevy_ecs::{prelude::*, system::SystemParam};
+use bevy_ecs::{entity_disabling::Disabled, prelude::*};
 use std::{collections::BTreeMap, time::Duration};
 
 /// An owner is silent after this many seconds. `Left` would take five after a crash, and never comes for a hidden tab.
 const SILENCE: f64 = 1.5;
+/// The same in a game that syncs, where everything stands still without the director.
+const SILENCE_OF_RULES: f64 = 0.7;
 /// The same for an owner that this app has never heard, because connecting takes a while.
 const FIRST_SILENCE: f64 = 5.0;
 const REVIEW_INTERVAL: f64 = 0.1;
@@ -26,10 +32,11 @@ const SHARING: f64 = 1.0;
 /// How much later than its [`Left`] a member's last packet may arrive.
 const LAST_PACKET: f64 = 0.25;
 
-/// Marks the copies whose owner has left, or has been silent for a second and a half: it has crashed, is cut off, draws
+/// Marks the copies whose owner has left, or has been silent for a second and a half (0.7 s in a game that
+/// [syncs](crate::sync)): it has crashed, is cut off, draws
 /// no frames, or has become a viewer.
 #[derive(Component, Clone, Copy, Debug, Default)]
-#[component(storage = "SparseSet")]
+#[component(storage = "SparseSet", clone_behavior = Ignore)]
 pub struct Stale;
 
 /// What this app knows about the other owners in a room.
@@ -41,8 +48,10 @@ pub(super) struct Owners {
     /// Whether this app lacks the current level, and whether anybody is still awaited there.
     pub is_loading: bool,
     pub awaits_loaders: bool,
+    /// Whether the director's systems are the game's rules.
+    runs_rules: bool,
     review_due: f64,
-    /// When this app last had a leader and heard somebody, and when it may adopt again after it hasn't.
+    /// When this app last heard somebody, and when it may adopt again after it hasn't.
     connected_at: f64,
     settled_at: f64,
 }
@@ -64,22 +73,11 @@ struct Watched {
     orphans: Vec<Orphan>,
 }
 
-struct Orphan {
-    id: SharedId,
-    since: LogIndex,
-    /// One editor adopts a whole family.
-    family: SharedId,
-}
-
-impl Orphan {
-    /// Returns the editor that should adopt it. Apps that hear different editors still agree on most entities.
-    fn heir(&self, editors: &[NodeId]) -> Option<NodeId> {
-        let family = Dice::new(self.family.0).roll();
-        editors.iter().copied().max_by_key(|editor| Dice::new(editor.0 ^ family).roll())
-    }
-}
-
 impl Owners {
+    fn silence_max(&self) -> f64 {
+        if self.runs_rules { SILENCE_OF_RULES } else { SILENCE }
+    }
+
     /// Notes that a checkpoint has been committed, which shows that its author runs even if there is no link to it.
     pub fn hear(&mut self, node: NodeId, now: f64) {
         if let Some(watched) = self.all.get_mut(&node) {
@@ -91,20 +89,23 @@ impl Owners {
 
 impl Line {
     /// An owner that has become a viewer still reports, but moves nothing.
-    fn is_running_editor(&self) -> bool {
-        self.may_edit && self.silence < SILENCE
+    fn is_running_editor(&self, silence_max: f64) -> bool {
+        self.may_edit && self.silence < silence_max
     }
 }
 
 impl Streams {
-    fn running_editors(&self, room: &Room) -> Vec<NodeId> {
+    pub(super) fn running_editors(&self, room: &Room) -> Vec<Candidate> {
         let peers = room.status().peers.iter().copied();
-        peers.filter(|node| self.lines.get(node).is_some_and(Line::is_running_editor)).collect()
+        let lines = peers.filter_map(|node| Some((node, self.lines.get(&node)?)));
+        let running = lines.filter(|(_, line)| line.is_running_editor(self.owners.silence_max()));
+        running.map(|(node, line)| Candidate { node, focus: line.focus }).collect()
     }
 
     /// Returns an owner's record if it is silent.
     fn silent(&mut self, node: NodeId, linked: &[NodeId]) -> Option<&mut Watched> {
         let (now, line) = (self.now, self.lines.get(&node));
+        let silence_max = self.owners.silence_max();
         let silent_at = if line.is_some() { now } else { now + FIRST_SILENCE };
         let new = || Watched { silent_at, not_before: now, pause: SILENCE, ..Watched::default() };
         let watched = self.owners.all.entry(node).or_insert_with(new);
@@ -112,7 +113,7 @@ impl Streams {
         watched.left_at.take_if(|left_at| line.is_some_and(|line| line.heard_at > *left_at + LAST_PACKET));
         // The leader may have lost a member that this app still hears.
         let has_left = watched.left_at.is_some() && !linked.contains(&node);
-        if !has_left && line.is_some_and(Line::is_running_editor) {
+        if !has_left && line.is_some_and(|line| line.is_running_editor(silence_max)) {
             (watched.silent_at, watched.not_before, watched.pause) = (now, now, SILENCE);
         } else if has_left || now >= watched.silent_at {
             watched.confirmed_at.get_or_insert(if has_left { now } else { now + CONFIRMATION });
@@ -122,16 +123,16 @@ impl Streams {
         None
     }
 
-    fn adopt(&mut self, room: &Room, is_connected: bool) {
+    fn adopt(&mut self, room: &Room, is_connected: bool, decides_alone: bool) {
         let now = self.now;
         let outage = if is_connected { now - std::mem::replace(&mut self.owners.connected_at, now) } else { 0.0 };
         // The longer it was, the longer the other links may take to return.
         if outage > 2.0 * (REVIEW_INTERVAL + self.delta) {
             self.owners.settled_at = now + outage.min(FIRST_SILENCE);
         }
-        let may_adopt = is_connected && now >= self.owners.settled_at;
+        let may_adopt =
+            is_connected && room.status().leader.is_some() && (now >= self.owners.settled_at || decides_alone);
         let own = self.owners.own;
-        let editors = [&self.running_editors(room), own.as_slice()].concat();
         for (node, watched) in &mut self.owners.all {
             let may_be_loading = self.owners.awaits_loaders && room.status().peers.contains(node);
             let mut orphans = std::mem::take(&mut watched.orphans);
@@ -139,9 +140,8 @@ impl Streams {
             if orphans.is_empty() || !may_adopt || !is_due || may_be_loading {
                 continue;
             }
-            if now < *watched.shared_at.get_or_insert(now) + SHARING {
-                orphans.retain(|orphan| orphan.heir(&editors) == own);
-            }
+            let turns = if now < *watched.shared_at.get_or_insert(now) + SHARING { 1 } else { usize::MAX };
+            orphans.retain(|orphan| orphan.heirs.iter().take(turns).any(|heir| Some(*heir) == own));
             if orphans.is_empty() {
                 continue;
             }
@@ -153,55 +153,17 @@ impl Streams {
     }
 }
 
-#[derive(SystemParam)]
-pub(super) struct Families<'w, 's> {
-    members: Query<'w, 's, (&'static SharedId, Option<&'static ChildOf>)>,
-    directed: Query<'w, 's, (), Or<(With<Directed>, With<Director>)>>,
-}
-
-/// What this app leaves to the others.
-#[derive(SystemParam)]
-pub(super) struct Estate<'w, 's> {
-    own: Query<'w, 's, (Entity, &'static Owner, &'static SharedIn), With<Mine>>,
-    rooms: Query<'w, 's, &'static Moments>,
-    families: Families<'w, 's>,
-}
-
-impl Estate<'_, '_> {
-    /// Names heirs for this app's entities, so that these needn't wait until it is missed.
-    pub fn bequeath(&self, entity: Entity, room: &Room, streams: &Streams) {
-        if self.rooms.get(entity).is_ok_and(|moments| moments.knows_owner_commands) {
-            let (editors, own) = (streams.running_editors(room), self.own.iter().filter(|(.., room)| room.0 == entity));
-            let orphans = own.filter_map(|(copy, owner, _)| self.families.orphan(copy, owner));
-            let heirs: Vec<_> = orphans.filter_map(|it| Some((it.id, it.heir(&editors)?))).collect();
-            announce::in_parts(room, &heirs, &|heirs| OwnerCommand::Bequeath(heirs.to_vec()));
-        }
-    }
-}
-
-impl Families<'_, '_> {
-    /// A family has the id of its topmost shared entity. The director and its entities are one family.
-    fn orphan(&self, copy: Entity, owner: &Owner) -> Option<Orphan> {
-        let (id, parent) = self.members.get(copy).ok().filter(|_| owner.is_adoptable())?;
-        let ancestors = std::iter::successors(Some((copy, id, parent)), |(_, _, parent)| {
-            let copy = (*parent)?.0;
-            self.members.get(copy).ok().map(|(id, parent)| (copy, id, parent))
-        });
-        let family =
-            ancestors.last().map(|(top, id, _)| if self.directed.contains(top) { SharedId::ROOM } else { *id })?;
-        Some(Orphan { id: *id, since: owner.since(), family })
-    }
-}
-
 pub(super) fn review(
-    mut rooms: Query<(Entity, &Room, &Connection, &mut Streams)>,
-    changed: Query<(), Changed<Owner>>,
-    copies: Query<(Entity, &Owner, &SharedIn, Has<Mine>, Has<Stale>)>,
+    mut rooms: Query<(Entity, &Room, &Connection, Option<&Focus>, &mut Streams)>,
+    changed: Query<(), (Changed<Owner>, Allow<Disabled>)>,
+    copies: Query<(Entity, &Owner, &SharedIn, Has<Mine>, Has<Stale>), Allow<Disabled>>,
+    directors: Query<(), With<Director>>,
+    syncing: Option<Res<DirectionHooks>>,
     families: Families,
     links: Query<(&PeerOf, &LinkStats, &Peer)>,
     mut commands: Commands,
 ) {
-    for (entity, room, connection, mut streams) in &mut rooms {
+    for (entity, room, connection, focus, mut streams) in &mut rooms {
         let status = room.status();
         let may_own =
             room.is_caught_up() && !streams.owners.is_loading && status.permission.is_some_and(|it| it.may_edit());
@@ -212,6 +174,9 @@ pub(super) fn review(
             continue;
         }
         (streams.owners.own, streams.owners.review_due) = (own, streams.now + REVIEW_INTERVAL);
+        streams.owners.runs_rules = syncing.is_some();
+        let mut editors = streams.running_editors(room);
+        editors.extend(own.map(|node| Candidate { node, focus: focus.copied() }));
         let mut running = Vec::from_iter(status.node);
         for (copy, owner, _, was_mine, was_stale) in copies.iter().filter(|(_, _, room, ..)| room.0 == entity) {
             // An entity that this app gives away keeps moving until that is decided.
@@ -219,10 +184,13 @@ pub(super) fn review(
             let silent = (!running.contains(&owner.node())).then(|| streams.silent(owner.node(), &status.peers));
             running.extend(matches!(silent, Some(None)).then_some(owner.node()));
             let silent = silent.flatten();
-            set_marker::<Mine>(&mut commands, copy, was_mine, is_mine);
+            // A game that syncs decides itself when its app is ready to direct.
+            if syncing.is_none() || !directors.contains(copy) {
+                set_marker::<Mine>(&mut commands, copy, was_mine, is_mine);
+            }
             set_marker::<Stale>(&mut commands, copy, was_stale, silent.is_some());
             if let Some(watched) = silent.filter(|_| !owner.is_predicted()) {
-                watched.orphans.extend(families.orphan(copy, owner));
+                watched.orphans.extend(families.orphan(copy, owner, &editors));
             }
         }
         for (_, link, peer) in links.iter().filter(|(of, ..)| of.0 == entity) {
@@ -231,7 +199,7 @@ pub(super) fn review(
         }
         let hears = links.iter().any(|(of, link, _)| of.0 == entity && streams.moment - link.heard_at < ISOLATION);
         let decides_alone = status.voters.len() == 1 && status.leader == own;
-        streams.adopt(room, own.is_some() && status.leader.is_some() && (hears || decides_alone));
+        streams.adopt(room, own.is_some() && (hears || decides_alone), decides_alone);
     }
 }
 

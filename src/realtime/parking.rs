@@ -10,7 +10,7 @@ use crate::{
     replicate::{Room, SharedIn},
     state::{Cause, OwnerCommand, Parked, SharedId},
 };
-use bevy_ecs::prelude::*;
+use bevy_ecs::{entity_disabling::Disabled, prelude::*};
 
 /// How many seconds the others leave the former owner to commit its last value, before they commit what they show.
 const PATIENCE: f64 = 1.5;
@@ -20,7 +20,7 @@ pub(super) fn review<T: Streamable>(
     rooms: Query<(Entity, &Room, &Streams)>,
     mut unowned: Populated<
         (Entity, &SharedId, &SharedIn, &mut T, &mut Track<T>, SharedParent, Option<&Parked>),
-        Without<Owner>,
+        (Without<Owner>, Allow<Disabled>),
     >,
     mut commands: Commands,
 ) {

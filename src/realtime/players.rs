@@ -9,11 +9,11 @@ use crate::{
 use bevy_app::App;
 use bevy_ecs::{prelude::*, system::SystemParam};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::Arc};
 
 /// The member that an entity [was spawned for](super::RealtimeAppExt::spawn_players). A shared component.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[component(immutable)]
+#[component(immutable, clone_behavior = Ignore)]
 #[non_exhaustive]
 pub struct Player {
     /// The member.
@@ -31,6 +31,7 @@ impl Portable for Player {
 
 /// Marks a [`Player`] whose member has [left](Left). A shared component.
 #[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[component(clone_behavior = Ignore)]
 pub struct Away;
 
 impl Portable for Away {
@@ -38,10 +39,10 @@ impl Portable for Away {
 }
 
 #[derive(SystemParam)]
-struct Lobby<'w>(Option<Res<'w, Seats>>);
+pub(super) struct Lobby<'w>(Option<Res<'w, Seats>>);
 
 impl Lobby<'_> {
-    fn seats(&self) -> Option<usize> {
+    pub fn seats(&self) -> Option<usize> {
         self.0.as_ref()?.0.map(usize::from)
     }
 }
@@ -50,7 +51,7 @@ impl HandlerParam for Lobby<'_> {
     fn uses(_: &mut Vec<TypeUse>) {}
 }
 
-fn lowest_free(taken: &BTreeSet<usize>) -> usize {
+pub(super) fn lowest_free(taken: &BTreeSet<usize>) -> usize {
     taken.iter().zip(0..).take_while(|(taken, number)| *taken == number).count()
 }
 
@@ -77,6 +78,7 @@ pub(super) fn register<B: Bundle>(app: &mut App, components: fn(&Player) -> B) {
         }
         Ok(())
     };
+    app.insert_resource(super::couch::Equip(Arc::new(move |room, id, player| room.insert(id, components(player)))));
     app.replicate::<Player>().replicate::<Away>().add_command(joined).add_command(left);
 }
 

@@ -106,7 +106,10 @@ impl Streams {
 
     /// A checkpoint is one more sample for each entity, if its author's clock is known.
     fn receive_checkpoint(&mut self, node: NodeId, packet: &Bytes) {
-        self.owners.hear(node, self.now);
+        // Otherwise, its packets tell sooner when it stops.
+        if self.lines.get(&node).is_none_or(|line| line.silence > 2.0 * FRAME_MAX) {
+            self.owners.hear(node, self.now);
+        }
         let source = streams::read(packet).map(|(header, _)| Source { node, run: header.run });
         if source.is_some_and(|source| self.horizon(source).is_some()) {
             self.add_samples(source, packet, true);

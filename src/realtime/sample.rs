@@ -16,7 +16,7 @@ use crate::{
     wire::streams::{Batch, Frame, Note},
 };
 use bevy_app::prelude::*;
-use bevy_ecs::{prelude::*, query::QueryData, system::SystemParam};
+use bevy_ecs::{entity_disabling::Disabled, prelude::*, query::QueryData, system::SystemParam};
 use bevy_time::{Fixed, Time, Virtual};
 
 /// However slowly a game runs, the result of a fixed step counts as at most this many seconds old.
@@ -136,7 +136,7 @@ fn remember_steps<T: Streamable>(
 
 fn bid_farewell<T: Streamable>(
     despawned: OnRemove<SharedIn>,
-    mut own: Query<Own<T>, With<Mine>>,
+    mut own: Query<Own<T>, (With<Mine>, Allow<Disabled>)>,
     rooms: Query<(&Room, &Moments)>,
     sampler: Sampler<T>,
     mut farewells: ResMut<Farewells<T>>,
@@ -166,7 +166,10 @@ fn sample<T: Streamable>(
     stream: StreamOf<T>,
     mut rooms: Query<(Entity, &Room, &mut Streams, &Moments)>,
     (sampler, mut farewells): (Sampler<T>, ResMut<Farewells<T>>),
-    mut copies: ParamSet<(Query<&mut Track<T>, (With<Mine>, With<Teleport>)>, Query<Own<T>, With<Mine>>)>,
+    mut copies: ParamSet<(
+        Query<&mut Track<T>, (With<Mine>, With<Teleport>)>,
+        Query<Own<T>, (With<Mine>, Allow<Disabled>)>,
+    )>,
     (fixed, game): (Option<Res<Time<Fixed>>>, Option<Res<Time<Virtual>>>),
     mut has_warned: Local<bool>,
 ) {
@@ -187,7 +190,7 @@ fn sample<T: Streamable>(
         }
         let mut copies = copies.p1();
         let copies = copies.iter_mut();
-        let mut own = Vec::with_capacity(copies.len());
+        let mut own = Vec::with_capacity(copies.size_hint().1.unwrap_or(0));
         copies.for_each(|copy| {
             own.extend(Some(copy).filter(|it| it.room.0 == entity).and_then(|it| sampler.take(it, (room, moments))))
         });

@@ -18,7 +18,7 @@ use crate::{
     wire::streams::{self, Entry, Frame},
 };
 use bevy_app::prelude::*;
-use bevy_ecs::{prelude::*, query::QueryData};
+use bevy_ecs::{entity_disabling::Disabled, prelude::*, query::QueryData};
 use bytes::Bytes;
 use std::collections::VecDeque;
 
@@ -53,6 +53,7 @@ type Copies<'w, 's, T> = Query<
     'w,
     's,
     (&'static mut T, &'static mut Track<T>, Option<Ref<'static, Owner>>, SharedParent, Has<Mine>, &'static SharedIn),
+    Allow<Disabled>,
 >;
 
 pub(super) fn add_systems<T: Streamable>(app: &mut App, stream: Stream<T>) {
@@ -60,6 +61,7 @@ pub(super) fn add_systems<T: Streamable>(app: &mut App, stream: Stream<T>) {
     if stream.space.is_some() {
         frames::add_systems::<T>(app);
     }
+    super::last_places::add_systems::<T>(app);
     app.insert_resource(Registered(stream))
         .add_systems(PreUpdate, (attach::<T>.in_set(StreamSystems::Receive), showing))
         .add_systems(RunFixedMainLoop, restore::<T>.after(RunFixedMainLoopSystems::AfterFixedMainLoop));
@@ -68,10 +70,10 @@ pub(super) fn add_systems<T: Streamable>(app: &mut App, stream: Stream<T>) {
 /// Gives a track to the copies that need one.
 fn attach<T: Streamable>(
     of: StreamOf<T>,
-    new: Query<(Entity, Ref<T>, Option<&Owner>, SharedParent), (With<SharedIn>, Without<Track<T>>)>,
-    owned: Query<Entity, (With<T>, With<Owner>, Without<Track<T>>)>,
-    logged: Query<&Logged<T>, Without<Mine>>,
-    former: Query<Entity, (With<Track<T>>, Without<T>)>,
+    new: Query<(Entity, Ref<T>, Option<&Owner>, SharedParent), (With<SharedIn>, Without<Track<T>>, Allow<Disabled>)>,
+    owned: Query<Entity, (With<T>, With<Owner>, Without<Track<T>>, Allow<Disabled>)>,
+    logged: Query<&Logged<T>, (Without<Mine>, Allow<Disabled>)>,
+    former: Query<Entity, (With<Track<T>>, Without<T>, Allow<Disabled>)>,
     mut commands: Commands,
 ) {
     former.iter().for_each(|copy| _ = commands.entity(copy).try_remove::<Track<T>>());

@@ -94,6 +94,20 @@ impl Streams {
         self.incoming.iter().map(|incoming| incoming.waiting.len()).sum()
     }
 
+    /// Returns this node if it can own entities.
+    pub(crate) fn own(&self) -> Option<NodeId> {
+        self.owners.own
+    }
+
+    pub(crate) fn is_loading(&self) -> bool {
+        self.owners.is_loading
+    }
+
+    /// Returns the beginning of this frame and the length of the last one, in seconds.
+    pub(crate) fn time(&self) -> (f64, f64) {
+        (self.now, self.delta)
+    }
+
     /// Returns the time by a source's clock up to which its packets have usually arrived.
     pub(super) fn horizon(&self, source: Source) -> Option<f64> {
         self.lines.get(&source.node).filter(|line| line.run == source.run).map(|line| line.clock.horizon(self.now))

@@ -147,6 +147,29 @@ pub trait QuorumAppExt {
         self
     }
 
+    /// Like Bevy's `register_required_components`, but also for handlers. Use it if both components are replicated.
+    ///
+    /// # Panics
+    /// Panics where Bevy's method does.
+    fn replicate_required<T: Component, R: Component + Default>(&mut self) -> &mut Self
+    where
+        Self: BorrowMut<App>,
+    {
+        let app: &mut App = self.borrow_mut();
+        let world = app.register_required_components::<T, R>().world_mut();
+        world.get_resource_or_init::<StateRegistry>().requirements.push(World::register_required_components::<T, R>);
+        self
+    }
+
+    /// Lets players [pause the game for everybody](super::Room::set_paused).
+    fn share_pause(&mut self) -> &mut Self
+    where
+        Self: BorrowMut<App>,
+    {
+        super::pause::register(self.borrow_mut());
+        self
+    }
+
     /// Registers a type for [`Room::send_to`](super::Room::send_to) and [`On<Received<T>>`](super::Received).
     ///
     /// # Panics
@@ -164,6 +187,9 @@ pub trait QuorumAppExt {
     ///
     /// The state follows once the app has [caught up](super::CaughtUp), and skips a value that lasts less than a frame. Call
     /// this after adding `DefaultPlugins`. In an app without them, it adds Bevy's `StatesPlugin`.
+    ///
+    /// Bevy enters the default state before there is a room. If handlers have written the resource by the time that the app
+    /// catches up, it exits and enters that state again. `NextState` has no effect.
     ///
     /// ```
     /// use bevy::prelude::*;
@@ -202,7 +228,8 @@ pub trait QuorumAppExt {
     }
 
     /// Lets a part of a [shared resource](Self::replicate_resource) drive a Bevy state, like
-    /// [`replicate_state`](Self::replicate_state).
+    /// [`replicate_state`](Self::replicate_state). A newcomer doesn't enter the default state again, so let that be one whose
+    /// setup needs nothing of the room.
     ///
     /// ```
     /// # use bevy::prelude::*;

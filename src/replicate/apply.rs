@@ -69,6 +69,7 @@ fn apply_updates(world: &mut World, rooms: &mut QueryState<Entity, With<Room>>) 
         whisper::deliver_all(world, room.entity, &room.shared);
         room.apply_updates(world, frame);
         prediction::refresh(world, room.entity);
+        super::revival::revive_changed(world, room.entity);
         with(world, room.entity, |it: &mut Moments| {
             let machine = room.state.lock();
             it.knows_owner_commands = machine.shown().knows_owner_commands();
@@ -118,7 +119,9 @@ impl RunningRoom {
                 None | Some(Step::Waiting) => return,
                 Some(Step::Idle) => break,
                 // A sleeping app wouldn't apply the remaining updates.
-                Some(Step::Worked) if frame.elapsed() >= budget => return self.shared.wake_app(),
+                Some(Step::Worked) if frame.elapsed() >= budget && self.may_stop(world) => {
+                    return self.shared.wake_app();
+                }
                 Some(Step::Worked | Step::Noted) => {}
             }
         }
@@ -127,6 +130,13 @@ impl RunningRoom {
             Some(error) => fail(world, self.entity, error.into()),
             None => settle_rest(world, self.entity),
         }
+    }
+
+    /// A game that syncs never runs on a part of the director's frame, once it is inside.
+    fn may_stop(&self, world: &World) -> bool {
+        !world.contains_resource::<super::DirectionHooks>()
+            || super::is_settled(world, self.entity)
+            || !world.get::<Room>(self.entity).is_some_and(Room::is_caught_up)
     }
 
     /// Shows the state machine's next report, or a part of it. Returns `None` if the room is over.

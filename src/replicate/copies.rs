@@ -1,9 +1,11 @@
 //! The app's copies of a room's shared entities and resources.
 
 use super::{
+    direction,
     moments::{self, Moments},
     placing,
     prediction::{Predicted, ProvisionalId},
+    revival,
     shared_state::is_primary,
 };
 use crate::{
@@ -31,7 +33,7 @@ use std::{collections::HashMap, sync::Arc};
 /// }
 /// ```
 #[derive(Component, Default)]
-pub struct SharedEntities(pub(super) HashMap<SharedId, Entity, EntityHash>);
+pub struct SharedEntities(pub(crate) HashMap<SharedId, Entity, EntityHash>);
 
 impl SharedEntities {
     /// Returns the app's copy of a shared entity, or `None` if it doesn't exist.
@@ -53,11 +55,16 @@ impl SharedEntities {
 
 /// The room of a shared entity, on the app's copy of it.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq)]
-#[component(immutable)]
+#[component(immutable, clone_behavior = Ignore)]
 pub struct SharedIn(pub Entity);
 
+/// Returns the app's entity for an id, unless the app has despawned it.
+pub(crate) fn find(world: &World, room: Entity, id: SharedId) -> Option<Entity> {
+    world.get::<SharedEntities>(room)?.get(id).filter(|entity| world.get_entity(*entity).is_ok())
+}
+
 /// Makes changes in the app's world. They must be ordered by entity, with all despawns last.
-pub(super) fn show(world: &mut World, room: Entity, changes: &[Change]) {
+pub(crate) fn show(world: &mut World, room: Entity, changes: &[Change]) {
     if !changes.is_empty() {
         reserve(world, room, changes);
         show_reserved(world, room, changes);
@@ -69,6 +76,8 @@ pub(super) fn reserve(world: &mut World, room: Entity, changes: &[Change]) {
     for (position, change) in changes.iter().enumerate() {
         if let Change::Spawn(id) = change
             && world.get::<SharedEntities>(room).is_some()
+            // The director has its own spawns already.
+            && find(world, room, *id).is_none()
             && !placing::withhold(world, room, &changes[position..])
         {
             let copy = world.spawn_empty().id();
@@ -79,6 +88,8 @@ pub(super) fn reserve(world: &mut World, room: Entity, changes: &[Change]) {
 
 /// Makes changes whose new entities have been [reserved](reserve).
 pub(super) fn show_reserved(world: &mut World, room: Entity, changes: &[Change]) {
+    direction::announce(world, room, changes);
+    revival::notice_changes(world, room, changes);
     let (values, despawns) = changes.split_at(changes.partition_point(|change| !matches!(change, Change::Despawn(_))));
     let Some(copies) = world.get::<SharedEntities>(room) else { return };
     let mut entities = Vec::with_capacity(values.len());
@@ -103,6 +114,7 @@ pub(super) fn show_reserved(world: &mut World, room: Entity, changes: &[Change])
 
 /// Gives the copy of a predicted spawn its real id.
 pub(super) fn confirm(world: &mut World, room: Entity, provisional: SharedId, id: SharedId) {
+    direction::announce_confirmed(world, room, provisional, id);
     let Some(mut copies) = world.get_mut::<SharedEntities>(room) else { return };
     let Some(copy) = copies.0.remove(&provisional) else { return };
     copies.0.insert(id, copy);
@@ -241,39 +253,4 @@ pub(super) fn detach_from_parent(detached: OnRemove<SharedChildOf>, mut commands
 pub(super) fn despawn_all(removed: OnDiscard<SharedEntities>, rooms: Query<&SharedEntities>, mut commands: Commands) {
     let copies = rooms.get(removed.entity).into_iter().flat_map(|copies| copies.0.values());
     copies.for_each(|copy| commands.entity(*copy).try_despawn());
-}
-
-/// A copy that the app has despawned although its entity exists in the room.
-#[derive(Resource, Default)]
-pub(super) struct DespawnedCopy {
-    /// The room and the entity, until the next frame has looked at them.
-    unchecked: Option<(Entity, SharedId)>,
-    is_logged: bool,
-}
-
-pub(super) fn notice_despawn(
-    despawned: OnRemove<SharedIn>,
-    copies: Query<(&SharedId, &SharedIn)>,
-    rooms: Query<&SharedEntities>,
-    mut noticed: ResMut<DespawnedCopy>,
-) {
-    if let Ok((&id, &SharedIn(room))) = copies.get(despawned.entity)
-        && rooms.get(room).is_ok_and(|copies| copies.get(id) == Some(despawned.entity))
-    {
-        noticed.unchecked = Some((room, id));
-    }
-}
-
-impl DespawnedCopy {
-    /// Warns once. That waits for the next frame, because an app may despawn everything at once, including the room.
-    pub fn log(&mut self, rooms: &Query<&SharedEntities>) {
-        let still_exists = |(room, id): &(Entity, SharedId)| rooms.get(*room).is_ok_and(|it| it.get(*id).is_some());
-        if let Some((_, id)) = self.unchecked.take().filter(|unchecked| !self.is_logged && still_exists(unchecked)) {
-            self.is_logged = true;
-            tracing::warn!(
-                "this app has despawned its copy of the shared entity {id}, which still exists for everybody else; propose \
-                 a command whose handler despawns it"
-            );
-        }
-    }
 }

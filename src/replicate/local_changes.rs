@@ -1,7 +1,7 @@
 //! Warns developers when a normal system changes this app's copy of shared state, because nobody else sees that.
 //! Release builds don't look for it.
 
-use super::SharedIn;
+use super::{SharedIn, revival::Synced};
 use crate::state::{Owner, StateRegistry};
 use bevy_app::prelude::*;
 use bevy_ecs::{
@@ -30,18 +30,25 @@ pub(super) fn excuse(world: &mut World) {
 
 /// Looks for changed copies of a component until there is one.
 pub(super) fn watch_component<T: Component>(app: &mut App, name: &'static str) {
-    let look =
-        move |copies: Query<(Ref<T>, Has<Owner>), With<SharedIn>>, types: Res<StateRegistry>, mut watch: Watch| {
-            let is_streamed = || types.by_type(TypeId::of::<T>()).is_some_and(|kind| types.stream_of(kind).is_some());
-            let copies = copies.iter().take(COPIES_MAX).filter(|(_, is_owned)| !(*is_owned && is_streamed()));
-            watch.look(name, copies.map(|(copy, _)| copy.last_changed()));
+    let look = move |copies: Query<(Ref<T>, Has<Owner>, Has<Synced>), With<SharedIn>>,
+                     types: Res<StateRegistry>,
+                     mut watch: Watch| {
+        let of = || types.by_type(TypeId::of::<T>()).map(|kind| types.get(kind));
+        let is_allowed = |(copy, is_owned, is_synced): &(Ref<T>, bool, bool)| {
+            (*is_owned && of().is_some_and(|of| of.stream.is_some()))
+                || (*is_synced && (copy.is_added() || of().is_some_and(|of| of.is_synced || !of.is_games_component())))
         };
+        let copies = copies.iter().take(COPIES_MAX).filter(|copy| copy.0.is_changed() && !is_allowed(copy));
+        watch.look(name, copies.map(|(copy, ..)| copy.last_changed()));
+    };
     app.add_systems(Last, look);
 }
 
 /// Does the same for a resource.
 pub(super) fn watch_resource<T: Resource>(app: &mut App, name: &'static str) {
-    let look = move |copy: Option<Res<T>>, mut watch: Watch| {
+    let look = move |copy: Option<Res<T>>, types: Res<StateRegistry>, mut watch: Watch| {
+        let copy =
+            copy.filter(|copy| copy.is_changed() && types.by_name(name).is_none_or(|kind| !types.get(kind).is_synced));
         watch.look(name, copy.into_iter().map(|copy| copy.last_changed()));
     };
     app.add_systems(Last, look);

@@ -1,6 +1,6 @@
 //! Logs problems with rooms, so that a game needs no code of its own to notice them.
 
-use super::{Room, RoomState, SharedEntities, copies::DespawnedCopy, progress::Progress};
+use super::{Room, RoomState, SharedEntities, progress::Progress, revival::Despawned};
 use crate::{
     link::Obstacle,
     raft::{Blocked, Moment},
@@ -17,7 +17,7 @@ pub(super) fn log_problems(
     mut rooms: Query<(Ref<Room>, Ref<RoomState>, Ref<Connection>, &mut Progress)>,
     obstacles: Query<&Obstacle, Changed<Obstacle>>,
     copies: Query<&SharedEntities>,
-    mut despawned: ResMut<DespawnedCopy>,
+    mut despawned: ResMut<Despawned>,
 ) {
     despawned.log(&copies);
     obstacles.iter().for_each(|obstacle| tracing::warn!("{obstacle}"));

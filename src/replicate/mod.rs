@@ -12,7 +12,8 @@ mod broadcast;
 mod builder;
 mod command_handlers;
 mod continue_as_new;
-mod copies;
+pub(crate) mod copies;
+mod direction;
 #[cfg(feature = "playtest")]
 #[doc(hidden)]
 pub mod fuzzing;
@@ -33,6 +34,7 @@ mod online;
 #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
 mod open_here;
 mod outcomes;
+mod pause;
 mod peers;
 mod pending;
 mod phase;
@@ -51,12 +53,15 @@ mod reflect_core_types;
 mod rejected_commands;
 mod reports;
 pub(crate) mod rerun;
+pub(crate) mod revival;
 mod roller;
 mod room;
 mod room_handle;
 mod room_internals;
 mod saving;
 pub(crate) mod shared_state;
+#[cfg(feature = "webrtc")]
+mod solo;
 mod start;
 mod start_options;
 mod state_events;
@@ -65,6 +70,7 @@ mod upgrade;
 mod whisper;
 mod withheld;
 
+pub(crate) use crate::state::SharedPause;
 pub use app_ext::QuorumAppExt;
 pub use app_waker::AppWaker;
 pub use apply::ApplyBudget;
@@ -76,6 +82,7 @@ pub use blobs::{BlobError, BlobLoaded, BlobUnavailable};
 pub use command_handlers::Committed;
 pub(crate) use command_handlers::add_event;
 pub use copies::{SharedEntities, SharedIn};
+pub(crate) use direction::DirectionHooks;
 pub use game_state::Parent;
 pub use going_on::{Carried, CopyKept, GoOn, NewIdentity};
 #[cfg(feature = "webrtc")]
@@ -86,6 +93,7 @@ pub(crate) use plugin::{BeforeExit, leave_at_exit};
 pub use plugin::{QuorumPlugin, QuorumPlugins, QuorumSystems};
 pub use private::{MessageError, Received, Undelivered};
 pub use progress::CaughtUp;
+pub(crate) use progress::is_settled;
 pub use proposal::{Outcome, Proposal, Restored, Settled};
 #[cfg(feature = "playtest")]
 pub(crate) use provocation::{Provocation, RecentCommands};

@@ -24,6 +24,7 @@ const ALIAS_LIFETIME: f64 = 1.0;
 /// [`SharedId`], and vanishes within half a second. If the same command spawns an entity with the same shared components,
 /// as a respawn does, it vanishes at once instead.
 #[derive(Component, Clone, Copy, Debug, Default)]
+#[component(clone_behavior = Ignore)]
 pub struct Departing;
 
 /// On the entity of a room with streams. The numbers are the seconds that remain.

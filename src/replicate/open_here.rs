@@ -4,6 +4,7 @@ use super::Room;
 use crate::{room::RoomError, signaling::SignalingServer};
 use std::path::PathBuf;
 
+/// Rooms on the local network.
 impl Room {
     /// Opens a new room and starts a signaling server for it on this machine. The server is for the local network and
     /// runs until the room's entity is despawned. The room's [invitation](Self::invitation) points to it. After that,
@@ -65,7 +66,7 @@ fn enter_here(enter: impl FnOnce(String) -> Room) -> Room {
     enter(url).served_by(server)
 }
 
-fn start() -> Result<(SignalingServer, String), RoomError> {
+pub(super) fn start() -> Result<(SignalingServer, String), RoomError> {
     let server = SignalingServer::start_here().map_err(|error| RoomError::Signaling(error.kind()))?;
     let url = server.url();
     Ok((server, url))

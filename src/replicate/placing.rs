@@ -2,19 +2,20 @@
 
 use super::{
     SharedEntities, copies, prediction,
-    progress::{Progress, with},
+    progress::{is_settled, with},
     shared_state::SharedState,
 };
 use crate::{
     state::{Change, Portable, SharedChildOf, SharedId, StateRegistry},
     wire,
 };
-use bevy_ecs::{entity::EntityHashSet, prelude::*};
+use bevy_ecs::{entity::EntityHashSet, entity_disabling::Disabled, prelude::*};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// A hash of the key under which a level has a shared entity.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[component(clone_behavior = Ignore)]
 pub(crate) struct PlacedKey(pub u64);
 
 impl Portable for PlacedKey {
@@ -45,8 +46,7 @@ pub(super) fn withhold(world: &mut World, room: Entity, changes: &[Change]) -> b
 /// Gives all waiting entities their copies: the loaded ones, or else new ones. Despawns the loaded entities that the room
 /// doesn't have. Returns `false`, and does nothing, while the app is catching up.
 pub(crate) fn bind(world: &mut World, room: Entity, mut loaded: BTreeMap<PlacedKey, Entity>) -> bool {
-    let is_settled = world.get::<Progress>(room).is_some_and(|it| !it.is_settling && it.showing.is_none());
-    let Some(state) = world.get::<SharedState>(room).filter(|_| is_settled).cloned() else { return false };
+    let Some(state) = world.get::<SharedState>(room).filter(|_| is_settled(world, room)).cloned() else { return false };
     prediction::take_back(world, room);
     let unplaced = world.get_mut::<Unplaced>(room).map(|mut it| std::mem::take(&mut it.0)).unwrap_or_default();
     let (store, registry) = (state.lock().shown().clone(), world.resource::<StateRegistry>().clone());
@@ -67,7 +67,7 @@ pub(crate) fn bind(world: &mut World, room: Entity, mut loaded: BTreeMap<PlacedK
     changes.sort_by_key(Change::id);
     with(world, room, |copies: &mut SharedEntities| copies.0.extend(&bound));
     copies::show_reserved(world, room, &changes);
-    let mut orphans = world.query_filtered::<(Entity, &SharedChildOf), Without<ChildOf>>();
+    let mut orphans = world.query_filtered::<(Entity, &SharedChildOf), (Without<ChildOf>, Allow<Disabled>)>();
     let found: Vec<_> =
         orphans.iter(world).filter_map(|(child, of)| Some((child, ChildOf(*bound.get(&of.0)?)))).collect();
     _ = world.try_insert_batch(found);

@@ -12,6 +12,7 @@ use super::{
     phase::{self, RoomPhase},
     progress::Progress,
     recording::{self, Playback},
+    revival,
     shared_state::PrimaryRoom,
     start,
     whisper::Whispers,
@@ -63,7 +64,7 @@ impl Plugin for QuorumPlugin {
             .init_resource::<CommandEvents>()
             .init_resource::<PrimaryRoom>()
             .init_resource::<Whispers>()
-            .init_resource::<copies::DespawnedCopy>()
+            .init_resource::<revival::Despawned>()
             .register_type::<Room>()
             .register_type::<RoomState>()
             .register_type::<Connection>()
@@ -85,7 +86,7 @@ impl Plugin for QuorumPlugin {
             .add_observer(leaving::clean_up)
             .add_observer(leaving::stop_recording)
             .add_observer(copies::despawn_all)
-            .add_observer(copies::notice_despawn)
+            .add_observer(revival::notice_despawn)
             .add_observer(blobs::keep)
             .add_observer(blobs::release)
             .add_observer(copies::detach_from_parent)

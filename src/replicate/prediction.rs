@@ -12,7 +12,7 @@ use crate::{
     raft::{LogIndex, Serial},
     state::{
         Age, Change, CommandInfo, Envelope, Owner, Portable, PredictedState, RealIds, Reject, Reseal, SharedChildOf,
-        SharedId, Value,
+        SharedId, Store, Value,
     },
 };
 use bevy_ecs::prelude::*;
@@ -29,11 +29,12 @@ pub const PREDICTIONS_MAX: usize = 64;
 ///
 /// A copy that a prediction has spawned has a [`ProvisionalId`], and gets its [`SharedId`] once the command is committed.
 #[derive(Component, Clone, Copy, Debug, Default)]
-#[component(storage = "SparseSet")]
+#[component(storage = "SparseSet", clone_behavior = Ignore)]
 pub struct Predicted;
 
 /// Stands in for the [`SharedId`] of a copy that a prediction has spawned.
 #[derive(Component, Clone, Copy, Debug)]
+#[component(clone_behavior = Ignore)]
 pub struct ProvisionalId {
     pub(super) id: SharedId,
     /// The id in its samples, once its command has a serial.
@@ -89,6 +90,16 @@ struct Guess {
     number: u64,
     /// What it has spawned in its last run.
     spawns: Vec<Spawn>,
+    /// What it has done to other entities and to resources in that run.
+    changes: Vec<Change>,
+}
+
+impl Guess {
+    /// Returns whether its command has done the same. `confirmed` has the provisional and the real ids of its spawns.
+    fn was_right(&self, committed: &[Change], confirmed: &[(SharedId, SharedId)]) -> bool {
+        let others = committed.iter().filter(|change| confirmed.iter().all(|(_, real)| *real != change.id()));
+        confirmed.len() == self.spawns.len() && others.eq(&self.changes)
+    }
 }
 
 /// A new entity, and its types.
@@ -105,7 +116,11 @@ pub(super) fn show_committed(world: &mut World, room: Entity, mut changes: Vec<C
     let Some(mut predictions) = world.get_mut::<Predictions>(room) else { return copies::show(world, room, &changes) };
     let guess = own.and_then(|own| predictions.take(own));
     let confirmed = guess.as_ref().map(|guess| predictions.confirm(guess, &changes)).unwrap_or_default();
-    let is_urgent = guess.is_some() || predictions.are_affected_by(&changes);
+    let is_urgent = match &guess {
+        // The later guesses have built on the right result, so it is enough to run them once in this frame.
+        Some(guess) => predictions.guesses.is_empty() || !guess.was_right(&changes, &confirmed),
+        None => predictions.are_affected_by(&changes),
+    };
     predictions.absorb(&mut changes);
     changes.retain(|change| !matches!(change, Change::Spawn(id) if confirmed.iter().any(|(_, real)| real == id)));
     if is_urgent && !is_settling(world, room) {
@@ -121,7 +136,20 @@ pub(super) fn pass_difference(world: &mut World, room: Entity, changes: &mut Vec
     if world.get::<Predictions>(room).is_some_and(Predictions::change_families) {
         take_back(world, room);
     }
+    absorb(world, room, changes);
+}
+
+/// Takes committed changes, and removes those from the list that predictions cover.
+pub(super) fn absorb(world: &mut World, room: Entity, changes: &mut Vec<Change>) {
     with(world, room, |predictions: &mut Predictions| predictions.absorb(changes));
+}
+
+/// Looks at the state that the app should show, including its predictions.
+pub(crate) fn with_shown<T>(world: &World, room: Entity, look: impl FnOnce(&Store) -> T) -> Option<T> {
+    Some(match world.get::<Predictions>(room) {
+        Some(predictions) => look(predictions.state.predicted().store()),
+        None => look(world.get::<SharedState>(room)?.lock().shown()),
+    })
 }
 
 /// Returns whether the state may include commands that aren't settled yet. Their predictions would count twice.
@@ -256,6 +284,7 @@ impl Predictions {
                     info,
                     number: self.count,
                     spawns: Vec::new(),
+                    changes: Vec::new(),
                 });
                 (self.count, self.is_outdated) = (self.count + 1, true);
             }
@@ -338,6 +367,8 @@ impl Predictions {
             let Some(command) = Envelope::read(&guess.command) else { return false };
             let result = self.state.predict(command, guess.info, guess.number);
             guess.spawns = result.as_deref().map(spawns).unwrap_or_default();
+            let is_other = |change: &&Change| guess.spawns.iter().all(|(id, _)| *id != change.id());
+            guess.changes = result.iter().flatten().filter(is_other).cloned().collect();
             // A rejected command may be accepted after the next commit.
             !result.is_err_and(|reason| reason == Reject::PANICKED || reason == Reject::UNPREDICTABLE)
         });

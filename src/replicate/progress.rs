@@ -77,6 +77,11 @@ impl Progress {
     }
 }
 
+/// Returns whether the app shows a whole state of a room, and not a part of a difference.
+pub(crate) fn is_settled(world: &World, room: Entity) -> bool {
+    world.get::<Progress>(room).is_some_and(|progress| !progress.is_settling && progress.showing.is_none())
+}
+
 /// Changes a component of a room, if the room still exists.
 pub(super) fn with<C: Component<Mutability = Mutable>>(world: &mut World, room: Entity, change: impl FnOnce(&mut C)) {
     if let Some(mut component) = world.get_mut::<C>(room) {

@@ -173,6 +173,9 @@ pub(crate) fn show_executed(world: &mut World, room: Entity, executed: Executed)
 }
 
 fn show_accepted(world: &mut World, mut accepted: Accepted, context: CommandContext) -> Result<(), Reject> {
+    if super::direction::confirm(world, context.room, &mut accepted, context.replayed) {
+        return Ok(());
+    }
     let show = |world: &mut World, changes| prediction::show_committed(world, context.room, changes, context.own);
     if context.replayed {
         show(world, std::mem::take(&mut accepted.changes));

@@ -24,6 +24,21 @@ use std::time::Duration;
 /// Leaving despawns the app's copies of the room's entities, resets its shared resources to their defaults, and settles
 /// the proposals that are still waiting.
 ///
+/// | To … | use … |
+/// |---|---|
+/// | enter | [`solo`](Self::solo), [`open_here`](Self::open_here), [`open_online`](Self::open_online), [`open`](Self::open), [`join`](Self::join), [`join_by_code`](Self::join_by_code), [`quick_match`](Self::quick_match) |
+/// | set the rules first | [`max_players`](Self::max_players), [`only_owners_remove`](Self::only_owners_remove), [`go_on`](Self::go_on), [`lasting`](Self::lasting), [`timeout`](Self::timeout) |
+/// | invite | [`invitation`](Self::invitation), [`open_code`](Self::open_code), [`listed`](Self::listed), [`invite_here`](Self::invite_here), [`invite_at`](Self::invite_at) |
+/// | play | [`propose`](Self::propose), [`propose_within`](Self::propose_within), [`set_paused`](Self::set_paused), [`set_couch_players`](Self::set_couch_players), [`time`](Self::time) |
+/// | send without the log | [`whisper`](Self::whisper), [`whisper_to`](Self::whisper_to), [`send_to`](Self::send_to), [`add_blob`](Self::add_blob) |
+/// | keep a secret | [`hide`](Self::hide), [`peek`](Self::peek), [`key_of`](Self::key_of) |
+/// | see how things stand | [`status`](Self::status), [`is_caught_up`](Self::is_caught_up), [`read`](Self::read) |
+/// | manage players | [`remove`](Self::remove), [`set_permission`](Self::set_permission), [`renew_invitation`](Self::renew_invitation) |
+/// | keep a world | [`profile`](Self::profile), [`store`](Self::store), [`resume`](Self::resume), [`save`](Self::save), [`load`](Self::load), [`copies`](Self::copies), [`restore_copy`](Self::restore_copy) |
+/// | record and watch | [`record`](Self::record), [`replay`](Self::replay), [`watch`](Self::watch) |
+/// | choose routes | [`ice_servers`](Self::ice_servers), [`relay_only`](Self::relay_only), [`also_at`](Self::also_at), [`over`](Self::over) |
+/// | outlast absent players | [`witness`](Self::witness), [`continue_as_new`](Self::continue_as_new) |
+///
 /// ```no_run
 /// use bevy_app::prelude::*;
 /// use bevy_ecs::prelude::*;
@@ -146,7 +161,7 @@ pub enum WhisperError {
     Closed,
 }
 
-/// Methods for games.
+/// Playing, and how things stand.
 impl Room {
     /// Proposes a command to the room.
     ///

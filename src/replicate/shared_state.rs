@@ -58,12 +58,16 @@ pub(crate) fn begin(world: &mut World, room: Entity, is_witness: bool) -> Result
 
 fn machine(world: &mut World) -> Result<Machine, StateError> {
     let (registry, handlers) = (world.resource::<StateRegistry>().clone(), HandlerKinds::of(world));
-    if !world.contains_resource::<CheckedTypes>() {
+    let is_first = !world.contains_resource::<CheckedTypes>();
+    if is_first {
         world.insert_resource(CheckedTypes);
         registry.log_mistakes();
     }
     #[cfg_attr(not(feature = "playtest"), expect(unused_mut))]
     let mut machine = Machine::new(registry, handlers, compat::starting_resources(world))?;
+    if is_first {
+        machine.state().log_missing_requirements(world);
+    }
     if world.resource::<PrimaryRoom>().0.is_none() && handlers == HandlerKinds::InRoom {
         for name in machine.state().resources_differing_in(world) {
             tracing::warn!(

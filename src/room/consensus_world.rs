@@ -41,6 +41,8 @@ pub struct ConsensusWorld {
     replacement: Option<Replacement>,
     /// How to connect again with another key. `None` on a test's network.
     network: Option<NetworkOptions>,
+    /// The key with which a solo room connects once it invites others.
+    solo_key: Option<SigningKey>,
 }
 
 impl ConsensusWorld {
@@ -62,6 +64,7 @@ impl ConsensusWorld {
         set_invitation(&mut store, invitation);
         let Opened { mut storage, identity, mut durable } = store;
         let network = if let Transport::Network(network) = &options.transport { Some(network.clone()) } else { None };
+        let solo_key = network.as_ref().filter(|it| it.is_needless(&identity.invitation)).map(|_| identity.key.clone());
         let link = options.wrappers.into_iter().fold(options.transport.open(&identity)?, |link, wrap| wrap(link));
         withdraw_stored(&mut durable.outbox);
         let is_new = durable.commit == LogIndex(1) && durable.snapshot.is_none();
@@ -122,7 +125,16 @@ impl ConsensusWorld {
         let node = world.spawn((core, app, members, direct, checks, rest)).id();
         #[cfg(feature = "webrtc")]
         world.entity_mut(node).insert(systems::Broadcast::new(options.public_whispers));
-        Ok(Self { bypass: world.query(), world, schedule: schedule(), node, seed, replacement: None, network })
+        Ok(Self {
+            bypass: world.query(),
+            world,
+            schedule: schedule(),
+            node,
+            seed,
+            replacement: None,
+            network,
+            solo_key,
+        })
     }
 
     /// Does everything that is due at `now`. Returns when the next step is due if nothing happens before then, or
@@ -143,6 +155,10 @@ impl ConsensusWorld {
         self.fail_on(finished);
         self.schedule.run(&mut self.world);
         self.world.clear_trackers();
+        if self.solo_key.is_some() {
+            let connected = self.connect_if_inviting();
+            self.fail_on(connected);
+        }
         if let Some(replacement) = self.get::<Branches>().replacement.take() {
             let submitted = self.submit_replacement(&replacement);
             self.replacement = Some(replacement);
@@ -206,6 +222,18 @@ impl ConsensusWorld {
         let (former, node, hiding) = (self.node().id(), identity.node(), identity.hiding_secret());
         self.get::<Bridge>().0.shared.notify(Update::NewIdentity { former, node, hiding });
         Ok(node)
+    }
+
+    /// Opens the network for a solo room that has got an address.
+    fn connect_if_inviting(&mut self) -> Result<(), RoomError> {
+        let invitation = self.get::<Sessions>().lock().invitation().clone();
+        let Some(network) = self.network.clone().filter(|it| !it.is_needless(&invitation)) else { return Ok(()) };
+        let Some(key) = self.solo_key.take() else { return Ok(()) };
+        let identity = Identity { key, invitation };
+        let link = Transport::Network(network).open(&identity)?;
+        self.get::<Sessions>().lock().set_key(identity.key.clone(), Some(link));
+        self.get::<Bypass>().waker().wake();
+        Ok(())
     }
 
     fn fail_on(&mut self, result: Result<(), RoomError>) {

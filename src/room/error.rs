@@ -223,6 +223,15 @@ pub enum StateError {
         /// The command or input that differs.
         name: Arc<str>,
     },
+    /// The room's state has a [synced](crate::sync) type with other fields than this build's.
+    #[error(
+        "the room has {name:?} with other fields than this build; use the room's version of the game, or replicate the \
+         type with a migration"
+    )]
+    OtherFields {
+        /// The type's name.
+        name: &'static str,
+    },
 }
 
 fn shown(version: Option<u16>) -> String {

@@ -29,6 +29,8 @@ pub(crate) enum Request {
     ChangeMember(MemberChange),
     /// Gives the room the rule to go on, whatever builds its members have.
     ShutOutOlderBuilds,
+    /// This many players share the apps of others.
+    CouchSeats(usize),
     DeleteCopy(u32),
     /// The app has had the event for this copy.
     CopyReported(u32),

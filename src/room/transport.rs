@@ -2,8 +2,9 @@
 
 use super::RoomError;
 use crate::{
-    link::{IceServer, Link},
+    link::{IceServer, Lane, Link, LinkEvent, LinkId},
     storage::Identity,
+    wire::{Invitation, NO_SERVER},
 };
 
 pub(crate) enum Transport {
@@ -24,11 +25,38 @@ pub(crate) struct NetworkOptions {
     pub transport: Option<crate::link::SharedTransport>,
 }
 
+impl NetworkOptions {
+    /// Returns whether there is no way to meet anybody, as in a solo room.
+    pub fn is_needless(&self, invitation: &Invitation) -> bool {
+        #[cfg(feature = "webrtc")]
+        if self.transport.is_some() {
+            return false;
+        }
+        invitation.rendezvous() == [NO_SERVER]
+    }
+}
+
+/// Takes the network's place in a solo room.
+struct NoLink;
+
+impl Link for NoLink {
+    fn poll(&mut self) -> Option<LinkEvent> {
+        None
+    }
+
+    fn send(&mut self, _: LinkId, _: Lane, _: bytes::Bytes) {}
+
+    fn close(&mut self, _: LinkId) {}
+
+    fn wake(&mut self, _: std::task::Waker) {}
+}
+
 impl Transport {
     /// Connects to the servers of the identity's invitation.
     pub fn open(self, identity: &Identity) -> Result<Box<dyn Link>, RoomError> {
         match self {
             Self::Custom(link) => Ok(link),
+            Self::Network(options) if options.is_needless(&identity.invitation) => Ok(Box::new(NoLink)),
             Self::Network(options) => options.open(identity),
         }
     }

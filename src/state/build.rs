@@ -1,7 +1,8 @@
 //! What the builds of a game know, so that different versions can play together where that is possible.
 
 use super::{
-    Age, Archived, Joined, Layout, Left, OwnerCommand, Parked, Portable, StateRegistry, StreamCommand, inputs::UPGRADE,
+    Age, Archived, Delta, HASHED_VERSIONS, Joined, Layout, Left, OwnerCommand, Parked, Portable, StateRegistry,
+    StreamCommand, inputs::UPGRADE,
 };
 use crate::{
     raft::{COMMAND_BYTES_MAX, NodeId, Past},
@@ -19,6 +20,9 @@ use std::{
 const LIBRARY_COMMANDS: [&str; 5] = [Expiring::NAME, Rules::NAME, OwnerCommand::NAME, Past::NAME, LOAD];
 /// Begins a layout's name if that is only a hash, in a build with many types.
 const HASHED: char = '\u{4}';
+
+/// What an error calls the differing type, in a game with too many to list them.
+const SOME_TYPE: &str = "one of the shared types";
 
 /// Says that these members have been away for so long that their builds hold back no command.
 #[derive(Serialize, Deserialize)]
@@ -49,7 +53,7 @@ pub(crate) struct Build {
     commands: BTreeMap<Arc<str>, (u16, u16)>,
     /// The intervals of ticks in milliseconds.
     ticks: Vec<u64>,
-    /// Whether there are too many names for one command, so that they are left out. Then nothing can be checked.
+    /// Whether there are too many names for one command, so that they are left out. Only a hash of them is compared.
     is_unlisted: bool,
 }
 
@@ -65,6 +69,15 @@ pub(crate) enum Conflict {
 impl From<Conflict> for StateError {
     fn from(conflict: Conflict) -> Self {
         match conflict {
+            Conflict::Version { name, own: Some(_), other: Some(_) } if *name == *Delta::NAME => {
+                Self::OtherLayout { name: "the list of synced types".into() }
+            }
+            // A hash doesn't tell which build is newer.
+            Conflict::Version { name, own, other }
+                if !name.starts_with(RESERVED) && own.max(other) >= Some(HASHED_VERSIONS) =>
+            {
+                Self::OtherLayout { name }
+            }
             Conflict::Version { name, own, other } => Self::Incompatible { name, own, other },
             Conflict::Layout(name) => Self::OtherLayout { name },
         }
@@ -83,6 +96,7 @@ impl Build {
         let streams = registry.has_streams().then(|| registry.stream_layout());
         let commands = commands.chain(streams.map(|layout| (StreamCommand::NAME, (layout, layout))));
         let commands = commands.chain(registry.by_name(Parked::NAME).map(|_| (OwnerCommand::NAME, (0, 0))));
+        let commands = commands.chain(registry.delta_layout().map(|layout| (Delta::NAME, (layout, layout))));
         let values = registry.types().filter(|(_, kind)| ![Age::NAME, Parked::NAME].contains(&kind.name));
         let plain = Self {
             values: values.map(|(_, kind)| (kind.name.into(), kind.version)).collect(),
@@ -100,14 +114,22 @@ impl Build {
         if fits(&build) {
             return build;
         }
-        if fits(&plain) {
-            tracing::warn!(
-                "the game has too many types to compare their fields with other builds; shorten their names"
-            );
-            return plain;
+        // One hash stands for all layouts. It is compared with that of a build with the same names and versions.
+        let mut named = plain.clone();
+        named.commands.insert(layout_key(Usage::Value, SOME_TYPE, plain.hash().0), build.hash());
+        if fits(&named) {
+            return named;
         }
-        tracing::warn!("the game has too many types and commands to tell other builds about them; shorten their names");
-        Self::unlisted()
+        // It stands for the names too, so only equal builds play together.
+        let mut unlisted = Self { commands: plain.commands, ..Self::unlisted() };
+        unlisted.commands.retain(|name, _| !is_games_command(name));
+        unlisted.commands.insert(layout_key(Usage::Command, SOME_TYPE, 0), build.hash());
+        unlisted
+    }
+
+    fn hash(&self) -> (u16, u16) {
+        let hash = super::mix_bytes(0, &super::seal(self).expect("it contains only names and numbers"));
+        ((hash >> 16) as u16, hash as u16)
     }
 
     /// Returns a build about which nothing is known.
@@ -149,7 +171,7 @@ impl Build {
     /// harm, because nobody uses it until everybody has it. Most inputs from the room are an exception.
     pub fn conflict(&self, other: &Self) -> Option<Conflict> {
         if self.is_unlisted || other.is_unlisted {
-            return None;
+            return self.other_layout(other);
         }
         let values = self.values.iter().find_map(|(name, own)| {
             let other = other.values.get(name).copied().filter(|other| other != own)?;

@@ -1,13 +1,13 @@
 //! Decides commands from another branch as if their evening was played now, with its time and its ticks.
 
 use super::{
-    Accepted, CommandInfo, Reject, StateWorld,
+    Accepted, CommandInfo, POST, Reject, StateWorld,
     carry_out::{Occasion, TICKS_MAX},
 };
 use crate::{
     raft::{LogTime, Past, Verdict},
     room::StateError,
-    wire::{Merged, Worth, is_load},
+    wire::{Merged, Worth, is_load, type_of},
 };
 
 /// The longest time that one command brings along: a week.
@@ -92,8 +92,9 @@ impl StateWorld {
         let first = accepted.len();
         self.greet_guest(info, accepted);
         let mut result = self.decide(body, info, accepted)?;
+        let is_timeless = is_load(body) || type_of(body).is_some_and(|(name, _)| name == POST);
         let may_wait =
-            worth == Worth::Work && !is_load(body) && self.store.work.merge.hopeless != Some(past.position.term);
+            worth == Worth::Work && !is_timeless && self.store.work.merge.hopeless != Some(past.position.term);
         if may_wait && result.as_ref().is_err_and(|reason| *reason != Reject::PANICKED) {
             if self.wait_until_accepted(body, info, accepted)? {
                 result = Ok(());

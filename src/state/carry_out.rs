@@ -1,8 +1,8 @@
 //! Carries out commands and the room's own inputs in a room's world.
 
 use super::{
-    Age, Archived, Build, Change, Conflict, Envelope, ForgetBuilds, Load, OrReject, OwnerCommand, Portable, Presence,
-    Reject, SharedId, StateWorld, StreamCommand, Tick,
+    Age, Archived, Build, Change, Conflict, Delta, Envelope, ForgetBuilds, Load, OrReject, OwnerCommand, Portable,
+    Presence, Reject, SharedId, SharedPause, StateWorld, StreamCommand, Tick,
     decided::Seed,
     handler::CommandValue,
     panics,
@@ -171,6 +171,10 @@ impl StateWorld {
         }
         match Envelope::read(body) {
             Some(envelope) if envelope.name == Load::NAME => self.run_load(envelope, info, accepted),
+            Some(envelope) if let Some(synced) = self.registry.synced.filter(|_| envelope.name == Delta::NAME) => {
+                accepted.extend((synced.run)(self, envelope, info)?);
+                Ok(Ok(()))
+            }
             _ => Ok(self.dispatch(body, info, accepted)),
         }
     }
@@ -219,6 +223,10 @@ impl StateWorld {
             }
             OwnerCommand::NAME => {
                 accepted.push(self.guard(envelope, info, |state| state.run_owner_command(envelope, info))?);
+            }
+            super::COUCH => {
+                self.show_seats();
+                accepted.push(self.run_command(envelope, info)?);
             }
             _ => accepted.push(self.run_command(envelope, info)?),
         }
@@ -280,6 +288,12 @@ impl StateWorld {
             let first = (before / interval).saturating_add(1).max(last.saturating_sub(TICKS_MAX - 1));
             due.extend((first..=last).map(|number| (number * interval, tick, number)));
         }
+        // A pause here doesn't stop the time that another group has played.
+        if due.is_empty()
+            || (!info.occasion.is_carried && self.world.get_resource().is_some_and(SharedPause::is_paused))
+        {
+            return Vec::new();
+        }
         due.sort_unstable();
         let mut accepted: Vec<Accepted> = Vec::new();
         for at_once in due.chunk_by(|one, next| one.0 == next.0) {
@@ -320,7 +334,7 @@ impl StateWorld {
         self.guard(envelope, info, |state| state.try_run(handler, envelope, info))
     }
 
-    fn guard(
+    pub(super) fn guard(
         &mut self,
         envelope: Envelope,
         info: CommandInfo,

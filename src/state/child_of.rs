@@ -39,7 +39,7 @@ use serde::{Deserialize, Serialize};
 /// # }
 /// ```
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[component(immutable)]
+#[component(immutable, clone_behavior = Ignore)]
 pub struct SharedChildOf(pub SharedId);
 
 impl Portable for SharedChildOf {

@@ -33,7 +33,7 @@ fn with_arguments(plain: &str, kind: &ValueType) -> &'static str {
 }
 
 /// Keeps a name for the rest of the program, but only once, however many apps register it.
-fn intern(name: String) -> &'static str {
+pub(crate) fn intern(name: String) -> &'static str {
     static NAMES: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
     let mut names = lock(&NAMES);
     let name = names.get(name.as_str()).copied().unwrap_or_else(|| name.leak());

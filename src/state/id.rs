@@ -31,7 +31,7 @@ use std::fmt;
 /// }
 /// ```
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize, Reflect)]
-#[component(immutable)]
+#[component(immutable, clone_behavior = Ignore)]
 #[reflect(Component, from_reflect = false)]
 pub struct SharedId(pub(crate) u64);
 

@@ -19,7 +19,7 @@ const RUN_SPAN: u64 = Serial::RUN_LENGTH << 24;
 
 /// The id that an entity would have got from the counter.
 #[derive(Component, Clone, Copy, Debug, Serialize, Deserialize)]
-#[component(immutable)]
+#[component(immutable, clone_behavior = Ignore)]
 pub(crate) struct Age(pub u64);
 
 impl Portable for Age {
@@ -41,6 +41,16 @@ impl SharedId {
 
     pub(super) fn of_placing(level: [u64; 3], number: u32) -> Self {
         Self::derived(level, number.into())
+    }
+
+    /// Returns the id of a director's first spawn. Its later ones count on from there.
+    pub(crate) fn of_tenure(key: [u64; 5]) -> Self {
+        Self::derived(key, 0)
+    }
+
+    /// Returns the entity that keeps a part of a delta.
+    pub(super) fn of_delta_part(number: u16) -> Self {
+        Self(LASTING_IDS.start + u64::from(number))
     }
 
     fn derived<const N: usize>(key: [u64; N], offset: u64) -> Self {

@@ -29,7 +29,7 @@ use std::{any::TypeId, collections::BTreeMap};
 /// }
 /// ```
 #[derive(Component, Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[component(immutable)]
+#[component(immutable, clone_behavior = Ignore)]
 pub struct Owner {
     node: NodeId,
     is_adoptable: bool,
@@ -49,6 +49,7 @@ impl Portable for Owner {
 /// Marks the copies whose streamed components this app writes. It appears once the app has
 /// [caught up](crate::replicate::CaughtUp), and never for a viewer.
 #[derive(Component, Clone, Copy, Debug, Default)]
+#[component(clone_behavior = Ignore)]
 pub struct Mine;
 
 impl Owner {
@@ -105,6 +106,11 @@ impl Owner {
         self.handed_over
     }
 
+    /// Returns the same owner, for an entity that has it before the room has decided that.
+    pub(crate) fn predicted(self) -> Self {
+        Self { is_predicted: true, ..self }
+    }
+
     pub(crate) fn is_predicted(&self) -> bool {
         self.is_predicted
     }
@@ -113,6 +119,7 @@ impl Owner {
 /// Marks an entity that its owner [holds](crate::realtime::Ownership::hold), so that nobody can take it. A shared component.
 /// It is removed when the entity gets another owner.
 #[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[component(clone_behavior = Ignore)]
 pub struct Held;
 
 impl Portable for Held {

@@ -25,6 +25,7 @@ impl Portable for OwnerCommand {
 
 /// An entity that has lost its owner, with the keys of the streams whose last values the log still lacks.
 #[derive(Component, Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[component(clone_behavior = Ignore)]
 pub(crate) struct Parked(pub BTreeSet<u32>);
 
 impl Portable for Parked {

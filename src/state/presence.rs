@@ -11,6 +11,9 @@ use std::{collections::BTreeSet, sync::Arc};
 /// The maximum number of players whose entities get the same ids on every branch.
 const GREETED_MAX: usize = 4_096;
 
+/// The name of the command that seats further players at one app.
+pub(crate) const COUCH: &str = "quorum:couch";
+
 impl StateWorld {
     /// Compares the members that are in the room with those that were there before.
     pub(super) fn update_presence(&mut self, nodes: BTreeSet<NodeId>, info: CommandInfo, accepted: &mut Vec<Accepted>) {
@@ -50,6 +53,12 @@ impl StateWorld {
         }
     }
 
+    /// Tells the library's own handlers the size of the lobby.
+    pub(super) fn show_seats(&mut self) {
+        let rules = self.store.rules().filter(|_| self.store.knows_owner_commands());
+        self.world.insert_resource(Seats(rules.and_then(|rules| rules.players_max)));
+    }
+
     /// Runs all handlers of an input. The app gets one event, even if there are none.
     fn run_handlers<T: Portable>(&mut self, input: T, mut info: CommandInfo) -> Vec<Accepted> {
         let Some(count) = self.handlers.commands.get(T::NAME).map(Vec::len) else {
@@ -59,8 +68,7 @@ impl StateWorld {
                 ..Accepted::silent(info, Vec::new())
             }];
         };
-        let rules = self.store.rules().filter(|_| self.store.knows_owner_commands());
-        self.world.insert_resource(Seats(rules.and_then(|rules| rules.players_max)));
+        self.show_seats();
 
         // Every branch gives a newcomer the same hero.
         let known = self.store.work.greetings.get(&info.author).copied();

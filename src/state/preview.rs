@@ -4,7 +4,7 @@ use super::{Reject, SharedChildOf, SharedId, StateWorld, lookup::Index};
 use std::{collections::BTreeMap, iter::successors};
 
 /// The maximum number of generations of shared entities, from the oldest ancestor to its last descendants.
-const GENERATIONS_MAX: usize = 64;
+pub(super) const GENERATIONS_MAX: usize = 64;
 
 /// What a room will contain after the operations so far, where that differs from its world.
 #[derive(Default)]

@@ -24,7 +24,7 @@ pub(super) struct LentValue {
 impl StateWorld {
     /// Returns the values that a handler could change in place, ordered by entity and by the names of their types.
     pub(super) fn lent_values(&self, lent: &[Lent]) -> Vec<LentValue> {
-        let resources = self.registry.types().filter(|(_, kind)| kind.is_resource).map(|(kind, _)| kind);
+        let resources = self.registry.types().filter(|(_, kind)| kind.is_typed_resource()).map(|(kind, _)| kind);
         let resources = resources.map(|kind| LentValue { id: SharedId::ROOM, entity: self.scratch, kind });
         let mut values: Vec<_> = resources.collect();
         values.reserve(lent.len());
@@ -111,11 +111,7 @@ impl StateWorld {
                 Operation::InsertEncoded(key, value) => {
                     let found = self.registry.types().find(|(_, of)| of.key() == key && of.is_games_component());
                     let (kind, of) = found.or_reject("the command has a component that isn't replicated")?;
-                    of.access.set(&mut self.world, self.scratch, value.as_ref());
-                    let value = self
-                        .encode(kind, self.scratch)?
-                        .or_reject("the command has a component that can't be decoded")?;
-                    self.world.entity_mut(self.scratch).clear();
+                    let value = if of.is_opaque { value } else { self.recoded(kind, &value)? };
                     preview.set_component(id, kind, true);
                     changes.push(Change::Set { id, kind, value });
                 }
@@ -161,6 +157,14 @@ impl StateWorld {
         }
         self.world.entity_mut(self.scratch).clear();
         Ok(values)
+    }
+
+    /// Returns a component as this build encodes it.
+    fn recoded(&mut self, kind: usize, value: &Value) -> Result<Value, Reject> {
+        self.registry.get(kind).access.set(&mut self.world, self.scratch, value.as_ref());
+        let value = self.encode(kind, self.scratch)?.or_reject("the command has a component that can't be decoded")?;
+        self.world.entity_mut(self.scratch).clear();
+        Ok(value)
     }
 
     fn component_kind(&self, component: ComponentId) -> Option<usize> {

@@ -28,10 +28,13 @@ use std::{
 pub(crate) struct StateRegistry {
     pub(super) types: Arc<Vec<Arc<ValueType>>>,
     pub(super) streams: StreamedTypes,
+    pub(super) synced: Option<super::synced_types::SyncedTypes>,
+    /// Each registers a required component with the handlers' world.
+    pub requirements: Vec<fn(&mut World)>,
     by_name: BTreeMap<&'static str, usize>,
     by_type: HashMap<TypeId, usize>,
     /// The names of types that earlier builds of the game had.
-    retired: Vec<&'static str>,
+    pub(super) retired: Vec<&'static str>,
     /// The handlers of commands, each with the earliest and the latest version that it can read.
     handlers: BTreeMap<&'static str, ((u16, u16), Vec<Arc<dyn RegisteredHandler>>)>,
     /// The handlers of ticks, each with its interval in milliseconds.
@@ -93,10 +96,15 @@ impl StateRegistry {
         self.build = Arc::default();
         let types = Arc::make_mut(&mut self.types);
         generic_names::tell_apart(types, &mut new);
-        let is_taken = types.iter().any(|other| other.name == new.name);
+        // A synced type that handlers or a stream use too keeps its number.
+        let opaque = self.by_type.get(&new.type_id).copied().filter(|kind| types[*kind].is_opaque);
+        let is_taken = types.iter().enumerate().any(|(kind, other)| other.name == new.name && Some(kind) != opaque);
         assert!(!is_taken, "two shared types have the name {:?}; give each type its own", new.name);
-        self.by_type.insert(new.type_id, types.len());
-        types.push(Arc::new(new));
+        self.by_type.insert(new.type_id, opaque.unwrap_or(types.len()));
+        match opaque {
+            Some(kind) => types[kind] = Arc::new(ValueType { is_synced: true, ..new }),
+            None => types.push(Arc::new(new)),
+        }
         self.by_name = types.iter().enumerate().map(|(number, kind)| (kind.name, number)).collect();
         self.streams = StreamedTypes::among(types);
     }
@@ -220,11 +228,16 @@ impl StateRegistry {
 
     /// Returns the number of a type of component. In Bevy, resources are components too, but not of shared entities.
     pub fn component(&self, type_id: TypeId) -> Option<usize> {
-        self.by_type(type_id).filter(|number| !self.types[*number].is_resource)
+        self.typed(type_id).filter(|number| !self.types[*number].is_resource)
+    }
+
+    /// Returns the number of a type that handlers can use.
+    pub(super) fn typed(&self, type_id: TypeId) -> Option<usize> {
+        self.by_type(type_id).filter(|number| !self.types[*number].is_opaque)
     }
 
     fn is_registered(&self, used: &TypeUse) -> bool {
-        self.by_type(used.type_id).is_some_and(|number| self.types[number].is_resource == used.is_resource)
+        self.typed(used.type_id).is_some_and(|number| self.types[number].is_resource == used.is_resource)
     }
 
     /// Creates the handlers for a room's world.

@@ -36,6 +36,7 @@ impl StateWorld {
     /// Returns an error if a handler uses a type that isn't registered.
     pub fn new(registry: StateRegistry) -> Result<Self, StateError> {
         let mut world = World::new();
+        let required = super::requirements::prepare(&mut world, &registry);
         world.init_resource::<Entities>();
         world.init_resource::<Recorder>();
         Ages::follow(&mut world);
@@ -43,15 +44,10 @@ impl StateWorld {
             lookup::add_index::<SharedChildOf>(&mut world);
         }
         let scratch = world.spawn_empty().id();
-        for (_, resource) in registry.types().filter(|(_, kind)| kind.is_resource) {
+        for (_, resource) in registry.types().filter(|(_, kind)| kind.is_typed_resource()) {
             resource.access.remove(&mut world, scratch);
         }
         let handlers = registry.create_handlers(&mut world)?;
-        let required = registry.types().map(|(_, kind)| {
-            let required = kind.access.required(&mut world).into_iter();
-            required.filter_map(|required| registry.by_type(required)).collect()
-        });
-        let required = required.collect();
         let (entities, store) = (EntitiesById::default(), Store::default());
         Ok(Self { registry, world, entities, store, handlers, scratch, required, pause: None })
     }
@@ -125,7 +121,7 @@ impl StateWorld {
 
     /// Returns the names of the resources that have other values in `app` than here.
     pub fn resources_differing_in(&self, app: &World) -> Vec<&'static str> {
-        let resources = self.registry.types().map(|(_, kind)| kind).filter(|kind| kind.is_resource);
+        let resources = self.registry.types().map(|(_, kind)| kind).filter(|kind| kind.is_typed_resource());
         let differing = resources.filter(|kind| {
             let [own, other] = [&self.world, app].map(|world| {
                 let mut bytes = Vec::new();

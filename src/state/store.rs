@@ -147,6 +147,12 @@ impl Store {
         Some(Value { version: self.types[number].version, bytes: Bytes::copy_from_slice(bytes) })
     }
 
+    /// Returns the same without copying it.
+    pub fn get_ref(&self, id: SharedId, name: &str) -> Option<ValueRef<'_>> {
+        let (number, bytes) = self.find(id, name)?;
+        Some(ValueRef { version: self.types[number].version, bytes })
+    }
+
     /// Returns the changes that spawn an entity with all of its values.
     pub fn spawning(&self, id: SharedId, registry: &StateRegistry) -> Vec<Change> {
         let value = |(kind, of): (usize, &ValueType)| Some(Change::Set { id, kind, value: self.get(id, of.name)? });

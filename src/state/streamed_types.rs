@@ -50,8 +50,9 @@ impl StateRegistry {
         (self.streams, self.build) = (StreamedTypes::among(types), Arc::default());
     }
 
+    /// Returns whether entities have owners. The director of a game that syncs is one, even if nothing is streamed.
     pub fn has_streams(&self) -> bool {
-        !self.streams.kinds.is_empty()
+        !self.streams.kinds.is_empty() || self.has_deltas()
     }
 
     /// Returns a hash of the streamed types and of how they are packed.

@@ -31,6 +31,13 @@ impl StateWorld {
                     self.world.despawn(entity);
                 }
             }
+            Change::Set { kind, value, .. } if self.registry.get(*kind).is_opaque => {
+                let of = self.registry.get(*kind);
+                if value.version != of.version {
+                    return Err(StateError::OtherFields { name: of.name });
+                }
+            }
+            Change::Remove { kind, .. } if self.registry.get(*kind).is_opaque => {}
             Change::Set { id, kind, value } => {
                 let (kind, entity) = (self.registry.get(*kind), self.entity(*id));
                 if !entity.is_some_and(|entity| kind.access.set(&mut self.world, entity, value.as_ref())) {

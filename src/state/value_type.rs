@@ -36,21 +36,35 @@ pub(crate) struct ValueType {
     pub oldest: u16,
     pub type_id: TypeId,
     pub is_resource: bool,
+    /// Whether the director's systems may write it.
+    pub is_synced: bool,
+    /// Whether only apps decode it. The room keeps its bytes, and handlers can't use it.
+    pub is_opaque: bool,
     pub layout: Layout,
     pub access: Arc<dyn Access>,
     /// Set if owners stream it.
     pub stream: Option<Arc<dyn Streamed>>,
 }
 
-/// Reads and writes the values of one type in a world. For resources, `entity` doesn't matter.
+/// Reads and writes the values of one type in a world. For resources, `entity` doesn't matter. The defaults suit opaque types.
 pub(crate) trait Access: Send + Sync {
     /// Returns whether a value has changed after `since`.
-    fn has_changed(&self, world: &World, entity: Entity, since: Tick) -> bool;
+    fn has_changed(&self, _world: &World, _entity: Entity, _since: Tick) -> bool {
+        false
+    }
     /// Appends an encoded value to `bytes`. Returns `false` if there is none.
     fn encode(&self, world: &World, entity: Entity, bytes: &mut Vec<u8>) -> Result<bool, WireError>;
     /// Appends an encoded value to `bytes` if it has changed after `since`, and decodes it again. Returns whether it has
     /// changed.
-    fn recode(&self, world: &mut World, entity: Entity, since: Tick, bytes: &mut Vec<u8>) -> Result<bool, WireError>;
+    fn recode(
+        &self,
+        _world: &mut World,
+        _entity: Entity,
+        _since: Tick,
+        _bytes: &mut Vec<u8>,
+    ) -> Result<bool, WireError> {
+        Ok(false)
+    }
     /// Replaces a value. Returns `false` and changes nothing if the new one can't be decoded.
     fn set(&self, world: &mut World, entity: Entity, value: ValueRef) -> bool;
     /// Gives an app's entity a component, together with others. Does nothing if the value can't be decoded.
@@ -62,9 +76,13 @@ pub(crate) trait Access: Send + Sync {
     /// Removes a component, or resets a resource to its default.
     fn remove(&self, world: &mut World, entity: Entity);
     /// Returns whether the value is encoded the same way again after it is decoded.
-    fn is_canonical(&self, value: ValueRef) -> bool;
+    fn is_canonical(&self, _value: ValueRef) -> bool {
+        true
+    }
     /// Returns the types of the components that this one requires.
-    fn required(&self, world: &mut World) -> Vec<TypeId>;
+    fn required(&self, _world: &mut World) -> Vec<TypeId> {
+        Vec::new()
+    }
 }
 
 /// Replaces the values of mutable or immutable components. Both kinds of [`Component::Mutability`] implement it, so
@@ -73,9 +91,19 @@ pub trait ReplaceComponent<T> {
     /// Borrows a component, unless it has to be inserted again to change it.
     #[doc(hidden)]
     fn borrow<'a>(entity: &'a mut EntityWorldMut) -> Option<Mut<'a, T>>;
+
+    /// Borrows a mutable component as a query would, even if inserting it again would run hooks or observers.
+    #[doc(hidden)]
+    fn borrow_always<'a>(_entity: &'a mut EntityWorldMut) -> Option<Mut<'a, T>> {
+        None
+    }
 }
 
 impl<T: Component<Mutability = Mutable>> ReplaceComponent<T> for Mutable {
+    fn borrow_always<'a>(entity: &'a mut EntityWorldMut) -> Option<Mut<'a, T>> {
+        entity.get_mut::<T>()
+    }
+
     fn borrow<'a>(entity: &'a mut EntityWorldMut) -> Option<Mut<'a, T>> {
         let archetype = entity.archetype();
         let is_observed = archetype.has_insert_hook()
@@ -116,8 +144,40 @@ impl ValueType {
 
     fn new<T: SharedValue>(name: &'static str, version: u16, is_resource: bool, access: impl Access + 'static) -> Self {
         let (type_id, layout, access) = (TypeId::of::<T>(), Layout::of::<T>(), Arc::new(access));
-        Self { name, name_hash: 0, version, oldest: version, type_id, is_resource, layout, access, stream: None }
-            .named(name)
+        Self {
+            name,
+            name_hash: 0,
+            version,
+            oldest: version,
+            type_id,
+            is_resource,
+            is_synced: false,
+            is_opaque: false,
+            layout,
+            access,
+            stream: None,
+        }
+        .named(name)
+    }
+
+    pub fn opaque<T: 'static>(
+        name: &'static str,
+        version: u16,
+        is_resource: bool,
+        access: impl Access + 'static,
+    ) -> Self {
+        let layout = Layout { type_name: std::any::type_name::<T>(), hash: None, mistakes: Default::default() };
+        Self {
+            type_id: TypeId::of::<T>(),
+            is_opaque: true,
+            layout,
+            ..Self::new::<()>(name, version, is_resource, access)
+        }
+    }
+
+    /// Returns whether this is a resource in the handlers' world.
+    pub fn is_typed_resource(&self) -> bool {
+        self.is_resource && !self.is_opaque
     }
 
     /// Returns whether this is a component, and not one that the room itself keeps in order.
@@ -219,11 +279,15 @@ impl<T: Component<Mutability: ReplaceComponent<T>> + SharedValue> Access for Com
     }
 
     fn required(&self, world: &mut World) -> Vec<TypeId> {
-        let bundle = world.register_bundle::<T>();
-        let required = bundle.contributed_components()[bundle.explicit_components().len()..].to_vec();
-        let type_id = |component| world.components().get_info(component).and_then(|info| info.type_id());
-        required.into_iter().filter_map(type_id).collect()
+        required_by::<T>(world)
     }
+}
+
+/// Returns the types of the components that `T` requires in this world.
+pub(crate) fn required_by<T: Component>(world: &mut World) -> Vec<TypeId> {
+    let id = world.register_component::<T>();
+    let required = world.get_required_components_by_id(id).into_iter().flat_map(|required| required.iter_ids());
+    required.filter_map(|component| world.components().get_info(component)?.type_id()).collect()
 }
 
 impl<T: Resource + SharedValue + Default> Access for Resources<T> {
@@ -257,9 +321,5 @@ impl<T: Resource + SharedValue + Default> Access for Resources<T> {
 
     fn is_canonical(&self, value: ValueRef) -> bool {
         is_canonical(value, self.0)
-    }
-
-    fn required(&self, _: &mut World) -> Vec<TypeId> {
-        Vec::new()
     }
 }

@@ -94,6 +94,11 @@ pub(crate) fn decode_prefix<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
     decode_front(bytes).map(|(value, _)| value)
 }
 
+/// Like [`decode_prefix`], for a type that is known only at run time.
+pub(crate) fn decode_with<'a, S: serde::de::DeserializeSeed<'a>>(seed: S, bytes: &'a [u8]) -> Option<S::Value> {
+    seed.deserialize(&mut Decoder::new(bytes)).ok()
+}
+
 /// Like [`decode_prefix`], but also returns the rest.
 pub(crate) fn decode_front<T: DeserializeOwned>(bytes: &[u8]) -> Option<(T, &[u8])> {
     let mut decoder = Decoder::new(bytes);

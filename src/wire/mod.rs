@@ -25,7 +25,7 @@ pub use blob::{
     PIECE_BYTES, SOUGHT_MAX,
 };
 pub use codec::{DECODE_BYTES_MAX, decode, decode_canonical, encode};
-pub(crate) use codec::{decode_front, decode_prefix, encode_finite_onto, encode_onto, is_finite};
+pub(crate) use codec::{decode_front, decode_prefix, decode_with, encode_finite_onto, encode_onto, is_finite};
 pub use error::{InvitationError, WireError};
 pub(crate) use former_room::FormerRoom;
 pub use frame::{
@@ -40,9 +40,9 @@ pub(crate) use meeting::{Ask, Rank, Stance, Welcome, Where};
 pub use notice::MESSAGE_BYTES_MAX;
 pub(crate) use notice::{Branch, Notice, NumberedMessage};
 #[cfg(feature = "webrtc")]
-pub(crate) use online::{NO_SERVER, is_default_relay};
+pub(crate) use online::is_default_relay;
+pub(crate) use online::{NO_SERVER, nostr_address, nostr_relay};
 pub use online::{PUBLIC_NOSTR_RELAYS, PUBLIC_STUN_SERVERS};
-pub(crate) use online::{nostr_address, nostr_relay};
 pub use outdated_link::OutdatedLink;
 pub(crate) use room_commands::{
     ARRIVAL, BLOB_ANNOUNCEMENT, Expiring, LOAD, Merged, RESERVED, Rules, Worth, bare, is_checkpoint, is_from_room,

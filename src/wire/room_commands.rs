@@ -119,10 +119,12 @@ impl Worth {
     pub fn of(command: &[u8]) -> Self {
         let expiring = Expiring::open(command);
         match name_in(expiring.map_or(command, |expiring| expiring.command)) {
-            b"room:announce_blob" | b"room:arrival" | b"quorum:level" | b"quorum:owned" => Self::Chore,
+            b"room:announce_blob" | b"room:arrival" | b"quorum:couch" | b"quorum:level" | b"quorum:owned" => {
+                Self::Chore
+            }
             // With a time limit, these two take entities from their owners.
             b"room:streams" | b"quorum:take" if expiring.is_none() => Self::Chore,
-            b"quorum:take" | b"quorum:direct" | b"quorum:rules" => Self::Local,
+            b"quorum:take" | b"quorum:direct" | b"quorum:pause" | b"quorum:rules" => Self::Local,
             name if name.starts_with(RESERVED.as_bytes()) => Self::Local,
             _ => Self::Work,
         }

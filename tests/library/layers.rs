@@ -4,7 +4,7 @@ use crate::sources::upward_imports;
 use bevy_quorum_test_support::in_repository;
 
 /// From the bottom up. Modules in one row don't import each other.
-const LAYERS: [&[&str]; 11] = [
+const LAYERS: [&[&str]; 12] = [
     &["raft", "lifecycle", "mutex"],
     &["wire"],
     &["blobs", "link", "storage"],
@@ -14,7 +14,8 @@ const LAYERS: [&[&str]; 11] = [
     &["replicate"],
     &["inspect", "replay"],
     &["page", "realtime"],
-    &["playtest"],
+    &["sync"],
+    &["game", "playtest"],
     &["compat"],
 ];
 

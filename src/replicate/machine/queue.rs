@@ -5,7 +5,7 @@ use crate::{
     raft::{LogIndex, Moment},
     replicate::{Archive, Parent},
     room::{ABSENCE_MIN, MISSED_MAX},
-    state::{Change, OwnerCommand, Portable, StateRegistry, StateWorld, Store, StreamCommand, Tick},
+    state::{Change, Delta, OwnerCommand, Portable, StateRegistry, StateWorld, Store, StreamCommand, Tick},
 };
 use std::collections::VecDeque;
 
@@ -210,7 +210,8 @@ impl Skipping {
     fn hold_events(&mut self, mut executed: Executed) {
         executed.accepted.retain_mut(|accepted| {
             (accepted.changes, accepted.triggers) = Default::default();
-            accepted.value.is_some() && ![Tick::NAME, StreamCommand::NAME, OwnerCommand::NAME].contains(&accepted.name)
+            accepted.value.is_some()
+                && ![Tick::NAME, Delta::NAME, StreamCommand::NAME, OwnerCommand::NAME].contains(&accepted.name)
         });
         if self.restored.is_some() || executed.accepted.is_empty() {
             return self.held.extend(executed.into_settled());

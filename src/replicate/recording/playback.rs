@@ -48,6 +48,7 @@ pub(in crate::replicate) struct Cue {
     is_paused: bool,
 }
 
+/// Replays.
 impl Room {
     /// Plays a [recording](Self::record) in place of a room. [`Playback`] pauses and seeks.
     ///

@@ -33,6 +33,7 @@ struct Writer {
     fingerprints_due: Moment,
 }
 
+/// Recording.
 impl Room {
     /// Records what this app sees of the room, from entering it to leaving it. [`Room::replay`] plays that back.
     ///

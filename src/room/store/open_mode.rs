@@ -126,7 +126,7 @@ fn rejoin(stored: Invitation, invitation: Invitation) -> Result<Invitation, Room
 /// invitation is full. In that case, the new address replaces the oldest `ws://` address, which usually belonged to a
 /// player's machine and may be out of date.
 pub(crate) fn add_or_replace(addresses: &mut Vec<String>, address: &str) {
-    if addresses.iter().any(|it| it == address) {
+    if addresses.iter().any(|it| it == address) || address == crate::wire::NO_SERVER {
         return;
     }
     if addresses.len() >= RENDEZVOUS_MAX {

@@ -43,6 +43,7 @@ pub struct Requested {
     history: &'static History,
     members: &'static mut Members,
     branches: &'static mut Branches,
+    seats: &'static mut Seats,
     patches: &'static mut Patches,
     reporter: &'static mut Reporter,
     whispers: &'static mut Whispers,
@@ -121,6 +122,7 @@ impl RequestedItem<'_, '_> {
             Request::ShutOutOlderBuilds => {
                 self.branches.wanted.iter_mut().for_each(|it| it.spares_older_builds = false)
             }
+            Request::CouchSeats(count) => self.seats.on_couches = count,
             Request::DeleteCopy(number) => self.branches.delete_copy(number),
             Request::CopyReported(number) => self.branches.shelf.note(|notes| _ = notes.unreported.remove(&number)),
             Request::KeepCopy(save, missing) => self.branches.keep_copy(save, missing),

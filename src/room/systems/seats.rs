@@ -31,6 +31,8 @@ pub struct Seats {
     /// Both are empty unless this node leads a room with a maximum.
     seated: BTreeSet<NodeId>,
     waiting: BTreeSet<NodeId>,
+    /// The number of players who share the apps of others.
+    pub on_couches: usize,
     notices_due: Moment,
 }
 
@@ -42,7 +44,9 @@ impl Seats {
 
     /// Returns the number of players, including this node.
     pub fn players(&self, node: &Node) -> usize {
-        self.editors.keys().filter(|it| !self.witnesses.contains(it)).count() + usize::from(!node.config().witness)
+        self.editors.keys().filter(|it| !self.witnesses.contains(it)).count()
+            + usize::from(!node.config().witness)
+            + self.on_couches
     }
 
     /// Tells `node` about a link, unless the other end has to wait for a seat.
@@ -87,7 +91,8 @@ impl Seats {
             let others = self.editors.iter().filter(|(other, _)| plays(other) && !self.seated.contains(other));
             let rank = |(other, (_, since)): (&NodeId, &(_, Moment))| (!membership.may_edit(*other), *since, *other);
             for (.., other) in others.map(rank).collect::<BTreeSet<_>>() {
-                let list = if self.seated.len() < players_max { &mut self.seated } else { &mut waiting };
+                let list =
+                    if self.seated.len() + self.on_couches < players_max { &mut self.seated } else { &mut waiting };
                 list.insert(other);
             }
         }

@@ -15,6 +15,8 @@ mod things;
 
 mod archives;
 mod basics;
+#[cfg(feature = "transform")]
+mod bevy_features;
 #[cfg(feature = "assets")]
 mod blob_assets;
 mod blobs;
@@ -43,6 +45,8 @@ mod leaving;
 #[cfg(feature = "transform")]
 mod levels;
 mod lobby;
+#[cfg(feature = "transform")]
+mod matches;
 mod members;
 mod mistakes;
 #[cfg(feature = "transform")]
@@ -56,6 +60,8 @@ mod ownership;
 mod phase;
 #[cfg(feature = "transform")]
 mod physics;
+#[cfg(feature = "transform")]
+mod places;
 mod prediction;
 mod present;
 mod private;
@@ -72,6 +78,8 @@ mod snapshots;
 mod starter;
 #[cfg(feature = "transform")]
 mod streams;
+#[cfg(feature = "transform")]
+mod syncing;
 #[cfg(feature = "transform")]
 mod taking;
 mod time;

@@ -277,7 +277,13 @@ fn a_long_log_is_replaced_with_a_snapshot_before_a_player_leaves() {
 }
 
 #[test]
-fn a_game_with_a_hundred_types_notices_other_fields() {
+fn a_game_with_hundreds_of_types_notices_other_fields() {
+    refuse_other_fields::<100>("wall");
+    refuse_other_fields::<180>("one of the shared types");
+    refuse_other_fields::<500>("one of the shared types");
+}
+
+fn refuse_other_fields<const TYPES: usize>(expected: &str) {
     #[derive(Component, Serialize, Deserialize, Portable)]
     #[portable(name = "wall")]
     struct PaintedWall(u8);
@@ -285,18 +291,19 @@ fn a_game_with_a_hundred_types_notices_other_fields() {
     #[derive(Component, Serialize, Deserialize)]
     struct Filler;
 
-    fn fill(app: &mut App) -> &mut App {
-        for number in 0..100 {
+    fn fill(app: &mut App, types: usize) -> &mut App {
+        for number in 0..types {
             app.replicate_as::<Filler>(format!("some_component{number:02}").leak());
         }
         app
     }
-    let (mut party, installed) = updatable(false, |app| _ = fill(app).replicate::<Wall>());
-    let [ada] = party.friends();
-    installed.set(|app| _ = fill(app).replicate::<PaintedWall>());
-    let bob = party.invite(ada);
+    let (mut party, installed) = updatable(false, |app| _ = fill(app, TYPES).replicate::<Wall>());
+    let [ada, bob] = party.friends();
+    installed.set(|app| _ = fill(app, TYPES).replicate::<PaintedWall>());
+    let cleo = party.invite(ada);
     party.wait(10);
+    assert!(party.failure(bob).is_none());
     assert!(
-        matches!(party.failure(bob), Some(RoomError::State(StateError::OtherLayout { name, .. })) if *name == *"wall")
+        matches!(party.failure(cleo), Some(RoomError::State(StateError::OtherLayout { name, .. })) if *name == *expected)
     );
 }

@@ -1,0 +1,30 @@
+//! What a game needs: `use bevy_quorum::game::*;`.
+//!
+//! It leaves out the names that games often use themselves. So [`Player`](crate::realtime::Player) is `RoomPlayer` here.
+
+#[cfg(all(feature = "webrtc", any(feature = "signaling", target_arch = "wasm32")))]
+mod entering;
+
+#[cfg(feature = "assets")]
+pub use crate::replicate::BlobAssetPlugin;
+pub use crate::{
+    LOG_FILTER,
+    raft::NodeId,
+    realtime::{
+        Away, Couch, Departing, Directed, Directing, Focus, Levels, LoadLevel, Mine, Owner, Ownership, Placed,
+        Player as RoomPlayer, Predicted, RealtimeAppExt, RelativeTo, Scenery, Stream, Takeable, Teleport,
+        everybody_has_loaded, is_director,
+    },
+    replicate::{
+        CaughtUp, Committed, Connection, CopyKept, GoOn, Outcome, QuorumAppExt, QuorumPlugins, Room, RoomPhase,
+        RoomSave, RoomState, Saved, Settled, SharedEntities, Whispered,
+    },
+    room::RoomError,
+    state::{
+        Blob, Decided, Joined, Left, Lookup, OrReject, Portable, Reject, RoomCommands, Shared, SharedChildOf, SharedId,
+        SharedPause, Tick,
+    },
+    sync::{FromPlayer, SyncAppExt, SyncInterval, Synced},
+};
+#[cfg(all(feature = "webrtc", any(feature = "signaling", target_arch = "wasm32")))]
+pub use entering::open_or_join;

@@ -1,0 +1,125 @@
+//! Further players who share one member's app.
+
+use super::{
+    Away, Owner, Player,
+    players::{Lobby, lowest_free},
+};
+use crate::{
+    raft::NodeId,
+    replicate::{Proposal, QuorumAppExt, Room, SharedIn},
+    room::{ProposeError, Request},
+    state::{COUCH, Decided, Portable, Reject, RoomCommands, Shared, SharedId},
+};
+use bevy_app::prelude::*;
+use bevy_ecs::{entity_disabling::Disabled, prelude::*};
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeSet, sync::Arc};
+
+/// Tells apart the [`Player`]s of one member, from 1 on. The member's first player has none. A shared component.
+#[derive(Component, Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[component(immutable, clone_behavior = Ignore)]
+pub struct Couch(pub u8);
+
+impl Portable for Couch {
+    const NAME: &'static str = "room:couch";
+}
+
+impl Couch {
+    /// The maximum number of players at one app.
+    pub const PLAYERS_MAX: u8 = 8;
+}
+
+/// Gives a new player the game's components.
+#[derive(Resource, Clone)]
+pub(super) struct Equip(pub Arc<dyn Fn(&mut RoomCommands, SharedId, &Player) + Send + Sync>);
+
+#[derive(Serialize, Deserialize)]
+struct SetPlayers(u8);
+
+impl Portable for SetPlayers {
+    const NAME: &'static str = COUCH;
+}
+
+/// Several players at one app.
+impl Room {
+    /// Sets how many people play at this app, after [`allow_couch`](super::RealtimeAppExt::allow_couch).
+    ///
+    /// Each further one gets a [`Player`] with a [`Couch`], and takes a [seat](Self::max_players). It is [`Away`] once the count
+    /// is lowered or the member has left, and returns with the next call. The room rejects the proposal if it has too few seats.
+    ///
+    /// # Errors
+    /// Returns an error if the room isn't ready yet or is closed.
+    pub fn set_couch_players(&self, count: u8) -> Result<Proposal, ProposeError> {
+        self.propose(&SetPlayers(count))
+    }
+}
+
+type Players<'w, 's> = Shared<'w, 's, (&'static Player, Option<&'static Couch>, Has<Away>)>;
+
+pub(super) fn register(app: &mut App) {
+    let equip = app.world().get_resource::<Equip>().expect("call `spawn_players` or `one_per_player` first").clone();
+    let handle = move |command: In<Decided<SetPlayers>>, players: Players, lobby: Lobby, mut room: RoomCommands| {
+        // Another group had seats of its own.
+        let seats = lobby.seats().filter(|_| !command.is_carried());
+        seat(command.author, command.value.0, seats.unwrap_or(usize::MAX), &players, &equip, &mut room)
+    };
+    app.replicate::<Couch>().add_command(handle).add_systems(Last, report_seats);
+}
+
+fn seat(
+    node: NodeId,
+    count: u8,
+    seats: usize,
+    players: &Players,
+    equip: &Equip,
+    room: &mut RoomCommands,
+) -> Result<(), Reject> {
+    if !(1..=Couch::PLAYERS_MAX).contains(&count) {
+        return Err(Reject::because(format!("an app can have 1 to {} players", Couch::PLAYERS_MAX)));
+    }
+    let mut used: BTreeSet<_> = players.iter().map(|(_, (player, ..))| player.number).collect();
+    let present = players.iter().filter(|(_, (.., is_away))| !is_away);
+    let mut present: BTreeSet<_> = present.map(|(_, (player, ..))| player.number).collect();
+    for place in (1..Couch::PLAYERS_MAX).map(Couch) {
+        let former = players.iter().find(|(_, (player, couch, _))| player.node == node && *couch == Some(&place));
+        match former {
+            Some((id, (.., false))) if place.0 >= count => room.insert(id, Away),
+            Some((_, (.., false))) => {}
+            _ if place.0 >= count => {}
+            _ => {
+                let wanted = former.map_or_else(|| lowest_free(&used), |(_, (player, ..))| player.number);
+                let mut numbers = [wanted, lowest_free(&present)].into_iter();
+                let number = numbers.find(|number| *number < seats && !present.contains(number));
+                let player = Player { node, number: number.ok_or(Reject::because("the room has no free seat"))? };
+                used.insert(player.number);
+                present.insert(player.number);
+                if let Some((id, _)) = former {
+                    room.remove::<Away>(id);
+                    room.insert(id, player);
+                } else {
+                    let id = room.spawn((player, place, Owner::fixed(node)));
+                    equip.0(room, id, &player);
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The number of seats that consensus keeps for such players, on the room's entity.
+#[derive(Component, PartialEq)]
+struct Reported(usize);
+
+/// The leader admits members, but knows nothing of the game's state.
+fn report_seats(
+    rooms: Query<(Entity, &Room, Option<&Reported>)>,
+    seated: Query<&SharedIn, (With<Couch>, Without<Away>, Allow<Disabled>)>,
+    mut commands: Commands,
+) {
+    for (entity, room, reported) in &rooms {
+        let count = Reported(seated.iter().filter(|shared_in| shared_in.0 == entity).count());
+        if reported != Some(&count) && room.request(Request::CouchSeats(count.0)) {
+            commands.entity(entity).try_insert(count);
+        }
+    }
+}

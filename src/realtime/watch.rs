@@ -1,0 +1,170 @@
+//! Finds what this app's systems may have done to synced entities and resources.
+
+use super::Placed;
+use crate::{
+    lifecycle::{OnAdd, OnRemove},
+    replicate::{SharedEntities, SharedIn, revival::Synced, shared_state::PrimaryRoom},
+    state::{Portable, SharedChildOf, SharedId, StateRegistry, ValueType},
+    wire::{self, WireError},
+};
+use bevy_app::App;
+use bevy_ecs::{
+    change_detection::Tick, entity::EntityHashSet, entity_disabling::Disabled, prelude::*, system::SystemParam,
+};
+use std::collections::BTreeSet;
+
+/// One value: its entity or the room itself, and its type's number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Key {
+    pub id: SharedId,
+    pub kind: usize,
+}
+
+/// What leaves no change tick behind.
+#[derive(Resource, Default)]
+pub(crate) struct Noticed {
+    /// The entities that have got the marker and aren't shared yet, in that order.
+    pub spawned: Vec<Entity>,
+    pub despawned: BTreeSet<SharedId>,
+    pub removed: Vec<Key>,
+}
+
+impl Noticed {
+    pub fn is_empty(&self) -> bool {
+        self.spawned.is_empty() && self.despawned.is_empty() && self.removed.is_empty()
+    }
+}
+
+/// Which values to look for.
+#[derive(Clone, Copy)]
+pub(crate) enum Search {
+    All,
+    ChangedAfter(Tick),
+    /// Those that may contain an `Entity`.
+    References,
+}
+
+#[derive(Resource, Default)]
+pub(crate) struct Watchers {
+    all: Vec<Watcher>,
+    pub with_entities: BTreeSet<usize>,
+}
+
+struct Watcher {
+    kind: usize,
+    /// Appends the values in a room that have changed after a tick, or all of them.
+    find: Box<dyn FnMut(&World, Entity, Option<Tick>, &mut Vec<Key>) + Send + Sync>,
+}
+
+/// Appends values of the room's synced entities and resources.
+pub(crate) fn find(world: &mut World, room: Entity, search: Search, found: &mut Vec<Key>) {
+    let mut all = std::mem::take(&mut world.resource_mut::<Watchers>().all);
+    for Watcher { kind, find } in &mut all {
+        match search {
+            Search::ChangedAfter(tick) => find(world, room, Some(tick), found),
+            Search::References if !world.resource::<Watchers>().with_entities.contains(kind) => {}
+            Search::All | Search::References => find(world, room, None, found),
+        }
+    }
+    world.resource_mut::<Watchers>().all = all;
+}
+
+/// Appends the encoded value that this app has. Returns `false` if it has none.
+pub(crate) fn read(world: &World, entity: Entity, of: &ValueType, bytes: &mut Vec<u8>) -> Result<bool, WireError> {
+    if of.is_synced || of.name != SharedChildOf::NAME {
+        return of.access.encode(world, entity, bytes);
+    }
+    let Some(parent) = shared_parent(world, entity) else { return Ok(false) };
+    wire::encode_onto(&parent, bytes).map(|()| true)
+}
+
+pub(crate) fn shared_parent(world: &World, entity: Entity) -> Option<SharedChildOf> {
+    world.get(world.get::<ChildOf>(entity)?.parent()).copied().map(SharedChildOf)
+}
+
+type AnySynced = (With<Synced>, Allow<Disabled>);
+
+pub(crate) fn component<T: Component>(app: &mut App, kind: usize) {
+    let mut query = app.world_mut().query_filtered::<(&SharedId, &SharedIn, Ref<T>), AnySynced>();
+    let find = move |world: &World, room: Entity, since: Option<Tick>, found: &mut Vec<Key>| {
+        let now = world.read_change_tick();
+        query.iter(world).for_each(|(id, shared_in, value)| {
+            if since.is_none_or(|since| value.last_changed().is_newer_than(since, now)) && shared_in.0 == room {
+                found.push(Key { id: *id, kind });
+            }
+        });
+    };
+    app.world_mut().resource_mut::<Watchers>().all.push(Watcher { kind, find: Box::new(find) });
+    app.add_observer(move |removed: OnRemove<T>, ids: Ids, mut noticed: ResMut<Noticed>| {
+        noticed.removed.extend(ids.get(removed.entity).map(|id| Key { id, kind }));
+    });
+}
+
+/// The streams of a game that hasn't synced anything yet, each with its type's number.
+#[derive(Resource, Default)]
+struct Unwatched(Vec<(fn(&mut App, usize), usize)>);
+
+/// Syncs a streamed component too, if the game syncs anything now or later.
+pub(super) fn stream<T: Component>(app: &mut App, kind: usize) {
+    app.world_mut().get_resource_or_init::<Unwatched>().0.push((component::<T>, kind));
+    if app.world().contains_resource::<Watchers>() {
+        waiting_streams(app);
+    }
+}
+
+pub(crate) fn waiting_streams(app: &mut App) {
+    for (watch, kind) in app.world_mut().remove_resource::<Unwatched>().unwrap_or_default().0 {
+        if app.world_mut().resource_mut::<StateRegistry>().mark_synced(kind) {
+            watch(app, kind);
+        }
+    }
+}
+
+pub(crate) fn resource<T: Resource>(app: &mut App, kind: usize) {
+    let find = move |world: &World, _: Entity, since: Option<Tick>, found: &mut Vec<Key>| {
+        // A resource without ticks may just have been removed.
+        let ticks = world.get_resource_change_ticks::<T>().zip(since);
+        if ticks.is_none_or(|(ticks, since)| ticks.is_changed(since, world.read_change_tick())) {
+            found.push(Key { id: SharedId::ROOM, kind });
+        }
+    };
+    app.world_mut().resource_mut::<Watchers>().all.push(Watcher { kind, find: Box::new(find) });
+}
+
+#[derive(SystemParam)]
+pub(crate) struct Ids<'w, 's> {
+    synced: Query<'w, 's, &'static SharedId, AnySynced>,
+    rooms: Query<'w, 's, &'static SharedEntities>,
+    primary: Res<'w, PrimaryRoom>,
+}
+
+impl Ids<'_, '_> {
+    /// Returns `None` while the room itself despawns an entity, because it forgets the entity first.
+    fn get(&self, entity: Entity) -> Option<SharedId> {
+        let id = *self.synced.get(entity).ok()?;
+        (self.rooms.get(self.primary.0?).ok()?.get(id) == Some(entity)).then_some(id)
+    }
+}
+
+pub(crate) fn notice_spawn(
+    added: OnAdd<Synced>,
+    local: Query<(), (Without<SharedIn>, Allow<Disabled>)>,
+    mut noticed: ResMut<Noticed>,
+) {
+    noticed.spawned.extend(local.contains(added.entity).then_some(added.entity));
+}
+
+pub(crate) fn notice_despawn(removed: OnRemove<Synced>, ids: Ids, mut noticed: ResMut<Noticed>) {
+    noticed.despawned.extend(ids.get(removed.entity));
+}
+
+/// Takes the new entities that still exist. Those of a level are shared by loading it.
+pub(crate) fn take_spawned(world: &mut World) -> Vec<Entity> {
+    let mut spawned = std::mem::take(&mut world.resource_mut::<Noticed>().spawned);
+    let mut seen = EntityHashSet::new();
+    let is_new = |entity: EntityRef| {
+        entity.contains::<Synced>() && !entity.contains::<SharedIn>() && !entity.contains::<Placed>()
+    };
+    spawned.retain(|entity| world.get_entity(*entity).is_ok_and(is_new) && seen.insert(*entity));
+    spawned
+}

@@ -1,0 +1,155 @@
+//! Checks a delta against the state, and makes all of its changes or none.
+
+use super::{DeltaBody, DeltaOutcome, overtaken};
+use crate::{
+    state::{
+        Accepted, Change, CommandInfo, OrReject, Owner, Portable, Reject, SharedChildOf, SharedId, StateRegistry,
+        StateWorld, Store, ValueType, lookup::Index, mix_bytes, preview::GENERATIONS_MAX,
+    },
+    wire::{self, RESERVED},
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    iter::successors,
+};
+
+const MALFORMED: &str = "the changes can't be decoded";
+
+impl Store {
+    /// Returns a hash of the contested values that these changes would replace or despawn. Their order doesn't matter.
+    pub fn overwritten_by(&self, changes: &[Change], registry: &StateRegistry) -> u64 {
+        let contested: Vec<_> = registry.types().filter(|(_, of)| of.is_contested()).collect();
+        let mut sum = 0_u64;
+        for change in changes {
+            let is_despawn = matches!(change, Change::Despawn(_));
+            for (_, of) in contested.iter().filter(|(kind, _)| is_despawn || change.kind() == Some(*kind)) {
+                if let Some(value) = self.get_ref(change.id(), of.name) {
+                    let place = mix_bytes(of.name_hash, &change.id().0.to_le_bytes());
+                    sum = sum.wrapping_add(mix_bytes(place, value.bytes));
+                }
+            }
+        }
+        sum
+    }
+}
+
+impl ValueType {
+    /// Returns whether a delta may give an entity, or the room itself, a value of this type.
+    pub fn suits_deltas(&self, id: SharedId) -> bool {
+        let is_open = !self.name.starts_with(RESERVED) || [Owner::NAME, SharedChildOf::NAME].contains(&self.name);
+        is_open && self.is_resource == (id == SharedId::ROOM)
+    }
+}
+
+impl StateWorld {
+    pub(super) fn accept_delta(
+        &mut self,
+        body: DeltaBody,
+        info: CommandInfo,
+        outcome: &mut DeltaOutcome,
+    ) -> Result<Accepted, Reject> {
+        let spawns = body.spawns().filter(|ids| ids.iter().all(|id| id.is_lasting())).or_reject(MALFORMED)?;
+        let mut despawns = BTreeSet::from_iter(body.despawns().or_reject(MALFORMED)?);
+        if spawns.iter().any(|id| self.store.contains(*id)) || !despawns.iter().all(|id| self.store.contains(*id)) {
+            return Err(overtaken());
+        }
+        let mut changes: Vec<_> = spawns.iter().copied().map(Change::Spawn).collect();
+        self.read_values(&body, &mut changes)?;
+        changes.extend(despawns.iter().copied().map(Change::Despawn));
+        if self.store.overwritten_by(&changes, &self.registry) != body.overwritten {
+            return Err(overtaken());
+        }
+
+        let parents = self.new_parents(&changes)?;
+        let orphans = self.despawn_descendants(&mut despawns, &parents);
+        let remains = |id| (self.store.contains(id) || spawns.binary_search(&id).is_ok()) && !despawns.contains(&id);
+        if !parents.values().flatten().all(|parent| remains(*parent)) {
+            return Err(overtaken());
+        }
+        // A handler may have despawned an entity. The hash has shown that no contested value vanished with it.
+        changes.retain(|change| change.kind().is_none() || change.id() == SharedId::ROOM || remains(change.id()));
+
+        let owner = self.registry.by_name(Owner::NAME);
+        let mut additions: Vec<_> = changes.extract_if(.., |change| change.kind() == owner).collect();
+        self.stamp_owners(&mut additions, info.index);
+        additions.extend(self.change(SharedId::ROOM, Some(&outcome.stamp)));
+        additions.extend(orphans.into_iter().map(Change::Despawn));
+        changes.extend(additions.iter().cloned());
+
+        let changes = self.apply_delta(changes)?;
+        outcome.additions.extend(additions);
+        outcome.events = body.events;
+        Ok(Accepted::silent(info, changes))
+    }
+
+    fn read_values(&self, body: &DeltaBody, changes: &mut Vec<Change>) -> Result<(), Reject> {
+        let mut kinds = BTreeSet::new();
+        for column in body.columns.iter().filter(|column| !self.registry.has_retired(column.key)) {
+            let kind = self.registry.by_key(column.key).or_reject(MALFORMED)?;
+            let of = self.registry.get(kind);
+            let values = column.changes(kind).or_reject(MALFORMED)?;
+            // The room's own id is the lowest, so the others are like one of these two.
+            let mut ends = values.first().into_iter().chain(values.last());
+            if !(kinds.insert(kind) && of.reads(column.version) && ends.all(|change| of.suits_deltas(change.id()))) {
+                return Err(Reject::because(MALFORMED));
+            }
+            changes.extend(values);
+        }
+        Ok(())
+    }
+
+    /// Returns the parents that these changes set or remove, by their children.
+    fn new_parents(&self, changes: &[Change]) -> Result<BTreeMap<SharedId, Option<SharedId>>, Reject> {
+        let child_of = self.registry.by_name(SharedChildOf::NAME);
+        let mut parents = BTreeMap::new();
+        for change in changes.iter().filter(|change| change.kind() == child_of) {
+            let parent = match change {
+                Change::Set { value, .. } => wire::decode(&value.bytes, usize::MAX).map(Some).or_reject(MALFORMED)?,
+                _ => None,
+            };
+            parents.insert(change.id(), parent);
+        }
+        let parent_of = |id: &SharedId| match parents.get(id) {
+            Some(parent) => *parent,
+            None => self.component::<SharedChildOf>(*id).map(|parent| parent.0),
+        };
+        // This also finds cycles.
+        if parents.keys().any(|child| successors(Some(*child), parent_of).nth(GENERATIONS_MAX).is_some()) {
+            return Err(Reject::because("there are too many generations of entities"));
+        }
+        Ok(parents)
+    }
+
+    /// Adds the descendants that the director hasn't listed, and returns them.
+    fn despawn_descendants(
+        &self,
+        despawns: &mut BTreeSet<SharedId>,
+        new_parents: &BTreeMap<SharedId, Option<SharedId>>,
+    ) -> Vec<SharedId> {
+        let children = self.world.resource::<Index<SharedChildOf>>();
+        let mut open = Vec::from_iter(despawns.iter().copied());
+        let mut added = Vec::new();
+        while let Some(parent) = open.pop() {
+            for child in children.all(&SharedChildOf(parent)) {
+                if !new_parents.contains_key(&child) && despawns.insert(child) {
+                    open.push(child);
+                    added.push(child);
+                }
+            }
+        }
+        added
+    }
+
+    /// Returns the changes that make a difference.
+    fn apply_delta(&mut self, mut changes: Vec<Change>) -> Result<Vec<Change>, Reject> {
+        self.store.fits(&changes, &self.registry).then_some(()).or_reject("the room is full")?;
+        // Only apps decode these, so they can't fail here, and go straight to the store.
+        let is_opaque =
+            |change: &Change| matches!(change, Change::Set { kind, .. } if self.registry.get(*kind).is_opaque);
+        let mut typed: Vec<_> = changes.extract_if(.., |change| !is_opaque(change)).collect();
+        self.apply_all(&mut typed, 0).or_reject("a value can't be decoded after it is encoded")?;
+        changes.sort_by_key(Change::id);
+        typed.extend(self.store.replace(changes, &self.registry));
+        Ok(typed)
+    }
+}

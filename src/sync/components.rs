@@ -1,0 +1,88 @@
+//! Moves synced components between an app's entities and bytes.
+
+use super::{
+    SyncedValue, codec,
+    fields::{self, Fields},
+    watch,
+};
+use crate::{
+    state::{Access, Arrival, ReplaceComponent, ValueRef, required_by},
+    wire::WireError,
+};
+use bevy_app::App;
+use bevy_ecs::prelude::*;
+use bevy_reflect::{ReflectSerialize, TypeInfo, serde::SerializationData};
+use std::{any::TypeId, marker::PhantomData};
+
+pub(super) fn register<T: Component<Mutability: ReplaceComponent<T>> + SyncedValue>(app: &mut App) {
+    let is_resource = required_by::<T>(app.world_mut()).contains(&TypeId::of::<bevy_ecs::resource::IsResource>());
+    assert!(!is_resource, "`{}` is a resource; register it with `sync_resource`", T::type_path());
+    app.register_type::<T>();
+    let access = Components::<T> { fields: plain_fields(app.world(), T::type_info()), marker: PhantomData };
+    if let Some(kind) = super::register::<T>(app, false, access) {
+        watch::component::<T>(app, kind);
+    }
+}
+
+fn plain_fields(world: &World, info: &TypeInfo) -> Option<Fields> {
+    let types = world.resource::<AppTypeRegistry>().read();
+    Fields::of(info, &|info| {
+        types
+            .get(info.type_id())
+            .is_none_or(|it| it.contains::<ReflectSerialize>() || it.contains::<SerializationData>())
+    })
+}
+
+struct Components<T> {
+    fields: Option<Fields>,
+    marker: PhantomData<fn() -> T>,
+}
+
+impl<T: Component<Mutability: ReplaceComponent<T>> + SyncedValue> Components<T> {
+    /// Changes the entity's component in place. Returns the new value if it has to be inserted instead.
+    fn update(&self, entity: &mut EntityWorldMut, value: ValueRef) -> Option<T> {
+        if let Some(fields) = &self.fields
+            && let Some(mut component) = T::Mutability::borrow_always(entity)
+            && fields.decode(&mut *component, &mut &*value.bytes).is_some()
+        {
+            return None;
+        }
+        let new = super::decode_or_log::<T>(entity.world(), value.bytes)?;
+        let overwritten = T::Mutability::borrow_always(entity).and_then(|mut old| fields::overwrite(&mut *old, &new));
+        overwritten.is_none().then_some(new)
+    }
+}
+
+impl<T: Component<Mutability: ReplaceComponent<T>> + SyncedValue> Access for Components<T> {
+    fn encode(&self, world: &World, entity: Entity, bytes: &mut Vec<u8>) -> Result<bool, WireError> {
+        let Some(component) = world.get::<T>(entity) else { return Ok(false) };
+        match &self.fields {
+            Some(fields) => Ok(fields.encode(component, bytes).is_some()),
+            None => codec::encode(world, component, bytes).map(|()| true),
+        }
+    }
+
+    fn set(&self, world: &mut World, entity: Entity, value: ValueRef) -> bool {
+        let Ok(mut entity) = world.get_entity_mut(entity) else { return false };
+        if let Some(new) = self.update(&mut entity, value) {
+            entity.insert(new);
+        }
+        true
+    }
+
+    fn arrive(&self, arrival: &mut Arrival, value: ValueRef) {
+        if let Some(new) = arrival.entity().and_then(|mut entity| self.update(&mut entity, value)) {
+            arrival.add(new);
+        }
+    }
+
+    fn remove(&self, world: &mut World, entity: Entity) {
+        if let Ok(mut entity) = world.get_entity_mut(entity) {
+            entity.remove::<T>();
+        }
+    }
+
+    fn required(&self, world: &mut World) -> Vec<TypeId> {
+        required_by::<T>(world)
+    }
+}

@@ -1,0 +1,261 @@
+//! Ordinary systems write shared state: write the game as if one player were the server, and it survives that player.
+//!
+//! One player's app is the *director*. Its systems spawn, change and despawn [`Synced`] entities, resources and states, and the
+//! room commits the results. They needn't be deterministic. If the director vanishes, another app goes on from the last
+//! committed frame.
+//!
+//! ```
+//! # #[cfg(feature = "playtest")] {
+//! use bevy::prelude::*;
+//! use bevy_quorum::{game::*, playtest::Party};
+//! use std::time::Duration;
+//!
+//! #[derive(Component, Reflect)]
+//! struct Tree;
+//!
+//! #[derive(Message, Reflect)]
+//! struct Plant;
+//!
+//! /// Only the director gets these messages.
+//! fn plant(mut wishes: MessageReader<FromPlayer<Plant>>, mut commands: Commands) {
+//!     for _ in wishes.read() {
+//!         commands.spawn((Tree, Synced));
+//!     }
+//! }
+//!
+//! let mut party = Party::new(7, |app| {
+//!     app.sync::<Tree>().add_player_message::<Plant>().add_systems(Update, plant);
+//! });
+//! let [_, guest] = party.gather();
+//! party.app(guest).world_mut().write_message(Plant);
+//! party.run_for(Duration::from_secs(1));
+//! assert_eq!(party.agree(|world| world.query::<&Tree>().iter(world).count()), 1);
+//! # }
+//! ```
+//!
+//! - The others see the changes of a frame together or not at all. Only [streams](crate::realtime::Stream) have their own pace.
+//! - What another app does to synced things is taken back at the end of its frame. So a setup can run everywhere, and the
+//!   first director's world counts. Run the rules [only in the director](crate::realtime::is_director).
+//! - A type can also be [replicated](crate::replicate::QuorumAppExt::replicate) for handlers. If a handler changes a value
+//!   whose change by the director isn't committed yet, the handler wins, and the director's unconfirmed frames are taken back.
+//! - Like shared resources, syncing follows only one of an app's rooms.
+//!
+//! `docs/tutorial.md` takes a game through this step by step.
+
+mod activity;
+mod capture;
+mod codec;
+mod components;
+mod direction;
+mod fields;
+mod messages;
+mod resources;
+mod revert;
+mod setup;
+mod shape;
+mod states;
+mod tenure;
+
+pub use crate::replicate::revival::Synced;
+pub use messages::{FromPlayer, PLAYER_MESSAGE_BYTES_MAX};
+
+use crate::{
+    realtime::{RealtimeAppExt, StreamSystems, add_once, watch},
+    replicate::{BeforeExit, DirectionHooks, QuorumAppExt, QuorumSystems},
+    state::{Access, Delta, Portable, ReplaceComponent, SharedChildOf, Stamp, StateRegistry, ValueType},
+};
+use bevy_app::prelude::*;
+use bevy_ecs::{component::Mutable, prelude::*};
+use bevy_reflect::{FromReflect, Reflectable};
+use bevy_state::state::FreelyMutableState;
+use direction::Direction;
+use shape::Shape;
+use std::time::Duration;
+
+/// A type that derives `Reflect`. Peers and stores know it by its name without its module, and by its fields.
+///
+/// An `Entity` in it names the same shared entity in every app, and a `Handle` the asset with the same path. A field with
+/// `#[reflect(ignore)]` stays local.
+#[diagnostic::on_unimplemented(message = "`{Self}` can't be synced", note = "add `#[derive(Reflect)]` to it")]
+pub trait SyncedValue: Reflectable + FromReflect {}
+
+#[diagnostic::do_not_recommend]
+impl<T: Reflectable + FromReflect> SyncedValue for T {}
+
+/// How long the director waits after a commit before it commits changed values again. The default is 100 ms.
+///
+/// Spawns, despawns, events and the effects of messages wait for less than a third of that.
+#[derive(Resource, Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SyncInterval(pub Duration);
+
+impl Default for SyncInterval {
+    fn default() -> Self {
+        Self(Duration::from_millis(100))
+    }
+}
+
+/// Registers what the [director's](self) systems write and read. Each method also adds the director.
+///
+/// They panic if two types have the same name.
+pub trait SyncAppExt: std::borrow::BorrowMut<App> {
+    /// Syncs a component of [`Synced`] entities. Their other components stay local: add those in an
+    /// observer of a synced one, which runs in every app.
+    ///
+    /// A component with a [stream](RealtimeAppExt::stream) is synced anyway. The director streams it from its first change on,
+    /// unless it has spawned the entity with another [`Owner`](crate::realtime::Owner).
+    fn sync<T: Component<Mutability: ReplaceComponent<T>> + SyncedValue>(&mut self) -> &mut Self {
+        components::register::<T>(self.borrow_mut());
+        self
+    }
+
+    /// Syncs a resource, including its insertion and removal. A new room begins with its first director's value. An app that
+    /// leaves gets back the value with which it entered.
+    fn sync_resource<T: Resource<Mutability = Mutable> + SyncedValue>(&mut self) -> &mut Self {
+        resources::register::<T>(self.borrow_mut());
+        self
+    }
+
+    /// Syncs a state that the game has initialised, and the `DespawnOnExit` and `DespawnOnEnter` of synced entities.
+    /// In a room, only the director's `NextState` counts, so keep menus in another state.
+    fn sync_state<S: FreelyMutableState + SyncedValue>(&mut self) -> &mut Self {
+        states::register::<S>(self.borrow_mut());
+        self
+    }
+
+    /// Triggers the director's events in the other apps too, once they show the changes of that frame. Use it for sounds and
+    /// effects: an app that is catching up skips them.
+    fn sync_event<T: for<'a> Event<Trigger<'a>: Default> + SyncedValue>(&mut self) -> &mut Self {
+        messages::register_synced_event::<T>(self.borrow_mut());
+        self
+    }
+
+    /// Sends the messages that any player writes to the director, which gets a [`FromPlayer<T>`].
+    ///
+    /// Each takes effect exactly once, and those of one player and type arrive in order. If a director's frame is taken back,
+    /// the next director gets its messages again. So read them in every frame or fixed step, and keep their effects in synced values.
+    fn add_player_message<T: Message + SyncedValue>(&mut self) -> &mut Self {
+        messages::register_message::<T>(self.borrow_mut());
+        self
+    }
+
+    /// Does the same for the events that any player triggers.
+    fn add_player_event<T: Event + SyncedValue>(&mut self) -> &mut Self {
+        messages::register_player_event::<T>(self.borrow_mut());
+        self
+    }
+
+    /// Runs a start-up system as the room's [level](RealtimeAppExt::share_levels), once the app is inside. Its [`Synced`]
+    /// entities then keep their local components in every app, so it has to spawn the same ones in the same order.
+    ///
+    /// All that it spawns is despawned when the app leaves or loads the level again. Don't also observe `LoadLevel`.
+    fn sync_setup<M>(&mut self, setup: impl IntoSystem<(), (), M> + 'static) -> &mut Self {
+        let app: &mut App = self.borrow_mut();
+        add_once(app, SyncPlugin);
+        let setup = app.register_system(setup);
+        setup::register_setup(app, setup);
+        self
+    }
+
+    /// Gives every player a clone of the entity that the game spawns with this component, and disables that model. All of
+    /// its components have to be `Clone`.
+    ///
+    /// Each player writes the streamed components of the clone that is [`Mine`](crate::realtime::Mine), and the director
+    /// writes the other synced ones. This calls [`spawn_players`](RealtimeAppExt::spawn_players).
+    fn one_per_player<T: Component + Clone>(&mut self) -> &mut Self {
+        add_once(self.borrow_mut(), SyncPlugin);
+        setup::register_model::<T>(self.borrow_mut());
+        self
+    }
+}
+
+impl SyncAppExt for App {}
+
+/// Where syncing surrounds the game's systems. Order a rule in `PreUpdate` or `Last` between them.
+#[derive(SystemSet, Debug, Clone, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum SyncSystems {
+    /// In `PreUpdate`: takes back what the room hasn't accepted, and delivers messages and events.
+    Begin,
+    /// In `Last`: commits the director's changes, takes back those of other apps, and sends messages.
+    End,
+}
+
+struct SyncPlugin;
+
+impl Plugin for SyncPlugin {
+    fn build(&self, app: &mut App) {
+        let hooks = DirectionHooks { before_changes: direction::before_changes, after_delta: direction::after_delta };
+        app.add_director()
+            .replicate::<Synced>()
+            .replicate::<SharedChildOf>()
+            .replicate::<Delta>()
+            .replicate::<messages::Unread>()
+            .replicate_resource::<Stamp>()
+            .add_command(messages::store)
+            .insert_resource(hooks)
+            .init_resource::<SyncInterval>()
+            .init_resource::<Direction>()
+            .init_resource::<activity::Activity>()
+            .init_resource::<messages::Mail>()
+            .init_resource::<resources::StartingValues>()
+            .init_resource::<watch::Noticed>()
+            .init_resource::<watch::Watchers>()
+            .add_observer(resources::remember_start)
+            .add_observer(watch::notice_spawn)
+            .add_observer(watch::notice_despawn)
+            .configure_sets(PreUpdate, SyncSystems::Begin.after(QuorumSystems::Apply))
+            .configure_sets(Last, SyncSystems::End.before(StreamSystems::Sample))
+            .add_systems(PreUpdate, direction::begin_frame.in_set(SyncSystems::Begin))
+            .add_systems(
+                RunFixedMainLoop,
+                direction::after_transitions.before(RunFixedMainLoopSystems::BeforeFixedMainLoop),
+            )
+            .add_systems(FixedLast, direction::note_fixed_step)
+            .add_systems(Last, (activity::notice_input, direction::end_frame).chain().in_set(SyncSystems::End))
+            .add_systems(
+                BeforeExit,
+                direction::commit_before_exit.run_if(on_message::<AppExit>).before(StreamSystems::Sample),
+            );
+
+        let mut registry = app.world_mut().resource_mut::<StateRegistry>();
+        registry.allow_deltas();
+        let child_of = registry.by_name(SharedChildOf::NAME).expect("it has just been registered");
+        watch::component::<ChildOf>(app, child_of);
+        watch::waiting_streams(app);
+    }
+}
+
+fn shape_of<T: SyncedValue>(app: &mut App) -> Shape {
+    add_once(app, SyncPlugin);
+    app.register_type::<T>();
+    Shape::of(T::type_info(), &app.world().resource::<AppTypeRegistry>().read())
+}
+
+/// Returns the type's number, or `None` if it is synced already.
+fn register<T: SyncedValue>(app: &mut App, is_resource: bool, access: impl Access + 'static) -> Option<usize> {
+    let shape = shape_of::<T>(app);
+    let opaque = ValueType::opaque::<T>(shape.name, shape.version(), is_resource, access);
+    let kind = app.world_mut().resource_mut::<StateRegistry>().add_synced(opaque)?;
+    if shape.has_entities() {
+        app.world_mut().resource_mut::<watch::Watchers>().with_entities.insert(kind);
+    }
+    Some(kind)
+}
+
+fn decode_or_log<T: SyncedValue>(world: &World, bytes: &[u8]) -> Option<T> {
+    let value = codec::decode(world, bytes);
+    if value.is_none() {
+        tracing::error!(
+            "a `{}` of another player can't be decoded; check that all have the same build",
+            T::type_path()
+        );
+    }
+    value
+}
+
+fn log_unencodable(type_name: &str) {
+    tracing::error!(
+        "a `{type_name}` stays local, because it has a handle without a path or a field that reflection can't serialize; \
+         mark that field with `#[reflect(ignore)]`, or add the component in an observer instead of syncing it"
+    );
+}

@@ -1,0 +1,84 @@
+//! Moves synced resources and states between an app and bytes, and resets them after a match.
+
+use super::{SyncedValue, codec, fields, watch};
+use crate::{
+    lifecycle::OnInsert,
+    replicate::{Room, shared_state::PrimaryRoom},
+    state::{Access, StateRegistry, ValueRef},
+    wire::WireError,
+};
+use bevy_app::App;
+use bevy_ecs::{component::Mutable, prelude::*};
+use std::{any::TypeId, collections::HashMap};
+
+/// What the app's resources were when it entered its room. They have these values until the director commits others.
+#[derive(Resource, Default)]
+pub(super) struct StartingValues(HashMap<TypeId, Vec<u8>>);
+
+/// Where an app has its one value of a type. No bytes stand for a value that it has removed, so one that would encode to
+/// nothing takes one byte.
+pub(super) struct Singleton<T> {
+    pub get: fn(&World) -> Option<&T>,
+    pub put: fn(&mut World, Option<T>),
+}
+
+pub(super) fn register<T: Resource<Mutability = Mutable> + SyncedValue>(app: &mut App) {
+    let access = Singleton::<T> { get: World::get_resource, put: put::<T> };
+    if let Some(kind) = super::register::<T>(app, true, access) {
+        watch::resource::<T>(app, kind);
+    }
+}
+
+fn put<T: Resource<Mutability = Mutable> + SyncedValue>(world: &mut World, new: Option<T>) {
+    let Some(new) = new else { return drop(world.remove_resource::<T>()) };
+    if world.get_resource_mut::<T>().and_then(|mut old| fields::overwrite(&mut *old, &new)).is_none() {
+        world.insert_resource(new);
+    }
+}
+
+impl<T: SyncedValue> Singleton<T> {
+    fn put_encoded(&self, world: &mut World, bytes: &[u8]) {
+        if bytes.is_empty() {
+            (self.put)(world, None);
+        } else if let Some(new) = super::decode_or_log(world, bytes) {
+            (self.put)(world, Some(new));
+        }
+    }
+}
+
+impl<T: SyncedValue> Access for Singleton<T> {
+    fn encode(&self, world: &World, _: Entity, bytes: &mut Vec<u8>) -> Result<bool, WireError> {
+        if let Some(value) = (self.get)(world) {
+            let start = bytes.len();
+            codec::encode(world, value, bytes)?;
+            bytes.resize(bytes.len().max(start + 1), 0);
+        }
+        Ok(true)
+    }
+
+    fn set(&self, world: &mut World, _: Entity, value: ValueRef) -> bool {
+        self.put_encoded(world, value.bytes);
+        true
+    }
+
+    fn remove(&self, world: &mut World, room: Entity) {
+        let Some(start) = world.resource::<StartingValues>().0.get(&TypeId::of::<T>()).cloned() else { return };
+        let mut current = Vec::new();
+        if self.encode(world, room, &mut current).is_err() || current != start {
+            self.put_encoded(world, &start);
+        }
+    }
+}
+
+/// Runs before the room starts. So what a menu has chosen counts, and what an earlier match has changed doesn't.
+pub(super) fn remember_start(entered: OnInsert<Room>, mut world: bevy_ecs::world::DeferredWorld) {
+    if world.resource::<PrimaryRoom>().0.is_some() {
+        return;
+    }
+    for of in world.resource::<StateRegistry>().shared_types().iter().filter(|of| of.is_opaque && of.is_resource) {
+        let mut bytes = Vec::new();
+        if of.access.encode(&world, entered.entity, &mut bytes).is_ok() {
+            world.resource_mut::<StartingValues>().0.insert(of.type_id, bytes);
+        }
+    }
+}

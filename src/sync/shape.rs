@@ -1,0 +1,86 @@
+//! The name under which peers and stores know a reflected type, and a hash of its fields.
+
+use crate::state::{HASHED_VERSIONS, intern, mix_bytes};
+use bevy_ecs::entity::Entity;
+use bevy_reflect::{TypeInfo, TypeRegistry, enums::VariantInfo};
+use std::any::TypeId;
+
+pub(super) struct Shape {
+    /// The same as `derive(Portable)` would choose.
+    pub name: &'static str,
+    hash: u64,
+    /// The types that it contains, in the order of their first appearance.
+    seen: Vec<TypeId>,
+}
+
+impl Shape {
+    pub fn of(info: &TypeInfo, types: &TypeRegistry) -> Self {
+        let name = intern(snake_case(info.type_path_table().short_path()));
+        let mut shape = Self { name, hash: 0, seen: Vec::new() };
+        shape.add_field("", info.type_id(), types);
+        shape
+    }
+
+    pub fn version(&self) -> u16 {
+        self.hash as u16 | HASHED_VERSIONS
+    }
+
+    /// Returns a hash of both the name and the fields.
+    pub fn key(&self) -> u32 {
+        mix_bytes(self.hash, self.name.as_bytes()) as u32
+    }
+
+    pub fn has_entities(&self) -> bool {
+        self.seen.contains(&TypeId::of::<Entity>())
+    }
+
+    fn add(&mut self, text: &str) {
+        self.hash = mix_bytes(self.hash, text.as_bytes());
+    }
+
+    fn add_field(&mut self, name: &str, type_id: TypeId, types: &TypeRegistry) {
+        self.add(name);
+        if let Some(position) = self.seen.iter().position(|seen| *seen == type_id) {
+            return self.add(&position.to_string());
+        }
+        self.seen.push(type_id);
+        match types.get_type_info(type_id) {
+            Some(TypeInfo::Struct(info)) => info.iter().for_each(|it| self.add_field(it.name(), it.type_id(), types)),
+            Some(TypeInfo::TupleStruct(info)) => info.iter().for_each(|it| self.add_field("", it.type_id(), types)),
+            Some(TypeInfo::Tuple(info)) => info.iter().for_each(|it| self.add_field("", it.type_id(), types)),
+            Some(TypeInfo::List(info)) => self.add_field("list", info.item_ty().id(), types),
+            Some(TypeInfo::Set(info)) => self.add_field("set", info.value_ty().id(), types),
+            Some(TypeInfo::Array(info)) => self.add_field(&info.capacity().to_string(), info.item_ty().id(), types),
+            Some(TypeInfo::Map(info)) => {
+                self.add_field("key", info.key_ty().id(), types);
+                self.add_field("value", info.value_ty().id(), types);
+            }
+            Some(TypeInfo::Enum(info)) => info.iter().for_each(|variant| self.add_variant(variant, types)),
+            Some(TypeInfo::Opaque(info)) => self.add(info.type_path_table().short_path()),
+            None => {}
+        }
+        self.add("end");
+    }
+
+    fn add_variant(&mut self, variant: &VariantInfo, types: &TypeRegistry) {
+        self.add(variant.name());
+        match variant {
+            VariantInfo::Struct(info) => info.iter().for_each(|it| self.add_field(it.name(), it.type_id(), types)),
+            VariantInfo::Tuple(info) => info.iter().for_each(|it| self.add_field("", it.type_id(), types)),
+            VariantInfo::Unit(_) => {}
+        }
+    }
+}
+
+/// Leaves a generic type's arguments as they are.
+fn snake_case(short_path: &str) -> String {
+    let (ident, arguments) = short_path.split_at(short_path.find('<').unwrap_or(short_path.len()));
+    let mut name = String::new();
+    for letter in ident.chars() {
+        if letter.is_uppercase() && !name.is_empty() {
+            name.push('_');
+        }
+        name.extend(letter.to_lowercase());
+    }
+    name + &arguments.replace(' ', "")
+}

@@ -1,0 +1,11 @@
+//! Games whose rules are the director's ordinary systems.
+
+pub mod bank;
+
+mod handlers;
+mod meetings;
+mod moving;
+mod seeded;
+mod states;
+mod succession;
+mod values;

@@ -1,0 +1,93 @@
+//! Directors that vanish, are deposed, restart or are updated.
+
+use super::bank::*;
+use crate::{log::Log, things::trio};
+use std::{cell::Cell, rc::Rc};
+
+#[test]
+fn the_next_director_goes_on_with_the_timers_and_the_unread_messages() {
+    let problems = Log::problems(|| {
+        let (mut party, [ada, bob, _]) = trio(bank);
+        let before = party.clock(ada);
+        party.kill(ada);
+        party.world(bob).write_message(Order(1));
+        assert!(party.run_until(ms(1_700), |party| party.director().is_some()));
+        let next = party.director().unwrap();
+        assert!((before - 0.3..before + 0.05).contains(&party.clock(next)));
+        party.run_for(ms(1_000));
+        assert!(party.orders(bob) == [1] && party.clock(bob) > before + 0.4);
+    });
+    assert_eq!(problems, [""; 0]);
+}
+
+#[test]
+fn a_deposed_directors_unconfirmed_changes_are_taken_back() {
+    let (mut party, guests @ [ada, ..]) = trio(|app| _ = app.sync::<Purse>());
+    let [changed, despawned] = [1, 2].map(|coins| party.world(ada).spawn(Purse(coins)).id());
+    party.run_for(ms(400));
+    party.cut_off(ada);
+    let world = party.world(ada);
+    world.spawn(Purse(30)).add_child(changed);
+    world.entity_mut(changed).insert(Purse(10));
+    world.despawn(despawned);
+    party.run_for(ms(4_000));
+    party.network().heal();
+    party.run_for(ms(4_000));
+    assert!(!party.directs(ada));
+    assert_eq!(party.world(ada).get(changed), Some(&Purse(1)));
+    assert_eq!(guests.map(|guest| party.count::<With<Purse>>(guest)), [2; 3]);
+    assert_eq!(party.agree(|world| world.query::<&Purse>().iter(world).map(|it| it.0).sum::<u32>()), 3);
+}
+
+#[test]
+fn a_stored_world_goes_on_without_a_second_setup_and_a_viewer_only_watches() {
+    let mut party = Party::new(7, bank);
+    let [ada] = party.gather();
+    party.world(ada).write_message(Order(1));
+    party.run_for(ms(3_000));
+    party.leave(ada);
+    party.restart(ada);
+    let link =
+        party.room(ada).invitation().unwrap().clone().with_permission(bevy_quorum::raft::Permission::Viewer).unwrap();
+    let viewer = party.join_with(&link);
+    party.run_for(ms(2_000));
+    party.world(viewer).write_message(Order(2));
+    party.run_for(ms(500));
+    assert!(party.orders(viewer) == [1] && party.clock(viewer) > 5.0);
+}
+
+/// Stores a purse with seven coins, and opens that world with another build.
+fn update(new: fn(&mut App)) -> (Party, Guest) {
+    let is_updated = Rc::new(Cell::new(false));
+    let mut party = Party::new(7, move |app| if is_updated.replace(true) { new(app) } else { _ = app.sync::<Purse>() });
+    let [ada] = party.gather();
+    party.world(ada).spawn(Purse(7));
+    party.run_for(ms(200));
+    party.leave(ada);
+    party.restart(ada);
+    party.run_for(ms(2_000));
+    (party, ada)
+}
+
+#[test]
+fn an_update_can_add_retire_and_migrate_types_but_not_change_them_silently() {
+    let (mut party, ada) = update(|app| _ = app.sync::<Name>().sync::<super::bank::Purse>());
+    assert!(party.directs(ada) && party.count::<With<super::bank::Purse>>(ada) == 1);
+    let (mut party, ada) = update(|app| _ = app.sync::<Name>().retire("purse"));
+    assert!(party.directs(ada) && party.count::<With<Synced>>(ada) == 1);
+
+    #[derive(Component, Reflect, Debug, PartialEq, Serialize, Deserialize, Portable)]
+    #[portable(version = 1, migrate = from_coins)]
+    struct Purse(f64);
+    fn from_coins(_: u16, bytes: &[u8]) -> Option<Purse> {
+        Some(Purse(bevy_quorum::wire::decode::<u32>(bytes, 8).ok()?.into()))
+    }
+    let (mut party, ada) = update(|app| _ = app.sync::<Purse>().replicate::<Purse>());
+    assert_eq!(party.the::<With<Synced>>(ada).get(), Some(&Purse(7.0)));
+    let (mut party, ada) = update(|app| _ = app.sync::<Purse>());
+    let state = party.the::<With<Room>>(ada).get::<RoomState>().unwrap().clone();
+    assert!(
+        matches!(&state, RoomState::Failed(it) if it.to_string().contains("\"purse\" with other fields")),
+        "{state:?}"
+    );
+}
