@@ -19,7 +19,8 @@
 //! # }
 //! ```
 //!
-//! Each app adds colliders, joints and materials itself. Leave `RigidBody` to the plugin. avian has to run in its default
+//! Each app adds colliders, joints and materials itself. The plugin sets `RigidBody`, except that a character which the game
+//! makes kinematic stays so. avian has to run in its default
 //! schedule, with `f32`. A game that measures in pixels needs `PhysicsPlugins::with_length_unit`, or carried bodies crawl.
 #![allow(clippy::duplicate_mod, reason = "`physics` is built once for each engine")]
 

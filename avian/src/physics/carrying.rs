@@ -32,6 +32,23 @@ pub(super) fn pick_up(
     }
 }
 
+pub(super) fn check_length_unit(
+    inserted: OnInsert<CarriedBy>,
+    bodies: Query<&RigidBodyColliders>,
+    bounds: Query<&ColliderAabb>,
+    unit: Res<PhysicsLengthUnit>,
+    mut has_warned: Local<bool>,
+) {
+    let colliders = bodies.get(inserted.entity).into_iter().flat_map(|colliders| colliders.iter());
+    let size = colliders.flat_map(|it| bounds.get(it)).map(|it| (it.max - it.min).max_element()).fold(0.0, f32::max);
+    // It would take more than a second to move by its own size.
+    if size > SPEED_MAX * unit.0 && !std::mem::replace(&mut *has_warned, true) {
+        tracing::warn!(
+            "a carried body is {size:.0} units large, so it will crawl; write `PhysicsPlugins::default().with_length_unit({size:.1})`"
+        );
+    }
+}
+
 pub(super) fn let_go(
     removed: OnRemove<CarriedBy>,
     straps: Query<&Strap>,

@@ -2,6 +2,7 @@
 
 mod carrying;
 mod motion;
+mod overlapping;
 mod pushing;
 mod riding;
 mod roles;
@@ -47,6 +48,7 @@ impl Plugin for QuorumPhysicsPlugin {
             .add_whisper::<pushing::Pushes>()
             .add_observer(pushing::receive)
             .add_observer(carrying::pick_up)
+            .add_observer(carrying::check_length_unit)
             .add_observer(carrying::let_go)
             .add_observer(carrying::note_entry)
             .add_systems(
@@ -56,7 +58,13 @@ impl Plugin for QuorumPhysicsPlugin {
                     .after(QuorumSystems::Apply),
             )
             .add_systems(FixedPostUpdate, before_step.before(PhysicsSystems::First))
-            .add_systems(PhysicsSchedule, squeezing::relieve.in_set(SolverSystems::PreSubstep).ambiguous_with_all())
+            .add_systems(
+                PhysicsSchedule,
+                (squeezing::relieve, overlapping::break_ties)
+                    .chain()
+                    .in_set(SolverSystems::PreSubstep)
+                    .ambiguous_with_all(),
+            )
             .add_systems(FixedPostUpdate, (motion::capture, riding::find_platforms).after(PhysicsSystems::Last));
     }
 }

@@ -246,3 +246,15 @@ fn a_departing_body_flies_on_and_collides_with_nothing() {
     assert_steps(&film.concat(), -0.01..0.2);
     assert_eq!(party.find(bob, 0), None);
 }
+
+#[test]
+fn heroes_that_spawn_at_one_point_part_and_come_to_rest() {
+    let (mut party, guests @ [ada, ..]) =
+        trio(|app| game(app.register_required_components_with::<Thing, _>(|| LinearDamping(1.0))));
+    build(&mut party, &guests.map(|guest| (guest, Hero, 0.0, 0.0)));
+    party.run_for(ms(6_000));
+    let places = [0, 1, 2].map(|thing| party.at(ada, thing));
+    for thing in 0..3 {
+        assert!(places[thing].length() < 4.0 && places[thing].distance(places[(thing + 1) % 3]) > 0.9, "{places:?}");
+    }
+}

@@ -6,6 +6,7 @@ mod stack;
 #[allow(dead_code, reason = "the library's tests use the rest")]
 #[path = "../../../tests/library/apps/things.rs"]
 mod things;
+mod vehicles;
 
 use bevy_quorum_avian::*;
 use things::*;
