@@ -30,7 +30,7 @@ static ALLOCATOR: allocations::Counting = allocations::Counting;
 
 const USAGE: &str = "usage: compare core [--quick] [--only TEXT]
        compare replication|streams [--only TEXT]
-       compare profile core|raft-rs|openraft|shared|replicon|streams ROUNDS
+       compare profile core|raft-rs|openraft|shared|synced|replicon|streams ROUNDS
        compare profile streams ROUNDS ENTITIES RECEIVERS";
 
 fn main() {
@@ -49,7 +49,7 @@ fn main() {
         ["profile", "streams", rounds, entities, receivers] => {
             streams::profile(number(rounds), number(entities), number(receivers));
         }
-        ["profile", contender @ ("shared" | "replicon"), rounds] => {
+        ["profile", contender @ ("shared" | "synced" | "replicon"), rounds] => {
             replication::profile(contender, number(rounds));
         }
         ["profile", contender, rounds] => profile::repeat(contender, number(rounds) as u64),

@@ -6,6 +6,7 @@
 mod extent;
 mod replicon;
 mod room;
+mod synced;
 mod values;
 
 use crate::{
@@ -17,6 +18,7 @@ use values::{Number, Text, Unit, Value};
 
 /// The number of entities. All of them change in every frame.
 const ENTITIES: usize = 1_000;
+const RESTING_ENTITIES: usize = 100_000;
 const PEERS: [usize; 4] = [1, 2, 4, 20];
 const FRAMES: u64 = 60;
 const RUNS: usize = 5;
@@ -24,7 +26,7 @@ const RUNS: usize = 5;
 /// A game whose entities can be changed.
 trait Contender {
     /// Starts apps that play together and share the entities. One of them changes the values, and `peers` receive them.
-    fn start(peers: usize) -> Self;
+    fn start(peers: usize, entities: usize) -> Self;
 
     /// Changes all values in one frame. Everybody's frame counts.
     fn change_all(&mut self, frame: u64);
@@ -48,12 +50,15 @@ struct Cost {
 /// Runs the cases whose names contain `only`, and prints a row for each.
 pub fn compare(only: &str) -> Vec<Ratio> {
     println!("\nPer change of one component, for all apps together: median (minimum to maximum) of {RUNS} runs");
-    println!("{:<20} {:>24} {:>24} {:>10} {:>10}", "", "ns, shared", "ns, replicon", "B, shared", "replicon");
+    println!("{:<30} {:>24} {:>24} {:>10} {:>10}", "", "ns, shared", "ns, replicon", "B, shared", "replicon");
     let mut ratios = Vec::new();
     for peers in PEERS {
-        ratios.extend(compare_at::<Number>(peers, only));
-        ratios.extend(compare_at::<Text>(peers, only));
-        ratios.extend(compare_at::<Unit>(peers, only));
+        ratios.extend(compare_ways::<Number>(peers, only));
+        ratios.extend(compare_ways::<Text>(peers, only));
+        ratios.extend(compare_ways::<Unit>(peers, only));
+    }
+    if "sync-rest".contains(only) {
+        ratios.push(compare_at_rest());
     }
     if "extent".contains(only) {
         extent::measure();
@@ -62,6 +67,7 @@ pub fn compare(only: &str) -> Vec<Ratio> {
 }
 
 struct Case {
+    way: &'static str,
     value: &'static str,
     peers: usize,
     /// What is compared.
@@ -70,18 +76,42 @@ struct Case {
 
 impl fmt::Display for Case {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "case=mutate-{} peers={} {}", self.value, self.peers, self.figure)
+        write!(f, "case={}-{} peers={} {}", self.way, self.value, self.peers, self.figure)
     }
 }
 
-fn compare_at<T: Value>(peers: usize, only: &str) -> Vec<Ratio> {
-    let case = |figure| Case { value: T::NAME, peers, figure };
+fn compare_ways<T: Value>(peers: usize, only: &str) -> Vec<Ratio> {
+    let mut ratios = compare_at::<T, room::Game<T>>("mutate", peers, only);
+    ratios.extend(compare_at::<T, synced::Game<T, false>>("sync-always", peers, only));
+    ratios.extend(compare_at::<T, synced::Game<T, true>>("sync", peers, only));
+    ratios
+}
+
+/// Compares the frames of two apps in which nothing changes.
+fn compare_at_rest() -> Ratio {
+    fn nanos(game: &mut impl Contender) -> f64 {
+        game.check(0);
+        cpu::time(|| (0..FRAMES).for_each(|_| game.settle())).as_nanos() as f64
+    }
+    let mut ours = synced::Game::<Number, false>::start(1, RESTING_ENTITIES);
+    let mut theirs = replicon::Game::<Number>::start(1, RESTING_ENTITIES);
+    let (ours, theirs): (Vec<_>, Vec<_>) = (0..RUNS).map(|_| (nanos(&mut ours), nanos(&mut theirs))).unzip();
+    Ratio::of_times(
+        "replication/replicon",
+        &Case { way: "sync", value: "rest", peers: 1, figure: "cpu" },
+        &ours,
+        &theirs,
+    )
+}
+
+fn compare_at<T: Value, C: Contender>(way: &'static str, peers: usize, only: &str) -> Vec<Ratio> {
+    let case = |figure| Case { way, value: T::NAME, peers, figure };
     if !case("").to_string().contains(only) {
         return Vec::new();
     }
     let (mut ours, mut theirs) = (Vec::new(), Vec::new());
     for _ in 0..RUNS {
-        ours.push(measure::<room::Game<T>>(peers));
+        ours.push(measure::<C>(peers));
         theirs.push(measure::<replicon::Game<T>>(peers));
     }
     let figures = |costs: &[Cost], figure: fn(&Cost) -> f64| costs.iter().map(figure).collect::<Vec<_>>();
@@ -89,8 +119,8 @@ fn compare_at<T: Value>(peers: usize, only: &str) -> Vec<Ratio> {
     let [bytes, their_bytes] = [&ours, &theirs].map(|costs| figures(costs, |cost| cost.bytes));
     let [time, their_time] = [&nanos, &their_nanos].map(|nanos| Spread::of(nanos).whole());
     let [size, their_size] = [&bytes, &their_bytes].map(|bytes| Spread::of(bytes).median);
-    let name = format!("{}, peers: {peers}", T::NAME);
-    println!("{name:<20} {time:>24} {their_time:>24} {size:>10.1} {their_size:>10.1}");
+    let name = format!("{way}, {}, peers: {peers}", T::NAME);
+    println!("{name:<30} {time:>24} {their_time:>24} {size:>10.1} {their_size:>10.1}");
     vec![
         Ratio::of_times("replication/replicon", &case("cpu"), &nanos, &their_nanos),
         Ratio::of_times("replication/replicon", &case("bytes"), &bytes, &their_bytes),
@@ -98,7 +128,7 @@ fn compare_at<T: Value>(peers: usize, only: &str) -> Vec<Ratio> {
 }
 
 fn measure<C: Contender>(peers: usize) -> Cost {
-    let mut game = C::start(peers);
+    let mut game = C::start(peers, ENTITIES);
     (0..FRAMES / 4).for_each(|frame| game.change_all(frame));
     game.settle();
     let before = game.bytes_sent();
@@ -118,6 +148,7 @@ pub fn profile(contender: &str, runs: usize) {
     for _ in 0..runs {
         let cost = match contender {
             "shared" => measure::<room::Game<Unit>>(peers),
+            "synced" => measure::<synced::Game<Unit, false>>(peers),
             "replicon" => measure::<replicon::Game<Unit>>(peers),
             other => panic!("unknown contender {other}"),
         };

@@ -1,6 +1,6 @@
 //! A server and its clients with bevy_replicon.
 
-use super::{Contender, ENTITIES, values::Value};
+use super::{Contender, values::Value};
 use bevy::{prelude::*, state::app::StatesPlugin};
 use bevy_replicon::{prelude::*, test_app::ServerTestAppExt};
 use std::marker::PhantomData;
@@ -22,12 +22,12 @@ fn app<T: Value>() -> App {
 }
 
 impl<T: Value> Contender for Game<T> {
-    fn start(peers: usize) -> Self {
+    fn start(peers: usize, entities: usize) -> Self {
         let mut server = app::<T>();
         let mut clients: Vec<App> = (0..peers).map(|_| app::<T>()).collect();
         clients.iter_mut().for_each(|client| server.connect_client(client));
         let entities =
-            (0..ENTITIES).map(|entity| server.world_mut().spawn((Replicated, T::of(entity, 0))).id()).collect();
+            (0..entities).map(|entity| server.world_mut().spawn((Replicated, T::of(entity, 0))).id()).collect();
         let mut game = Self { server, clients, entities, bytes_sent: 0, value: PhantomData };
         game.update();
         game.settle();
@@ -51,7 +51,8 @@ impl<T: Value> Contender for Game<T> {
     }
 
     fn check(&mut self, frame: u64) {
-        let mut expected: Vec<_> = (0..ENTITIES).map(|entity| format!("{:?}", T::of(entity, frame))).collect();
+        let mut expected: Vec<_> =
+            (0..self.entities.len()).map(|entity| format!("{:?}", T::of(entity, frame))).collect();
         expected.sort_unstable();
         for client in &mut self.clients {
             let world = client.world_mut();

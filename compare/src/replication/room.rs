@@ -1,6 +1,6 @@
 //! Peers in a room with shared components.
 
-use super::{Contender, ENTITIES, values::Value};
+use super::{Contender, values::Value};
 use bevy_app::App;
 use bevy_ecs::prelude::*;
 use bevy_quorum::{
@@ -22,7 +22,7 @@ pub struct Game<T> {
 
 /// Spawns the entities.
 #[derive(Serialize, Deserialize, Portable)]
-struct Fill;
+struct Fill(usize);
 
 /// Sets new values.
 #[derive(Serialize, Deserialize)]
@@ -33,8 +33,8 @@ impl<T: Value> Portable for Change<T> {
     const NAME: &'static str = "change";
 }
 
-fn fill<T: Value>(_: In<Decided<Fill>>, mut room: RoomCommands) -> Result<(), Reject> {
-    (0..ENTITIES).for_each(|entity| _ = room.spawn(T::of(entity, 0)));
+fn fill<T: Value>(fill: In<Decided<Fill>>, mut room: RoomCommands) -> Result<(), Reject> {
+    (0..fill.value.0).for_each(|entity| _ = room.spawn(T::of(entity, 0)));
     Ok(())
 }
 
@@ -50,18 +50,18 @@ fn game<T: Value>(app: &mut App) {
 }
 
 impl<T: Value> Contender for Game<T> {
-    fn start(peers: usize) -> Self {
+    fn start(peers: usize, count: usize) -> Self {
         let mut party = Party::new(7, game::<T>).without_restores();
         let host = party.open();
         (0..peers).for_each(|_| _ = party.join());
         party.run_for(Duration::from_secs(10));
         assert_eq!(party.room(host).status().peers.len(), peers, "everybody joins");
-        party.room(host).propose(&Fill).expect("the room is open");
+        party.room(host).propose(&Fill(count)).expect("the room is open");
         party.run_for(Duration::from_secs(1));
         let world = party.app(host).world_mut();
         let mut entities: Vec<_> = world.query::<&SharedId>().iter(world).copied().collect();
         entities.sort_unstable();
-        assert_eq!(entities.len(), ENTITIES, "the entities are spawned");
+        assert_eq!(entities.len(), count, "the entities are spawned");
         Self { party, host, entities, value: PhantomData }
     }
 
@@ -84,12 +84,16 @@ impl<T: Value> Contender for Game<T> {
     }
 
     fn check(&mut self, frame: u64) {
-        let expected: Vec<_> = (0..ENTITIES).map(|entity| T::of(entity, frame)).collect();
-        for player in self.party.players() {
-            let world = self.party.app(player).world_mut();
-            let mut values: Vec<_> = world.query::<(&SharedId, &T)>().iter(world).collect();
-            values.sort_unstable_by_key(|(id, _)| **id);
-            assert!(values.into_iter().map(|(_, value)| value).eq(&expected), "player {} misses changes", player.0);
-        }
+        check::<T>(&mut self.party, self.entities.len(), frame);
+    }
+}
+
+pub fn check<T: Value>(party: &mut Party, entities: usize, frame: u64) {
+    let expected: Vec<_> = (0..entities).map(|entity| T::of(entity, frame)).collect();
+    for player in party.players() {
+        let world = party.app(player).world_mut();
+        let mut values: Vec<_> = world.query::<(&SharedId, &T)>().iter(world).collect();
+        values.sort_unstable_by_key(|(id, _)| **id);
+        assert!(values.into_iter().map(|(_, value)| value).eq(&expected), "player {} misses changes", player.0);
     }
 }

@@ -1,18 +1,19 @@
 //! The components that are replicated: the same three shapes as in replicon's own benchmarks.
 
+use bevy::reflect::Reflect;
 use bevy_ecs::{component::Mutable, prelude::*};
-use bevy_quorum::prelude::*;
+use bevy_quorum::{prelude::*, sync::SyncedValue};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::fmt::Debug;
 
 pub trait Value:
-    Component<Mutability = Mutable> + Portable + Serialize + DeserializeOwned + Clone + PartialEq + Debug
+    Component<Mutability = Mutable> + SyncedValue + Portable + Serialize + DeserializeOwned + Clone + PartialEq + Debug
 {
     /// Returns a value that differs between entities and between frames.
     fn of(entity: usize, frame: u64) -> Self;
 }
 
-#[derive(Component, Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
+#[derive(Component, Clone, Debug, PartialEq, Serialize, Deserialize, Portable, Reflect)]
 pub struct Number(u64);
 
 impl Value for Number {
@@ -21,7 +22,7 @@ impl Value for Number {
     }
 }
 
-#[derive(Component, Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
+#[derive(Component, Clone, Debug, PartialEq, Serialize, Deserialize, Portable, Reflect)]
 pub struct Text(String);
 
 impl Value for Text {
@@ -30,7 +31,7 @@ impl Value for Text {
     }
 }
 
-#[derive(Component, Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
+#[derive(Component, Clone, Debug, PartialEq, Serialize, Deserialize, Portable, Reflect)]
 pub struct Unit {
     health: u32,
     level: u32,
