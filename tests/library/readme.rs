@@ -5,18 +5,23 @@ use bevy_quorum_test_support::in_repository;
 use std::{fs, process::Command};
 
 #[test]
-fn the_readme_shows_the_counter_example() {
+fn the_readme_shows_its_example() {
     let [readme, example] =
-        ["README.md", "examples/counter.rs"].map(|file| fs::read_to_string(in_repository(file)).unwrap());
+        ["README.md", "examples/points.rs"].map(|file| fs::read_to_string(in_repository(file)).unwrap());
     let (_, program) = example.split_once("\n\n").unwrap();
-    assert!(readme.contains(program), "copy examples/counter.rs, without its first comment, into README.md");
+    assert!(readme.contains(program), "copy examples/points.rs, without its first comment, into README.md");
 }
 
 #[test]
-fn two_counters_show_both_scores() {
-    let host = Console::start(&mut Command::new(program("counter")));
-    let command = host.after("cargo run --example counter ");
-    let guest = Console::start(Command::new(program("counter")).arg(command.trim_matches('\'')));
+fn two_players_see_both_scores_with_handlers_and_with_a_director() {
+    show_both_scores("counter", "cargo run --example counter ");
+    show_both_scores("points", "with the argument ");
+}
+
+fn show_both_scores(example: &str, before_link: &str) {
+    let host = Console::start(&mut Command::new(program(example)));
+    let command = host.after(before_link);
+    let guest = Console::start(Command::new(program(example)).arg(command.trim_matches('\'')));
     for player in [&host, &guest] {
         player.find("two players with points", |line| {
             let scores: Vec<u32> = serde_json::from_str(line.strip_prefix("points: ")?).unwrap();

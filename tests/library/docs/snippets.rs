@@ -2,7 +2,7 @@
 #![allow(dead_code, unused_variables)]
 
 use bevy::prelude::*;
-use bevy_quorum::prelude::*;
+use bevy_quorum::game::*;
 use serde::{Deserialize, Serialize};
 
 #[derive(Component, Serialize, Deserialize, Portable)]
@@ -40,20 +40,7 @@ fn testing(game: fn(&mut App)) -> Result {
     Ok(())
 }
 
-fn movement(app: &mut App) {
-    use bevy_quorum::realtime::*;
-
-    app.stream(Stream::transform_2d(2_048.0))       // the world reaches this far from the origin
-        .spawn_players(|_| Transform::default());   // an entity for each player, which that player owns
-
-    fn fly(mut ship: Single<&mut Transform, With<Mine>>, time: Res<Time>) {
-        ship.translation.x += 100.0 * time.delta_secs();
-    }
-}
-
 fn prediction(app: &mut App) {
-    use bevy_quorum::realtime::*;
-
     app.add_command(take_coin).predict::<TakeCoin>();
 }
 
@@ -78,7 +65,7 @@ fn enter(mut commands: Commands) {
 }
 
 fn finding_rooms(room: &Room, typed: &str, host: &str, mut commands: Commands) -> Result {
-    use bevy_quorum::{lobby::*, replicate::RoomList};
+    use bevy_quorum::{lobby::*, raft::Permission, replicate::RoomList};
 
     let code = room.open_code(Permission::Editor)?; // or `Viewer`
     commands.spawn(Room::join_by_code(typed, Place::here())); // on another device
