@@ -1,7 +1,7 @@
 //! *Your players are the server.* Multiplayer state for [Bevy](https://bevy.org) without a game server: the players'
 //! own machines replicate it through Raft consensus over WebRTC.
 //!
-//! All peers in a room apply the same commands in the same order. When the host leaves, the others elect a new leader
+//! All peers in a room apply the same commands in the same order. When their leader leaves, the others elect a new one
 //! and play on. This suits turn-based games, lobbies, inventories, shared boards, and anything else where a change must
 //! happen exactly once and never be lost. For fast games, [`realtime`] adds smooth movement and prediction.
 //!
@@ -50,19 +50,19 @@
 //!
 //! // Two complete apps, in one process and in virtual time.
 //! let mut party = Party::new(7, game);
-//! let [host, guest] = party.gather();
-//! party.room(guest).propose(&DropCoin { worth: 5 })?;
+//! let [ada, bob] = party.gather();
+//! party.room(bob).propose(&DropCoin { worth: 5 })?;
 //! let coin = party.agree(|world| *world.query_filtered::<&SharedId, With<Coin>>().single(world).unwrap());
 //!
-//! party.room(host).propose(&TakeCoin { coin })?;
+//! party.room(ada).propose(&TakeCoin { coin })?;
 //! assert_eq!(party.agree(|world| world.query::<&Coin>().iter(world).count()), 0);
 //! # }
 //! # Ok::<(), bevy_quorum::room::ProposeError>(())
 //! ```
 //!
-//! In the app, the copies are ordinary entities. Add sprites and sounds in observers of their components, for example
+//! In the app, the replicas are ordinary entities. Add sprites and sounds in observers of their components, for example
 //! `On<Add, Coin>`, and look for changes with `Changed<Coin>`. All components of an entity arrive at once. A player who
-//! joins late sees only what exists by then. What the app changes in its copies doesn't reach the others.
+//! joins late sees only what exists by then. What the app changes in its replicas doesn't reach the others.
 //!
 //! A real game adds [`QuorumPlugins`](replicate::QuorumPlugins) to its app and spawns a [`Room`](replicate::Room). The
 //! first player opens the room and sends its [invitation](replicate::Room::invitation) to the others, who use it to
@@ -100,13 +100,13 @@
 //! To try this in two windows on one machine, use `Room::open_here()` and `Room::join(invitation)`. The
 //! [profile](replicate::Room::profile) is a folder that lets a player return to its rooms, so each window needs its own.
 //!
-//! **Only handlers change shared entities for everybody.** A normal system can change this app's copy of a component, but
+//! **Only handlers change what isn't [synced](sync).** A normal system can change this app's replica, but
 //! nobody else sees it, and the next change from the room replaces it. Development builds log a warning then. The exception
 //! is a component that its owner [streams](realtime).
 //!
 //! # Finding what you need
 //!
-//! The [`prelude`] contains what most games need. The rest is in [`replicate`], [`state`] and [`realtime`].
+//! [`game`] contains what most games need. The rest is in [`replicate`], [`state`] and [`realtime`].
 //!
 //! | To … | use … |
 //! |---|---|
@@ -118,7 +118,7 @@
 //! | tell the player that the connection is lost | [`Connection`](replicate::Connection), [`Room::timeout`](replicate::Room::timeout) |
 //! | keep playing without a majority, with [weaker guarantees](#rooms-that-go-on-without-a-majority) | [`Room::go_on`](replicate::Room::go_on), [`GoOn`](replicate::GoOn), [`Rejoined`](replicate::Rejoined) |
 //! | share a world for weeks, save it and load it | [`Room::lasting`](replicate::Room::lasting), [`Room::save`](replicate::Room::save), [`Room::load`](replicate::Room::load) |
-//! | keep a duel going when its host crashes | [`Room::go_on_alone_after`](replicate::Room::go_on_alone_after), [`Rejoined`](replicate::Rejoined) |
+//! | keep a duel going when its leader crashes | [`Room::go_on_alone_after`](replicate::Room::go_on_alone_after), [`Rejoined`](replicate::Rejoined) |
 //! | share components and resources | [`replicate`](replicate::QuorumAppExt::replicate), [`replicate_as`](replicate::QuorumAppExt::replicate_as) for those of other crates, [`replicate_resource`](replicate::QuorumAppExt::replicate_resource) |
 //! | change them | [`add_command`](replicate::QuorumAppExt::add_command), [`propose`](replicate::Room::propose) |
 //! | drop a command that comes too late | [`propose_within`](replicate::Room::propose_within) |

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct SharedLevel {
     number: u32,
     /// Counts how often a level has begun.
-    pub(super) round: u32,
+    pub(crate) round: u32,
     /// A hash of the file from which the entities come, how many of them have come, and whether those are all. So a key
     /// that the room lacks afterwards was destroyed.
     pub(super) file: u64,

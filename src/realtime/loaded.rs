@@ -26,10 +26,10 @@ pub(super) struct Loaded {
 
 /// The entities of the level that this app has loaded last.
 #[derive(Resource)]
-pub(crate) struct PlacedEntities(pub BTreeMap<PlacedKey, Entity>);
+pub(super) struct PlacedEntities(pub BTreeMap<PlacedKey, Entity>);
 
 impl Placed {
-    pub(crate) fn hashed(&self) -> PlacedKey {
+    pub(super) fn hashed(&self) -> PlacedKey {
         PlacedKey(state::mix_bytes(0, self.0.as_bytes()))
     }
 }
@@ -39,7 +39,7 @@ fn describe(world: &World, entity: EntityRef, placed: &Placed) -> (Piece, usize)
     let types = world.resource::<StateRegistry>().types().filter(|(_, of)| of.is_games_component());
     let components = types.filter_map(|(_, of)| {
         let mut bytes = Vec::new();
-        of.access.encode(world, entity.id(), &mut bytes).ok()?.then(|| (of.key(), of.version, bytes.into()))
+        super::tokens::encode(world, entity.id(), of, &mut bytes).ok()?.then(|| (of.key(), of.version, bytes.into()))
     });
     let ancestors =
         || std::iter::successors(entity.get::<ChildOf>(), |of| world.get(of.0)).map(|of| world.get::<Placed>(of.0));

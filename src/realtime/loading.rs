@@ -125,6 +125,7 @@ impl Plugin for LevelsPlugin {
         app.replicate::<PlacedKey>()
             .replicate::<SharedChildOf>()
             .replicate_resource::<SharedLevel>()
+            .insert_resource(state::FindByToken(super::tokens::find_in_field))
             .add_command(level::handle)
             .add_observer(begin)
             .add_observer(end)

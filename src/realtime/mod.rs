@@ -61,6 +61,7 @@ mod stream;
 mod streams;
 mod taking;
 mod timeline;
+pub(crate) mod tokens;
 mod track;
 #[cfg(feature = "transform")]
 mod transform;
@@ -70,7 +71,6 @@ pub use couch::Couch;
 pub use director::{Directed, Directing, Director, is_director};
 pub use frames::RelativeTo;
 pub use level::{Levels, SharedLevel};
-pub(crate) use loaded::PlacedEntities;
 pub use loading::{LOADING_PATIENCE, LevelDiffers, LoadLevel, Placed, Scenery, everybody_has_loaded};
 pub use ownership::Stale;
 pub use players::{Away, Player};

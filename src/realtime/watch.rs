@@ -40,30 +40,25 @@ impl Noticed {
 pub(crate) enum Search {
     All,
     ChangedAfter(Tick),
-    /// Those that may contain an `Entity`.
-    References,
 }
 
 #[derive(Resource, Default)]
 pub(crate) struct Watchers {
     all: Vec<Watcher>,
+    /// The types that contain an `Entity`.
     pub with_entities: BTreeSet<usize>,
 }
 
-struct Watcher {
-    kind: usize,
-    /// Appends the values in a room that have changed after a tick, or all of them.
-    find: Box<dyn FnMut(&World, Entity, Option<Tick>, &mut Vec<Key>) + Send + Sync>,
-}
+/// Appends one type's values in a room that have changed after a tick, or all of them.
+type Watcher = Box<dyn FnMut(&World, Entity, Option<Tick>, &mut Vec<Key>) + Send + Sync>;
 
 /// Appends values of the room's synced entities and resources.
 pub(crate) fn find(world: &mut World, room: Entity, search: Search, found: &mut Vec<Key>) {
     let mut all = std::mem::take(&mut world.resource_mut::<Watchers>().all);
-    for Watcher { kind, find } in &mut all {
+    for find in &mut all {
         match search {
             Search::ChangedAfter(tick) => find(world, room, Some(tick), found),
-            Search::References if !world.resource::<Watchers>().with_entities.contains(kind) => {}
-            Search::All | Search::References => find(world, room, None, found),
+            Search::All => find(world, room, None, found),
         }
     }
     world.resource_mut::<Watchers>().all = all;
@@ -72,7 +67,7 @@ pub(crate) fn find(world: &mut World, room: Entity, search: Search, found: &mut 
 /// Appends the encoded value that this app has. Returns `false` if it has none.
 pub(crate) fn read(world: &World, entity: Entity, of: &ValueType, bytes: &mut Vec<u8>) -> Result<bool, WireError> {
     if of.is_synced || of.name != SharedChildOf::NAME {
-        return of.access.encode(world, entity, bytes);
+        return super::tokens::encode(world, entity, of, bytes);
     }
     let Some(parent) = shared_parent(world, entity) else { return Ok(false) };
     wire::encode_onto(&parent, bytes).map(|()| true)
@@ -94,7 +89,7 @@ pub(crate) fn component<T: Component>(app: &mut App, kind: usize) {
             }
         });
     };
-    app.world_mut().resource_mut::<Watchers>().all.push(Watcher { kind, find: Box::new(find) });
+    app.world_mut().resource_mut::<Watchers>().all.push(Box::new(find));
     app.add_observer(move |removed: OnRemove<T>, ids: Ids, mut noticed: ResMut<Noticed>| {
         noticed.removed.extend(ids.get(removed.entity).map(|id| Key { id, kind }));
     });
@@ -128,7 +123,7 @@ pub(crate) fn resource<T: Resource>(app: &mut App, kind: usize) {
             found.push(Key { id: SharedId::ROOM, kind });
         }
     };
-    app.world_mut().resource_mut::<Watchers>().all.push(Watcher { kind, find: Box::new(find) });
+    app.world_mut().resource_mut::<Watchers>().all.push(Box::new(find));
 }
 
 #[derive(SystemParam)]

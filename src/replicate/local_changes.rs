@@ -68,8 +68,8 @@ impl Watch<'_, '_> {
         *self.is_done = changes.any(|changed| changed.is_newer_than(up_to_date.0, self.ticks.this_run()));
         if *self.is_done {
             tracing::warn!(
-                "a system has changed this app's copy of `{name}`, which nobody else sees and the room may replace; to \
-                 change it for everybody, propose a command"
+                "a system has changed this app's replica of `{name}`, which nobody else sees and the room may replace; to \
+                 change it for everybody, propose a command, or sync it"
             );
         }
     }

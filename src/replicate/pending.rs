@@ -19,6 +19,8 @@ pub(super) struct Pending {
     by_serial: BTreeMap<Serial, Proposal>,
     reads: BTreeSet<Read>,
     closed: bool,
+    /// Whether new proposals wait behind the director's next delta.
+    pub is_holding: bool,
     pub withheld: VecDeque<Withheld>,
 }
 

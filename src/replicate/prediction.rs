@@ -171,7 +171,9 @@ pub(super) fn take_back(world: &mut World, room: Entity) {
 /// Predicts new proposals, and takes back those that have ended. Call this once the app has shown what it can.
 pub(super) fn refresh(world: &mut World, room: Entity) {
     predict_proposals(world, room);
-    let Some(handle) = world.get::<Room>(room).and_then(Room::handle) else { return };
+    let Some(handle) = world.get::<Room>(room).and_then(Room::handle).filter(|it| !it.pending().is_holding) else {
+        return;
+    };
     let Some(predictions) = world.get::<Predictions>(room) else {
         return handle.release_all();
     };
@@ -269,7 +271,7 @@ impl Predictions {
         self.is_outdated |= self.guesses.len() < before;
         let may_edit = room.status().permission.is_some_and(|permission| permission.may_edit());
         for (proposal, command) in pending.made_after(self.seen) {
-            if self.guesses.len() == PREDICTIONS_MAX {
+            if self.guesses.len() == PREDICTIONS_MAX || pending.is_holding {
                 break;
             }
             self.seen = proposal;

@@ -39,7 +39,7 @@ impl Despawned {
         if let Some((_, id)) = self.all.first().filter(|_| !self.is_logged) {
             self.is_logged = true;
             tracing::warn!(
-                "this app has despawned its copy of the shared entity {id}, which still exists for everybody else and \
+                "this app has despawned its replica of the shared entity {id}, which still exists for everybody else and \
                  returns when it changes; propose a command whose handler despawns it"
             );
         }

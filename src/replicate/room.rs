@@ -35,7 +35,7 @@ use std::time::Duration;
 /// | see how things stand | [`status`](Self::status), [`is_caught_up`](Self::is_caught_up), [`read`](Self::read) |
 /// | manage players | [`remove`](Self::remove), [`set_permission`](Self::set_permission), [`renew_invitation`](Self::renew_invitation) |
 /// | keep a world | [`profile`](Self::profile), [`store`](Self::store), [`resume`](Self::resume), [`save`](Self::save), [`load`](Self::load), [`copies`](Self::copies), [`restore_copy`](Self::restore_copy) |
-/// | record and watch | [`record`](Self::record), [`replay`](Self::replay), [`watch`](Self::watch) |
+/// | record and broadcast | [`start_broadcast`](Self::start_broadcast), [`record`](Self::record), [`replay`](Self::replay), [`watch`](Self::watch) |
 /// | choose routes | [`ice_servers`](Self::ice_servers), [`relay_only`](Self::relay_only), [`also_at`](Self::also_at), [`over`](Self::over) |
 /// | outlast absent players | [`witness`](Self::witness), [`continue_as_new`](Self::continue_as_new) |
 ///

@@ -79,7 +79,7 @@ impl RoomHandle {
         }
         let proposal = pending.issue_new_proposal(expired.unwrap_or_else(|| body.clone()), body.clone());
         let proposal = proposal.ok_or(ProposeError::Closed)?;
-        if provisional.is_empty() && pending.withheld.is_empty() {
+        if provisional.is_empty() && pending.withheld.is_empty() && !pending.is_holding {
             drop(pending);
             if !self.request(Request::Propose { ticket: proposal.0, body, lifetime }) {
                 self.pending().settle(proposal);

@@ -23,6 +23,15 @@ pub(super) struct Withheld {
 }
 
 impl RoomHandle {
+    /// Withholds new proposals, or lets the next frame send them.
+    pub(crate) fn hold_proposals(&self, is_holding: bool) {
+        let mut pending = self.pending();
+        pending.is_holding = is_holding;
+        if !is_holding && !pending.withheld.is_empty() {
+            self.shared().wake_app();
+        }
+    }
+
     /// Sends the proposals that no longer name an undecided spawn.
     pub(super) fn release(&self, real: &RealIds, is_undecided: impl Fn(SharedId) -> bool) {
         let mut pending = self.pending();

@@ -23,6 +23,10 @@ impl<'a> Arrival<'a> {
         Self { world, entity, writer: scratch.writer() }
     }
 
+    pub fn world(&self) -> &World {
+        self.world
+    }
+
     /// Returns the entity as it is before the new components. Components that are missing or observed must be
     /// [added](Self::add) instead.
     pub fn entity(&mut self) -> Option<EntityWorldMut<'_>> {

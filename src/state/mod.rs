@@ -19,6 +19,7 @@ mod decided;
 mod delta;
 #[doc(hidden)]
 pub mod derive_support;
+mod entity_fields;
 mod fingerprint;
 mod for_app;
 mod generic_names;
@@ -75,6 +76,7 @@ pub use decided::Decided;
 pub(crate) use delta::{
     DIRECTOR, Delta, DeltaBody, DeltaHead, DeltaOutcome, EncodedEvent, POST, RunDelta, Stamp, overtaken,
 };
+pub(crate) use entity_fields::{FindByToken, is_dangling};
 pub(crate) use fingerprint::{fingerprint, mix_bytes};
 pub(crate) use generic_names::intern;
 pub use handler::CommandHandler;

@@ -1,6 +1,11 @@
 //! Moves values of registered types between worlds and bytes.
 
-use super::{Arrival, Layout, Portable, Streamed, ValueRef, fingerprint::mix_bytes};
+use super::{
+    Arrival, Layout, Portable, Streamed, ValueRef,
+    entity_fields::{self, MapWith, is_dangling, localise},
+    fingerprint::mix_bytes,
+    layout::Mistake,
+};
 use crate::wire::{self, DECODE_BYTES_MAX, WireError};
 use bevy_ecs::{
     change_detection::Tick,
@@ -69,6 +74,11 @@ pub(crate) trait Access: Send + Sync {
     fn set(&self, world: &mut World, entity: Entity, value: ValueRef) -> bool;
     /// Gives an app's entity a component, together with others. Does nothing if the value can't be decoded.
     fn arrive(&self, _arrival: &mut Arrival, _value: ValueRef) {}
+    /// Returns an encoded component with other `#[entities]`, or `None` if the type maps its entities itself.
+    fn map_entities(&self, _value: ValueRef, _map: &dyn Fn(Entity) -> Entity) -> Option<Vec<u8>> {
+        None
+    }
+
     /// Decodes a component. Returns `None` for resources.
     fn decode(&self, _value: ValueRef) -> Option<Box<dyn Any>> {
         None
@@ -131,11 +141,12 @@ struct Resources<T>(Decode<T>);
 impl ValueType {
     pub fn component<T: Component<Mutability: ReplaceComponent<T>> + Portable>() -> Self {
         Self { oldest: T::OLDEST, ..Self::new::<T>(T::NAME, T::VERSION, false, Components::<T>(decode)) }
+            .allowing_mapped::<T>()
     }
 
     /// Registers a component of another crate, which can't implement [`Portable`]. It has only one version.
     pub fn foreign_component<T: Component<Mutability: ReplaceComponent<T>> + SharedValue>(name: &'static str) -> Self {
-        Self::new::<T>(name, 0, false, Components::<T>(decode_foreign))
+        Self::new::<T>(name, 0, false, Components::<T>(decode_foreign)).allowing_mapped::<T>()
     }
 
     pub fn resource<T: Resource + Portable + Default>() -> Self {
@@ -158,6 +169,13 @@ impl ValueType {
             stream: None,
         }
         .named(name)
+    }
+
+    fn allowing_mapped<T: Component + SharedValue>(mut self) -> Self {
+        if self.layout.mistakes.contains(&Mistake::Entity) && entity_fields::are_mapped::<T>() {
+            self.layout.mistakes.remove(&Mistake::Entity);
+        }
+        self
     }
 
     pub fn opaque<T: 'static>(
@@ -246,6 +264,11 @@ impl<T: Component<Mutability: ReplaceComponent<T>> + SharedValue> Access for Com
 
     fn set(&self, world: &mut World, entity: Entity, value: ValueRef) -> bool {
         let Some((value, mut entity)) = (self.0)(value).zip(world.get_entity_mut(entity).ok()) else { return false };
+        let mut value = localise(value, entity.world());
+        if is_dangling(&mut value, entity.world()) {
+            entity.remove::<T>();
+            return true;
+        }
         match T::Mutability::borrow(&mut entity) {
             Some(mut component) => *component = value,
             None => _ = entity.insert(value),
@@ -254,7 +277,10 @@ impl<T: Component<Mutability: ReplaceComponent<T>> + SharedValue> Access for Com
     }
 
     fn arrive(&self, arrival: &mut Arrival, value: ValueRef) {
-        let Some(value) = (self.0)(value) else { return };
+        let Some(mut value) = (self.0)(value).map(|value| localise(value, arrival.world())) else { return };
+        if is_dangling(&mut value, arrival.world()) {
+            return;
+        }
         if let Some(mut entity) = arrival.entity()
             && let Some(mut component) = T::Mutability::borrow(&mut entity)
         {
@@ -262,6 +288,13 @@ impl<T: Component<Mutability: ReplaceComponent<T>> + SharedValue> Access for Com
         } else {
             arrival.add(value);
         }
+    }
+
+    fn map_entities(&self, value: ValueRef, map: &dyn Fn(Entity) -> Entity) -> Option<Vec<u8>> {
+        let mut value = (self.0)(value)?;
+        let mut bytes = Vec::new();
+        T::map_entities(&mut value, &mut MapWith(map));
+        wire::encode_onto(&value, &mut bytes).ok().map(|()| bytes)
     }
 
     fn decode(&self, value: ValueRef) -> Option<Box<dyn Any>> {

@@ -16,6 +16,7 @@ use bytes::Bytes;
 impl Tenure {
     /// Returns the spawns, the changed values and the despawns, each ordered by entity.
     pub fn capture(&mut self, world: &mut World, search: Search) -> Vec<Change> {
+        let search = widened(world, search);
         let mut keys = Vec::new();
         let mut changes = self.share_spawns(world, &mut keys);
         let despawns = self.forget_despawns(world);
@@ -142,6 +143,17 @@ impl Tenure {
             let kinds = [Owner::NAME, Directed::NAME].into_iter().filter_map(|name| registry.by_name(name));
             keys.extend(kinds.map(|kind| Key { id: *id, kind }));
         }
+    }
+}
+
+/// Unchanged values may already refer to an older entity that is only now shared, and it may have shared children.
+fn widened(world: &World, search: Search) -> Search {
+    let Search::ChangedAfter(since) = search else { return search };
+    let mut marked = world.resource::<Noticed>().spawned.iter().filter_map(|entity| world.get_entity(*entity).ok());
+    if marked.all(|entity| entity.spawn_tick().is_newer_than(since, world.read_change_tick())) {
+        search
+    } else {
+        Search::All
     }
 }
 

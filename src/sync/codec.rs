@@ -1,9 +1,8 @@
 //! Encodes reflected values. An `Entity` becomes what all apps call it, and a `Handle` becomes its asset's path.
 
 use crate::{
-    realtime::{Placed, PlacedEntities},
-    replicate::{SharedEntities, placing::PlacedKey, shared_state::PrimaryRoom},
-    state::{SharedId, catch_decoding},
+    realtime::tokens,
+    state::catch_decoding,
     wire::{self, WireError},
 };
 #[cfg(feature = "assets")]
@@ -37,31 +36,6 @@ fn decode_reflected(world: &World, type_id: TypeId, bytes: &[u8]) -> Option<Box<
     })?
 }
 
-/// What all apps call an entity.
-#[derive(Serialize, Deserialize)]
-enum Reference {
-    /// It isn't shared, or no longer exists.
-    Unknown,
-    Shared(SharedId),
-    /// A level's entities refer to each other before they have ids.
-    Placed(PlacedKey),
-}
-
-impl Reference {
-    fn to(world: &World, entity: Entity) -> Self {
-        let placed = world.get::<Placed>(entity).map(|placed| Self::Placed(placed.hashed()));
-        placed.or_else(|| world.get(entity).copied().map(Self::Shared)).unwrap_or(Self::Unknown)
-    }
-
-    fn find(self, world: &World) -> Option<Entity> {
-        match self {
-            Self::Unknown => None,
-            Self::Shared(id) => world.get::<SharedEntities>(world.resource::<PrimaryRoom>().0?)?.get(id),
-            Self::Placed(key) => world.get_resource::<PlacedEntities>()?.0.get(&key).copied(),
-        }
-    }
-}
-
 /// Replaces the fields that mean something else in every app.
 struct Translator<'a>(&'a World);
 
@@ -73,7 +47,7 @@ impl ReflectSerializerProcessor for Translator<'_> {
         serializer: S,
     ) -> Result<Result<S::Ok, S>, S::Error> {
         if let Some(entity) = value.try_downcast_ref::<Entity>() {
-            return Reference::to(self.0, *entity).serialize(serializer).map(Ok);
+            return tokens::of(self.0, *entity).serialize(serializer).map(Ok);
         }
         // Otherwise, it would need Bevy's feature `serialize`.
         if let Some(name) = value.try_downcast_ref::<Name>() {
@@ -96,8 +70,7 @@ impl ReflectDeserializerProcessor for Translator<'_> {
         deserializer: D,
     ) -> Result<Result<Box<dyn PartialReflect>, D>, D::Error> {
         if registration.type_id() == TypeId::of::<Entity>() {
-            let entity = Reference::deserialize(deserializer)?.find(self.0);
-            return Ok(Ok(Box::new(entity.unwrap_or(Entity::PLACEHOLDER))));
+            return Ok(Ok(Box::new(tokens::find(self.0, u64::deserialize(deserializer)?))));
         }
         if registration.type_id() == TypeId::of::<Name>() {
             return Ok(Ok(Box::new(Name::new(String::deserialize(deserializer)?))));

@@ -6,7 +6,7 @@ use super::{
     watch,
 };
 use crate::{
-    state::{Access, Arrival, ReplaceComponent, ValueRef, required_by},
+    state::{Access, Arrival, ReplaceComponent, ValueRef, is_dangling, required_by},
     wire::WireError,
 };
 use bevy_app::App;
@@ -47,7 +47,11 @@ impl<T: Component<Mutability: ReplaceComponent<T>> + SyncedValue> Components<T> 
         {
             return None;
         }
-        let new = super::decode_or_log::<T>(entity.world(), value.bytes)?;
+        let mut new = super::decode_or_log::<T>(entity.world(), value.bytes)?;
+        if is_dangling(&mut new, entity.world()) {
+            entity.remove::<T>();
+            return None;
+        }
         let overwritten = T::Mutability::borrow_always(entity).and_then(|mut old| fields::overwrite(&mut *old, &new));
         overwritten.is_none().then_some(new)
     }

@@ -1,7 +1,10 @@
 //! What happens around each frame: the director commits its changes, and every other app takes its own back.
 
 use super::{
-    SyncInterval, activity, messages, revert,
+    SyncInterval, activity,
+    collisions::Collisions,
+    messages,
+    revert::{self, Additions},
     tenure::Tenure,
     watch::{self, Noticed, Search},
 };
@@ -19,6 +22,8 @@ const URGENT_PART: f64 = 0.3;
 const TRANSITIONS_MAX: u32 = 8;
 /// A delta counts as lost after this many seconds in which a connected room has decided nothing of it.
 const PATIENCE: f64 = 10.0;
+/// An app that was catching up misses the rejection of its delta, so it waits for only this many seconds.
+const DECISION_PATIENCE: f64 = 2.0;
 
 type Directors = QueryState<(Entity, &'static Owner, &'static SharedIn), With<Director>>;
 
@@ -27,6 +32,8 @@ type Directors = QueryState<(Entity, &'static Owner, &'static SharedIn), With<Di
 pub(super) struct Direction {
     tenure: Option<Tenure>,
     tenures: u64,
+    /// The last tenure's last undecided delta, and until when the next tenure waits for it.
+    awaited: Option<(Stamp, f64)>,
     /// Whether the room has a world, and this app isn't its director.
     pub is_following: bool,
     /// Whether a synced state is about to change, and for how many frames that has delayed a delta.
@@ -56,8 +63,8 @@ pub(super) fn begin_frame(world: &mut World, directors: &mut Directors) {
     if let Some(tenure) = direction.tenure.take_if(|it| it.is_broken || Some(it.director) != director) {
         step_down(world, tenure);
     }
-    if world.resource::<Direction>().is_directing() {
-        let has_delivered = room.is_some_and(|room| messages::deliver(world, room));
+    if let Some(tenure) = &world.resource::<Direction>().tenure {
+        let has_delivered = tenure.may_send() && messages::deliver(world, tenure.room);
         world.resource_mut::<Direction>().has_unread |= has_delivered;
         return;
     }
@@ -66,6 +73,8 @@ pub(super) fn begin_frame(world: &mut World, directors: &mut Directors) {
     let is_loading = room.and_then(|room| world.get::<Streams>(room)).is_none_or(Streams::is_loading);
     let was_loading = std::mem::replace(&mut world.resource_mut::<Direction>().was_loading, is_loading);
     if has_world {
+        // Observers may have answered the room's changes with their own.
+        revert_own_changes(world, Additions::KeepOnHandlersEntities);
         revert::discard_spawns(world);
     }
     if let Some(room) = room.filter(|_| was_loading && !is_loading) {
@@ -83,7 +92,7 @@ pub(super) fn after_transitions(world: &mut World) {
     let mut direction = world.resource_mut::<Direction>();
     let has_transitioned = std::mem::take(&mut direction.is_in_transition);
     if direction.is_following && (has_transitioned || !world.resource::<Noticed>().is_empty()) {
-        revert_own_changes(world);
+        revert_own_changes(world, Additions::Remove);
     }
 }
 
@@ -97,7 +106,7 @@ pub(super) fn end_frame(world: &mut World, directors: &mut Directors) {
             commit_changes(world);
         }
     } else if world.resource::<Direction>().is_following {
-        revert_own_changes(world);
+        revert_own_changes(world, Additions::Remove);
     } else {
         // Without a room, a game may spawn and despawn for hours.
         let spawned = watch::take_spawned(world);
@@ -106,6 +115,7 @@ pub(super) fn end_frame(world: &mut World, directors: &mut Directors) {
     if !world.resource::<Direction>().is_directing()
         && let Some(room) = settled_room(world)
         && let Some(director) = own_director(world, room, directors)
+        && !awaits_own_delta(world, room)
     {
         take_over(world, room, director);
     }
@@ -129,6 +139,16 @@ fn own_director(world: &World, room: Entity, directors: &mut Directors) -> Optio
     all.find(|(_, owner, shared_in)| shared_in.0 == room && owner.node() == own).map(|(entity, ..)| entity)
 }
 
+/// If the room accepted a delta of the last tenure, a new tenure would be taken back at once, and read its messages in vain.
+fn awaits_own_delta(world: &World, room: Entity) -> bool {
+    let awaited = world.resource::<Direction>().awaited;
+    awaited.is_some_and(|(stamp, until)| stamp != *world.resource() && seconds(world, room) < until)
+}
+
+fn seconds(world: &World, room: Entity) -> f64 {
+    world.get::<Streams>(room).map_or(0.0, |streams| streams.time().0)
+}
+
 /// This comes at the end of a frame, so the app has entered the room's states without repeating their effects.
 fn take_over(world: &mut World, room: Entity, director: Entity) {
     let number = world.resource::<Direction>().tenures;
@@ -145,17 +165,20 @@ fn step_down(world: &mut World, tenure: Tenure) {
         director.remove::<Mine>();
     }
     messages::forget_delivered(world);
-    if world.resource::<PrimaryRoom>().0 == Some(tenure.room) {
-        revert::revert(world, tenure.room, world.resource::<Direction>().since, &tenure.end());
-    } else {
-        // They belong to the match that this app has left.
-        revert::discard_spawns(world);
+    let room = tenure.room;
+    if world.resource::<PrimaryRoom>().0 == Some(room) {
+        let now = seconds(world, room);
+        messages::hold_proposals(world, room, false);
+        world.resource_mut::<Collisions>().note(tenure.contested, now);
+        world.resource_mut::<Direction>().awaited =
+            tenure.last_undecided().map(|stamp| (stamp, now + DECISION_PATIENCE));
+        revert::revert(world, room, world.resource::<Direction>().since, &tenure.end(), Additions::Remove);
     }
 }
 
-fn revert_own_changes(world: &mut World) {
+fn revert_own_changes(world: &mut World, additions: Additions) {
     if let Some(room) = settled_room(world) {
-        revert::revert(world, room, world.resource::<Direction>().since, &[]);
+        revert::revert(world, room, world.resource::<Direction>().since, &[], additions);
         world.resource_mut::<Direction>().since = world.increment_change_tick();
     }
 }
@@ -180,7 +203,8 @@ fn is_due(world: &mut World) -> bool {
     let direction = world.resource_mut::<Direction>().into_inner();
     let Some(tenure) = &mut direction.tenure else { return false };
     direction.transitions = if direction.is_in_transition { direction.transitions.saturating_add(1) } else { 0 };
-    direction.waited = if is_connected && tenure.is_waiting() { direction.waited + frame.min(1.0) } else { 0.0 };
+    direction.waited =
+        if is_connected && tenure.last_undecided().is_some() { direction.waited + frame.min(1.0) } else { 0.0 };
     tenure.is_broken |= direction.waited > PATIENCE;
     !is_halfway && tenure.may_send() && now >= direction.sent_at + interval
 }
@@ -199,11 +223,12 @@ fn commit(world: &mut World, search: Search) {
         let is_first = matches!(search, Search::All);
         if is_first || !changes.is_empty() || !events.is_empty() {
             tenure.send(world, changes, events);
-            let now = world.get::<Streams>(tenure.room).map_or(0.0, |streams| streams.time().0);
+            let now = seconds(world, tenure.room);
             world.resource_mut::<Direction>().sent_at = now;
             activity::report(world, tenure.room, now, is_first);
         }
     }
+    messages::hold_proposals(world, tenure.room, false);
     world.resource_mut::<Direction>().tenure = Some(tenure);
 }
 
@@ -225,6 +250,7 @@ pub(super) fn after_delta(world: &mut World, room: Entity, outcome: &DeltaOutcom
     }
     let mut direction = world.resource_mut::<Direction>();
     direction.waited = 0.0;
+    direction.awaited.take_if(|(stamp, _)| *stamp == outcome.stamp);
     let is_confirmed = direction.tenure.as_mut().is_some_and(|tenure| tenure.confirm(outcome));
     if !is_replayed {
         messages::receive_events(world, room, outcome);

@@ -11,7 +11,7 @@ use crate::{
     state::{Decided, DeltaOutcome, EncodedEvent, POST, Portable, Reject, RoomCommands, StateRegistry},
 };
 use bevy_app::prelude::*;
-use bevy_ecs::prelude::*;
+use bevy_ecs::{entity_disabling::Disabled, prelude::*};
 use bevy_reflect::Reflect;
 use serde::{Deserialize, Serialize};
 use std::{
@@ -191,9 +191,13 @@ pub(super) fn store(post: In<Decided<Post>>, mut room: RoomCommands) -> Result<(
 pub(super) fn deliver(world: &mut World, room: Entity) -> bool {
     // Systems in `FixedUpdate` wouldn't read them.
     if world.get_resource::<SharedPause>().is_some_and(SharedPause::is_paused) {
+        hold_proposals(world, room, false);
         return false;
     }
     let all = world.run_system_cached_with(take_unread, room).unwrap_or_default();
+    if !all.is_empty() {
+        hold_proposals(world, room, true);
+    }
     for (unread, player) in &all {
         for EncodedEvent { key, bytes } in &unread.messages {
             match world.resource::<Mail>().messages.get(key) {
@@ -205,11 +209,19 @@ pub(super) fn deliver(world: &mut World, room: Entity) -> bool {
     !all.is_empty()
 }
 
+/// A command that answers a message has to follow the delta that consumes the message. Otherwise, the command could end the
+/// tenure first, and the next one would answer the message again.
+pub(super) fn hold_proposals(world: &World, room: Entity, is_holding: bool) {
+    if let Some(handle) = world.get::<Room>(room).and_then(Room::handle) {
+        handle.hold_proposals(is_holding);
+    }
+}
+
 /// Returns them in the order of the log, each with its sender's entity.
 fn take_unread(
     In(room): In<Entity>,
-    unread: Query<(Entity, &Unread, &SharedIn)>,
-    players: Query<(Entity, &Player, &SharedIn), Without<Couch>>,
+    unread: Query<(Entity, &Unread, &SharedIn), Allow<Disabled>>,
+    players: Query<(Entity, &Player, &SharedIn), (Without<Couch>, Allow<Disabled>)>,
     mut commands: Commands,
 ) -> Vec<(Unread, Entity)> {
     let mut all = Vec::new();

@@ -45,10 +45,12 @@
 mod activity;
 mod capture;
 mod codec;
+mod collisions;
 mod components;
 mod direction;
 mod fields;
 mod messages;
+mod model;
 mod resources;
 mod revert;
 mod setup;
@@ -60,12 +62,12 @@ pub use crate::replicate::revival::Synced;
 pub use messages::{FromPlayer, PLAYER_MESSAGE_BYTES_MAX};
 
 use crate::{
-    realtime::{RealtimeAppExt, StreamSystems, add_once, watch},
+    realtime::{RealtimeAppExt, StreamSystems, add_once, tokens, watch},
     replicate::{BeforeExit, DirectionHooks, QuorumAppExt, QuorumSystems},
-    state::{Access, Delta, Portable, ReplaceComponent, SharedChildOf, Stamp, StateRegistry, ValueType},
+    state::{Access, Delta, FindByToken, Portable, ReplaceComponent, SharedChildOf, Stamp, StateRegistry, ValueType},
 };
 use bevy_app::prelude::*;
-use bevy_ecs::{component::Mutable, prelude::*};
+use bevy_ecs::{component::Mutable, entity_disabling::Disabled, prelude::*};
 use bevy_reflect::{FromReflect, Reflectable};
 use bevy_state::state::FreelyMutableState;
 use direction::Direction;
@@ -133,6 +135,7 @@ pub trait SyncAppExt: std::borrow::BorrowMut<App> {
     ///
     /// Each takes effect exactly once, and those of one player and type arrive in order. If a director's frame is taken back,
     /// the next director gets its messages again. So read them in every frame or fixed step, and keep their effects in synced values.
+    /// A command that answers a message follows those effects, but may be lost or repeated when the director changes.
     fn add_player_message<T: Message + SyncedValue>(&mut self) -> &mut Self {
         messages::register_message::<T>(self.borrow_mut());
         self
@@ -152,7 +155,7 @@ pub trait SyncAppExt: std::borrow::BorrowMut<App> {
         let app: &mut App = self.borrow_mut();
         add_once(app, SyncPlugin);
         let setup = app.register_system(setup);
-        setup::register_setup(app, setup);
+        setup::register(app, setup);
         self
     }
 
@@ -163,7 +166,7 @@ pub trait SyncAppExt: std::borrow::BorrowMut<App> {
     /// writes the other synced ones. This calls [`spawn_players`](RealtimeAppExt::spawn_players).
     fn one_per_player<T: Component + Clone>(&mut self) -> &mut Self {
         add_once(self.borrow_mut(), SyncPlugin);
-        setup::register_model::<T>(self.borrow_mut());
+        model::register::<T>(self.borrow_mut());
         self
     }
 }
@@ -190,17 +193,22 @@ impl Plugin for SyncPlugin {
             .replicate::<SharedChildOf>()
             .replicate::<Delta>()
             .replicate::<messages::Unread>()
+            // A game's queries for all synced entities shouldn't find these.
+            .register_required_components::<messages::Unread, Disabled>()
             .replicate_resource::<Stamp>()
             .add_command(messages::store)
             .insert_resource(hooks)
+            .insert_resource(FindByToken(tokens::find_in_field))
             .init_resource::<SyncInterval>()
             .init_resource::<Direction>()
+            .init_resource::<collisions::Collisions>()
             .init_resource::<activity::Activity>()
             .init_resource::<messages::Mail>()
             .init_resource::<resources::StartingValues>()
             .init_resource::<watch::Noticed>()
             .init_resource::<watch::Watchers>()
             .add_observer(resources::remember_start)
+            .add_observer(revert::discard_on_leaving)
             .add_observer(watch::notice_spawn)
             .add_observer(watch::notice_despawn)
             .configure_sets(PreUpdate, SyncSystems::Begin.after(QuorumSystems::Apply))

@@ -2,17 +2,26 @@
 
 use super::{
     Synced,
-    watch::{self, Key, Noticed, Search},
+    watch::{self, Key, Noticed, Search, Watchers},
 };
 use crate::{
-    replicate::{SharedEntities, SharedIn, copies, prediction, revival},
+    lifecycle::OnDiscard,
+    replicate::{SharedEntities, SharedIn, copies, prediction, revival, shared_state::PrimaryRoom},
     state::{Change, Owner, Portable, SharedChildOf, SharedId, Stamp, StateRegistry, Store},
 };
 use bevy_ecs::{change_detection::Tick, prelude::*};
 use std::collections::BTreeSet;
 
+/// What becomes of the synced components that only this app has given an entity.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Additions {
+    Remove,
+    /// Observers complete what a handler spawns in every app, and no director may have committed that yet.
+    KeepOnHandlersEntities,
+}
+
 /// Gives the app the room's state again. `sent` are its own changes that may not be part of that.
-pub(super) fn revert(world: &mut World, room: Entity, since: Tick, sent: &[Change]) {
+pub(super) fn revert(world: &mut World, room: Entity, since: Tick, sent: &[Change], additions: Additions) {
     let mut noticed = world.resource_mut::<Noticed>();
     let mut keys = std::mem::take(&mut noticed.removed);
     let mut ids = std::mem::take(&mut noticed.despawned);
@@ -23,12 +32,18 @@ pub(super) fn revert(world: &mut World, room: Entity, since: Tick, sent: &[Chang
         }
     }
     watch::find(world, room, Search::ChangedAfter(since), &mut keys);
+    if additions == Additions::KeepOnHandlersEntities && !keys.is_empty() {
+        let registry = world.resource::<StateRegistry>();
+        prediction::with_shown(world, room, |store| {
+            keys.retain(|key| store.has_any(key.id, registry.get(key.kind).name) || store.is_directors_spawn(key.id));
+        });
+    }
     if *world.resource::<Stamp>() == Stamp::default() {
         return keep_first_world(world, room, &ids, keys);
     }
     if !ids.is_empty() {
         bring_back(world, room, &ids);
-        watch::find(world, room, Search::References, &mut keys);
+        keys.extend(references(world, room));
     }
     // Children get their former parents before their new ones are despawned.
     revert_values(world, room, keys);
@@ -44,11 +59,32 @@ pub(super) fn discard_spawns(world: &mut World) {
     }
 }
 
+/// The spawns that aren't shared yet belong to the match that this app leaves, unless that has never begun.
+pub(super) fn discard_on_leaving(
+    left: OnDiscard<SharedEntities>,
+    primary: Res<PrimaryRoom>,
+    stamp: Res<Stamp>,
+    mut commands: Commands,
+) {
+    if primary.0 == Some(left.entity) && *stamp != Stamp::default() {
+        commands.queue(discard_spawns);
+    }
+}
+
 /// Maps all `Entity` fields again, because the entities that they name are new.
 pub(super) fn renew_references(world: &mut World, room: Entity) {
-    let mut keys = Vec::new();
-    watch::find(world, room, Search::References, &mut keys);
-    revert_values(world, room, keys);
+    revert_values(world, room, references(world, room));
+}
+
+/// Returns the room's values that may contain an `Entity`.
+fn references(world: &World, room: Entity) -> Vec<Key> {
+    let registry = world.resource::<StateRegistry>();
+    let kinds = &world.resource::<Watchers>().with_entities;
+    let stored = |store: &Store| {
+        let all = kinds.iter().flat_map(|&kind| store.ids().map(move |id| Key { id, kind }));
+        all.filter(|key| store.has_any(key.id, registry.get(key.kind).name)).collect()
+    };
+    prediction::with_shown(world, room, stored).unwrap_or_default()
 }
 
 /// The room has no world yet, so this app's own still has to become that. Only what handlers know is taken back.
@@ -87,8 +123,9 @@ fn revert_values(world: &mut World, room: Entity, mut keys: Vec<Key>) {
     }
     keys.sort();
     keys.dedup();
+    let mut bytes = Vec::new();
     let corrections =
-        |store: &Store| Vec::from_iter(keys.iter().filter_map(|key| correction(world, room, store, *key)));
+        |store: &Store| Vec::from_iter(keys.iter().filter_map(|key| correction(world, room, store, *key, &mut bytes)));
     let corrections = prediction::with_shown(world, room, corrections).unwrap_or_default();
     copies::show(world, room, &corrections);
 
@@ -101,17 +138,25 @@ fn revert_values(world: &mut World, room: Entity, mut keys: Vec<Key>) {
 }
 
 /// Returns the change that gives the app the stored value, unless it has that.
-fn correction(world: &World, room: Entity, store: &Store, Key { id, kind }: Key) -> Option<Change> {
+fn correction(
+    world: &World,
+    room: Entity,
+    store: &Store,
+    Key { id, kind }: Key,
+    bytes: &mut Vec<u8>,
+) -> Option<Change> {
     let of = world.resource::<StateRegistry>().get(kind);
-    let stored = store.get(id, of.name);
+    let stored = store.get_ref(id, of.name);
     let entity = match id {
         SharedId::ROOM if of.is_opaque && stored.is_none() => return None,
         SharedId::ROOM => room,
-        _ if !store.contains(id) || (of.stream.is_some() && store.has_any(id, Owner::NAME)) => return None,
+        _ if (stored.is_none() && !store.contains(id)) || (of.stream.is_some() && store.has_any(id, Owner::NAME)) => {
+            return None;
+        }
         _ => copies::find(world, room, id)?,
     };
-    let mut bytes = Vec::new();
+    bytes.clear();
     // A value that can't be encoded is local.
-    let own = watch::read(world, entity, of, &mut bytes).ok()?.then_some(&*bytes);
-    (own != stored.as_ref().map(|value| &*value.bytes)).then(|| Change::to(id, kind, stored))
+    let own = watch::read(world, entity, of, bytes).ok()?.then_some(bytes.as_slice());
+    (own != stored.map(|value| value.bytes)).then(|| Change::to(id, kind, store.get(id, of.name)))
 }

@@ -1,106 +1,93 @@
-//! Makes a game's own start-up system its level, and one of its entities the model for every player's.
+//! Makes a game's own start-up systems its level.
 
-use super::{Synced, watch::Noticed};
+use super::{
+    SyncAppExt, SyncSystems,
+    watch::{self, Noticed},
+};
 use crate::{
-    lifecycle::OnAdd,
-    realtime::{LoadLevel, Placed, Player, RealtimeAppExt, Scenery},
-    replicate::{QuorumSystems, SharedIn},
+    realtime::{LoadLevel, Placed, RealtimeAppExt, Scenery, SharedLevel, is_director},
+    state::{StateRegistry, ValueRef},
 };
 use bevy_app::prelude::*;
 use bevy_ecs::{
-    bundle::InsertMode,
     entity::EntityHashSet,
     entity_disabling::Disabled,
     prelude::*,
     resource::IsResource,
     system::{SystemId, SystemIdMarker},
 };
+use bevy_reflect::Reflect;
+use std::collections::BTreeMap;
 
-/// The game's start-up systems, in order.
 #[derive(Resource, Default)]
-struct Setups(Vec<SystemId>);
+struct Setups {
+    systems: Vec<SystemId>,
+    /// The synced resources that they have changed in this app. Nobody directs while a level loads, so that is taken back.
+    written: EncodedResources,
+}
 
-/// Marks the disabled entity whose components every player gets.
-#[derive(Component)]
-#[component(clone_behavior = Ignore)]
-struct Model;
+/// By their types' numbers.
+type EncodedResources = BTreeMap<usize, Vec<u8>>;
 
-/// Marks a player that has got them.
-#[derive(Component)]
-struct Modelled;
+/// The round of the level for which a director has repeated those changes. The first delta has those of round zero.
+#[derive(Resource, Reflect, Default)]
+struct SetUpRound(u32);
 
-pub(super) fn register_setup(app: &mut App, setup: SystemId) {
+pub(super) fn register(app: &mut App, setup: SystemId) {
     if !app.world().contains_resource::<Setups>() {
-        app.share_levels().init_resource::<Setups>().add_observer(|load: On<LoadLevel>, mut commands: Commands| {
+        let is_due = |level: Res<SharedLevel>, done: Res<SetUpRound>| level.round != done.0;
+        app.share_levels().init_resource::<Setups>().init_resource::<SetUpRound>().sync_resource::<SetUpRound>();
+        app.add_systems(
+            PreUpdate,
+            repeat_writes
+                .run_if(is_director)
+                .run_if(is_due)
+                .in_set(SyncSystems::Begin)
+                .before(super::direction::begin_frame),
+        );
+        app.add_observer(|load: On<LoadLevel>, mut commands: Commands| {
             commands.queue(run_setups);
             commands.queue(load.finish(""));
         });
     }
-    app.world_mut().resource_mut::<Setups>().0.push(setup);
+    app.world_mut().resource_mut::<Setups>().systems.push(setup);
 }
 
 fn run_setups(world: &mut World) -> Result {
     let mut entities =
         world.query_filtered::<Entity, (Without<IsResource>, Without<SystemIdMarker>, Allow<Disabled>)>();
     let before: EntityHashSet = entities.iter(world).collect();
+    let resources = encode_resources(world);
     let earlier = std::mem::take(&mut world.resource_mut::<Noticed>().spawned);
-    for setup in world.resource::<Setups>().0.clone() {
+    for setup in world.resource::<Setups>().systems.clone() {
         world.run_system(setup)?;
     }
-    for (number, entity) in super::watch::take_spawned(world).into_iter().enumerate() {
+    for (number, entity) in watch::take_spawned(world).into_iter().enumerate() {
         world.entity_mut(entity).insert(Placed::key(number.to_string()));
     }
     world.resource_mut::<Noticed>().spawned = earlier;
     let new: Vec<_> = entities.iter(world).filter(|entity| !before.contains(entity)).map(|it| (it, Scenery)).collect();
     world.insert_batch(new);
+
+    let mut written = encode_resources(world);
+    written.retain(|kind, bytes| resources.get(kind) != Some(bytes));
+    world.resource_mut::<Setups>().written = written;
     Ok(())
 }
 
-pub(super) fn register_model<T: Component + Clone>(app: &mut App) {
-    app.spawn_players(|_| Synced)
-        .add_observer(set_aside::<T>)
-        .add_systems(PreUpdate, dress_players.after(QuorumSystems::Apply).before(super::SyncSystems::Begin));
-}
-
-fn set_aside<T: Component>(
-    added: OnAdd<T>,
-    local: Query<(), Without<SharedIn>>,
-    former: Query<Entity, (With<Model>, With<Disabled>)>,
-    mut commands: Commands,
-) {
-    if local.contains(added.entity) {
-        former.iter().for_each(|model| commands.entity(model).try_despawn());
-        commands.entity(added.entity).remove::<Synced>().insert((Model, Disabled));
-    }
-}
-
-fn dress_players(
-    model: Single<(Entity, Option<Ref<Children>>), (With<Model>, With<Disabled>)>,
-    players: Query<Entity, (With<Player>, Without<Modelled>)>,
-    mut commands: Commands,
-) {
-    let (model, children) = model.into_inner();
-    if children.is_some_and(|children| children.is_changed()) {
-        commands.entity(model).insert_recursive::<Children>(Disabled);
-    }
-    for player in &players {
-        commands.queue(move |world: &mut World| dress(world, model, player));
-    }
-}
-
-/// A player keeps the values that the room has for it.
-fn dress(world: &mut World, model: Entity, player: Entity) {
-    world.entity_mut(player).insert(Modelled);
-    world.entity_mut(model).clone_with_opt_out(player, |cloner| {
-        cloner.without_required_by_components(|cloner| _ = cloner.deny::<(Disabled, Scenery, Synced)>());
-        cloner.insert_mode(InsertMode::Keep).linked_cloning(true);
+fn encode_resources(world: &World) -> EncodedResources {
+    let synced = world.resource::<StateRegistry>().types().filter(|(_, of)| of.is_synced && of.is_resource);
+    let encoded = synced.filter_map(|(kind, of)| {
+        let mut bytes = Vec::new();
+        of.access.encode(world, Entity::PLACEHOLDER, &mut bytes).ok()?.then_some((kind, bytes))
     });
-    let player = world.entity(player);
-    let own = [world.component_id::<Model>(), world.component_id::<Disabled>(), world.component_id::<Scenery>()];
-    let components = world.inspect_entity(model).into_iter().flatten().filter(|info| !own.contains(&Some(info.id())));
-    for info in components.filter(|info| !player.contains_id(info.id())) {
-        if matches!(info.clone_behavior(), bevy_ecs::component::ComponentCloneBehavior::Default) {
-            tracing::warn!("players don't get `{}` of their model; derive `Clone` for all its components", info.name());
-        }
+    encoded.collect()
+}
+
+fn repeat_writes(world: &mut World) {
+    let types = world.resource::<StateRegistry>().shared_types();
+    for (kind, bytes) in world.resource::<Setups>().written.clone() {
+        types[kind].access.set(world, Entity::PLACEHOLDER, ValueRef { version: types[kind].version, bytes: &bytes });
     }
+    world.resource_mut::<SetUpRound>().0 = world.resource::<SharedLevel>().round;
 }

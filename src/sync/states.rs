@@ -7,12 +7,24 @@ use crate::{
 };
 use bevy_app::prelude::*;
 use bevy_ecs::prelude::*;
+use bevy_reflect::Reflect;
 use bevy_state::{prelude::*, state::FreelyMutableState};
-use std::any::TypeId;
+use std::{any::TypeId, marker::PhantomData};
 
 /// The room's state, until this app has begun its transition.
 #[derive(Resource)]
 struct Arrived<S: FreelyMutableState>(Option<S>);
+
+/// Counts the directors' transitions, so that the others also follow one that leads back to the same state.
+#[derive(Resource, Reflect)]
+struct SyncedTransitions<S> {
+    count: u32,
+    /// The count that this app has followed. `None` after a match, whose setup has to run again for the next.
+    #[reflect(ignore)]
+    followed: Option<u32>,
+    #[reflect(ignore)]
+    state: PhantomData<S>,
+}
 
 pub(super) fn register<S: FreelyMutableState + SyncedValue>(app: &mut App) {
     // The next director needs these too.
@@ -24,8 +36,10 @@ pub(super) fn register<S: FreelyMutableState + SyncedValue>(app: &mut App) {
     let Some(kind) = super::register::<S>(app, true, access) else { return };
     watch::resource::<State<S>>(app, kind);
     app.insert_resource(Arrived::<S>(None))
+        .insert_resource(SyncedTransitions::<S> { count: 0, followed: Some(0), state: PhantomData })
+        .sync_resource::<SyncedTransitions<S>>()
         .add_systems(PreUpdate, follow::<S>.after(SyncSystems::Begin))
-        .add_systems(Last, await_transition::<S>.before(SyncSystems::End));
+        .add_systems(Last, (count_transitions::<S>, await_transition::<S>).chain().before(SyncSystems::End));
 }
 
 fn current<S: FreelyMutableState>(world: &World) -> Option<&S> {
@@ -39,18 +53,42 @@ fn follow<S: FreelyMutableState>(
     primary: Res<PrimaryRoom>,
     rooms: Query<&Room>,
     mut direction: ResMut<Direction>,
+    mut transitions: ResMut<SyncedTransitions<S>>,
+    mut played: Local<Option<Entity>>,
 ) {
+    let transitions = transitions.bypass_change_detection();
+    if played.take_if(|played| Some(*played) != primary.0).is_some() {
+        transitions.followed = None;
+    }
+    if direction.is_following || direction.is_directing() {
+        *played = primary.0;
+    }
     match primary.0.and_then(|room| rooms.get(room).ok()) {
         // `OnEnter` should find the room's entities.
         Some(room) if !room.is_caught_up() => return,
         Some(_) if direction.is_following => next.reset(),
         _ => {}
     }
-    let other = arrived.0.take().filter(|arrived| state.is_none_or(|state| state.get() != arrived));
+    let current = state.as_ref().map(|state| state.get());
+    let enters_again = transitions.followed.replace(transitions.count) != Some(transitions.count);
+    let wanted = arrived.0.take().or_else(|| current.cloned());
+    let other = wanted.filter(|wanted| enters_again || current != Some(wanted));
     // A player who leaves may have chosen a state already.
     if let Some(other) = other.filter(|_| matches!(*next, NextState::Unchanged)) {
         next.set(other);
         direction.is_in_transition = true;
+    }
+}
+
+fn count_transitions<S: FreelyMutableState>(
+    mut events: MessageReader<StateTransitionEvent<S>>,
+    direction: Res<Direction>,
+    mut transitions: ResMut<SyncedTransitions<S>>,
+) {
+    let entered = events.read().filter(|event| event.exited != event.entered || event.allow_same_state_transitions);
+    if entered.count() > 0 && direction.is_directing() {
+        transitions.count = transitions.count.wrapping_add(1);
+        transitions.followed = Some(transitions.count);
     }
 }
 

@@ -34,6 +34,8 @@ pub(super) struct Tenure {
     /// The types whose encoding has failed and has been logged.
     pub unencodable: BTreeSet<usize>,
     pub is_broken: bool,
+    /// The type whose change by a handler has broken it.
+    pub contested: Option<&'static str>,
     next: DeltaHead,
     /// The stamp in the room's state, as far as this app's own deltas explain it.
     confirmed: Stamp,
@@ -64,6 +66,7 @@ impl Tenure {
             next_id,
             unencodable: BTreeSet::new(),
             is_broken: false,
+            contested: None,
             next: DeltaHead { director: *world.get(director)?, stamp, after: confirmed },
             confirmed,
             undecided: VecDeque::new(),
@@ -75,14 +78,14 @@ impl Tenure {
         self.undecided.len() < UNDECIDED_MAX && bytes < UNDECIDED_BYTES_MAX
     }
 
-    pub fn is_waiting(&self) -> bool {
-        !self.undecided.is_empty()
+    pub fn last_undecided(&self) -> Option<Stamp> {
+        self.undecided.back().map(|sent| sent.stamp)
     }
 
     /// Proposes the [captured](Self::capture) changes.
     pub fn send(&mut self, world: &World, mut changes: Vec<Change>, events: Vec<EncodedEvent>) {
         let registry = world.resource::<StateRegistry>();
-        let body = DeltaBody::new(&changes, self.expected.overwritten_by(&changes, registry), events, registry);
+        let body = DeltaBody::new(&changes, self.expected.guards_for(&changes, registry), events, registry);
         let body = Bytes::from(wire::encode(&body).expect("it contains only numbers and bytes"));
         if body.len() > Delta::BYTES_MAX {
             tracing::error!(
@@ -121,7 +124,11 @@ impl Tenure {
     /// Takes changes that the app is about to show, and that its own systems haven't made.
     pub fn follow(&mut self, world: &World, changes: &[Change]) {
         let registry = world.resource::<StateRegistry>();
-        self.is_broken = self.is_broken || changes.iter().any(|change| self.collides(world, change));
+        if let Some(change) = changes.iter().find(|change| !self.is_broken && self.collides(world, change)) {
+            let of = change.kind().map(|kind| registry.get(kind)).filter(|of| of.is_contested());
+            self.contested = of.map(|of| of.layout.type_name);
+            self.is_broken = true;
+        }
         for change in changes {
             let id = change.id();
             if id == SharedId::ROOM || self.expected.contains(id) != matches!(change, Change::Spawn(_)) {

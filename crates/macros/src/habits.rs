@@ -36,7 +36,8 @@ pub fn warnings(input: &DeriveInput, allows_hidden_fields: bool) -> TokenStream 
     }
 }
 
-/// Returns whether a field's type mentions `Entity`. With an attribute of serde, it may be skipped or converted.
+/// Returns whether a field's type mentions `Entity`. With an attribute of serde, it may be skipped or converted, and with
+/// `entities` it is mapped.
 fn has_entity(field: &Field) -> bool {
     fn mentions(tokens: TokenStream) -> bool {
         tokens.into_iter().any(|token| match token {
@@ -45,5 +46,6 @@ fn has_entity(field: &Field) -> bool {
             TokenTree::Punct(_) | TokenTree::Literal(_) => false,
         })
     }
-    !field.attrs.iter().any(|attribute| attribute.path().is_ident("serde")) && mentions(field.ty.to_token_stream())
+    !field.attrs.iter().any(|attribute| ["serde", "entities"].iter().any(|name| attribute.path().is_ident(name)))
+        && mentions(field.ty.to_token_stream())
 }

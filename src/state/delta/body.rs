@@ -14,8 +14,7 @@ pub(crate) struct DeltaBody {
     spawns: Vec<u64>,
     despawns: Vec<u64>,
     pub(super) columns: Vec<Column>,
-    /// A [hash](crate::state::Store::overwritten_by) of the values that the director has replaced.
-    pub(super) overwritten: u64,
+    pub(super) guards: Vec<Guard>,
     pub(super) events: Vec<EncodedEvent>,
 }
 
@@ -24,6 +23,14 @@ pub(crate) struct DeltaBody {
 pub(crate) struct EncodedEvent {
     pub key: u32,
     pub bytes: Bytes,
+}
+
+/// A hash of the values that the director expects to replace, for a type that handlers write too.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Guard {
+    pub key: u32,
+    pub version: u16,
+    pub hash: u64,
 }
 
 /// The changes to one type.
@@ -43,8 +50,8 @@ struct ColumnWriter {
 
 impl DeltaBody {
     /// The spawns, the despawns and the changes to each type must be ordered by entity.
-    pub fn new(changes: &[Change], overwritten: u64, events: Vec<EncodedEvent>, registry: &StateRegistry) -> Self {
-        let mut body = Self { overwritten, events, ..Self::default() };
+    pub fn new(changes: &[Change], guards: Vec<Guard>, events: Vec<EncodedEvent>, registry: &StateRegistry) -> Self {
+        let mut body = Self { guards, events, ..Self::default() };
         let mut writers = BTreeMap::<usize, ColumnWriter>::new();
         let mut last_spawn = 0;
         let mut last_despawn = 0;

@@ -1,9 +1,9 @@
 //! Checks a delta against the state, and makes all of its changes or none.
 
-use super::{DeltaBody, DeltaOutcome, overtaken};
+use super::{DeltaBody, DeltaOutcome, body::Guard, overtaken};
 use crate::{
     state::{
-        Accepted, Change, CommandInfo, OrReject, Owner, Portable, Reject, SharedChildOf, SharedId, StateRegistry,
+        Accepted, Age, Change, CommandInfo, OrReject, Owner, Portable, Reject, SharedChildOf, SharedId, StateRegistry,
         StateWorld, Store, ValueType, lookup::Index, mix_bytes, preview::GENERATIONS_MAX,
     },
     wire::{self, RESERVED},
@@ -13,23 +13,35 @@ use std::{
     iter::successors,
 };
 
+/// The maximum number of contested types in one delta. Each takes a pass over its changes.
+const GUARDS_MAX: usize = 1_024;
 const MALFORMED: &str = "the changes can't be decoded";
 
 impl Store {
-    /// Returns a hash of the contested values that these changes would replace or despawn. Their order doesn't matter.
-    pub fn overwritten_by(&self, changes: &[Change], registry: &StateRegistry) -> u64 {
-        let contested: Vec<_> = registry.types().filter(|(_, of)| of.is_contested()).collect();
-        let mut sum = 0_u64;
-        for change in changes {
-            let is_despawn = matches!(change, Change::Despawn(_));
-            for (_, of) in contested.iter().filter(|(kind, _)| is_despawn || change.kind() == Some(*kind)) {
-                if let Some(value) = self.get_ref(change.id(), of.name) {
-                    let place = mix_bytes(of.name_hash, &change.id().0.to_le_bytes());
-                    sum = sum.wrapping_add(mix_bytes(place, value.bytes));
-                }
-            }
-        }
-        sum
+    /// Returns a guard for each contested type whose values these changes would set or despawn.
+    pub fn guards_for(&self, changes: &[Change], registry: &StateRegistry) -> Vec<Guard> {
+        let contested = registry.types().filter(|(_, of)| of.is_contested());
+        let guards = contested.filter_map(|(kind, of)| {
+            Some(Guard { key: of.key(), version: of.version, hash: self.overwritten_by(changes, kind, of)? })
+        });
+        guards.collect()
+    }
+
+    /// Hashes one type's present values, in any order. Returns `None` if the changes concern none of them.
+    fn overwritten_by(&self, changes: &[Change], kind: usize, of: &ValueType) -> Option<u64> {
+        let concerns = |change: &&Change| match change {
+            Change::Despawn(id) => self.has_any(*id, of.name),
+            _ => change.kind() == Some(kind),
+        };
+        let hash = |id: SharedId| {
+            self.get_ref(id, of.name).map_or(0, |value| mix_bytes(mix_bytes(0, &id.0.to_le_bytes()), value.bytes))
+        };
+        changes.iter().filter(concerns).map(|change| hash(change.id())).reduce(u64::wrapping_add)
+    }
+
+    /// A handler's spawn has a counted id, or else an age.
+    pub fn is_directors_spawn(&self, id: SharedId) -> bool {
+        id.is_lasting() && !self.has_any(id, Age::NAME)
     }
 }
 
@@ -53,10 +65,11 @@ impl StateWorld {
         if spawns.iter().any(|id| self.store.contains(*id)) || !despawns.iter().all(|id| self.store.contains(*id)) {
             return Err(overtaken());
         }
+        (body.guards.len() <= GUARDS_MAX).then_some(()).or_reject(MALFORMED)?;
         let mut changes: Vec<_> = spawns.iter().copied().map(Change::Spawn).collect();
         self.read_values(&body, &mut changes)?;
         changes.extend(despawns.iter().copied().map(Change::Despawn));
-        if self.store.overwritten_by(&changes, &self.registry) != body.overwritten {
+        if !body.guards.iter().all(|guard| self.holds(guard, &changes)) {
             return Err(overtaken());
         }
 
@@ -66,7 +79,7 @@ impl StateWorld {
         if !parents.values().flatten().all(|parent| remains(*parent)) {
             return Err(overtaken());
         }
-        // A handler may have despawned an entity. The hash has shown that no contested value vanished with it.
+        // A handler may have despawned an entity. The guards have shown that no contested value vanished with it.
         changes.retain(|change| change.kind().is_none() || change.id() == SharedId::ROOM || remains(change.id()));
 
         let owner = self.registry.by_name(Owner::NAME);
@@ -80,6 +93,13 @@ impl StateWorld {
         outcome.additions.extend(additions);
         outcome.events = body.events;
         Ok(Accepted::silent(info, changes))
+    }
+
+    /// An update that replays the log may have retired or migrated the type. It then can't compare the values.
+    fn holds(&self, guard: &Guard, changes: &[Change]) -> bool {
+        let Some(kind) = self.registry.by_key(guard.key) else { return true };
+        let of = self.registry.get(kind);
+        of.version != guard.version || self.store.overwritten_by(changes, kind, of) == Some(guard.hash)
     }
 
     fn read_values(&self, body: &DeltaBody, changes: &mut Vec<Change>) -> Result<(), Reject> {

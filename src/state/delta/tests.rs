@@ -30,7 +30,7 @@ fn family(state: &StateWorld, count: u64, parent: fn(u64) -> Option<u64>) -> Vec
     let id = |number| SharedId(SharedId::of_tenure([0; 5]).0 + number);
     let mut changes = Vec::from_iter((0..count).map(id).map(Change::Spawn));
     changes.extend((0..count).filter_map(|child| state.change(id(child), Some(&SharedChildOf(id(parent(child)?))))));
-    wire::encode(&DeltaBody::new(&changes, 0, Vec::new(), &state.registry)).unwrap()
+    wire::encode(&DeltaBody::new(&changes, Vec::new(), Vec::new(), &state.registry)).unwrap()
 }
 
 /// Restores the state from its bytes after each part. Returns the number of entities beside the director's.

@@ -129,3 +129,32 @@ fn a_levels_disabled_entities_are_shared_and_end_with_it() {
     party.leave(ada);
     assert_eq!(party.count::<With<Disabled>>(ada), 0);
 }
+
+#[test]
+fn a_levels_lever_names_each_apps_own_door() {
+    /// Bevy's feature `serialize` would do without the conversions.
+    #[derive(Component, Clone, Serialize, Deserialize, Portable)]
+    #[serde(from = "u64", into = "u64")]
+    struct Opens(#[entities] Entity);
+    impl From<u64> for Opens {
+        fn from(bits: u64) -> Self {
+            Self(Entity::try_from_bits(bits).unwrap_or(Entity::PLACEHOLDER))
+        }
+    }
+    impl From<Opens> for u64 {
+        fn from(opens: Opens) -> Self {
+            opens.0.to_bits()
+        }
+    }
+    let (mut party, guests) = trio(|app| {
+        things(app);
+        app.replicate::<Opens>().share_levels().add_observer(|load: On<LoadLevel>, mut commands: Commands| {
+            let door = commands.spawn((Thing(0), Placed::key("door"))).id();
+            commands.spawn((Opens(door), Placed::key("lever")));
+            commands.queue(load.finish(""));
+        });
+    });
+    for guest in guests {
+        assert_eq!(party.find(guest, 0), party.the::<With<Opens>>(guest).get::<Opens>().map(|opens| opens.0));
+    }
+}

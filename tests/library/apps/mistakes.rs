@@ -125,7 +125,7 @@ fn a_despawned_copy_is_named() {
         let copy = world.query_filtered::<Entity, With<Coin>>().single(world).unwrap();
         world.despawn(copy);
     };
-    assert_one_message(coins, despawn, &["despawned its copy", "propose"]);
+    assert_one_message(coins, despawn, &["despawned its replica", "propose"]);
 }
 
 #[test]

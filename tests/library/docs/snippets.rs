@@ -34,7 +34,7 @@ fn testing(game: fn(&mut App)) -> Result {
     use bevy_quorum::playtest::Party;
 
     let mut party = Party::new(7, game); // a seed, and a function that sets up an app
-    let [host, guest] = party.gather();
+    let [opener, guest] = party.gather();
     party.room(guest).propose(&DropCoin { worth: 5 })?;
     assert_eq!(party.agree(|world| world.query::<&Coin>().iter(world).count()), 1);
     Ok(())

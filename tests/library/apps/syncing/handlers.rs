@@ -70,3 +70,14 @@ fn the_director_builds_on_its_own_prediction_which_counts_once() {
     assert_eq!(race(Do::Fill, |_| {}, true), (Some(101), true));
     assert_eq!(race(Do::Fill, add_coin, true), (Some(102), true));
 }
+
+#[test]
+fn constant_collisions_are_reported_with_their_type() {
+    let (mut party, _) = trio(|app| {
+        app.replicate::<Chest>().sync::<Chest>().add_command(decide).world_mut().spawn(Chest(0));
+        app.add_systems(Update, (|mut chest: Single<&mut Chest>| chest.0 += 1).run_if(is_director));
+    });
+    let problems =
+        crate::log::Log::problems(|| party.play_for(ms(3_000), |party, guest, _| party.propose(guest, Do::Fill)));
+    assert!(problems.iter().any(|it| it.contains("again and again") && it.contains("Chest")), "{problems:?}");
+}

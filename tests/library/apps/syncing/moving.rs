@@ -90,3 +90,36 @@ fn a_placed_entity_whose_despawn_is_taken_back_has_its_local_components_again() 
     party.run_for(ms(3_000));
     assert_eq!([party.count::<With<Door>>(dan), party.count::<With<Ball>>(dan)], [0, 1]);
 }
+
+#[test]
+fn what_the_director_has_taken_from_a_player_does_not_return_from_the_model() {
+    let mut party = Party::new(7, game);
+    let [ada] = party.gather();
+    party.the::<With<Purse>>(ada).remove::<Purse>();
+    party.run_for(ms(400));
+    party.leave(ada);
+    party.restart(ada);
+    party.run_for(ms(2_000));
+    assert_eq!(party.count::<(With<Bat>, Without<Purse>)>(ada), 1);
+}
+
+#[test]
+fn a_message_begins_one_level_whose_setup_counts_once_also_for_a_newcomer() {
+    let levels = |app: &mut App| {
+        app.init_resource::<Till>().sync_resource::<Till>().sync_setup(|mut till: ResMut<Till>| till.0 += 1);
+        app.add_player_message::<Order>().add_command(|_: In<Decided<Deposit>>, mut levels: Levels| {
+            levels.begin(levels.current() + 1);
+            Ok(())
+        });
+        app.add_observer(|_: On<FromPlayer<Order>>, room: Single<&Room>| _ = room.propose(&Deposit));
+    };
+    let mut party = Party::new(7, levels).frame(ms(4));
+    let [ada] = party.gather();
+    for _ in 0..3 {
+        party.world(ada).write_message(Order(0));
+        party.run_for(ms(300));
+    }
+    party.join();
+    party.run_for(ms(1_000));
+    assert_eq!(party.agree(|world| world.resource::<Till>().0), 4);
+}

@@ -64,3 +64,17 @@ fn a_deposed_director_returns_to_the_rooms_state() {
     party.run_for(ms(4_000));
     assert_eq!(shown(&mut party), (Phase::Playing, 1));
 }
+
+#[test]
+fn everybody_enters_the_same_state_again_for_a_new_round_and_for_a_second_match() {
+    let (mut party, [ada, bob, cleo]) = trio(game);
+    party.world(bob).spawn((Name::new("last round's score"), DespawnOnExit(Phase::Playing)));
+    set(&mut party, ada, Phase::Playing);
+    assert_eq!((shown(&mut party), party.count::<With<Name>>(bob)), ((Phase::Playing, 2), 0));
+    [bob, cleo].into_iter().for_each(|guest| party.leave(guest));
+    for _ in 0..2 {
+        party.enter_next(ada, Room::open("ws://in.process"));
+        party.run_for(ms(1_000));
+        assert_eq!(party.count::<(With<Purse>, With<SharedId>)>(ada), 1);
+    }
+}

@@ -91,3 +91,27 @@ fn an_update_can_add_retire_and_migrate_types_but_not_change_them_silently() {
         "{state:?}"
     );
 }
+
+#[test]
+fn an_update_that_gives_handlers_a_type_replays_the_last_deltas_after_a_crash() {
+    #[derive(Resource, Reflect, Default, Serialize, Deserialize, Portable)]
+    #[portable(version = 1, migrate = unchanged)]
+    struct Score(u32);
+    fn unchanged(_: u16, bytes: &[u8]) -> Option<Score> {
+        bevy_quorum::wire::decode(bytes, 8).ok()
+    }
+    let is_updated = Cell::new(false);
+    let mut party = Party::new(7, move |app| {
+        app.init_resource::<Score>().sync_resource::<Score>();
+        if is_updated.replace(true) {
+            app.replicate_resource::<Score>();
+        }
+    });
+    let [ada] = party.gather();
+    party.world(ada).insert_resource(Score(19));
+    party.run_for(ms(200));
+    party.kill(ada);
+    party.restart(ada);
+    party.run_for(ms(2_000));
+    assert_eq!(party.world(ada).resource::<Score>().0, 19);
+}

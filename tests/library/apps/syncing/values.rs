@@ -184,3 +184,25 @@ fn an_oversized_message_is_reported_and_many_small_ones_arrive_in_order() {
     assert!(problems.len() == 1 && problems[0].contains("Essay` isn't sent"), "{problems:?}");
     assert!(party.world(ada).resource::<Ledger>().0.values().flatten().copied().eq(0..2_000));
 }
+
+#[test]
+fn what_an_observer_does_counts_only_in_the_director() {
+    let (mut party, [ada, ..]) = trio(|app| {
+        game(app.init_resource::<Till>().sync_resource::<Till>());
+        app.add_observer(|_: crate::OnAdd<Purse>, mut till: ResMut<Till>| till.0 += 1);
+    });
+    party.world(ada).spawn(Purse(1));
+    party.run_for(ms(400));
+    assert_eq!(party.agree(|world| world.resource::<Till>().0), 1);
+}
+
+#[test]
+fn an_entity_that_is_shared_later_gets_its_references_and_children() {
+    let (mut party, [ada, bob, _]) = trio(game);
+    let star = party.world(ada).spawn_empty().id();
+    party.world(ada).spawn((Synced, Likes(star), ChildOf(star)));
+    party.run_for(ms(400));
+    party.world(ada).entity_mut(star).insert(Synced);
+    party.run_for(ms(400));
+    assert_eq!(party.count::<(With<Fans>, With<Children>)>(bob), 1);
+}

@@ -1,0 +1,40 @@
+//! What all apps call an entity when a shared value refers to it.
+
+use super::{Placed, loaded::PlacedEntities};
+use crate::{
+    replicate::{SharedEntities, placing::PlacedKey, shared_state::PrimaryRoom},
+    state::{SharedId, ValueRef, ValueType},
+    wire::WireError,
+};
+use bevy_ecs::prelude::*;
+
+/// Returns the entity's id, or its key because a level's entities refer to each other before they have ids. Returns zero if it
+/// isn't shared, or no longer exists.
+pub(crate) fn of(world: &World, entity: Entity) -> u64 {
+    let placed = world.get::<Placed>(entity).map(|placed| placed.hashed().0);
+    placed.or_else(|| world.get::<SharedId>(entity).map(|id| id.0)).unwrap_or(0)
+}
+
+pub(crate) fn find(world: &World, token: u64) -> Entity {
+    let placed = world.get_resource::<PlacedEntities>().and_then(|placed| placed.0.get(&PlacedKey(token)).copied());
+    let shared = || world.get::<SharedEntities>(world.resource::<PrimaryRoom>().0?)?.get(SharedId(token));
+    placed.or_else(shared).unwrap_or(Entity::PLACEHOLDER)
+}
+
+/// Does the same for a token in a field of the type `Entity`. Its bits are inverted, so that zero is a valid entity.
+pub(crate) fn find_in_field(world: &World, token: Entity) -> Entity {
+    find(world, !token.to_bits())
+}
+
+/// Appends an encoded component that has tokens in place of this app's entities. Returns `false` if there is none.
+pub(super) fn encode(world: &World, entity: Entity, kind: &ValueType, bytes: &mut Vec<u8>) -> Result<bool, WireError> {
+    let start = bytes.len();
+    if !kind.access.encode(world, entity, bytes)? {
+        return Ok(false);
+    }
+    let token = |entity| Entity::try_from_bits(!of(world, entity)).unwrap_or(Entity::PLACEHOLDER);
+    if let Some(mapped) = kind.access.map_entities(ValueRef { version: kind.version, bytes: &bytes[start..] }, &token) {
+        bytes.splice(start.., mapped);
+    }
+    Ok(true)
+}
