@@ -89,7 +89,9 @@ pub use node::Node;
 pub(crate) use past::{Past, Verdict};
 pub use persistent_state::{Ballot, Durable, Write};
 pub use priority::PRIORITY_DEFAULT;
-pub(crate) use replica::{Replica, Stretch};
+#[cfg(feature = "webrtc")]
+pub(crate) use replica::Replica;
+pub(crate) use replica::Stretch;
 pub use sessions::{ClientSessions, Decision, RECENT_MAX, Rejection};
 pub(crate) use snapshot::SnapshotImage;
 pub use snapshot::{Digest, SNAPSHOT_BYTES_MAX, Snapshot};

@@ -128,7 +128,7 @@ impl ConsensusWorld {
         Ok(Self {
             bypass: world.query(),
             world,
-            schedule: schedule(),
+            schedule: schedule(options.references.is_some()),
             node,
             seed,
             replacement: None,
@@ -299,14 +299,14 @@ fn announce_store(
 }
 
 /// Creates a schedule that runs the stages of a step in order, on one thread. Ambiguous system orders are an error.
-fn schedule() -> Schedule {
+fn schedule(is_witness: bool) -> Schedule {
     let mut schedule = Schedule::default();
     schedule.set_executor(SingleThreadedExecutor::new());
     schedule.set_build_settings(ScheduleBuildSettings {
         ambiguity_detection: bevy_ecs::schedule::LogLevel::Error,
         ..Default::default()
     });
-    systems::add_to(&mut schedule);
+    systems::add_to(&mut schedule, is_witness);
     schedule
 }
 

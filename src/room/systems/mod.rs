@@ -76,7 +76,7 @@ pub enum RoomSystems {
 }
 
 /// Adds the systems of a step in order.
-pub(super) fn add_to(schedule: &mut Schedule) {
+pub(super) fn add_to(schedule: &mut Schedule, is_witness: bool) {
     use RoomSystems::{Persist, Publish, Receive, Send, Step};
     schedule.configure_sets((Receive, Step, Persist, Send, Publish).chain());
     schedule.add_systems((
@@ -86,10 +86,8 @@ pub(super) fn add_to(schedule: &mut Schedule) {
             expiry::withdraw,
             step::check_timers,
             seats::review,
-            whispers::release,
             comparison::compare,
             snapshots::exchange,
-            references::follow,
             blobs::check_timers,
             members::follow,
             report::report,
@@ -116,6 +114,9 @@ pub(super) fn add_to(schedule: &mut Schedule) {
             .chain()
             .in_set(Publish),
     ));
+    if is_witness {
+        schedule.add_systems(references::follow.after(snapshots::exchange).before(blobs::check_timers).in_set(Step));
+    }
 }
 
 /// Returns when the next step is due apart from the sessions' timers, or `None` once the room has ended.

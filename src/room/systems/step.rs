@@ -1,22 +1,28 @@
 //! Checks timers and collects the core's effects.
 
-use super::components::*;
+use super::{
+    components::*,
+    whispers::{self, Whispers},
+};
 use crate::{
     raft::{Effect, Input},
     room::LogUpdate,
 };
 use bevy_ecs::prelude::*;
 
-/// Tells the node and its sessions that a deadline has passed. This must run after everything received was handled, or
+/// Tells the node, its sessions and its whispers that a deadline has passed. This must run after everything received was handled, or
 /// heartbeats that wait behind a slow step would count as silence.
-pub fn check_timers(clock: Res<Clock>, mut nodes: Query<(&mut ConsensusNode, &Sessions)>) {
-    for (mut node, sessions) in &mut nodes {
+pub fn check_timers(clock: Res<Clock>, mut nodes: Query<(&mut ConsensusNode, &Sessions, &mut Whispers, &Bridge)>) {
+    for (mut node, sessions, mut whispers, bridge) in &mut nodes {
         if node.0.deadline() <= clock.now {
             node.0.handle(clock.now, Input::Wake);
         }
         let mut sessions = sessions.lock();
         if sessions.deadline() <= clock.now {
             sessions.tick(clock.now);
+        }
+        if whispers.deadline() <= clock.now {
+            whispers::release(clock.now, &mut whispers, bridge);
         }
     }
 }

@@ -103,12 +103,10 @@ impl Sequence {
 }
 
 /// Delivers the whispers that have waited in vain.
-pub fn release(clock: Res<Clock>, mut nodes: Query<(&mut Whispers, &Bridge)>) {
-    for (mut whispers, bridge) in nodes.iter_mut().filter(|(whispers, _)| whispers.deadline() <= clock.now) {
-        let sequences = whispers.received.values_mut().flat_map(BTreeMap::values_mut);
-        let due = sequences.filter_map(|sequence| sequence.release(clock.now, |it| bridge.0.shared.whisper(it))).min();
-        whispers.due = due;
-    }
+pub fn release(now: Moment, whispers: &mut Whispers, bridge: &Bridge) {
+    let sequences = whispers.received.values_mut().flat_map(BTreeMap::values_mut);
+    let due = sequences.filter_map(|sequence| sequence.release(now, |it| bridge.0.shared.whisper(it))).min();
+    whispers.due = due;
 }
 
 #[cfg(test)]
