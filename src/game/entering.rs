@@ -21,10 +21,15 @@ pub fn open_or_join(mut commands: Commands) {
 }
 
 fn show_link(caught_up: On<CaughtUp>, rooms: Query<&Room>) {
-    if let Some(link) = rooms.get(caught_up.room).ok().and_then(Room::invitation) {
+    if let Ok(room) = rooms.get(caught_up.room)
+        && let Some(link) = room.invitation()
+    {
         #[cfg(target_arch = "wasm32")]
         crate::page::show_link(link);
         #[cfg(not(target_arch = "wasm32"))]
-        println!("To join, start the game with the argument '{link}'");
+        {
+            let done = if std::env::args().len() > 1 { "Joined the room" } else { "Opened a room" };
+            println!("{done}. Others can start the game with the argument '{link}'");
+        }
     }
 }
