@@ -14,6 +14,7 @@ use bevy_transform::components::Transform;
 #[derive(Clone, Copy)]
 pub(super) struct Candidate {
     pub node: NodeId,
+    #[cfg_attr(not(feature = "transform"), expect(dead_code))]
     pub focus: Option<Focus>,
 }
 

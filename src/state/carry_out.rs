@@ -341,7 +341,7 @@ impl StateWorld {
         run: impl FnOnce(&mut Self) -> Result<Accepted, Reject>,
     ) -> Result<Accepted, Reject> {
         panics::catch(envelope.name, info, || run(self)).unwrap_or_else(|| {
-            // The handler's own panics are caught earlier. This was a component's hook or the code that encodes it, so
+            // The handler's own panics are caught earlier. This was a required component's constructor or an encoder, so
             // the typed values may be incomplete.
             tracing::error!("a type used by {:?} panicked at index {}", envelope.name, info.index);
             self.rebuild();

@@ -61,7 +61,9 @@ impl Tenure {
                 None => new.insert(shared),
             };
             let registry = world.resource::<StateRegistry>();
-            let types = world.inspect_entity(entity).into_iter().flatten().filter_map(|info| info.type_id());
+            let Ok(new) = world.get_entity(entity) else { continue };
+            let types =
+                new.archetype().components().iter().filter_map(|it| world.components().get_info(*it)?.type_id());
             let kinds =
                 types.filter_map(|type_id| registry.by_type(type_id)).chain(registry.by_name(SharedChildOf::NAME));
             keys.extend(kinds.filter(|kind| registry.get(*kind).suits_deltas(id)).map(|kind| Key { id, kind }));

@@ -80,9 +80,10 @@ fn dress(world: &mut World, model: Entity, player: Entity) {
 
 /// Bevy silently skips a component that it can't clone.
 fn log_missing(world: &World, model: Entity, player: Entity, denied: &[ComponentId]) {
-    let Ok(player) = world.get_entity(player) else { return };
-    for info in world.inspect_entity(model).into_iter().flatten().filter(|info| !denied.contains(&info.id())) {
-        if !player.contains_id(info.id()) && matches!(info.clone_behavior(), ComponentCloneBehavior::Default) {
+    let Ok([model, player]) = world.get_entity([model, player]) else { return };
+    let missing = model.archetype().components().iter().filter(|it| !denied.contains(it) && !player.contains_id(**it));
+    for info in missing.filter_map(|component| world.components().get_info(*component)) {
+        if matches!(info.clone_behavior(), ComponentCloneBehavior::Default) {
             tracing::warn!("players don't get `{}` of their model; derive `Clone` for all its components", info.name());
         }
     }

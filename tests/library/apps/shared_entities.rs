@@ -251,7 +251,6 @@ mod traps {
     //! after every command.
 
     use super::*;
-    use bevy_ecs::{lifecycle::HookContext, world::DeferredWorld};
     use bevy_quorum::playtest::Rehearsal;
 
     #[derive(Component, Serialize, Deserialize, Clone, Debug, Default, PartialEq, Portable)]
@@ -266,10 +265,10 @@ mod traps {
 
     /// Bevy can't spawn it outside a game.
     #[derive(Component, Serialize, Deserialize, Clone, Debug, Default, Portable)]
-    #[component(on_insert = fall)]
+    #[require(Health = fall())]
     struct Castle;
 
-    fn fall(_: DeferredWorld, _: HookContext) {
+    fn fall() -> Health {
         panic!("there is no ground here");
     }
 
