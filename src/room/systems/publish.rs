@@ -182,7 +182,6 @@ mod tests {
         raft::Term,
         room::{ELECTION_GRACE, RoomClock, bridge},
     };
-    use bevy_ecs::system::RunSystemOnce;
     use std::{
         sync::{
             Arc,
@@ -208,16 +207,12 @@ mod tests {
     #[test]
     fn a_sleeping_app_wakes_for_a_new_status_but_not_during_an_election() {
         let wake_ups = Arc::new(WakeCount::default());
-        let (app, room) = bridge(Waker::from(wake_ups.clone()), RoomClock::manual(Moment::ZERO));
+        let (app, _room) = bridge(Waker::from(wake_ups.clone()), RoomClock::manual(Moment::ZERO));
         let shared = app.shared;
-        let mut world = World::new();
-        world.spawn((Bridge(room), ViewState::default()));
+        let mut state = ViewState::default();
         let mut at = |time: Duration| {
-            let now = Moment::ZERO + time;
-            world.insert_resource(Clock { now, next: Moment::NEVER, waker: Waker::noop().clone() });
-            world.run_system_once(wake_app).unwrap();
-            let mut states = world.query::<&ViewState>();
-            (wake_ups.0.load(Ordering::Relaxed), states.single(&world).unwrap().deadline())
+            wake_app(Moment::ZERO + time, &shared, &mut state);
+            (wake_ups.0.load(Ordering::Relaxed), state.deadline())
         };
 
         shared.publish(led_by(Some(1), 1));
