@@ -3,6 +3,7 @@
 mod body;
 mod changes;
 #[cfg(test)]
+#[allow(clippy::unwrap_used)]
 mod tests;
 
 pub(crate) use body::{DeltaBody, EncodedEvent};
