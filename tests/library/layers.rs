@@ -5,7 +5,7 @@ use bevy_quorum_test_support::in_repository;
 
 /// From the bottom up. Modules in one row don't import each other.
 const LAYERS: [&[&str]; 12] = [
-    &["raft", "lifecycle", "mutex"],
+    &["raft", "lifecycle", "mutex", "LOG_FILTER"],
     &["wire"],
     &["blobs", "link", "storage"],
     &["feed", "signaling"],
