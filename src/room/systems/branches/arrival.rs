@@ -206,14 +206,12 @@ impl BranchingItem<'_, '_> {
     fn blocked_worlds(&self, summary: &Summary, waiting: &KeptIds) -> Vec<(u32, Missing)> {
         let Some(ledger) = self.node.0.ledger() else { return Vec::new() };
         let branches = &*self.branches;
-        let has_own = |missing: &Missing| {
-            missing.lacking.intersection(waiting).ranges().any(|range| branches.carrier.is_own(range.author))
-        };
+        let held_back = branches.carrier.own_work_among(&waiting.without(&ledger.ids()));
         let worlds = branches.formers.all().into_iter();
         worlds
             .filter(|(number, _)| !branches.shelf.record().copies.contains(number))
+            .filter(|(_, world)| !world.decided.without(&world.rejected).intersection(&held_back).is_empty())
             .map(|(number, world)| (number, world.missing_in(ledger, &summary.tally)))
-            .filter(|(_, missing)| has_own(missing))
             .collect()
     }
 

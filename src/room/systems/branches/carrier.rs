@@ -67,7 +67,7 @@ impl Carrier {
     /// Finds this node's last kept command in its store, which its next one follows.
     pub fn resume(&mut self, node: &mut Node) {
         let logged = kept_in(node.entries(), node.commit(), 0);
-        let is_own = |kept: &&Kept| kept.author == node.id() && is_in_sequence(kept);
+        let is_own = |kept: &&Kept| kept.author == node.id() && is_in_sequence(kept.serial);
         let own: Vec<_> = self.journal.commands().chain(&logged).filter(is_own).collect();
         // After a move, the journal may be ahead of the log. The last command is one that no other follows.
         let before = |kept: &&Kept| kept.after.unwrap_or((kept.author, Serial(kept.serial.0.wrapping_sub(1))));
@@ -83,7 +83,7 @@ impl Carrier {
             match Kept::open(&body) {
                 Some(kept) => {
                     if kept.author == node.id()
-                        && is_in_sequence(&kept)
+                        && is_in_sequence(kept.serial)
                         && !kept.is_carried
                         && !followed.contains(&kept.id())
                     {
@@ -109,7 +109,7 @@ impl Carrier {
         let (author, invitations) = (node.id(), self.invitations);
         let mut kept =
             Kept { author, serial, after: None, invitations, origin: None, past: None, is_carried: false, body };
-        if is_in_sequence(&kept) {
+        if is_in_sequence(kept.serial) {
             kept.after = self.last.replace(kept.id()).filter(|last| is_first && (last.1 < serial || serial.run() > 0));
         }
         self.awaited.insert(kept.id());
@@ -173,6 +173,12 @@ impl Carrier {
     /// Returns whether this is the node's id, or was before.
     pub fn is_own(&self, author: NodeId) -> bool {
         self.selves.contains(&author)
+    }
+
+    /// Returns those of these commands that have a place in the order of this player's work. That includes what a newcomer
+    /// proposed before it knew the room's rule.
+    pub fn own_work_among(&self, ids: &KeptIds) -> KeptIds {
+        ids.ranges().filter(|range| self.is_own(range.author) && is_in_sequence(range.first)).collect()
     }
 
     pub fn change_author(&mut self, author: NodeId) {
@@ -332,8 +338,8 @@ impl Carrier {
 }
 
 /// Returns whether a command has a place in the order of its author's work.
-fn is_in_sequence(kept: &Kept) -> bool {
-    kept.serial.is_lasting() || kept.serial.run() == 0
+fn is_in_sequence(serial: Serial) -> bool {
+    serial.is_lasting() || serial.run() == 0
 }
 
 /// Returns whether a command is a player's own, and hasn't been rejected.
