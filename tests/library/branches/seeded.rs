@@ -216,6 +216,12 @@ fn split_rooms_come_together_and_decide_each_command_once() {
     assert_eq!(failed, [0; 0], "these seeds have failed");
 }
 
+/// The newcomer proposes it before it knows the room's rule, and moves before it can carry its whole world.
+#[test]
+fn a_newcomers_first_command_is_not_overtaken_by_its_later_ones() {
+    Run::play(187, None);
+}
+
 #[test]
 fn seeds_catch_deliberate_bugs() {
     for mutant in [BranchMutant::CountTwice, BranchMutant::ForgetLedger, BranchMutant::WelcomeAsVoter] {

@@ -73,8 +73,9 @@ fn a_friend_who_has_missed_a_load_gets_that_world_and_keeps_his() {
 
 #[test]
 fn a_crash_while_a_snapshot_brings_a_missed_load_keeps_the_copy() {
-    for lifetime in [20, 150, 300] {
-        let mut party = lasting(valley).config(compacting());
+    for lifetime in [0, 20, 150, 300] {
+        // The snapshot arrives between two frames, so the state machine sees it later than the store would.
+        let mut party = lasting(valley).config(compacting()).frame(ms(200));
         let [ada, bob, _] = party.friends();
         let save = save(&mut party, ada);
         party.act(bob, Do::Build(2));
@@ -82,7 +83,6 @@ fn a_crash_while_a_snapshot_brings_a_missed_load_keeps_the_copy() {
         party.room(ada).load(&save).unwrap();
         party.toil(ada, 50);
         party.restart(bob);
-        party.freeze(bob, ms(10_000));
         let stored = party.node(bob, |node| node.status().last);
         assert!(party.run_until(ms(5_000), |party| party.node(bob, |node| node.status().snapshot) > stored));
         party.run_for(ms(lifetime));
