@@ -108,7 +108,11 @@ fn seat(
 
 /// The number of seats that consensus keeps for such players, on the room's entity.
 #[derive(Component, PartialEq)]
-struct Reported(usize);
+struct Reported {
+    seats: usize,
+    /// Another room on the same entity knows nothing of them.
+    run: u16,
+}
 
 /// The leader admits members, but knows nothing of the game's state.
 fn report_seats(
@@ -117,9 +121,10 @@ fn report_seats(
     mut commands: Commands,
 ) {
     for (entity, room, reported) in &rooms {
-        let count = Reported(seated.iter().filter(|shared_in| shared_in.0 == entity).count());
-        if reported != Some(&count) && room.request(Request::CouchSeats(count.0)) {
-            commands.entity(entity).try_insert(count);
+        let seats = seated.iter().filter(|shared_in| shared_in.0 == entity).count();
+        let report = Reported { seats, run: room.run() };
+        if reported != Some(&report) && room.request(Request::CouchSeats(seats)) {
+            commands.entity(entity).try_insert(report);
         }
     }
 }

@@ -3,8 +3,8 @@
 use super::Placed;
 use crate::{
     lifecycle::{OnAdd, OnRemove},
-    replicate::{SharedEntities, SharedIn, revival::Synced, shared_state::PrimaryRoom},
-    state::{Portable, SharedChildOf, SharedId, StateRegistry, ValueType},
+    replicate::{SharedEntities, SharedIn, shared_state::PrimaryRoom},
+    state::{Portable, SharedChildOf, SharedId, StateRegistry, Synced, ValueType},
     wire::{self, WireError},
 };
 use bevy_app::App;

@@ -1,8 +1,8 @@
 //! Warns developers when a normal system changes this app's copy of shared state, because nobody else sees that.
 //! Release builds don't look for it.
 
-use super::{SharedIn, revival::Synced};
-use crate::state::{Owner, StateRegistry};
+use super::SharedIn;
+use crate::state::{Owner, StateRegistry, Synced};
 use bevy_app::prelude::*;
 use bevy_ecs::{
     change_detection::Tick,

@@ -8,20 +8,10 @@ use super::{
 };
 use crate::{
     lifecycle::OnRemove,
-    state::{Change, Portable, SharedId, StateRegistry, Store},
+    state::{Change, Portable, SharedId, StateRegistry, Store, Synced},
 };
-use bevy_ecs::prelude::*;
+use bevy_ecs::{entity_disabling::Disabled, prelude::*};
 use std::collections::BTreeSet;
-
-/// Marks an entity whose [synced](crate::sync) components the director's systems write. A shared component.
-///
-/// When the director spawns or despawns such an entity, that happens for everybody. A child needs its own marker.
-#[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-pub struct Synced;
-
-impl Portable for Synced {
-    const NAME: &'static str = "quorum:synced";
-}
 
 /// The shared entities that the app has despawned itself, each with its room.
 #[derive(Resource, Default)]
@@ -48,7 +38,7 @@ impl Despawned {
 
 pub(super) fn notice_despawn(
     removed: OnRemove<SharedIn>,
-    shared: Query<(&SharedId, &SharedIn), Without<Synced>>,
+    shared: Query<(&SharedId, &SharedIn), (Without<Synced>, Allow<Disabled>)>,
     rooms: Query<&SharedEntities>,
     mut despawned: ResMut<Despawned>,
 ) {
@@ -80,7 +70,7 @@ pub(super) fn revive_changed(world: &mut World, room: Entity) {
     let Despawned { all, changed, .. } = world.resource_mut::<Despawned>().into_inner();
     let changed = changed.extract_if(.., |(of, _)| *of == room);
     let ids = changed.filter(|key| all.remove(key)).map(|(_, id)| id).collect();
-    spawn_again(world, room, ids);
+    revive(world, room, ids);
 }
 
 /// Spawns those of these entities that the room has and the app lacks.

@@ -1,10 +1,21 @@
-//! Which of a game's types the director's ordinary systems may write.
+//! Which of a game's entities and types the director's ordinary systems may write.
 
-use super::{RunDelta, StateRegistry, StateWorld, ValueType, mix_bytes};
+use super::{Portable, RunDelta, StateRegistry, StateWorld, ValueType, mix_bytes};
+use bevy_ecs::prelude::*;
 use std::sync::Arc;
 
 /// The versions from here on are hashes of the fields of [opaque](ValueType::is_opaque) types.
 pub(crate) const HASHED_VERSIONS: u16 = 0x8000;
+
+/// Marks an entity whose [synced](crate::sync) components the director's systems write. A shared component.
+///
+/// When the director spawns or despawns such an entity, that happens for everybody. A child needs its own marker.
+#[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct Synced;
+
+impl Portable for Synced {
+    const NAME: &'static str = "quorum:synced";
+}
 
 /// Exists in a game that syncs anything.
 #[derive(Clone, Copy)]

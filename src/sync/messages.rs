@@ -5,9 +5,10 @@
 
 use super::{Direction, SyncSystems, Synced, SyncedValue, codec};
 use crate::{
-    raft::{LogIndex, NodeId},
+    raft::{LogIndex, NodeId, NotAccepted},
     realtime::{Couch, Player},
-    replicate::{Room, SharedIn, SharedPause, shared_state::PrimaryRoom},
+    replicate::{Room, RoomState, SharedIn, SharedPause, shared_state::PrimaryRoom},
+    room::ProposeError,
     state::{Decided, DeltaOutcome, EncodedEvent, POST, Portable, Reject, RoomCommands, StateRegistry},
 };
 use bevy_app::prelude::*;
@@ -15,7 +16,7 @@ use bevy_ecs::{entity_disabling::Disabled, prelude::*};
 use bevy_reflect::Reflect;
 use serde::{Deserialize, Serialize};
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, VecDeque},
     ops::Deref,
 };
 
@@ -25,6 +26,8 @@ pub const PLAYER_MESSAGE_BYTES_MAX: usize = 4_000;
 const ENVELOPE_BYTES: usize = 8;
 /// The maximum number of events that wait for a delta or for a frame. Further ones are dropped.
 const EVENTS_MAX: usize = 4_096;
+/// The maximum number of posts that wait for their room.
+const UNSENT_MAX: usize = 4_096;
 
 /// A player's [message](super::SyncAppExt::add_player_message) or [event](super::SyncAppExt::add_player_event), as the
 /// director gets it. Read it with a `MessageReader`, or observe it. It dereferences to its value.
@@ -71,11 +74,37 @@ impl Portable for Unread {
 pub(super) struct Mail {
     messages: BTreeMap<u32, MessageType>,
     events: BTreeMap<u32, fn(&mut World, &[u8])>,
-    keys: BTreeSet<u32>,
     /// This player's messages and this director's events. They are encoded once the entities that they name have ids.
     to_director: Vec<Outgoing>,
     to_players: Vec<Outgoing>,
     from_director: Vec<EncodedEvent>,
+    unsent: Unsent,
+}
+
+/// The posts that a room can't take yet, because it is still being looked for, or because too many proposals wait.
+#[derive(Default)]
+struct Unsent {
+    room: Option<Entity>,
+    posts: VecDeque<Post>,
+    has_overflowed: bool,
+}
+
+impl Unsent {
+    fn send(&mut self, room: &Room) {
+        while let Some(post) = self.posts.front() {
+            match room.propose(post) {
+                Err(ProposeError::NotReady | ProposeError::NotAccepted(NotAccepted::OutboxFull { .. })) => break,
+                // Any other error means that the room has ended, which the log says already.
+                _ => self.posts.pop_front(),
+            };
+        }
+        if self.posts.len() > UNSENT_MAX && !std::mem::replace(&mut self.has_overflowed, true) {
+            tracing::error!(
+                "this player's messages are dropped, because those of {UNSENT_MAX} frames wait for the room"
+            );
+        }
+        self.posts.truncate(UNSENT_MAX);
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -141,7 +170,8 @@ fn register_for_director<T: SyncedValue>(app: &mut App) -> u32 {
 
 fn register<T: SyncedValue>(app: &mut App) -> u32 {
     let shape = super::shape_of::<T>(app);
-    let is_new = app.world_mut().resource_mut::<Mail>().keys.insert(shape.key());
+    let mail = app.world().resource::<Mail>();
+    let is_new = !mail.messages.contains_key(&shape.key()) && !mail.events.contains_key(&shape.key());
     assert!(is_new, "two events or messages have the name {:?}; register each type once", shape.name);
     app.world_mut().resource_mut::<StateRegistry>().add_synced_event(shape.key());
     shape.key()
@@ -150,8 +180,21 @@ fn register<T: SyncedValue>(app: &mut App) -> u32 {
 /// Proposes this frame's messages. Those of a viewer, or of an app without a room, are dropped.
 pub(super) fn post(world: &mut World) {
     let outgoing = std::mem::take(&mut world.resource_mut::<Mail>().to_director);
-    let room = world.resource::<PrimaryRoom>().0.and_then(|room| world.get::<Room>(room));
+    let mut unsent = std::mem::take(&mut world.resource_mut::<Mail>().unsent);
+    let primary = world.resource::<PrimaryRoom>().0;
+    let primary = primary.filter(|room| !matches!(world.get(*room), Some(RoomState::Failed(_))));
+    let room = primary.and_then(|room| world.get::<Room>(room));
     let Some(room) = room.filter(|room| room.status().permission.is_none_or(|it| it.may_edit())) else { return };
+    if unsent.room != primary {
+        unsent = Unsent { room: primary, ..Unsent::default() };
+    }
+    unsent.posts.extend(pack(world, outgoing));
+    unsent.send(room);
+    world.resource_mut::<Mail>().unsent = unsent;
+}
+
+/// Puts messages into as few commands as they fit.
+fn pack(world: &World, outgoing: Vec<Outgoing>) -> Vec<Post> {
     let mut posts = Vec::<Post>::new();
     let mut space = 0;
     for message in outgoing {
@@ -171,10 +214,7 @@ pub(super) fn post(world: &mut World) {
         }
         space -= bytes + ENVELOPE_BYTES;
     }
-    for post in posts {
-        // This fails if the room has ended, which the log says already.
-        let _ = room.propose(&post);
-    }
+    posts
 }
 
 pub(super) fn store(post: In<Decided<Post>>, mut room: RoomCommands) -> Result<(), Reject> {

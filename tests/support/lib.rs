@@ -4,6 +4,7 @@
 
 pub mod console;
 pub mod line;
+pub mod log;
 pub mod peers;
 pub mod program;
 pub mod relay;

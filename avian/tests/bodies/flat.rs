@@ -4,6 +4,7 @@ use crate::{Kind::*, build, things::*};
 use avian2d::prelude::*;
 use bevy_quorum::lifecycle::OnAdd;
 use bevy_quorum_avian::{dim2::QuorumPhysicsPlugin, *};
+use bevy_quorum_test_support::log::Log;
 
 /// Has no gravity.
 fn game(app: &mut App) {
@@ -179,6 +180,19 @@ fn with_a_length_unit_a_game_in_pixels_lifts_a_box_within_half_a_second() {
     for guest in guests {
         let gap = party.at(guest, 1).distance(party.at(guest, 0) + offset);
         assert!(gap < SIZE / 10.0, "{guest:?} sees the box {gap} pixels from its place");
+    }
+}
+
+#[test]
+fn carrying_a_body_that_is_huge_for_the_length_unit_is_reported() {
+    for (size, warnings) in [(1.0, 0), (40.0, 1)] {
+        let (mut party, [_, bob, _]) = trio(game);
+        build(&mut party, &[(bob, Hero, 0.0, 0.0), (bob, Loose, 30.0, 0.0)]);
+        party.thing(bob, 1).insert(Collider::rectangle(size, size));
+        party.run_for(ms(200));
+        let carrier = party.find(bob, 0).unwrap();
+        let problems = Log::problems(|| _ = party.thing(bob, 1).insert(CarriedBy { carrier, offset: Vec3::X * 30.0 }));
+        assert_eq!(problems.iter().filter(|line| line.contains("with_length_unit(40")).count(), warnings);
     }
 }
 

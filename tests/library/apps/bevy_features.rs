@@ -158,3 +158,22 @@ fn a_levels_lever_names_each_apps_own_door() {
         assert_eq!(party.find(guest, 0), party.the::<With<Opens>>(guest).get::<Opens>().map(|opens| opens.0));
     }
 }
+
+#[test]
+fn a_placed_entity_that_was_disabled_and_despawned_returns_with_its_local_components() {
+    #[derive(Component)]
+    struct Costume;
+    let (mut party, [ada, bob, _]) = trio(|app| {
+        things(app);
+        app.share_levels().add_observer(|load: On<LoadLevel>, mut commands: Commands| {
+            commands.spawn((Thing(0), Costume, Placed::key("crate")));
+            commands.queue(load.finish(""));
+        });
+    });
+    let mut thing = party.thing(bob, 0);
+    thing.insert(Disabled);
+    thing.despawn();
+    party.propose(ada, Do::Put(0, Vec2::X * 8.0));
+    party.run_for(ms(1_000));
+    assert!(party.thing(bob, 0).contains::<Costume>());
+}

@@ -4,7 +4,6 @@
 
 mod coins;
 #[allow(dead_code, reason = "some of its users need sockets")]
-mod log;
 mod lossy_line;
 mod number_board;
 mod room_kinds;
@@ -86,4 +85,4 @@ mod time;
 mod witness;
 
 use bevy_quorum::lifecycle::OnAdd;
-use bevy_quorum_test_support::seeds;
+use bevy_quorum_test_support::{log, seeds};

@@ -5,6 +5,13 @@ use crate::{syncing::bank::*, things::trio};
 #[cfg(all(feature = "webrtc", feature = "signaling"))]
 #[test]
 fn a_solo_room_has_no_network_until_it_invites_a_friend() {
+    let server = bevy_quorum::signaling::SignalingServer::start(([127, 0, 0, 1], 0)).unwrap();
+    play_alone_and_invite(|room| room.invite_at(&server.url()));
+    play_alone_and_invite(Room::invite_here);
+}
+
+#[cfg(all(feature = "webrtc", feature = "signaling"))]
+fn play_alone_and_invite(invite: impl FnOnce(&mut Room) -> Result<(), RoomError>) {
     fn start(room: Room) -> (App, Entity) {
         let mut app = App::new();
         bank(app.add_plugins((bevy::time::TimePlugin, QuorumPlugins)));
@@ -26,8 +33,7 @@ fn a_solo_room_has_no_network_until_it_invites_a_friend() {
     assert!(ada.world().get::<bevy_quorum::link::NetworkReport>(room).is_none());
     assert_eq!(ada.world().get(room), Some(&Connection::Connected));
 
-    let server = bevy_quorum::signaling::SignalingServer::start(([127, 0, 0, 1], 0)).unwrap();
-    ada.world().get::<Room>(room).unwrap().invite_at(&server.url()).unwrap();
+    invite(&mut ada.world_mut().get_mut::<Room>(room).unwrap()).unwrap();
     run_until(&mut [&mut ada], |world| !world.get::<Room>(room).unwrap().is_solo());
     let (mut bob, _) = start(Room::join(ada.world().get::<Room>(room).unwrap().invitation().unwrap().to_string()));
     run_until(&mut [&mut bob, &mut ada], has_order);
@@ -58,6 +64,17 @@ fn a_second_player_on_the_couch_has_an_entity_and_a_seat_and_leaves_with_its_app
     party.room(bob).set_couch_players(2).unwrap();
     party.run_for(ms(500));
     assert_eq!([party.count::<With<RoomPlayer>>(ada), party.count::<With<Away>>(ada)], [3, 0]);
+}
+
+#[test]
+fn a_couch_has_one_to_eight_players() {
+    let mut party = Party::new(7, |app| _ = app.spawn_players(|_| ()).allow_couch());
+    let [ada] = party.gather();
+    for (wanted, present) in [(9, 1), (8, 8), (0, 8), (1, 1)] {
+        party.room(ada).set_couch_players(wanted).unwrap();
+        party.run_for(ms(300));
+        assert_eq!(party.count::<(With<RoomPlayer>, Without<Away>)>(ada), present);
+    }
 }
 
 #[test]

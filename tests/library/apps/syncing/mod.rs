@@ -3,6 +3,7 @@
 pub mod bank;
 
 mod handlers;
+mod limits;
 mod meetings;
 mod moving;
 mod seeded;

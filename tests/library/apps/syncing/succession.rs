@@ -115,3 +115,18 @@ fn an_update_that_gives_handlers_a_type_replays_the_last_deltas_after_a_crash() 
     party.run_for(ms(2_000));
     assert_eq!(party.world(ada).resource::<Score>().0, 19);
 }
+
+#[test]
+fn a_first_world_that_was_too_large_stays_until_it_fits() {
+    let mut party = Party::new(7, |app| {
+        app.sync::<Purse>().sync::<Name>();
+        app.world_mut().spawn(Purse(1));
+    });
+    let ada = party.open();
+    let ballast = (0..600).map(|_| (Synced, Name::new("x".repeat(30_000))));
+    let ballast = Vec::from_iter(party.world(ada).spawn_batch(ballast));
+    assert!(crate::log::Log::problems(|| party.run_for(ms(1_000)))[0].contains("are taken back"));
+    ballast.into_iter().for_each(|entity| party.world(ada).entity_mut(entity).despawn());
+    party.run_for(ms(3_000));
+    assert_eq!(party.count::<(With<Purse>, With<SharedId>)>(ada), 1);
+}

@@ -11,7 +11,7 @@ use tracing::{
     span,
 };
 
-/// Collects what this crate logs in this process.
+/// Collects what the library logs in this process.
 pub struct Log;
 
 static LINES: Mutex<Vec<(ThreadId, String)>> = Mutex::new(Vec::new());
