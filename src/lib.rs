@@ -274,6 +274,8 @@ pub mod realtime;
 pub mod replay;
 pub mod replicate;
 pub mod room;
+#[cfg(feature = "webrtc")]
+pub mod saved;
 #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
 pub mod signaling;
 pub mod state;

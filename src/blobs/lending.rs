@@ -44,6 +44,19 @@ impl Transfers {
         wanted.filter(|(_, blob)| blob.is_complete()).map(|(key, _)| *key)
     }
 
+    /// Returns the missing blobs that no peer can give more of, the most urgent first.
+    #[cfg(feature = "webrtc")]
+    pub(crate) fn without_source(&self) -> impl Iterator<Item = BlobKey> {
+        let has_source = |turn, key| {
+            let mut held = self.peers.values().filter_map(|peer| peer.holds.get(turn));
+            held.any(|(_, groups)| self.blobs.get(key).is_some_and(|blob| blob.lacks_any_of(*groups)))
+        };
+        let wanted = self.queue.iter().filter(move |(turn, key)| !has_source(*turn, *key)).map(|(_, key)| key);
+        wanted
+            .chain(self.pinned.iter().filter(|key| self.blobs.get(key).is_none_or(|blob| !blob.is_complete())))
+            .copied()
+    }
+
     /// Returns whether a connected peer is looking for a blob.
     pub(crate) fn is_sought(&self, key: BlobKey) -> bool {
         self.peers.values().any(|peer| peer.seeks(key))

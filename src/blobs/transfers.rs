@@ -41,7 +41,7 @@ pub struct Transfers {
     pub(crate) pinned: BTreeSet<BlobKey>,
     pub(super) blobs: BTreeMap<BlobKey, BlobState>,
     /// The wanted blobs that aren't complete.
-    queue: BTreeMap<Turn, BlobKey>,
+    pub(super) queue: BTreeMap<Turn, BlobKey>,
     pub(super) peers: BTreeMap<NodeId, Peer>,
     uses: u64,
     /// When this node last added a blob of its own.

@@ -28,7 +28,7 @@ mod link;
 mod part;
 mod publisher;
 mod reader;
-mod record;
+pub(crate) mod record;
 mod store;
 #[cfg(test)]
 mod tests;

@@ -1,4 +1,4 @@
-//! Records: what publishers upload and watchers download.
+//! Records: what publishers upload and watchers download, and the files of saved rooms.
 //!
 //! A record is the length of its body in four bytes, a kind, an id of 16 bytes, the body, and an Ed25519 signature over
 //! all of that. Numbers are big-endian. A feed's name is the public key, so a server can check uploads without any
@@ -30,7 +30,7 @@ const NONCE_CONTEXT: &str = "bevy_quorum 2026-12 nonce of a feed's record";
 
 /// The public name of a feed. It displays as 64 hexadecimal digits, and reveals nothing about the room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct FeedName(pub(super) [u8; 32]);
+pub struct FeedName(pub(crate) [u8; 32]);
 
 impl FeedName {
     /// Reads a name as it is displayed.
@@ -46,7 +46,7 @@ impl fmt::Display for FeedName {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(crate) enum Kind {
     /// Its id is a stamp: the publisher's term, and then its clock.
     Head,
     /// The ids of the parts that the server has to keep, unencrypted. Its id is a stamp too.
@@ -54,11 +54,14 @@ pub(super) enum Kind {
     /// Entries or a snapshot.
     State,
     Blob,
+    /// Only saved rooms have these two.
+    Forward,
+    Order,
 }
 
 /// A record whose signature has been checked.
 #[derive(Clone, Debug)]
-pub(super) struct Record {
+pub(crate) struct Record {
     pub kind: Kind,
     pub id: u128,
     /// All of the record.
@@ -79,10 +82,16 @@ impl Record {
         Err(FeedError::Forged)
     }
 
+    /// Checks exactly one record.
+    pub fn verify(name: FeedName, mut bytes: Bytes) -> Option<Self> {
+        Self::take(&VerifyingKey::from_bytes(&name.0).ok()?, &mut bytes).filter(|_| bytes.is_empty())
+    }
+
     fn take(key: &VerifyingKey, rest: &mut Bytes) -> Option<Self> {
         let mut header = rest.get(..HEADER_BYTES)?;
         let length = (header.get_u32() as usize).checked_add(HEADER_BYTES + SIGNATURE_BYTES)?;
-        let kind = *[Kind::Head, Kind::Inventory, Kind::State, Kind::Blob].get(usize::from(header.get_u8()))?;
+        let kind = *[Kind::Head, Kind::Inventory, Kind::State, Kind::Blob, Kind::Forward, Kind::Order]
+            .get(usize::from(header.get_u8()))?;
         let id = header.get_u128();
         let (signed, signature) = rest.get(..length)?.split_last_chunk()?;
         key.verify_strict(&blake3::derive_key(RECORD_CONTEXT, signed), &Signature::from_bytes(signature)).ok()?;
@@ -94,8 +103,7 @@ impl Record {
     }
 
     pub fn decrypt(&self, secret: &Secret) -> Result<Bytes, FeedError> {
-        let (nonce, sealed) = self.body().split_first_chunk::<NONCE_BYTES>().ok_or(FeedError::Forged)?;
-        cipher(secret).decrypt(&XNonce::from(*nonce), sealed).map(Bytes::from).map_err(|_| FeedError::Forged)
+        decrypt(secret, self.body())
     }
 }
 
@@ -115,7 +123,7 @@ impl Upload {
 
 /// The key that all editors of a room have, until its invitations are renewed.
 #[derive(Clone)]
-pub(super) struct Signer(SigningKey);
+pub(crate) struct Signer(pub SigningKey);
 
 impl Signer {
     pub fn of(invitation: &Invitation) -> Self {
@@ -140,10 +148,15 @@ impl Signer {
 }
 
 /// Encrypts a body. The nonce is a keyed hash of it, so every leader publishes the same bytes for the same part.
-pub(super) fn encrypt(secret: &Secret, plain: &[u8]) -> Vec<u8> {
+pub(crate) fn encrypt(secret: &Secret, plain: &[u8]) -> Vec<u8> {
     let nonce: [u8; NONCE_BYTES] = *secret.derive(NONCE_CONTEXT, plain).first_chunk().expect("a hash has 32 bytes");
     let sealed = cipher(secret).encrypt(&XNonce::from(nonce), plain).expect("the cipher takes up to 256 GB");
     [&nonce[..], &sealed].concat()
+}
+
+pub(crate) fn decrypt(secret: &Secret, body: &[u8]) -> Result<Bytes, FeedError> {
+    let (nonce, sealed) = body.split_first_chunk::<NONCE_BYTES>().ok_or(FeedError::Forged)?;
+    cipher(secret).decrypt(&XNonce::from(*nonce), sealed).map(Bytes::from).map_err(|_| FeedError::Forged)
 }
 
 fn cipher(secret: &Secret) -> XChaCha20Poly1305 {

@@ -61,6 +61,7 @@ impl Store {
                 Kind::Inventory => held = self.keep(&record)?,
                 Kind::State => self.add_part(&record, self.bytes_max)?,
                 Kind::Blob => self.add_part(&record, self.bytes_max / 4 * 3)?,
+                Kind::Forward | Kind::Order => {}
             }
         }
         let receipt = Receipt { store: self.id, count: self.census.count(now), held };

@@ -27,6 +27,8 @@ mod event_loop;
 mod fault_injection;
 mod forgery;
 mod game_night;
+#[cfg(feature = "webrtc")]
+mod host;
 mod machine;
 mod network;
 mod party;
@@ -42,6 +44,8 @@ mod trace;
 mod transport;
 
 pub use cluster::Cluster;
+#[cfg(feature = "webrtc")]
+pub use host::PartyHost;
 pub use machine::{Answer, absorb};
 pub use network::Conditions;
 pub use party::{FRAME, Guest, Party};

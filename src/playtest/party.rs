@@ -37,6 +37,8 @@ pub struct Party {
     seed: u64,
     now: Moment,
     network: Network,
+    #[cfg(feature = "webrtc")]
+    hosting: super::host::Hosting,
     game: Box<dyn Fn(&mut App)>,
     config: Config,
     /// Adds the game's options to each room.
@@ -66,6 +68,8 @@ impl Party {
             seed,
             now: Moment::ZERO,
             network: Network::new(seed),
+            #[cfg(feature = "webrtc")]
+            hosting: super::host::Hosting::new(),
             game: Box::new(game),
             config: Config::default(),
             options: Box::new(|room| room),
@@ -208,6 +212,8 @@ impl Party {
     pub fn kill(&mut self, guest: Guest) {
         let seat = &mut self.seats[guest.0];
         self.network.kill(seat.address);
+        #[cfg(feature = "webrtc")]
+        self.hosting.kill(seat.address);
         seat.kill();
     }
 
@@ -289,6 +295,8 @@ impl Party {
             self.now = next.max(self.now);
             self.network.advance(self.now);
             self.seats.iter_mut().for_each(|seat| seat.step(self.now, self.frame));
+            #[cfg(feature = "webrtc")]
+            self.hosting.advance(self.now);
         }
     }
 
@@ -312,6 +320,18 @@ impl Party {
     /// Returns the network between the apps.
     pub fn network(&self) -> &Network {
         &self.network
+    }
+
+    /// Returns the host at which [saved](Room::saved) rooms keep their files.
+    #[cfg(feature = "webrtc")]
+    pub fn host(&self) -> impl std::ops::DerefMut<Target = super::PartyHost> {
+        self.hosting.lock()
+    }
+
+    /// Lets that host delete garbage, and the rooms that nobody has opened for `lifetime`. A real one does that every day.
+    #[cfg(feature = "webrtc")]
+    pub fn sweep_host(&self, lifetime: Duration) {
+        self.hosting.sweep(lifetime);
     }
 
     /// Returns a guest's address in the network.
@@ -380,7 +400,10 @@ impl Party {
         let transport = Transport::Custom(Box::new(endpoint));
         self.starts += 1;
         let seed = self.seed.wrapping_mul(31).wrapping_add(self.starts);
-        ((self.options)(room.config(self.config.clone())).driven_by_hand(store, transport, seed, self.now), address)
+        let room = (self.options)(room.config(self.config.clone()));
+        #[cfg(feature = "webrtc")]
+        let room = room.launching_with(self.hosting.launcher(address));
+        (room.driven_by_hand(store, transport, seed, self.now), address)
     }
 
     fn seat(&mut self, disk: MemoryDisk, room: Room) -> Seat {
@@ -405,6 +428,8 @@ impl Party {
 
     fn next_event(&self) -> Moment {
         let due = self.seats.iter().map(Seat::deadline).chain(self.network.next_due());
+        #[cfg(feature = "webrtc")]
+        let due = due.chain([self.hosting.next_due()]);
         due.min().unwrap_or(Moment::NEVER).max(self.now + Duration::from_nanos(1))
     }
 }

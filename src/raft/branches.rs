@@ -230,6 +230,21 @@ impl Node {
         (self.priority, self.branch_mutant) = (former.priority, former.branch_mutant);
     }
 
+    /// Sets how long a learner that is away stays a member.
+    #[cfg(feature = "webrtc")]
+    pub(crate) fn set_session_idle(&mut self, time: std::time::Duration) {
+        self.config.session_idle = time;
+    }
+
+    /// Returns the member that gives its place to a founder in a full room: viewers go first, and of equals the one that has
+    /// been idle the longest.
+    pub(crate) fn most_idle_member(&self) -> Option<NodeId> {
+        let members = self.membership().members.iter();
+        members
+            .min_by_key(|(id, member)| (member.permission, self.sessions.of(**id).map(|it| it.used)))
+            .map(|(id, _)| *id)
+    }
+
     /// Returns the settings.
     pub(crate) fn config(&self) -> &Config {
         &self.config

@@ -80,7 +80,7 @@ impl Ruling {
         [Self::ENVELOPE, &self.0.to_le_bytes()].concat().into()
     }
 
-    fn open(body: &[u8]) -> Option<Self> {
+    pub fn open(body: &[u8]) -> Option<Self> {
         Some(Self(u64::from_le_bytes(body.strip_prefix(Self::ENVELOPE)?.try_into().ok()?)))
     }
 }

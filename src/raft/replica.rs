@@ -29,6 +29,20 @@ impl Stretch {
     }
 }
 
+#[cfg(feature = "webrtc")]
+impl Stretch {
+    /// Returns the position of the snapshot.
+    pub fn base(&self) -> super::LogPosition {
+        self.snapshot.as_ref().map(|snapshot| snapshot.position).unwrap_or_default()
+    }
+
+    /// Returns whether a leader of `term` could have these entries right after this snapshot.
+    pub fn is_valid_in(&self, term: super::Term) -> bool {
+        let entries = self.entries.iter().cloned().collect();
+        self.base().index <= LogIndex::MAX && super::follower::are_consecutive(self.base(), &entries, term)
+    }
+}
+
 impl Snapshot {
     pub(crate) fn ledger(&self) -> Option<&Ledger> {
         self.sessions.ledger.as_deref()

@@ -215,6 +215,8 @@ fn apply_update(world: &mut World, room: Entity, update: Update) {
         Update::Carried { author, name, commands } => world.trigger(Carried { room, author, name, commands }),
         Update::Copies(copies) => with(world, room, |room: &mut Room| room.copies = copies),
         Update::Saved { save, missing_blobs } => world.trigger(Saved { room, save, missing_blobs }),
+        #[cfg(feature = "webrtc")]
+        Update::Saving(status) => _ = world.entity_mut(room).insert(status),
         Update::Invited(invitation) => with(world, room, |room: &mut Room| room.invited(invitation)),
         Update::Accepted { ticket, serial } => {
             with_pending(world, room, |pending| pending.accept(Proposal(ticket), serial));

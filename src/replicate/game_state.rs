@@ -3,8 +3,8 @@
 use super::rejected_commands::Rejections;
 use crate::{
     raft::{LogIndex, SNAPSHOT_BYTES_MAX},
-    room::StateError,
-    state::{Store, StoreHead},
+    room::{Patch, StateError},
+    state::{SharedId, Store, StoreHead, StorePatch},
     wire::{self, BlobKey, ClusterId, Rules, Tally},
 };
 use bytes::Bytes;
@@ -60,6 +60,25 @@ impl GameState {
     pub fn decode(bytes: &[u8]) -> Option<Self> {
         let ((parent, rejections), rest) = wire::decode_front(bytes)?;
         Some(Self { parent, rejections, shared: Store::open(rest)? })
+    }
+
+    /// Applies a patch, and tells `note` which entities it concerns. Returns `None` if it doesn't fit.
+    pub fn patch(self, patch: &Patch, note: impl FnOnce(&mut dyn Iterator<Item = SharedId>)) -> Option<Self> {
+        if patch.is_whole {
+            let whole = Self::decode(&patch.bytes)?;
+            note(&mut self.shared.ids().chain(whole.shared.ids()));
+            return Some(whole);
+        }
+        let (rejections, changes): (Rejections, StorePatch) = wire::decode_prefix(&patch.bytes)?;
+        note(&mut changes.ids());
+        Some(Self { parent: self.parent, rejections, shared: self.shared.patched(changes)? })
+    }
+
+    #[cfg(feature = "webrtc")]
+    pub fn patched(snapshot: Option<&[u8]>, patches: &[Patch]) -> Option<(Bytes, Tally)> {
+        let start = snapshot.map_or(Some(Self::default()), Self::decode)?;
+        let state = patches.iter().try_fold(start, |state, patch| state.patch(patch, |_| {}))?;
+        Some((state.seal().ok()?, state.shared.work.tally))
     }
 
     pub fn tally(bytes: &[u8]) -> Option<Tally> {

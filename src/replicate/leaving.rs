@@ -44,7 +44,7 @@ pub(super) fn clear(world: &mut World, room: Entity) {
         entity.remove::<(SharedState, SharedEntities, Archive, Voter, Learner, Leader)>();
         entity.remove::<(Predictions, Recorder, Playback)>();
         #[cfg(feature = "webrtc")]
-        entity.remove::<crate::feed::Audience>();
+        entity.remove::<(crate::feed::Audience, crate::saved::SaveStatus)>();
     }
     world.flush();
     with(world, room, |tail: &mut LogTail| *tail = LogTail::default());

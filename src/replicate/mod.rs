@@ -58,6 +58,8 @@ mod roller;
 mod room;
 mod room_handle;
 mod room_internals;
+#[cfg(feature = "webrtc")]
+mod saved_rooms;
 mod saving;
 pub(crate) mod shared_state;
 #[cfg(feature = "webrtc")]

@@ -86,10 +86,14 @@ fn try_start(world: &mut World, entity: Entity, mut entry: Entry, is_witness: bo
     entry.options.node.public_whispers = world.resource::<Whispers>().public.clone();
     let has_joined = entry.options.node.reports.build.is_none();
     with(world, entity, |progress: &mut Progress| progress.has_joined = has_joined);
+    #[cfg(feature = "webrtc")]
+    {
+        entry.options.node.is_stored = super::saved_rooms::prepare(&mut entry.options, state.lock().can_skip())?;
+    }
     if state.lock().can_skip() {
         let node = &mut entry.options.node;
         node.runner = Some(Box::new(MachineRunner::new(state.0.clone(), entry.manual_start.is_some())));
-        node.is_stored = !matches!(entry.options.store.location, StoreLocation::Memory);
+        node.is_stored |= !matches!(entry.options.store.location, StoreLocation::Memory);
         if node.is_stored {
             state.lock().track_changes();
             let registry = world.resource::<StateRegistry>().clone();
@@ -109,8 +113,13 @@ fn fit_to_game(options: &mut NodeOptions, registry: &StateRegistry, is_witness: 
     options.config.witness |= is_witness;
     options.config.makes_snapshots = registry.has_types();
     options.rules_in_state = GameState::rules;
-    options.reader =
-        Some(ReferenceReader { in_state: GameState::blobs, in_command: state::announced, tally: GameState::tally });
+    options.reader = Some(ReferenceReader {
+        in_state: GameState::blobs,
+        in_command: state::announced,
+        tally: GameState::tally,
+        #[cfg(feature = "webrtc")]
+        patched: GameState::patched,
+    });
     options.references = options.reader.filter(|_| is_witness);
     let interval = registry.tick_interval();
     if registry.plays() && !options.config.witness {

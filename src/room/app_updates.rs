@@ -48,6 +48,8 @@ pub(crate) enum Update {
         save: RoomSave,
         missing_blobs: usize,
     },
+    #[cfg(feature = "webrtc")]
+    Saving(crate::saved::SaveStatus),
     /// A new invitation replaces the current one.
     Invited(Invitation),
     /// A proposal is in the outbox, under this serial.

@@ -100,6 +100,11 @@ impl ConsensusWorld {
             check(node.id(), &node.stretch(node.last()))?;
         }
         patches.start(&mut node, &mut branches.shelf);
+        #[cfg(feature = "webrtc")]
+        let saver = options
+            .saving
+            .map(|it| systems::Saver::open(now, it, &node, &identity.invitation, &mut branches).ok_or_else(damaged))
+            .transpose()?;
         let (stored, outbox) = ((node.commit(), node.last()), branches.start(now, &mut node, options.go_on));
         if branches.has_rule(&node) {
             sessions.expect_branches();
@@ -125,7 +130,7 @@ impl ConsensusWorld {
         let node = world.spawn((core, app, members, direct, checks, rest)).id();
         #[cfg(feature = "webrtc")]
         world.entity_mut(node).insert(systems::Broadcast::new(options.public_whispers));
-        Ok(Self {
+        let started = Self {
             bypass: world.query(),
             world,
             schedule: schedule(options.references.is_some()),
@@ -134,7 +139,23 @@ impl ConsensusWorld {
             replacement: None,
             network,
             solo_key,
-        })
+        };
+        #[cfg(feature = "webrtc")]
+        let started = saver.into_iter().fold(started, Self::with_saver);
+        Ok(started)
+    }
+
+    #[cfg(feature = "webrtc")]
+    fn with_saver(mut self, saver: systems::Saver) -> Self {
+        self.world.entity_mut(self.node).insert(saver);
+        systems::add_saving_to(&mut self.schedule);
+        self
+    }
+
+    /// Returns whether the room's host lacks work of this player.
+    #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
+    pub(crate) fn has_unsaved_work(&self) -> bool {
+        self.world.get(self.node).is_some_and(systems::Saver::has_unsaved_work)
     }
 
     /// Does everything that is due at `now`. Returns when the next step is due if nothing happens before then, or

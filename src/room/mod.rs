@@ -54,6 +54,8 @@ pub(crate) use systems::{
     WantedRule,
 };
 pub use systems::{LEAVE_TIMEOUT, RoomCopy, RoomSystems};
+#[cfg(feature = "webrtc")]
+pub(crate) use systems::{SavingOptions, SavingRequest};
 pub(crate) use time::*;
 pub(crate) use transport::{NetworkOptions, Transport};
 

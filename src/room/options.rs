@@ -66,6 +66,8 @@ pub(crate) struct NodeOptions {
     /// The rules to set if this node owns the room.
     pub rules: Rules,
     pub go_on: Option<WantedRule>,
+    #[cfg(feature = "webrtc")]
+    pub saving: Option<super::SavingOptions>,
     #[cfg(feature = "playtest")]
     pub mutant: Option<crate::raft::BranchMutant>,
     /// Reads the rules in a snapshot's state.
@@ -74,7 +76,7 @@ pub(crate) struct NodeOptions {
     /// The number of entries from which on a small state is worth a snapshot. `None` if only `config` decides.
     pub early_mark_entries: Option<u64>,
     pub runner: Option<Box<dyn Runner>>,
-    /// Whether the store outlasts the process.
+    /// Whether the store outlasts the process, here or at a host.
     pub is_stored: bool,
     /// Checks that the game would compute the same state from a store of an earlier release as it did then.
     pub check_old_store: Option<Box<dyn FnOnce(NodeId, &Stretch) -> Result<(), StateError> + Send + Sync>>,
@@ -128,6 +130,8 @@ impl RoomOptions {
                 rules: Rules::default(),
                 reader: None,
                 go_on: None,
+                #[cfg(feature = "webrtc")]
+                saving: None,
                 #[cfg(feature = "playtest")]
                 mutant: None,
                 rules_in_state: |_| None,

@@ -58,6 +58,8 @@ pub(crate) enum Request {
     /// Starts the broadcast at a server, or stops it.
     #[cfg(feature = "webrtc")]
     Broadcast(Option<String>),
+    #[cfg(feature = "webrtc")]
+    Saving(super::SavingRequest),
     Blob(BlobRequest),
     /// Tells the room something in a command that nobody waits for.
     Announce(Bytes),

@@ -189,7 +189,8 @@ impl Store {
 
     /// Returns the blobs that entities refer to.
     pub fn blobs(&self) -> impl Iterator<Item = BlobKey> {
-        self.records.values().flat_map(Record::values).filter_map(|(number, body)| {
+        let has_any = self.types.iter().any(|of| *of.name == *Blob::NAME);
+        self.records.values().take_while(move |_| has_any).flat_map(Record::values).filter_map(|(number, body)| {
             let StoredType { name, version } = &self.types[number];
             let envelope = Some(Envelope { name, version: *version, body }).filter(|value| value.name == Blob::NAME)?;
             envelope.open::<Blob>().map(|blob| blob.key())

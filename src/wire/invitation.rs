@@ -196,7 +196,7 @@ impl Invitation {
     }
 
     /// Returns the viewers' secret. The editors' secret can't be derived from it.
-    fn viewing_secret(&self) -> Secret {
+    pub(crate) fn viewing_secret(&self) -> Secret {
         match self.permission {
             Permission::Viewer => self.secret.clone(),
             Permission::Editor | Permission::Owner => {

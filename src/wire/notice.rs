@@ -62,6 +62,8 @@ pub(crate) enum Notice {
     Journal(BlobKey),
     /// Every editor has the leader's log up to this snapshot.
     SharedByAll(LogPosition),
+    /// Whether and how far the room is saved at its host, in the encoding of `room::systems::branches::saving`.
+    Saving(Bytes),
 }
 
 /// A reliable message from one member's app to another's.

@@ -4,11 +4,12 @@ use crate::sources::upward_imports;
 use bevy_quorum_test_support::in_repository;
 
 /// From the bottom up. Modules in one row don't import each other.
-const LAYERS: [&[&str]; 12] = [
+const LAYERS: [&[&str]; 13] = [
     &["raft", "lifecycle", "mutex", "LOG_FILTER"],
     &["wire"],
     &["blobs", "link", "storage"],
     &["feed", "signaling"],
+    &["saved"],
     &["room"],
     &["lobby", "state"],
     &["replicate"],

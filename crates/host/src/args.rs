@@ -2,7 +2,7 @@
 
 use crate::{Failure, failure::one_line};
 use clap::Parser;
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, de::DeserializeOwned};
 use std::{
     net::SocketAddr,
     path::{Path, PathBuf},
@@ -124,13 +124,7 @@ impl Args {
     /// # Errors
     /// Returns an error if the file can't be read, or a setting is invalid.
     pub fn read(path: &Path) -> Result<Self, Failure> {
-        let text =
-            std::fs::read_to_string(path).map_err(|error| Failure::ConfigFile { path: path.to_owned(), error })?;
-        toml::from_str(&text).map_err(|error| Failure::Config {
-            path: path.to_owned(),
-            line: error.span().map_or(1, |span| text[..span.start.min(text.len())].matches('\n').count() + 1),
-            reason: one_line(error.message()),
-        })
+        read_keys(path, |key| !is_for_saves(key))
     }
 
     /// Fills in missing settings from `other`.
@@ -171,6 +165,26 @@ impl Args {
             feed_bytes: self.feed_bytes.or(other.feed_bytes),
         }
     }
+}
+
+/// The settings for saved rooms have a type of their own, because another field would break programs that construct [`Args`].
+pub(crate) fn is_for_saves(key: &str) -> bool {
+    cfg!(feature = "saves") && key.starts_with("saves")
+}
+
+/// Reads those of a config file's settings that `is_wanted` accepts.
+pub(crate) fn read_keys<T: DeserializeOwned>(path: &Path, is_wanted: fn(&str) -> bool) -> Result<T, Failure> {
+    let text = std::fs::read_to_string(path).map_err(|error| Failure::ConfigFile { path: path.to_owned(), error })?;
+    let read = toml::de::DeTable::parse(&text).and_then(|mut table| {
+        let all = std::mem::take(table.get_mut());
+        *table.get_mut() = all.into_iter().filter(|(key, _)| is_wanted(key.get_ref())).collect();
+        T::deserialize(toml::de::Deserializer::from(table))
+    });
+    read.map_err(|error| Failure::Config {
+        path: path.to_owned(),
+        line: error.span().map_or(1, |span| text[..span.start.min(text.len())].matches('\n').count() + 1),
+        reason: one_line(error.message()),
+    })
 }
 
 fn or_if_empty<T>(first: Vec<T>, second: Vec<T>) -> Vec<T> {

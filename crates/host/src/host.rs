@@ -2,6 +2,8 @@
 
 #[cfg(feature = "feeds")]
 use crate::feeds::{Feeds, Resource};
+#[cfg(feature = "saves")]
+use crate::saves::{self, Saves};
 use crate::{
     Failure, Settings,
     client_limit::ClientLimit,
@@ -56,6 +58,8 @@ struct Shared {
     signaling: Signaling,
     #[cfg(feature = "feeds")]
     feeds: Feeds,
+    #[cfg(feature = "saves")]
+    saves: Option<Arc<Saves>>,
     kept_rooms: Mutex<Option<KeptRooms>>,
     ice: Ice,
     rendezvous: Vec<String>,
@@ -92,22 +96,49 @@ impl Host {
     /// # Errors
     /// Returns the errors of [`start`](Self::start).
     pub async fn start_with(settings: Settings, routes: Router) -> Result<Self, Failure> {
+        Self::launch(settings, routes, |_| {}).await
+    }
+
+    /// Does the same, and stores saved rooms if there is a place for them.
+    ///
+    /// # Errors
+    /// Returns the errors of [`start`](Self::start).
+    #[cfg(feature = "saves")]
+    pub async fn start_saving(settings: Settings, routes: Router, saves: Option<Saves>) -> Result<Self, Failure> {
+        let mut host = Self::launch(settings, routes, |shared| shared.saves = saves.map(Arc::new)).await?;
+        if let Some(saves) = host.shared.saves.clone() {
+            let mut stopping = host.stopping.subscribe();
+            host.servers.push(tokio::spawn(async move {
+                tokio::select! {
+                    () = saves.sweep_daily() => {}
+                    _ = stopping.changed() => {}
+                }
+            }));
+        }
+        Ok(host)
+    }
+
+    async fn launch(settings: Settings, routes: Router, complete: impl FnOnce(&mut Shared)) -> Result<Self, Failure> {
         let pages = Pages::open(settings.pages.as_ref())?;
         let certificate = settings.tls.clone().map(Certificate::read).transpose()?.map(Arc::new);
         let (listener, address) = listen(settings.listen, "--listen")?;
         let admin = settings.admin.map(|address| listen(address, "--admin")).transpose()?;
         let (stun, stun_server) = (settings.ice.usable_stun(), start_stun(&settings, address)?);
         let proxies = settings.trusted_proxies();
-        let shared = Arc::new(Shared {
+        let mut shared = Shared {
             pages,
             signaling: signaling(&settings, stun_server.as_ref()),
             #[cfg(feature = "feeds")]
             feeds: Feeds::new(settings.feeds),
+            #[cfg(feature = "saves")]
+            saves: None,
             kept_rooms: Mutex::default(),
             ice: settings.ice,
             rendezvous: settings.rendezvous,
             proxies,
-        });
+        };
+        complete(&mut shared);
+        let shared = Arc::new(shared);
         let admin_address = admin.as_ref().map(|(_, address)| *address);
         let (stopping, servers) = (watch::Sender::new(false), Vec::new());
         let mut host = Self { address, admin_address, certificate, shared, stopping, servers, stun_server };
@@ -251,6 +282,11 @@ async fn any_path(
         let client = client_address_behind(peer, request.headers(), shared.proxies);
         return shared.feeds.answer(client, resource, request.into_body()).await;
     }
+    #[cfg(feature = "saves")]
+    if let Some((name, route)) = bevy_quorum::saved::hosting::Route::parse(request.uri().path()) {
+        let client = client_address_behind(peer, request.headers(), shared.proxies);
+        return saves::answer(shared.saves.as_deref(), client, name, route, request.into_body()).await;
+    }
     shared.pages.answer(request).await
 }
 
@@ -277,7 +313,10 @@ async fn metrics(State(shared): State<Arc<Shared>>) -> Response {
     let feeds = shared.feeds.statistics();
     #[cfg(not(feature = "feeds"))]
     let feeds = metrics::FeedStatistics::default();
-    match metrics::with_feeds(&signaling, relayed_bytes, &shared.kept_rooms(), &feeds) {
+    let text = metrics::with_feeds(&signaling, relayed_bytes, &shared.kept_rooms(), &feeds);
+    #[cfg(feature = "saves")]
+    let text = text.map(|rest| shared.saves.as_deref().map(Saves::metrics).unwrap_or_default() + &rest);
+    match text {
         Ok(text) => uncached(([(header::CONTENT_TYPE, METRICS_TYPE)], text)),
         Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
     }

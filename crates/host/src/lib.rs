@@ -1,5 +1,5 @@
 //! One server for everything that rooms need besides their peers: it serves web pages, runs the signaling server,
-//! provides STUN and TURN settings, carries broadcasts, and keeps rooms alive while no players are connected.
+//! provides STUN and TURN settings, carries broadcasts, stores saved rooms, and keeps rooms alive while no players are connected.
 //!
 //! The server can't see what happens in a room. Signals are encrypted, a room's name is derived from its secret, and
 //! the contents of a kept room are opaque bytes.
@@ -15,6 +15,8 @@ pub mod kept_rooms;
 pub mod metrics;
 mod page_files;
 pub mod pages;
+#[cfg(feature = "saves")]
+pub mod saves;
 mod server;
 pub mod settings;
 mod tls;

@@ -3,13 +3,26 @@
 //! Run `cargo run -p bevy_quorum_host -- --help`. `docs/hosting.md` describes deployment.
 
 use bevy_quorum::LOG_FILTER;
-use bevy_quorum_host::{Args, Failure, Host, Settings};
+use bevy_quorum_host::{
+    Args, Failure, Host, Settings,
+    saves::{SaveArgs, Saves},
+};
 use clap::Parser;
 use std::{io::Write, process::ExitCode};
 use tracing_subscriber::EnvFilter;
 
 /// The environment variable with links of rooms to keep.
 const KEEP_VARIABLE: &str = "QUORUM_KEEP";
+
+/// Serves web pages, runs a signaling server with a relay and a STUN server, and keeps or saves rooms.
+#[derive(Parser)]
+#[command(name = "host", version)]
+struct CommandLine {
+    #[command(flatten)]
+    args: Args,
+    #[command(flatten)]
+    saves: SaveArgs,
+}
 
 fn main() -> ExitCode {
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(format!("info,{LOG_FILTER}")));
@@ -22,12 +35,14 @@ fn main() -> ExitCode {
 
 fn run() -> Result<(), Failure> {
     let keep_variable = std::env::var_os(KEEP_VARIABLE).unwrap_or_default().to_string_lossy().into_owned();
-    let settings = Settings::from_args(Args { keep_variable, ..Args::parse() })?;
+    let CommandLine { args, saves } = CommandLine::parse();
+    let saves = saves.or_from(args.config.as_deref())?;
+    let settings = Settings::from_args(Args { keep_variable, ..args })?;
     let runtime = tokio::runtime::Runtime::new().map_err(Failure::Runtime)?;
     runtime.block_on(async {
         // A program that reads the address may send a signal immediately.
         let signals = Signals::listen().map_err(Failure::Runtime)?;
-        let host = Host::start(settings).await?;
+        let host = Host::start_saving(settings, axum::Router::new(), Saves::open(&saves).await?).await?;
         announce(&host);
         signals.until_stopped(&host).await;
         host.stop().await;

@@ -8,7 +8,7 @@ mod page;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use native::Client;
 #[cfg(target_arch = "wasm32")]
-pub(super) use page::Client;
+pub(crate) use page::Client;
 
 use super::FeedError;
 use bytes::Bytes;

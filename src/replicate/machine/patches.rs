@@ -4,9 +4,9 @@
 use super::{Machine, Report, Restoration};
 use crate::{
     raft::LogIndex,
-    replicate::{game_state::GameState, rejected_commands::Rejections},
+    replicate::game_state::GameState,
     room::{Fingerprints, Patch, Request, StateError, Ticket},
-    state::{Change, SharedId, StateWorld, StorePatch},
+    state::{Change, SharedId, StateWorld},
     wire,
 };
 use bevy_ecs::entity::EntityHash;
@@ -84,7 +84,8 @@ impl Machine {
         };
         let Some(mut resuming) = self.patching.resuming.take_if(is_due) else { return Ok(()) };
         while let Some(patch) = resuming.patches.pop_front_if(|patch| patch.last.index <= index) {
-            resuming.stored = self.apply_patch(resuming.stored, &patch).ok_or(StateError::Malformed)?;
+            let patched = resuming.stored.patch(&patch, |ids| self.patching.note_ids(ids, patch.last.index));
+            resuming.stored = patched.ok_or(StateError::Malformed)?;
         }
         if resuming.stored.shared != *self.state.store() || resuming.stored.rejections != self.rejections {
             self.correct(resuming.stored.clone(), index)?;
@@ -97,17 +98,6 @@ impl Machine {
             self.patching.resuming = Some(resuming);
         }
         Ok(())
-    }
-
-    fn apply_patch(&mut self, state: GameState, patch: &Patch) -> Option<GameState> {
-        if patch.is_whole {
-            let whole = GameState::decode(&patch.bytes)?;
-            self.patching.note_ids(state.shared.ids().chain(whole.shared.ids()), patch.last.index);
-            return Some(whole);
-        }
-        let (rejections, changes): (Rejections, StorePatch) = wire::decode_prefix(&patch.bytes)?;
-        self.patching.note_ids(changes.ids(), patch.last.index);
-        Some(GameState { parent: state.parent, rejections, shared: state.shared.patched(changes)? })
     }
 
     fn correct(&mut self, stored: GameState, index: LogIndex) -> Result<(), StateError> {

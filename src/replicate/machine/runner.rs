@@ -73,6 +73,12 @@ impl Runner for MachineRunner {
         self.machine.try_lock().ok().map(|machine| machine.summary())
     }
 
+    #[cfg(feature = "webrtc")]
+    fn blobs(&self) -> Option<std::collections::BTreeSet<crate::blobs::BlobKey>> {
+        let machine = self.machine.try_lock().ok().filter(|machine| !machine.has_failed && !machine.is_busy())?;
+        Some(machine.state.store().blobs().collect())
+    }
+
     fn capture(&self) -> Poll<Option<Capture>> {
         let Some(machine) = self.machine.try_lock().ok().filter(|machine| !machine.is_busy()) else {
             return Poll::Pending;

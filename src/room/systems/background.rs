@@ -17,6 +17,10 @@ pub(crate) trait Runner: Send + Sync {
     fn has_stopped(&self) -> bool;
     /// Returns `None` while the state machine is busy.
     fn summary(&self) -> Option<Summary>;
+    /// Returns the blobs that the state refers to, or `None` while the state machine is busy or after it has failed.
+    #[cfg(feature = "webrtc")]
+    fn blobs(&self) -> Option<std::collections::BTreeSet<crate::blobs::BlobKey>>;
+
     /// Returns the state once all updates that have been taken are carried out, unless it can't be encoded.
     fn capture(&self) -> Poll<Option<Capture>>;
 }

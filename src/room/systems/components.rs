@@ -126,6 +126,8 @@ pub struct Shutdown {
     pub has_snapshot: bool,
     /// Whether the game's last state is still on its way to the store.
     pub is_saving: bool,
+    /// Whether the host is about to get work that it lacks.
+    pub is_uploading: bool,
     /// When the node began to leave.
     pub leaving_since: Option<Moment>,
     /// The error that stopped the node.
@@ -139,6 +141,7 @@ impl Shutdown {
     pub fn leaves_at(&self, needed_until: Moment) -> Moment {
         let Some(asked) = self.asked_at else { return Moment::NEVER };
         let earliest = if self.has_snapshot { asked } else { asked + LEAVE_TIMEOUT / 2 };
+        let earliest = if self.is_uploading { asked + LEAVE_TIMEOUT } else { earliest };
         needed_until.clamp(earliest, asked + LEAVE_TIMEOUT)
     }
 

@@ -1,6 +1,6 @@
 //! Decides how the player stands with its room, and gives up joining if the game has set a timeout.
 
-use super::components::*;
+use super::{branches::Branches, components::*};
 use crate::{
     raft::{Moment, Node, NodeId},
     room::{Connection, RoomError},
@@ -59,9 +59,12 @@ fn is_member(node: &Node) -> bool {
     node.membership().members.contains_key(&node.id())
 }
 
-pub fn follow(mut clock: ResMut<Clock>, mut nodes: Query<(&ConsensusNode, &Sessions, &mut Contact, &mut Shutdown)>) {
-    for (ConsensusNode(node), sessions, mut contact, mut shutdown) in &mut nodes {
-        if node.leader().is_some() && is_member(node) {
+pub fn follow(
+    mut clock: ResMut<Clock>,
+    mut nodes: Query<(&ConsensusNode, &Sessions, &Branches, &mut Contact, &mut Shutdown)>,
+) {
+    for (ConsensusNode(node), sessions, branches, mut contact, mut shutdown) in &mut nodes {
+        if branches.is_reading || (node.leader().is_some() && is_member(node)) {
             contact.connection = Connection::Connected;
             (contact.lost_since, contact.has_connected, contact.is_cut_off) = (None, true, false);
             continue;

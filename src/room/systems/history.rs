@@ -86,7 +86,8 @@ pub fn report(clock: Res<Clock>, mut nodes: Query<(&ConsensusNode, &mut History,
             (history.heard_at, history.leader_commit) = (Some(clock.now), node.commit());
         }
         let mut horizon = history.published;
-        if let Some(end) = history.first_commit.or(leads.then_some(history.stored)).filter(|_| !horizon.is_known) {
+        let own_end = leads.then_some(history.stored).or(branches.is_reading.then(|| node.commit()));
+        if let Some(end) = history.first_commit.or(own_end).filter(|_| !horizon.is_known) {
             (horizon.history, horizon.is_known) = (horizon.history.max(end), true);
         }
         if horizon.is_known {

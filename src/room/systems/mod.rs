@@ -35,6 +35,8 @@ pub(super) use blobs::{BLOBS_BYTES_MAX, Blobs};
 pub(crate) use blobs::{BlobReply, BlobRequest};
 pub use branches::RoomCopy;
 pub(crate) use branches::WantedRule;
+#[cfg(feature = "webrtc")]
+pub(crate) use branches::saving::{SavingOptions, SavingRequest};
 pub(super) use branches::{Branches, Replacement};
 pub(super) use bypass::Bypass;
 pub(super) use comparison::Comparison;
@@ -58,7 +60,7 @@ pub(super) use seats::Seats;
 pub(super) use snapshots::FETCH_BYTES_MIN;
 pub(super) use whispers::Whispers;
 #[cfg(feature = "webrtc")]
-pub(super) use {blobs::RoomBlobs, broadcast::Broadcast};
+pub(super) use {blobs::RoomBlobs, branches::saving::Saver, broadcast::Broadcast};
 
 /// The stages of one step of a room, in order.
 #[derive(SystemSet, Debug, Clone, PartialEq, Eq, Hash)]
@@ -117,6 +119,13 @@ pub(super) fn add_to(schedule: &mut Schedule, is_witness: bool) {
     if is_witness {
         schedule.add_systems(references::follow.after(snapshots::exchange).before(blobs::check_timers).in_set(Step));
     }
+}
+
+/// Adds the systems of a room that is saved at its host.
+#[cfg(feature = "webrtc")]
+pub(super) fn add_saving_to(schedule: &mut Schedule) {
+    let report = branches::saving::report.before(history::report);
+    schedule.add_systems((report, branches::saving::work.after(branches::meet)).in_set(RoomSystems::Publish));
 }
 
 /// Returns when the next step is due apart from the sessions' timers, or `None` once the room has ended.

@@ -39,6 +39,8 @@ pub struct Patches {
     is_on: bool,
     /// By their numbers on the shelf.
     stored: BTreeMap<u32, Patch>,
+    /// Those up to this number belong to a log that is being replaced.
+    replaced: u32,
     /// Where the patches begin that the state machine has been asked for.
     asked: BTreeMap<Ticket, LogIndex>,
     last_ticket: Ticket,
@@ -75,7 +77,8 @@ impl Patches {
         self.mark = self.snapshot;
         self.covered = self.snapshot;
         for (number, patch) in std::mem::take(&mut self.stored) {
-            if patch.after <= self.covered && patch.last.index > self.covered && node.continues(patch.last) {
+            let fits = patch.after <= self.covered && patch.last.index > self.covered && node.continues(patch.last);
+            if fits && number > self.replaced {
                 node.recall_commit(patch.last);
                 self.covered = patch.last.index;
                 self.stored.insert(number, patch);
@@ -181,6 +184,32 @@ impl Patches {
         self.covered = last;
         self.due = None;
         LogUpdate::Patch { ticket: self.last_ticket, after, snapshot: self.snapshot }
+    }
+}
+
+/// For a room that is saved at its host.
+#[cfg(feature = "webrtc")]
+impl Patches {
+    /// Returns the last entry whose effects are stored.
+    pub fn end(&self) -> LogIndex {
+        self.stored.values().map(|patch| patch.last.index).fold(self.snapshot, LogIndex::max)
+    }
+
+    pub fn after(&self, snapshot: LogIndex) -> Vec<Patch> {
+        self.stored.values().filter(|patch| patch.last.index > snapshot).cloned().collect()
+    }
+
+    /// Asks for the next patch at once.
+    pub fn hurry(&mut self, now: Moment) {
+        if self.asked.is_empty() {
+            self.due = Some(now);
+        }
+    }
+
+    /// Stores the patches of a log that is about to replace this node's. Its own stay until then, in case of a crash.
+    pub fn replace(&mut self, patches: &[Patch], shelf: &mut Shelf) {
+        self.replaced = self.stored.keys().next_back().copied().unwrap_or_default();
+        patches.iter().for_each(|patch| self.add(patch.clone(), shelf));
     }
 }
 

@@ -3,7 +3,7 @@
 use super::{branches::Branches, components::*, connection::Contact, rules::RoomRules, seats::Seats};
 use crate::{
     link::{LinkStats, PeerSessions},
-    raft::{Moment, Node, NodeId},
+    raft::{Moment, Node, NodeId, Permission},
     room::{PeerStatus, RoomStatus, RoomView, Shared, Update},
 };
 use bevy_ecs::prelude::*;
@@ -66,7 +66,11 @@ pub fn publish_view(
                 remote.stats = stats;
             }
         }
-        let view = view(&node.0, &sessions, &state, &remotes.as_readonly(), clock.now);
+        let mut view = view(&node.0, &sessions, &state, &remotes.as_readonly(), clock.now);
+        // Nobody is there to admit this viewer.
+        if branches.is_reading && view.status.permission.replace(Permission::Viewer).is_none() {
+            view.status.learners.push(node.0.id());
+        }
         let (connection, only_owners_remove) = (contact.connection.clone(), rules.current.only_owners_remove);
         let obstacle = view.network.as_ref().filter(|_| contact.is_cut_off).map(|report| report.obstacle());
         let (goes_on, spared) = (branches.has_rule(&node.0), branches.spared(&node.0));

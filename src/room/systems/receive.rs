@@ -49,6 +49,8 @@ pub struct Requested {
     whispers: &'static mut Whispers,
     messages: &'static mut Messages,
     expiry: &'static mut Expiry,
+    #[cfg(feature = "webrtc")]
+    saver: Option<&'static mut super::Saver>,
     shutdown: &'static mut Shutdown,
     #[cfg(feature = "webrtc")]
     broadcast: &'static mut super::Broadcast,
@@ -99,6 +101,12 @@ impl RequestedItem<'_, '_> {
             }
             #[cfg(feature = "webrtc")]
             Request::Broadcast(server) => self.broadcast.set(server),
+            #[cfg(feature = "webrtc")]
+            Request::Saving(request) => {
+                if let Some(saver) = &mut self.saver {
+                    saver.handle(request);
+                }
+            }
             Request::Message(message) if message.to == node.id() => {
                 if !app.pass_message(self.own(message.kind, message.body)) {
                     app.notify(Update::Undelivered { to: message.to, name: message.name });

@@ -26,6 +26,9 @@ pub(crate) struct ReferenceReader {
     pub in_command: fn(&[u8]) -> Option<BlobKey>,
     /// Returns the verdicts in a snapshot's state.
     pub tally: fn(&[u8]) -> Option<Tally>,
+    /// Applies patches to a snapshot's state, or to that of a new room. Returns the result, and the verdicts in it.
+    #[cfg(feature = "webrtc")]
+    pub patched: fn(Option<&[u8]>, &[super::Patch]) -> Option<(bytes::Bytes, Tally)>,
 }
 
 /// The blobs that a witness keeps.

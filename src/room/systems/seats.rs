@@ -42,6 +42,12 @@ impl Seats {
         self.waiting.contains(&node)
     }
 
+    /// Returns whether a linked peer may edit.
+    #[cfg(feature = "webrtc")]
+    pub fn is_editor(&self, peer: NodeId) -> bool {
+        self.editors.contains_key(&peer)
+    }
+
     /// Returns the number of players, including this node.
     pub fn players(&self, node: &Node) -> usize {
         self.editors.keys().filter(|it| !self.witnesses.contains(it)).count()

@@ -9,5 +9,6 @@ mod feeds;
 mod pages;
 mod released_program;
 mod released_settings;
+mod saves;
 mod signaling;
 mod silence;

@@ -19,6 +19,8 @@ impl PageEvents {
         room.set_visible(is_visible(&document));
         events.follow_visibility(room, &document, &waker);
         events.leave_on_close(room, &window);
+        #[cfg(feature = "webrtc")]
+        events.warn_if_unsaved(room, &window);
         events
     }
 
@@ -40,6 +42,16 @@ impl PageEvents {
             if let Some(room) = room.upgrade() {
                 room.leave();
                 reload_if_restored(&page);
+            }
+        });
+    }
+
+    #[cfg(feature = "webrtc")]
+    fn warn_if_unsaved(&mut self, room: &Rc<PageRoom>, window: &Window) {
+        let room = Rc::downgrade(room);
+        self.add(window, "beforeunload", move |event| {
+            if room.upgrade().is_some_and(|room| room.has_unsaved_work()) {
+                event.prevent_default();
             }
         });
     }

@@ -34,6 +34,11 @@ impl PageRoom {
         self.world.borrow_mut().handle(self.now(), Input::Priority(priority));
     }
 
+    #[cfg(feature = "webrtc")]
+    pub fn has_unsaved_work(&self) -> bool {
+        self.world.borrow().has_unsaved_work()
+    }
+
     /// Leaves because the page is closing. Everything that can still be sent is sent before this returns.
     pub fn leave(&self) {
         let now = self.now();

@@ -21,7 +21,7 @@ const CHECKS_BEFORE_COPY: u32 = 10;
 /// How far the node has come since it started or moved.
 #[derive(Default)]
 pub struct Arrival {
-    has_arrived: bool,
+    pub has_arrived: bool,
     /// An owner's twin becomes an owner only after it has arrived.
     has_repeated_changes: bool,
     pub has_recorded_rulings: bool,
@@ -38,6 +38,14 @@ pub struct Arrival {
     quiet_checks: u32,
     /// The number of checks in which this player's own work could only have come through others.
     blocked_checks: u32,
+}
+
+impl Arrival {
+    /// Gives the work of another former world time to arrive.
+    pub fn expect_work(&mut self) {
+        self.quiet_checks = 0;
+        self.probe = None;
+    }
 }
 
 /// Runs after the node's effects are collected, and before its writes are submitted.
@@ -272,9 +280,7 @@ impl BranchingItem<'_, '_> {
     fn tidy_up(&mut self, now: Moment, rule: Rule) {
         if self.node.0.leader().is_none() || self.carriers(now).next().is_some() || self.branches.carrier.is_carrying()
         {
-            self.branches.arrival.quiet_checks = 0;
-            self.branches.arrival.probe = None;
-            return;
+            return self.branches.arrival.expect_work();
         }
         let branches = &mut *self.branches;
         branches.arrival.quiet_checks = branches.arrival.quiet_checks.saturating_add(1);

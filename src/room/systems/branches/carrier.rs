@@ -246,6 +246,18 @@ impl Carrier {
         self.backlog.is_none()
     }
 
+    /// Compares the journal with the branch again. Nothing may be on its way from there.
+    #[cfg(feature = "webrtc")]
+    pub fn plan_again(&mut self) {
+        self.backlog = None;
+    }
+
+    /// Returns whether the branch has decided all that this node has for it.
+    #[cfg(feature = "webrtc")]
+    pub fn is_idle(&self) -> bool {
+        self.sent.is_empty() && self.backlog.as_ref().is_some_and(VecDeque::is_empty)
+    }
+
     pub fn has_stuck(&self) -> bool {
         !self.stuck.is_empty()
     }

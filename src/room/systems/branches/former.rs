@@ -4,8 +4,8 @@ use super::journal::kept_in;
 use crate::{
     blobs::BlobKey,
     raft::{
-        Ballot, Config, Durable, Entry, InvitationKeys, Kept, KeptIds, Ledger, LogIndex, LogPosition, Member,
-        Membership, Moment, Node, NodeId, Payload, Permission, Rule, Serial, Snapshot, Standing, Stretch, Term,
+        Ballot, Config, Durable, Entry, InvitationKeys, Kept, KeptIds, Ledger, LogIndex, LogPosition, MEMBERS_MAX,
+        Member, Membership, Moment, Node, NodeId, Payload, Permission, Rule, Serial, Snapshot, Standing, Stretch, Term,
     },
     room::ReferenceReader,
     wire::Expiring,
@@ -55,6 +55,23 @@ impl Former {
         former
     }
 
+    /// Takes another node's committed log, which leads to `end`.
+    #[cfg(feature = "webrtc")]
+    pub fn of_stretch(stretch: &Stretch, end: &crate::raft::Replica, permission: Permission) -> Self {
+        Self {
+            term: stretch.entries.last().map_or(stretch.base().term, |entry| entry.term),
+            snapshot: stretch.snapshot.as_ref().map(|snapshot| (snapshot.room(), snapshot.state.clone())),
+            base: stretch.base(),
+            log: stretch.entries.clone(),
+            commit: end.index,
+            ledger: end.ledger().cloned(),
+            invitations: end.membership.invitations,
+            permission,
+            is_kept: true,
+            blobs: BTreeSet::new(),
+        }
+    }
+
     pub fn commands(&self) -> Vec<Kept> {
         kept_in(&self.log, self.commit, self.invitations.fingerprint())
     }
@@ -98,6 +115,13 @@ impl Former {
         Stretch { snapshot, entries: self.log.clone() }
     }
 
+    /// Returns a store with this log.
+    pub fn contents(&self) -> Durable {
+        let Stretch { snapshot, entries: log } = self.stretch();
+        let ballot = Ballot { term: self.term, vote: None };
+        Durable { ballot, snapshot, base: self.base, log, commit: self.commit, ..Durable::default() }
+    }
+
     /// Returns the store of a node that founds a branch from this one. It never resumes this one, because it has
     /// forgotten its votes. With `invitations`, the node becomes the only member and owner of another room.
     pub fn founded_by(
@@ -107,18 +131,18 @@ impl Former {
         last_serial: Serial,
         invitations: Option<InvitationKeys>,
     ) -> Durable {
-        let Stretch { snapshot, entries: log } = self.stretch();
-        let ballot = Ballot { term: self.term, vote: None };
-        let (base, commit) = (self.base, self.commit);
         // A session beyond the log makes the founder begin a new one.
         let session = Some(LogIndex(u64::MAX));
-        let durable = Durable { ballot, snapshot, base, log, commit, session, last_serial, ..Durable::default() };
+        let durable = Durable { session, last_serial, ..self.contents() };
         let mut node = Node::new(id, Config::default(), 0, durable, Moment::ZERO);
         let (mut membership, permission) = match invitations {
             Some(invitations) => (Membership { invitations, ..Membership::default() }, Permission::Owner),
             None => (node.membership().clone(), self.permission),
         };
         membership.members.insert(id, Member { standing: Standing::Voter, permission, key, session: LogIndex(0) });
+        if let Some(displaced) = node.most_idle_member().filter(|_| membership.members.len() > MEMBERS_MAX) {
+            membership.members.remove(&displaced);
+        }
         node.found(Moment::ZERO, term, membership, rule, true);
         Durable { commit: node.last(), ..node.contents() }
     }

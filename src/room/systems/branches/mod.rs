@@ -11,6 +11,8 @@ mod moves;
 mod neighbours;
 mod pair;
 mod rulings;
+#[cfg(feature = "webrtc")]
+pub(super) mod saving;
 mod shelf;
 mod twins;
 mod worlds;
@@ -73,6 +75,10 @@ pub struct Replacement {
 pub struct Branches {
     pub wanted: Option<WantedRule>,
     pub replacement: Option<Replacement>,
+    /// Whether the host may have a better world to go on from than this node's.
+    waits_for_host: bool,
+    /// Whether this viewer has no leader, and shows the world that is saved at the host.
+    pub is_reading: bool,
     key: SigningKey,
     dice: Dice,
     reader: Option<ReferenceReader>,
@@ -108,6 +114,7 @@ pub struct Branching {
     seats: &'static Seats,
     notices: &'static Notices,
     sessions: &'static Sessions,
+    store: &'static Store,
     blobs: &'static Blobs,
     bridge: &'static Bridge,
 }
@@ -129,7 +136,7 @@ impl Branches {
                 Item::Former(former) => formers.load(number, Arc::new(FormerWorld::of_log(former))),
                 Item::World(world) => formers.load(number, world),
                 Item::Patch(patch) => _ = patches.insert(number, patch),
-                Item::Record(_) | Item::Notes(_) => {}
+                Item::Record(_) | Item::Notes(_) | Item::Saving(_) => {}
             }
         }
         formers.new_copies.extend(&shelf.notes().unreported);
@@ -143,6 +150,8 @@ impl Branches {
         let mut branches = Self {
             wanted,
             replacement,
+            waits_for_host: false,
+            is_reading: false,
             key,
             dice,
             reader,
@@ -176,10 +185,8 @@ impl Branches {
             // The process has ended before the first write on a branch with the rule.
             self.shelf.update(|record| (record.rule, record.fallback) = (None, None));
         }
-        // Otherwise, two copies of a sole voter's store would lead the same branch.
-        let is_sole = node.is_sole_voter() && node.may_campaign() && node.can_found();
-        if let Some(rule) = self.rule().or_else(|| self.rule_to_introduce(node)).filter(|_| is_sole) {
-            self.found(now, node, rule, false);
+        if !self.waits_for_host {
+            self.found_if_sole_voter(now, node);
         }
         // If the others need its vote, they found a branch instead.
         node.abstain(self.rule().is_some_and(|rule| rule.even_offline));
@@ -187,6 +194,18 @@ impl Branches {
             return self.carrier.own_outbox();
         }
         node.waiting_commands().1.map(|(serial, body)| (serial, body.clone())).collect()
+    }
+
+    /// Otherwise, two copies of a sole voter's store would lead the same branch.
+    fn found_if_sole_voter(&mut self, now: Moment, node: &mut Node) {
+        if !node.is_sole_voter() {
+            return;
+        }
+        node.abstain(false);
+        let may_found = node.may_campaign() && node.can_found();
+        if let Some(rule) = self.rule().or_else(|| self.rule_to_introduce(node)).filter(|_| may_found) {
+            self.found(now, node, rule, false);
+        }
     }
 
     /// Takes over what release 4 has left on the shelf.
@@ -258,6 +277,9 @@ impl Branches {
 
     /// Proposes a command, and returns the serial under which the state machine will see it.
     pub fn propose(&mut self, now: Moment, node: &mut Node, body: Bytes) -> Result<Serial, NotAccepted> {
+        if self.is_reading {
+            return Err(NotAccepted::ViewOnly);
+        }
         let carries = self.rule().is_some_and(|rule| !rule.drops_commands);
         if self.has_rule(node) && Worth::of(&body) != Worth::Local && (carries || is_kept(&body)) {
             return self.carrier.propose(now, node, body, &mut self.shelf);

@@ -61,7 +61,7 @@ impl BranchingItem<'_, '_> {
         }
         self.exchange(now, own);
         self.settle_dispute(now, &own);
-        if let Some(rule) = self.rule_to_found_with(now, &own) {
+        if let Some(rule) = self.rule_to_found_with(now, &own).filter(|_| !self.branches.waits_for_host) {
             return self.take_over(now, rule);
         }
         let may_move = self.believes_rule(now);

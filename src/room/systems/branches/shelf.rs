@@ -17,6 +17,8 @@ use zeroize::Zeroize;
 
 const RECORD: u32 = 0;
 const NOTES: u32 = u32::MAX;
+#[cfg(feature = "webrtc")]
+const SAVING: u32 = NOTES - 1;
 /// The largest item: a branch with a full snapshot and a full log.
 const ITEM_BYTES_MAX: usize = 512 * 1024 * 1024;
 
@@ -30,6 +32,8 @@ pub enum Item {
     Notes(Notes),
     World(Arc<FormerWorld>),
     Patch(Patch),
+    /// What a saved room notes about its host.
+    Saving(Bytes),
 }
 
 /// What the [`Record`] of release 4 has no fields for.
@@ -78,6 +82,8 @@ impl Drop for Record {
 pub struct Shelf {
     record: Record,
     notes: Notes,
+    #[cfg_attr(not(feature = "webrtc"), allow(dead_code))]
+    saving: Option<Bytes>,
     /// Whether the store has notes, unlike those of earlier releases.
     is_adopted: bool,
     last: u32,
@@ -95,6 +101,7 @@ impl Shelf {
                     shelf.notes = notes;
                     shelf.is_adopted = true;
                 }
+                Item::Saving(notes) => shelf.saving = Some(notes),
                 item => {
                     shelf.last = number;
                     items.push((number, item));
@@ -121,6 +128,17 @@ impl Shelf {
         change(&mut self.notes);
         self.is_adopted = true;
         self.set(NOTES, &Item::Notes(self.notes.clone()));
+    }
+
+    #[cfg(feature = "webrtc")]
+    pub fn saving(&self) -> Option<&Bytes> {
+        self.saving.as_ref()
+    }
+
+    #[cfg(feature = "webrtc")]
+    pub fn set_saving(&mut self, notes: Bytes) {
+        self.saving = Some(notes.clone());
+        self.set(SAVING, &Item::Saving(notes));
     }
 
     pub fn is_adopted(&self) -> bool {

@@ -8,6 +8,7 @@ mod copies;
 mod meaning;
 mod processes;
 mod ranks;
+mod saved;
 mod saves;
 mod seasons;
 mod things;

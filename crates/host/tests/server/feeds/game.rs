@@ -62,6 +62,13 @@ impl Apps {
         self.0[who] = None;
     }
 
+    /// Does the same, and waits until the room has ended.
+    pub fn exit(&mut self, who: usize) {
+        let (mut app, _) = self.0[who].take().unwrap();
+        app.world_mut().write_message(bevy_app::AppExit::Success);
+        app.update();
+    }
+
     /// Starts the broadcast. Returns its link.
     pub fn broadcast(&mut self, who: usize, server: &str) -> String {
         self.room(who).start_broadcast(server).unwrap();

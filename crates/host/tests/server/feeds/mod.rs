@@ -1,7 +1,7 @@
 //! Broadcasts through a real host. `tests/browser/crowd/` puts nginx in front of it.
 
 mod cache;
-mod game;
+pub mod game;
 
 use crate::support::{get, host};
 use axum::http::{Method, StatusCode};

@@ -1,0 +1,43 @@
+//! Saved rooms: a room keeps its world at its host, so that its link works while nobody is there.
+//!
+//! The files are encrypted and signed. The host has to run with `--saves`, and can neither read nor change them. Players
+//! keep their own stores, play without the host, and upload again what it has lost.
+//!
+//! ```
+//! use bevy_ecs::prelude::*;
+//! use bevy_quorum::game::*;
+//!
+//! fn open(mut commands: Commands) {
+//!     commands.spawn(Room::open_or_resume("wss://game.example", "my-world").saved());
+//! }
+//!
+//! fn show(status: Single<&SaveStatus, Changed<SaveStatus>>) {
+//!     println!("{}", *status);
+//! }
+//! ```
+//!
+//! `docs/design/saved-rooms.md` explains the files. A server of your own can store them with [`hosting`].
+
+mod client;
+mod connection;
+mod forward;
+mod head;
+pub mod hosting;
+mod keys;
+mod parts;
+mod protocol;
+mod status;
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests;
+mod worker;
+
+pub(crate) use client::{Answer, Client, Job, Launcher, Listing, Save, Task};
+#[cfg(feature = "playtest")]
+pub(crate) use connection::Connection;
+pub(crate) use forward::Forward;
+pub(crate) use head::{Contents, Head, Label, Rank, Section, Switch, WorldLabel};
+pub(crate) use keys::{FileId, Keys, Pass};
+pub use status::{SaveStatus, SavingError};
+#[cfg(feature = "playtest")]
+pub(crate) use worker::Worker;

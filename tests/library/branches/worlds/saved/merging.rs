@@ -1,0 +1,82 @@
+//! Worlds that meet only at the host.
+
+use super::visits::*;
+
+/// A member plays for a while without the host.
+fn offline(party: &mut Party, guest: Guest, toil: usize, command: Do) {
+    party.host().is_down = true;
+    party.come_back(guest);
+    party.act(guest, command);
+    party.toil(guest, toil);
+    party.until(guest, SaveStatus::Failed(SavingError::Unreachable));
+    party.host().is_down = false;
+}
+
+#[test]
+fn an_offline_evening_and_two_visits_add_up_whichever_has_more_to_lose() {
+    for (toil, restarts) in [(0, false), (0, true), (200, false), (200, true)] {
+        let mut party = saved(valley).config(compacting());
+        let (ada, link) = party.found();
+        let mut pictures = Vec::new();
+        for plot in [1, 2] {
+            let visitor = party.visit(&link);
+            pictures.push(party.hang(visitor, noise(plot as usize)));
+            party.earn_house(visitor, plot);
+            party.toil(visitor, 40);
+            party.quit(visitor);
+        }
+        offline(&mut party, ada, toil, Do::Build(3));
+        if restarts {
+            party.kill(ada);
+            party.come_back(ada);
+        }
+        party.wait(15);
+        assert!(pictures.iter().all(|picture| party.gets(ada, picture)) && party.told(ada).copies.is_empty());
+        assert_eq!(party.valley(ada).carried, if toil == 0 { 1 } else { 88 });
+        party.quit(ada);
+        assert_eq!(party.saved_plots(&link), [0, 1, 2, 3]);
+        assert_eq!(party.files("head").len(), 1);
+    }
+}
+
+#[test]
+fn a_world_that_does_not_fit_stays_at_the_host_until_an_owner_has_its_copy() {
+    let mut party = saved(valley);
+    let (ada, link) = party.found();
+    let bob = party.visit(&link);
+    party.act(bob, Do::Earn(10));
+    party.quit(bob);
+    let cleo = party.visit(&link);
+    party.act(cleo, Do::Buy(1));
+    party.quit(cleo);
+    offline(&mut party, bob, 20, Do::Buy(2));
+    for (guest, heads) in [(bob, 2), (bob, 2), (ada, 1)] {
+        if !party.players().contains(&guest) {
+            party.come_back(guest);
+        }
+        party.wait(15);
+        assert!(party.plots(guest) == [0, 2] && party.room(guest).copies().len() == 1);
+        party.quit(guest);
+        assert_eq!(party.files("head").len(), heads);
+    }
+    party.come_back(ada);
+    let reader = party.open_copy(ada, 0);
+    assert_eq!(party.plots(reader), [0, 1]);
+}
+
+#[test]
+fn two_players_who_cannot_reach_each_other_lose_nothing_and_come_to_rest() {
+    let mut party = saved(valley);
+    let [ada, bob] = party.friends();
+    let link = party.link(ada);
+    party.split(&[bob]);
+    (0..60).for_each(|plot| party.act([ada, bob][plot as usize % 2], Do::Build(plot)));
+    party.wait(70);
+    let requests = party.host().requests;
+    party.wait(70);
+    assert_eq!(party.host().requests, requests);
+    party.night();
+    let cleo = party.visit(&link);
+    party.wait(10);
+    assert_eq!(party.plots(cleo), Vec::from_iter(0..60));
+}
