@@ -10,7 +10,7 @@ use bevy_egui::{
     EguiContexts, EguiPrimaryContextPass,
     egui::{self, Color32, Ui},
 };
-use bevy_quorum::prelude::*;
+use bevy_quorum::{prelude::*, saved::SaveStatus};
 
 const COLUMNS: u8 = 8;
 const SOIL: Color32 = Color32::from_rgb(92, 66, 44);
@@ -48,13 +48,13 @@ fn choose_style(mut contexts: EguiContexts) -> Result {
 
 fn show(
     mut contexts: EguiContexts,
-    room: Single<(&Room, &RoomState)>,
+    room: Single<(&Room, &RoomState, Option<&SaveStatus>)>,
     farmers: Query<&Farmer>,
     plots: Query<(&SharedId, &Plot)>,
     mut news: ResMut<News>,
     mut builds: Local<bool>,
 ) -> Result {
-    let (room, state) = *room;
+    let (room, state, saving) = *room;
     let gold = farmers.iter().find(|farmer| Some(farmer.node) == room.status().node).map_or(0, |farmer| farmer.gold);
     let status = match state {
         RoomState::Failed(error) => format!("Sorry, {error}."),
@@ -73,6 +73,9 @@ fn show(
                 news.0 = room.propose(&task).err().map(|error| format!("Sorry, {error}.")).unwrap_or_default();
             }
             keeping::show_buttons(ui, room, &mut news);
+            if let Some(saving) = saving.filter(|it| **it != SaveStatus::Unavailable) {
+                ui.label(saving.to_string());
+            }
             ui.label(&news.0);
         });
     });

@@ -1,6 +1,7 @@
 //! A farm that lasts: friends play on any evening, together or alone, and their work comes together when they meet.
 //!
 //! `cargo run --example farm -- ada` opens the farm in the folder `ada`, and `cargo run --example farm -- bob LINK` joins it.
+//! With `-- ada ws://HOST`, a host that runs with `--saves` keeps the farm while nobody plays.
 //! `docs/lasting-worlds.md` explains it. `game.rs` has the rules, and `keeping.rs` the copies and saves.
 
 mod field;
@@ -47,5 +48,5 @@ fn main() -> AppExit {
 fn enter(mut commands: Commands) {
     // Text and buttons have smooth edges anyway.
     commands.spawn((Camera2d, Msaa::Off));
-    commands.spawn(platform::stored_room().lasting());
+    commands.spawn(platform::stored_room().saved());
 }

@@ -150,6 +150,13 @@ export class Host extends Program {
         await until(`${voters} voters`, async () => (await health()).kept[0]?.voters === voters);
     }
 
+    /** Kills the host, and starts another one with the same address and flags. */
+    async restart() {
+        await this.kill();
+        const args = this.child.spawnargs.slice(1).map((arg) => (arg === "127.0.0.1:0" ? new URL(this.url).host : arg));
+        await new Host(QUORUM_HOST, args).starts();
+    }
+
     async starts() {
         this.url = await this.until("its address", (line) => line.match(/http:\/\/[^\s/]+/)?.[0]);
     }

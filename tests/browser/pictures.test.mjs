@@ -7,11 +7,9 @@ import { join } from "node:path";
 import { click } from "./controls.mjs";
 import { choose, follow, press } from "./input.mjs";
 import { Board, Host, Native, chromium, firefox, cleanUp, folder, isNear, settle, showsPixel, showsRed, until } from "./lab.mjs";
+import { PHONE, RED, seesPicture } from "./red_picture.mjs";
 
 afterEach(cleanUp);
-
-/** A red picture of 300 by 200 pixels, as a PNG file in base64. */
-const RED = "iVBORw0KGgoAAAANSUhEUgAAASwAAADIAQMAAABoEU4WAAAABlBMVEX/AAD/AAD/OybuAAAAHklEQVR42u3BMQEAAADCoPVPbQdvoAAAAAAAAADgNx54AAG94zQeAAAAAElFTkSuQmCC";
 
 /** A red picture of 100 by 100 pixels, as a WebP file. The whiteboard shares it as a photo, in the format JPEG. */
 const RED_WEBP = "UklGRiIAAABXRUJQVlA4TBYAAAAvY8AYAAcQ/Y/+hwFICP/3SxH9TyUC";
@@ -27,19 +25,6 @@ const UPRIGHT = Buffer.from("ffe1002245786966000049492a0008000000010012010300010
 
 /** Medium tones, which change if a colour space is confused. */
 const [BROWN, BLUE] = [[180, 100, 40], [40, 100, 180]];
-
-/** High enough for a picture between the panels of a phone. */
-const PHONE = { viewport: { width: 480, height: 720 } };
-
-/** Waits for the picture's file, and looks at everything on the board. */
-async function seesPicture(board) {
-    await board.wait("the picture's file", (status) => status.blobs.held === 1 && status.blobs.wanted === 0);
-    await board.page.focus("#board");
-    await board.page.keyboard.down("Shift");
-    await board.page.keyboard.press("Digit1");
-    await board.page.keyboard.up("Shift");
-    await until("the picture", () => showsRed(board.page));
-}
 
 test("a picture pasted natively appears in browsers, even after its author has left", async () => {
     const [host, file] = [await Host.start(), join(await folder(), "red.png")];

@@ -5,7 +5,7 @@ use crate::{
     transfer::draw_queue::DrawQueue,
 };
 use bevy::prelude::*;
-use bevy_quorum::{feed::Audience, link::Route};
+use bevy_quorum::{feed::Audience, link::Route, saved::SaveStatus};
 use bevy_quorum::{
     prelude::{Blob, Peer, Permission, RendezvousState, Room, RoomStatus},
     raft::NodeId,
@@ -48,7 +48,7 @@ impl StatusChange {
 }
 
 fn update(
-    rooms: Query<(&Room, Option<&Audience>)>,
+    rooms: Query<(&Room, Option<&Audience>, Option<&SaveStatus>)>,
     routes: Query<(&Peer, &Route)>,
     files: Query<&Blob>,
     board: Res<Board>,
@@ -56,7 +56,7 @@ fn update(
     mut change: ResMut<StatusChange>,
 ) {
     change.changed = false;
-    let Ok((room, audience)) = rooms.single() else { return };
+    let Ok((room, audience, saving)) = rooms.single() else { return };
     let mut status = room.status().clone();
     status.pending += queue.len();
     let version = board.version();
@@ -70,12 +70,25 @@ fn update(
     let routes = routes.iter().map(|(peer, route)| (node_name(peer.node), route.name())).collect();
     let audience =
         audience.map(|it| AudienceLine { watchers: it.watchers, problem: it.problem.map(|it| it.to_string()) });
-    let line = StatusLine { routes, audience, ..StatusLine::new(&status, summary.clone(), blobs) };
+    let saving = saving.and_then(|status| saving_name(*status));
+    let line = StatusLine { routes, audience, saving, ..StatusLine::new(&status, summary.clone(), blobs) };
     change.board = Some((version, summary));
     if status.node.is_some() && change.last.as_ref() != Some(&line) {
         change.last = Some(line);
         change.changed = true;
     }
+}
+
+fn saving_name(status: SaveStatus) -> Option<&'static str> {
+    Some(match status {
+        SaveStatus::Off => "off",
+        SaveStatus::Loading { .. } => "loading",
+        SaveStatus::Saving => "saving",
+        SaveStatus::Saved => "saved",
+        SaveStatus::Deleting => "deleting",
+        SaveStatus::Failed(_) => "failed",
+        _ => return None,
+    })
 }
 
 /// Scripts rely on the fields and their order.
@@ -106,6 +119,8 @@ pub struct StatusLine {
     /// The same for everybody who is drawing together. A board that waits for a majority has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     branch: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    saving: Option<&'static str>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -144,6 +159,7 @@ impl StatusLine {
             elements,
             routes: BTreeMap::new(),
             audience: None,
+            saving: None,
             branch: Some(status.term.branch()).filter(|branch| *branch > 0),
         }
     }

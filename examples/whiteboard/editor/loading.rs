@@ -2,7 +2,7 @@
 //! empty one.
 
 use bevy::prelude::*;
-use bevy_quorum::prelude::*;
+use bevy_quorum::{prelude::*, saved::SaveStatus};
 use std::time::Duration;
 use web_time::Instant;
 
@@ -41,8 +41,8 @@ impl Plugin for LoadingPlugin {
     }
 }
 
-fn watch(rooms: Query<(Entity, &Room, &RoomState)>, mut loading: ResMut<Loading>) {
-    let Some((entity, room, state)) = rooms.iter().next() else {
+fn watch(rooms: Query<(Entity, &Room, &RoomState, Option<&SaveStatus>)>, mut loading: ResMut<Loading>) {
+    let Some((entity, room, state, saving)) = rooms.iter().next() else {
         return;
     };
     if loading.room != Some(entity) {
@@ -51,6 +51,9 @@ fn watch(rooms: Query<(Entity, &Room, &RoomState)>, mut loading: ResMut<Loading>
     // A watcher doesn't search for people. Its status line says what it waits for.
     if !room.is_watcher() || !matches!(state, RoomState::Joining) {
         loading.advance(state, room.status(), room.is_caught_up(), Instant::now());
+    }
+    if matches!((loading.step, saving), (Step::Searching(_), Some(SaveStatus::Loading { .. }))) {
+        loading.step = Step::Receiving;
     }
 }
 

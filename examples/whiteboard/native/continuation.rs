@@ -68,7 +68,7 @@ fn begin(
     match (folder, servers.split_first()) {
         (Ok(folder), Some((first, others))) => {
             let (room, handover) = request.successor((old, room), first);
-            let room = room.store(folder.path()).go_on(crate::board::apart::rule());
+            let room = room.store(folder.path()).go_on(crate::board::apart::rule()).saved_if_new();
             let room = others.iter().fold(room, Room::also_at);
             commands.spawn((
                 room,

@@ -55,7 +55,7 @@ impl Setup {
             [] => room.online(),
             relays => room.online_at(relays),
         };
-        let room = with_routes(room.store(folder.path()).go_on(crate::board::apart::rule()), args);
+        let room = with_routes(room.store(folder.path()).go_on(crate::board::apart::rule()).saved_if_new(), args);
         let continuation = Continuation { folder, wanted, rendezvous, may_listen: !args.relay_only };
         Ok(Self { room, signaling, continuation, required_server })
     }

@@ -36,6 +36,7 @@ mod participants;
 mod people;
 mod properties;
 mod results;
+mod saving;
 mod search;
 mod selection;
 #[cfg(not(target_arch = "wasm32"))]

@@ -17,6 +17,7 @@ use bevy_egui::{EguiContexts, egui::RichText};
 use bevy_quorum::{
     link::{NetworkReport, Obstacle},
     prelude::*,
+    saved::{SaveStatus, SavingError},
 };
 
 /// What the dialog says about one cause.
@@ -41,6 +42,13 @@ const TOO_FEW_HERE: Explanation = Explanation {
     reason: "This board is stored on the devices of the people who draw on it. Too few of them have it open right now.",
     outlook: "It appears here as soon as enough of them open it.",
     advice: "Ask the board's owner to open it in the latest whiteboard, which can go on without the others.",
+};
+
+const RENEWED: Explanation = Explanation {
+    title: "This link no longer works",
+    reason: "The board's owner has renewed its links.",
+    outlook: "The board opens with a new link.",
+    advice: "Ask the person who sent you this link for the new one.",
 };
 
 const OTHER_VERSION: Explanation = Explanation {
@@ -82,7 +90,7 @@ const BROWSER_BLOCKED: Explanation = Explanation {
 /// Opens the dialog once the search has taken a while and closes it when somebody is found.
 pub fn show(
     mut contexts: EguiContexts,
-    rooms: Query<(&Room, Option<&NetworkReport>)>,
+    rooms: Query<(&Room, Option<&NetworkReport>, Option<&SaveStatus>)>,
     (theme, loading, mut open): (Res<Theme>, Res<Loading>, ResMut<Open>),
     mut commands: MessageWriter<Command>,
     mut requests: MessageWriter<StartOwnBoard>,
@@ -95,7 +103,7 @@ pub fn show(
         *open = Open::Nothing;
     }
     *was_offered = is_search_long && (*was_offered || *open == Open::NotOpenYet);
-    let (Open::NotOpenYet, Some((room, network))) = (*open, rooms.iter().next()) else { return Ok(()) };
+    let (Open::NotOpenYet, Some((room, network, saving))) = (*open, rooms.iter().next()) else { return Ok(()) };
     let tokens = theme.tokens();
     let obstacle = network.map(NetworkReport::obstacle).filter(|obstacle| says_more(obstacle, room));
     let obstacle_reason = obstacle.as_ref().map(Obstacle::reason).unwrap_or_default();
@@ -106,6 +114,7 @@ pub fn show(
             outlook: "The whiteboard keeps trying.",
             advice: obstacle.advice(),
         },
+        None if saving == Some(&SaveStatus::Failed(SavingError::Renewed)) => &RENEWED,
         None => explanation(room.status()),
     };
     let (mut waits, mut starts_own) = (false, false);
@@ -117,6 +126,11 @@ pub fn show(
             ui.label(RichText::new(servers).size(12.0).color(tokens.weak_text));
         }
         ui.add_space(8.0);
+        if let Some(SaveStatus::Failed(error @ (SavingError::Damaged | SavingError::Outdated | SavingError::Storage))) =
+            saving
+        {
+            fact(ui, tokens, Icon::Alert, &format!("The saved board can't be opened: {error}."));
+        }
         fact(ui, tokens, Icon::Check, outlook);
         fact(ui, tokens, Icon::Help, advice);
         ui.add_space(10.0);

@@ -4,6 +4,7 @@ use super::{
     icons::Icon,
     name::NameField,
     notice::capitalised,
+    saving::{self, SavingSwitch},
     widgets::{self, fact},
 };
 use crate::{
@@ -23,7 +24,7 @@ use bevy_egui::{
         text::TextFormat, vec2,
     },
 };
-use bevy_quorum::{feed::Audience, prelude::*};
+use bevy_quorum::{feed::Audience, prelude::*, saved::SaveStatus};
 
 const SIGNALING: &str = "A signaling server introduces your devices to each other. It sees their network addresses and \
     a room number. It can't read what you draw.";
@@ -36,7 +37,7 @@ const CODES: &str =
 
 const PEER_TO_PEER: &str = "Strokes travel encrypted from device to device. No server stores them.";
 
-const BROADCAST: &str = "The server keeps an encrypted copy of the board for the audience. It can't read or change it.";
+const ON_SERVER: &str = "The server keeps an encrypted copy of the board. It can't read or change it.";
 
 const SERVER_LOST: &str = "No server answers, so nobody new can join right now. Everybody here can go on drawing.";
 
@@ -56,19 +57,28 @@ pub fn show(
     (mut notice, mut myself): (ResMut<Notice>, ResMut<Myself>),
     (mut name, waker, sharing): (Local<NameField>, Option<Res<AppWaker>>, Res<Sharing>),
     mut commands: MessageWriter<Command>,
+    save_status: Query<&SaveStatus>,
+    mut saving: Local<SavingSwitch>,
 ) -> Result {
     if *open != Open::Share {
         name.hide();
+        saving.hide();
         return Ok(());
     }
     let tokens = theme.tokens();
     let (room, audience) = (rooms.iter().next(), audiences.iter().next());
     let links = room.and_then(|room| Links::of(room.invitation()?, board::may_draw(room), &sharing));
+    let save_status = save_status.iter().copied().find(|status| *status != SaveStatus::Unavailable);
     let (mut renews, mut continues) = (false, false);
     let stays = widgets::dialog(contexts.ctx_mut()?, tokens, "Draw together", 430.0, |ui| {
         if let Some(audience) = audience.filter(|_| room.is_some_and(Room::is_watcher)) {
             ui.label("Anybody with this link can watch with you:");
             return link_row(ui, tokens, &sharing.audience_link(&audience.link), &mut notice);
+        }
+        if let Some(room) = room.filter(|_| saving.asks_for_token) {
+            name.hide();
+            ui.label("This server saves only the boards of people who have its token:");
+            return saving.show_token_field(ui, tokens, room, waker.as_deref());
         }
         match &links {
             Some(links) => links.show(ui, tokens, &mut notice),
@@ -87,6 +97,7 @@ pub fn show(
             bevy_quorum::page::ask_for_link();
         }
         ui.add_space(6.0);
+        room.zip(save_status).into_iter().for_each(|(room, status)| saving.show(ui, tokens, room, status, &mut notice));
         room.into_iter().for_each(|room| online_switch(ui, tokens, room, &sharing, &mut notice));
         if let Some(room) = room.filter(|room| board::may_draw(room) && links.is_some()) {
             broadcast_switch(ui, tokens, (room, audience), &sharing, &mut notice);
@@ -94,7 +105,7 @@ pub fn show(
         ui.add_space(10.0);
         name.show(ui, tokens, &mut myself, waker.as_deref());
         ui.add_space(12.0);
-        facts(ui, tokens, room, audience.is_some());
+        facts(ui, tokens, room, audience.is_some() || save_status.is_some_and(saving::is_on));
         if majority_loss.is_long() {
             fact(ui, tokens, Icon::Alert, TOO_FEW_HERE);
             continues |= widgets::secondary_button(ui, tokens, "Continue without them…").clicked();
@@ -134,9 +145,9 @@ fn codes(ui: &mut Ui, tokens: &Tokens, room: &Room, notice: &mut Notice) {
 }
 
 /// Says what servers see, and whether anybody can join.
-fn facts(ui: &mut Ui, tokens: &Tokens, room: Option<&Room>, is_broadcast: bool) {
+fn facts(ui: &mut Ui, tokens: &Tokens, room: Option<&Room>, is_on_server: bool) {
     fact(ui, tokens, Icon::Check, "No server sees the key after the #.");
-    fact(ui, tokens, Icon::Check, if is_broadcast { BROADCAST } else { PEER_TO_PEER });
+    fact(ui, tokens, Icon::Check, if is_on_server { ON_SERVER } else { PEER_TO_PEER });
     if !room.and_then(Room::invitation).is_some_and(Invitation::is_online) {
         fact(ui, tokens, Icon::Help, SIGNALING);
     }

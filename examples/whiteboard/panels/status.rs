@@ -22,7 +22,7 @@ use bevy_egui::{
     EguiContexts,
     egui::{Align, Align2, Color32, Context, FontId, Layout, Margin, Response, RichText, Sense, Ui, vec2},
 };
-use bevy_quorum::{feed::Audience, link::Route};
+use bevy_quorum::{feed::Audience, link::Route, saved::SaveStatus};
 use bevy_quorum::{prelude::*, raft::NodeId, wire::PROTOCOL_VERSION};
 use std::time::Duration;
 
@@ -41,6 +41,7 @@ const VALUE_CHARS_MAX: usize = 30;
 pub struct Facts<'w, 's> {
     rooms: Query<'w, 's, (&'static Room, &'static RoomState)>,
     audiences: Query<'w, 's, &'static Audience>,
+    save_status: Query<'w, 's, &'static SaveStatus>,
     peers: Query<'w, 's, (&'static Peer, Option<(&'static LinkStats, &'static Route)>)>,
     people: Res<'w, People>,
     board: Res<'w, Board>,
@@ -78,6 +79,7 @@ pub fn show(
         }
         _ => status_text::describe(state, room.status(), &facts.loading, waiting),
     };
+    let line = facts.save_status.iter().fold(line, |line, status| super::saving::in_status_line(line, room, *status));
     let (mood, text) = match (facts.audiences.iter().next(), state) {
         (Some(audience), RoomState::Open | RoomState::Joining) => status_text::with_audience(line, room, audience),
         _ => line,

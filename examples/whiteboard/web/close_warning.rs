@@ -6,7 +6,7 @@ use crate::{
     platform::browser::{address::window, events::listen},
 };
 use bevy::prelude::*;
-use bevy_quorum::prelude::*;
+use bevy_quorum::{prelude::*, saved::SaveStatus};
 use std::sync::{
     Arc,
     atomic::{AtomicBool, Ordering},
@@ -29,16 +29,17 @@ impl Plugin for CloseWarningPlugin {
 
 /// Asks if there are unsaved changes, or if this tab may have the only copy of the board.
 fn update(
-    rooms: Query<&Room>,
+    rooms: Query<(&Room, Option<&SaveStatus>)>,
     board: Res<Board>,
     writing: Option<Res<Writing>>,
     stored: Res<StoredIn>,
     should_ask: Res<ShouldAsk>,
 ) {
-    let would_lose = |room: &Room| {
+    let would_lose = |(room, saving): (&Room, Option<&SaveStatus>)| {
         let status = room.status();
         // People who are away lack what was drawn without them.
-        let is_only_copy = status.peers.is_empty() && may_draw(room) && !board.is_empty();
+        let is_only_copy =
+            status.peers.is_empty() && may_draw(room) && !board.is_empty() && saving != Some(&SaveStatus::Saved);
         status.pending > 0 || is_only_copy && matches!(*stored, StoredIn::Tab)
     };
     let is_typing = writing.is_some_and(|writing| writing.0.as_ref().is_some_and(|draft| draft.is_unsaved()));

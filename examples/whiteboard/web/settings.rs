@@ -33,7 +33,7 @@ impl Settings {
     }
 
     pub fn apply(&self, room: Room) -> Room {
-        let room = room.on_site(&self.site).go_on(crate::board::apart::rule());
+        let room = room.on_site(&self.site).go_on(crate::board::apart::rule()).saved_if_new();
         if self.relay_only { room.relay_only() } else { room }
     }
 }

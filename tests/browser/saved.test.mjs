@@ -1,0 +1,64 @@
+// Boards that are saved at their host.
+
+import assert from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, test } from "node:test";
+import { click, locate } from "./controls.mjs";
+import { Board, Host, Native, chromium, cleanUp, folder, settle, strokes, until } from "./lab.mjs";
+import { PHONE, RED, seesPicture } from "./red_picture.mjs";
+
+afterEach(cleanUp);
+
+const hasSaved = (board, count) => board.wait(`${count} saved strokes`, (status) => status.elements.stroke === count && status.saving === "saved");
+
+test("a link works while everybody sleeps, also after the host was killed", async () => {
+    const host = await Host.start(["--saves", await folder()], { first: strokes(0, 3) });
+    const file = join(await folder(), "red.png");
+    await writeFile(file, Buffer.from(RED, "base64"));
+    const flags = ["--headless", "--signal", host.url.replace("http", "ws"), "--data", await folder()];
+    const tutor = Native.start([...flags, "--draw", host.file("first"), "--paste", file]);
+    const link = await tutor.link();
+    await tutor.wait("her work", (status) => status.elements.picture === 1 && status.elements.stroke === 3);
+    await tutor.kill("SIGTERM");
+    await host.restart();
+
+    const pupil = await Board.open(await chromium(), link, { ...PHONE, query: "&name=Bob" });
+    await seesPicture(pupil);
+    await pupil.draw(strokes(1, 2));
+    const { digest } = await hasSaved(pupil, 5);
+    await pupil.page.goto(`${host.url}/health`);
+    assert.deepEqual(pupil.dialogs, []);
+
+    assert.equal((await hasSaved(Native.start(flags), 5)).digest, digest);
+});
+
+test("an owner enters the token, is warned of unsaved work, and turns saving off", async () => {
+    const token = join(await folder(), "token");
+    await writeFile(token, "sesame");
+    const host = await Host.start(["--saves", await folder(), "--saves-token-file", token]);
+    const board = await Board.open(await chromium(), host.url, { query: "&name=Ada", viewport: { width: 900, height: 800 } });
+    const link = await board.link();
+    await board.draw(strokes(0, 300));
+    await board.wait("the refusal", (status) => status.saving === "failed" && status.strokes === 300 && status.pending === 0);
+    await click(board.page, "Share");
+    await locate(board.page, "Enter the token…");
+    await board.picture("not saved");
+    await board.page.goto(`${host.url}/health`);
+    assert.deepEqual(board.dialogs, ["beforeunload"]);
+
+    await board.go(link);
+    for (const control of ["Share", "Enter the token…"]) await click(board.page, control);
+    await locate(board.page, "Use this token");
+    await board.page.keyboard.type("sesame");
+    await settle(board.page);
+    await click(board.page, "Use this token");
+    await hasSaved(board, 300);
+    await board.picture("saved");
+
+    const hasOneBlock = async () => (await (await fetch(`${host.url}/metrics`)).text()).includes("saved_bytes 4096\n");
+    assert.equal(await hasOneBlock(), false);
+    await click(board.page, "Save online");
+    await board.wait("saving to be off", (status) => status.saving === "off");
+    await until("the files to be gone", hasOneBlock);
+});
