@@ -218,7 +218,7 @@ impl BranchingItem<'_, '_> {
         let worlds = branches.formers.all().into_iter();
         worlds
             .filter(|(number, _)| !branches.shelf.record().copies.contains(number))
-            .filter(|(_, world)| !world.decided.without(&world.rejected).intersection(&held_back).is_empty())
+            .filter(|(_, world)| !world.accepted().intersection(&held_back).is_empty())
             .map(|(number, world)| (number, world.missing_in(ledger, &summary.tally)))
             .collect()
     }

@@ -1,10 +1,11 @@
 //! Carries out what a meeting decides: founds a branch, or moves the node to another one.
 
 use super::{
-    Branching, BranchingItem, Replacement, arrival::Arrival, former::Former, meeting::is_disputed, worlds::FormerWorld,
+    Branching, BranchingItem, Replacement, arrival::Arrival, carrier::is_open_work, former::Former,
+    meeting::is_disputed, worlds::FormerWorld,
 };
 use crate::{
-    raft::{Ballot, Durable, Ledger, LogIndex, MemberChange, Moment, Role, Rule, Serial},
+    raft::{Ballot, Durable, Kept, Ledger, LogIndex, MemberChange, Moment, Role, Rule, Serial},
     room::{Capture, LogUpdate, Patch, systems::Clock},
     wire::{Merged, Notice, Stance, Welcome, Where, is_from_room},
 };
@@ -74,8 +75,27 @@ impl BranchingItem<'_, '_> {
             meeting.host(now, node, &own, &mut self.sessions.lock());
         }
         if let Some((welcome, (_, rule))) = meeting.welcome.zip(meeting.asked) {
-            self.enter(now, welcome, rule, &own);
+            if self.may_have_shown_more() {
+                self.branches.found(now, &mut self.node.0, rule, false);
+            } else {
+                self.enter(now, welcome, rule, &own);
+            }
         }
+    }
+
+    /// Returns whether the last process may have shown work beyond the stored commit index, which lags behind. The node then
+    /// commits that work on a branch of its own before it moves. Otherwise, its former world would lack the work.
+    pub(super) fn may_have_shown_more(&self) -> bool {
+        let node = &self.node.0;
+        let mut tail =
+            (node.commit().0 + 1..=node.last().0).filter_map(|index| Kept::in_entry(node.entry(LogIndex(index))?));
+        self.history.heard_at.is_none()
+            && self.branches.shelf.record().fallback.is_none()
+            && node.can_found()
+            && !node.config().witness
+            && node.term().branch_off(u64::MAX).is_some()
+            && node.ledger().is_some_and(|ledger| !ledger.rule.drops_commands && !ledger.is_full())
+            && tail.any(|kept| is_open_work(&kept))
     }
 
     /// Returns whether there were any notices about branches.

@@ -62,9 +62,13 @@ impl FormerWorld {
         Self { decided: log.decided(), blobs: log.blobs.clone(), log: Some(log), ..Self::default() }
     }
 
+    pub fn accepted(&self) -> KeptIds {
+        self.decided.without(&self.rejected)
+    }
+
     /// Compares this world with one that has this ledger, and these verdicts on all commands in it.
     pub fn missing_in(&self, ledger: &Ledger, tally: &Tally) -> Missing {
-        let accepted = self.decided.without(&self.rejected);
+        let accepted = self.accepted();
         let has_more = self.log.as_ref().is_some_and(|log| log.has_more_of_run_zero(ledger));
         Missing {
             lacking: accepted.lasting().without(&ledger.ids()).without(&tally.decided),
@@ -192,6 +196,19 @@ impl Worlds {
         shelf.remove(number);
         self.all.remove(&number);
         self.has_news = true;
+    }
+
+    /// Removes the other copies whose work is all in this one.
+    #[cfg(feature = "webrtc")]
+    pub fn remove_copies_within(&mut self, copy: u32, shelf: &mut Shelf) {
+        let Some(accepted) = self.all.get(&copy).map(|world| world.accepted()) else { return };
+        for (number, world) in self.all() {
+            // A copy that still has its log may have work that can't be counted.
+            let is_within = world.log.is_none() && !world.is_replaced && world.accepted().without(&accepted).is_empty();
+            if is_within && number != copy {
+                self.remove(number, shelf);
+            }
+        }
     }
 
     pub fn copies(&self, shelf: &Shelf) -> Vec<RoomCopy> {

@@ -130,3 +130,22 @@ fn a_first_world_that_was_too_large_stays_until_it_fits() {
     party.run_for(ms(3_000));
     assert_eq!(party.count::<(With<Purse>, With<SharedId>)>(ada), 1);
 }
+
+#[cfg(feature = "webrtc")]
+#[test]
+fn a_newcomer_directs_the_world_that_its_host_has_saved() {
+    let mut party = Party::new(7, bank).rooms(Room::saved);
+    let [ada] = party.gather();
+    let link = party.room(ada).invitation().unwrap().clone();
+    party.world(ada).write_message(Order(1));
+    party.run_for(ms(8_000));
+    party.leave(ada);
+    let bob = party.join_with(&link);
+    party.world(bob).write_message(Order(2));
+    party.run_for(ms(4_000));
+    assert!(party.directs(bob) && party.clock(bob) > 9.0);
+    party.leave(bob);
+    party.restart(ada);
+    party.run_for(ms(5_000));
+    assert!(party.orders(ada) == [1, 2] && party.room(ada).copies().is_empty());
+}

@@ -104,3 +104,30 @@ fn a_slow_app_learns_the_reasons_before_it_hears_of_the_copy() {
     party.meet();
     assert_eq!(party.told(bob).copies.len(), 1);
 }
+
+#[test]
+fn what_a_player_saw_just_before_a_crash_is_in_its_copy() {
+    for rule in [Room::lasting, Room::saved] {
+        let mut party = strict(valley).rooms(rule);
+        let [ada, bob, cleo] = party.friends();
+        party.act(ada, Do::Earn(10));
+        party.quit(ada);
+        party.host().is_down = true;
+        party.wait(4);
+        party.room(bob).propose(&Do::Buy(2)).unwrap();
+        assert!(party.run_until(ms(1_000), |party| party.plots(bob) == [2]));
+        [bob, cleo].into_iter().for_each(|guest| party.kill(guest));
+
+        party.host().is_down = false;
+        party.start(&[ada]);
+        party.act(ada, Do::Buy(1));
+        party.toil(ada, 10);
+        if !party.host().files.is_empty() {
+            party.quit(ada);
+        }
+        party.start(&[bob]);
+        assert_eq!(party.told(bob).copies.len(), 1);
+        let reader = party.open_copy(bob, 0);
+        assert_eq!([party.plots(bob), party.plots(reader)], [[1], [2]]);
+    }
+}

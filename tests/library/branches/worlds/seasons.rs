@@ -1,6 +1,6 @@
 //! Seasons of the farm: four friends in changing groups, with kills, wrong clocks, snapshots and two updates.
 //!
-//! `SEASON_SEEDS=1000` runs more of them, and `SEASON_SEEDS=41..42` a single one.
+//! `SEASON_SEEDS=1000` runs more of them, and `SEASON_SEEDS=41..42` a single one. `HOSTED_SEEDS` does that for saved rooms.
 
 use super::evenings::Evenings;
 use crate::{lab::ms, seeds::seeds};
@@ -87,8 +87,8 @@ struct Season {
 
 impl Season {
     /// Returns the number of deeds in the final world, and of those that are only in copies.
-    fn play(seed: u64) -> [usize; 2] {
-        let mut season = Self::begin(seed);
+    fn play(seed: u64, rule: fn(Room) -> Room) -> [usize; 2] {
+        let mut season = Self::begin(seed, rule);
         for evening in 1..=EVENINGS {
             season.spend_evening();
             season.party.players().into_iter().for_each(|player| season.stop(player));
@@ -107,7 +107,7 @@ impl Season {
         [season.deeds(FRIENDS[0]).len(), missing]
     }
 
-    fn begin(seed: u64) -> Self {
+    fn begin(seed: u64, rule: fn(Room) -> Room) -> Self {
         let updates = Rc::new(Cell::new(0));
         let installed = updates.clone();
         let config = match seed % 3 {
@@ -117,7 +117,7 @@ impl Season {
         };
         let mut party = Party::new(seed, move |app| farm(app, installed.get()))
             .over(Conditions { jitter: ms(15), loss_permille: seed % 5 * 4, ..Conditions::round_trip(ms(60)) })
-            .rooms(|room| room.go_on(GoOn::after(ms(2_000)).even_offline()))
+            .rooms(rule)
             .config(config)
             .frame(ms(FRAME_MS))
             .without_restores();
@@ -278,8 +278,17 @@ impl Drop for Season {
 
 #[test]
 fn seasons_keep_the_promise() {
-    let results =
-        BTreeMap::from_iter(seeds("SEASON_SEEDS", 6).map(|seed| (seed, catch_unwind(|| Season::play(seed)).ok())));
+    play_all(seeds("SEASON_SEEDS", 6), |room| room.go_on(GoOn::after(ms(2_000)).even_offline()));
+}
+
+/// Groups that are cut off from each other still reach the host.
+#[test]
+fn seasons_at_a_host_keep_it_too() {
+    play_all(seeds("HOSTED_SEEDS", 2), Room::saved);
+}
+
+fn play_all(seeds: impl Iterator<Item = u64>, rule: fn(Room) -> Room) {
+    let results = BTreeMap::from_iter(seeds.map(|seed| (seed, catch_unwind(|| Season::play(seed, rule)).ok())));
     let [deeds, in_copies] = [0, 1].map(|part| results.values().flatten().map(|counts| counts[part]).sum::<usize>());
     println!("{} seasons ended with {deeds} deeds, and with {in_copies} more in copies", results.len());
     let failed = Vec::from_iter(results.iter().filter(|(_, result)| result.is_none()).map(|(seed, _)| *seed));

@@ -75,13 +75,17 @@ impl Saving<'_, '_, '_> {
     pub(super) fn judge_heads(&mut self) {
         let mut fates = BTreeMap::new();
         let commit = self.node().commit();
+        let mut new_copies = Vec::new();
         let branches = &*self.room.branches;
         for head in self.saver.names.all().flat_map(|name| &name.listing.heads) {
             let fate = match self.fate(head) {
                 None if self.leads() && self.continues(head) => {
                     Fate::Included(head.label.world.unwrap_or_default().last.index)
                 }
-                Some(Fate::Merging(number)) if branches.shelf.record().copies.contains(&number) => Fate::Copied(commit),
+                Some(Fate::Merging(number)) if branches.shelf.record().copies.contains(&number) => {
+                    new_copies.push(number);
+                    Fate::Copied(commit)
+                }
                 Some(Fate::Merging(number)) if branches.formers.all().iter().all(|(it, _)| *it != number) => {
                     Fate::Included(commit)
                 }
@@ -92,6 +96,9 @@ impl Saving<'_, '_, '_> {
         }
         self.saver.heads.without_news.retain(|head| fates.contains_key(head));
         self.saver.heads.fates = fates;
+        // A group that goes on playing has a new head every few seconds. Their copies would displace all others.
+        let branches = &mut *self.room.branches;
+        new_copies.into_iter().for_each(|copy| branches.formers.remove_copies_within(copy, &mut branches.shelf));
     }
 
     /// Returns whether a save up to `end` may replace a head. A copy on a visitor's device isn't enough for that.
@@ -234,8 +241,7 @@ impl Saving<'_, '_, '_> {
         branches.carrier.journal.record_verdicts(&tally, &mut branches.shelf);
         branches.carrier.plan_again();
         branches.arrival.expect_work();
-        let has_it =
-            |(_, copy): &(_, Arc<FormerWorld>)| missing.without(&copy.decided.without(&copy.rejected)).is_empty();
+        let has_it = |(_, copy): &(_, Arc<FormerWorld>)| missing.without(&copy.accepted()).is_empty();
         let fate = match branches.formers.all().iter().any(has_it) && !missing.is_empty() {
             true => Fate::Copied(commit),
             false => Fate::Merging(branches.formers.add(world, &mut branches.shelf)),

@@ -39,7 +39,8 @@ impl Saving<'_, '_, '_> {
     pub(super) fn is_opening(&self) -> bool {
         let can_go_on = self.saver.opening.led_at.is_some() && self.node().can_found();
         let is_moving = self.room.branches.shelf.record().fallback.is_some();
-        self.node().leader().is_none() && (self.is_viewer() || !(can_go_on || is_moving))
+        self.node().leader().is_none()
+            && (self.is_viewer() || !(can_go_on || is_moving || self.room.may_have_shown_more()))
     }
 
     fn is_viewer(&self) -> bool {

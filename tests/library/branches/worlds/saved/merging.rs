@@ -80,3 +80,37 @@ fn two_players_who_cannot_reach_each_other_lose_nothing_and_come_to_rest() {
     party.wait(10);
     assert_eq!(party.plots(cleo), Vec::from_iter(0..60));
 }
+
+#[test]
+fn a_restored_backup_of_a_store_goes_on_from_the_hosts_world() {
+    let mut party = saved(valley);
+    let (ada, link) = party.found();
+    let backup = party.disk(ada).backup();
+    party.come_back(ada);
+    party.build_and_go(ada, 1);
+    let restored = party.resume(backup);
+    party.until_inside(restored);
+    party.build_and_go(restored, 2);
+    party.come_back(ada);
+    party.build_and_go(ada, 3);
+    assert_eq!(party.saved_plots(&link), [0, 1, 2, 3]);
+}
+
+#[test]
+fn a_friend_who_has_missed_an_owners_load_keeps_a_copy() {
+    let mut party = saved(valley);
+    let (ada, link) = party.found();
+    party.come_back(ada);
+    party.room(ada).save().unwrap();
+    party.wait(1);
+    let save = party.told(ada).saves.remove(0).save;
+    party.quit(ada);
+    let bob = party.visit(&link);
+    party.build_and_go(bob, 1);
+    party.come_back(ada);
+    party.room(ada).load(&save).unwrap();
+    party.build_and_go(ada, 2);
+    party.start(&[bob]);
+    let reader = party.open_copy(bob, 0);
+    assert_eq!([party.plots(bob), party.plots(reader)], [[0, 2], [0, 1]]);
+}
