@@ -55,6 +55,14 @@ struct Failure {
     retry_at: Moment,
 }
 
+impl Failure {
+    /// Returns whether the host only refuses to store more. It can still be read then.
+    fn is_refusal(self) -> bool {
+        use SavingError::{DailyLimit, HostFull, NeedsToken, RoomFull};
+        matches!(self.error, DailyLimit | HostFull | NeedsToken | RoomFull)
+    }
+}
+
 impl Saver {
     /// Call this before [`Branches::start`]. Returns `None` if the shelf's notes can't be decoded.
     pub fn open(
@@ -117,7 +125,9 @@ impl Saving<'_, '_, '_> {
         if ended.is_some() || self.now >= self.saver.next_review {
             self.saver.next_review = self.now + REVIEW_INTERVAL;
             // What has arrived may concern systems that have run already.
-            ended.iter().for_each(|_| clock.waker.wake_by_ref());
+            if ended.is_some() {
+                clock.waker.wake_by_ref();
+            }
             match ended {
                 Some((job, Ok(answer))) => self.receive(&job, answer),
                 Some((job, Err(error))) => self.fail(&job, error),
@@ -140,8 +150,7 @@ impl Saving<'_, '_, '_> {
             return;
         }
         let has_opened = self.follow_opening();
-        let is_free =
-            self.saver.client.running().is_none() && self.saver.failure.is_none_or(|it| self.now >= it.retry_at);
+        let is_free = self.saver.client.running().is_none();
         if let Some(job) = is_free.then(|| self.next_job()).flatten() {
             self.saver.client.begin(job, &clock.waker);
         }
@@ -154,6 +163,9 @@ impl Saving<'_, '_, '_> {
 
     /// Returns the most urgent job.
     fn next_job(&mut self) -> Option<Job> {
+        if let Some(failure) = self.saver.failure.filter(|it| self.now < it.retry_at) {
+            return self.load_blob().filter(|_| failure.is_refusal());
+        }
         if let Some(job) = self.list_or_lock() {
             return Some(job);
         }

@@ -130,3 +130,19 @@ fn a_follower_learns_that_its_leader_does_not_save() {
     let bob = party.enter(Room::join(link.to_string()).saved());
     party.until(bob, SaveStatus::Failed(SavingError::NoSaver));
 }
+
+#[test]
+fn a_host_that_takes_nothing_more_still_gives_all_pictures() {
+    let mut party = saved(valley);
+    let [ada] = party.gather();
+    let link = party.link(ada);
+    let pictures = Vec::from_iter((1..400).map(|bytes| party.room(ada).add_blob(noise(bytes), "png").unwrap()));
+    pictures.iter().for_each(|picture| _ = party.room(ada).propose(&Do::Hang(picture.clone())).unwrap());
+    party.build_and_go(ada, 0);
+    party.host().room_bytes = 1;
+    let bob = party.visit(&link);
+    (4_000..4_020).for_each(|bytes| _ = party.room(bob).propose(&Do::Rest(noise(bytes))).unwrap());
+    party.until(bob, SaveStatus::Failed(SavingError::RoomFull));
+    party.wait(28);
+    assert!(pictures.iter().all(|picture| party.room(bob).has_blob(picture)));
+}
