@@ -89,8 +89,10 @@ fn begin(
     }
     // The status doesn't count what was proposed in this frame.
     let is_settled = status.pending == 0 && room.pending_commands().is_empty() && drafts.is_empty();
+    // The status can be a moment behind the log, so it may not show yet that this device has gone on alone.
+    let is_together = !is_apart && (status.leader.is_some() || room.is_watcher());
     let has_arrived =
-        is_open && !is_apart && room.is_caught_up() && is_settled && elements.is_empty() && pictures.is_empty();
+        is_open && is_together && room.is_caught_up() && is_settled && elements.is_empty() && pictures.is_empty();
     let has_copy = is_open || status.applied.0 > 0;
     if !has_arrived && target.last_hope.elapsed() < if has_copy { PATIENCE } else { JOIN_PATIENCE } {
         return;
