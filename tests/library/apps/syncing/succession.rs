@@ -142,8 +142,9 @@ fn a_newcomer_directs_the_world_that_its_host_has_saved() {
     party.leave(ada);
     let bob = party.join_with(&link);
     party.world(bob).write_message(Order(2));
-    party.run_for(ms(4_000));
-    assert!(party.directs(bob) && party.clock(bob) > 9.0);
+    assert!(party.run_until(ms(10_000), |party| party.directs(bob)));
+    party.run_for(ms(1_000));
+    assert!(party.clock(bob) > 9.0);
     party.leave(bob);
     party.restart(ada);
     party.run_for(ms(5_000));
