@@ -1,7 +1,7 @@
 //! What a node has of one blob.
 
 use super::{
-    BlobProblem, Priority,
+    BlobProblem, Content, Priority,
     hashes_request::HashesRequest,
     layout::{Layout, group_of},
     partial_group::{PartialGroup, Wrong},
@@ -79,13 +79,23 @@ impl BlobState {
         }
     }
 
-    /// Sets all groups, each with the hashes of its chunks. Their memory belongs to somebody else.
-    pub fn lend(&mut self, groups: Vec<(Bytes, Vec<Hash>)>) {
-        self.groups = groups.into_iter().map(|(bytes, hashes)| Group::Held { bytes, hashes }).collect();
+    /// Sets all bytes, without counting their memory.
+    pub fn lend(&mut self, content: &Content) {
+        self.fill(content.bytes(), content.hashes());
         self.allocated = 0;
-        if self.groups.len() > 1 {
-            self.group_hashes = Some(self.groups.iter().filter_map(Group::hash).collect());
-        }
+    }
+
+    pub fn is_lent(&self) -> bool {
+        self.turn.is_none() && self.allocated < self.bytes_held()
+    }
+
+    pub fn is_borrowed(&self) -> bool {
+        self.turn.is_some_and(|(priority, _)| priority == Priority::Snapshot)
+    }
+
+    /// Returns whether it has been reported not to arrive.
+    pub fn has_problem(&self) -> bool {
+        !self.reported.is_empty()
     }
 
     /// Adds a group that was stored earlier, unless it is damaged. The hashes of all groups come first.
@@ -187,7 +197,7 @@ impl BlobState {
     /// Returns a part for the store: the bytes of a complete group, or the hashes of all groups if there are several.
     /// Returns `None` for snapshots, which are stored elsewhere.
     pub fn part(&self, group: Option<u8>) -> Option<Bytes> {
-        if self.turn.is_some_and(|(priority, _)| priority == Priority::Snapshot) {
+        if self.is_borrowed() {
             return None;
         }
         match group {

@@ -1,46 +1,17 @@
-//! Blobs that belong to somebody else: snapshots, whose bytes the core of consensus keeps.
+//! Blobs that aren't stored, because they only pass through: the parts of snapshots, and the commands behind them.
 
-use super::{
-    layout::Layout,
-    transfers::Transfers,
-    tree::{self, Hash},
+use super::{Content, Priority, transfers::Transfers};
+use crate::{
+    raft::{Moment, NodeId},
+    wire::BlobKey,
 };
-use crate::{raft::NodeId, wire::BlobKey};
 use bytes::Bytes;
-use std::ops::Range;
-
-/// A blob to lend. It is hashed part by part, because all of it at once would take too long.
-pub(crate) struct Loan {
-    key: BlobKey,
-    groups: Vec<(Bytes, Vec<Hash>)>,
-}
-
-impl Loan {
-    pub fn new(key: BlobKey) -> Self {
-        Self { key, groups: Vec::new() }
-    }
-
-    /// Returns which bytes to add next, or `None` if the loan is complete.
-    pub fn missing(&self) -> Option<Range<usize>> {
-        let layout = Layout(self.key.length as usize);
-        (self.groups.len() < layout.groups()).then(|| layout.bytes_of(self.groups.len() as u8))
-    }
-
-    /// Hashes and adds the [missing](Self::missing) bytes.
-    pub fn add(&mut self, bytes: Bytes) {
-        let layout = Layout(self.key.length as usize);
-        let chunks = if layout.chunks() == 1 { 0..0 } else { layout.chunks_of(self.groups.len() as u8) };
-        let hashes = chunks.map(|chunk| tree::hash_chunk(chunk.into(), &bytes[layout.bytes_in_group(chunk)])).collect();
-        self.groups.push((bytes, hashes));
-    }
-}
 
 impl Transfers {
     /// Returns the complete blobs that the room refers to.
     #[cfg(feature = "webrtc")]
     pub(crate) fn kept(&self) -> impl Iterator<Item = BlobKey> {
-        let wanted =
-            self.blobs.iter().filter(|(_, blob)| blob.turn.is_some_and(|(it, _)| it != super::Priority::Snapshot));
+        let wanted = self.blobs.iter().filter(|(_, blob)| blob.turn.is_some() && !blob.is_borrowed());
         wanted.filter(|(_, blob)| blob.is_complete()).map(|(key, _)| *key)
     }
 
@@ -57,32 +28,52 @@ impl Transfers {
             .copied()
     }
 
-    /// Returns whether a connected peer is looking for a blob.
-    pub(crate) fn is_sought(&self, key: BlobKey) -> bool {
-        self.peers.values().any(|peer| peer.seeks(key))
-    }
-
     /// Gives a blob to everybody who wants it, until [`forget`](Self::forget). It takes none of the space for blobs.
-    pub(crate) fn lend(&mut self, loan: Loan) {
-        self.change(loan.key, |blob| blob.lend(loan.groups));
-        let seekers: Vec<NodeId> = self.peers.iter().filter(|(_, peer)| peer.seeks(loan.key)).map(|it| *it.0).collect();
-        seekers.into_iter().for_each(|node| self.send_holds(node, loan.key));
+    pub(crate) fn lend(&mut self, bytes: Bytes) -> BlobKey {
+        let content = Content::new(bytes).expect("a snapshot is smaller than the largest blob");
+        let key = content.key();
+        self.stop_borrowing(key);
+        if !self.blobs.contains_key(&key) {
+            self.change(key, |blob| blob.lend(&content));
+            let seekers: Vec<NodeId> = self.peers.iter().filter(|(_, peer)| peer.seeks(key)).map(|it| *it.0).collect();
+            seekers.into_iter().for_each(|node| self.send_holds(node, key));
+        }
+        key
     }
 
-    /// Removes a blob at once.
+    /// Removes a lent blob, unless the room refers to the same bytes.
     pub(crate) fn forget(&mut self, key: BlobKey) {
-        self.leave_queue(key);
-        self.bytes_used -= self.blobs.remove(&key).map_or(0, |blob| blob.allocated);
+        if self.blobs.get(&key).is_some_and(|blob| blob.is_lent()) {
+            self.blobs.remove(&key);
+        }
+    }
+
+    /// Downloads a blob before all others, without storing it. A peer has named it, so a blob that this node has for
+    /// another reason stays as it is.
+    pub(crate) fn borrow(&mut self, now: Moment, key: BlobKey) {
+        if !self.blobs.contains_key(&key) {
+            self.want(now, key, Priority::Snapshot);
+        }
+    }
+
+    /// Returns whether a blob is neither lent nor borrowed.
+    pub(crate) fn is_stored(&self, key: BlobKey) -> bool {
+        self.blobs.get(&key).is_some_and(|blob| !blob.is_lent() && !blob.is_borrowed())
+    }
+
+    /// Removes a borrowed blob.
+    pub(crate) fn stop_borrowing(&mut self, key: BlobKey) {
+        if self.blobs.get(&key).is_some_and(|blob| blob.is_borrowed()) {
+            self.leave_queue(key);
+            self.bytes_used -= self.blobs.remove(&key).map_or(0, |blob| blob.allocated);
+        }
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        blobs::{BlobEffect, Content, Priority},
-        raft::Moment,
-    };
+    use crate::blobs::BlobEffect;
 
     /// Lets two nodes exchange messages until neither has any left. Returns the number of stored parts.
     fn exchange(nodes: &mut [Transfers; 2]) -> usize {
@@ -113,18 +104,15 @@ mod tests {
             let mut nodes = [Transfers::new(1, 4 << 20), Transfers::new(2, 4 << 20)];
             nodes[0].set_peers(Moment::ZERO, &[NodeId(1)].into());
             nodes[1].set_peers(Moment::ZERO, &[NodeId(0)].into());
-            nodes[1].want(Moment::ZERO, key, Priority::Snapshot);
+            nodes[1].borrow(Moment::ZERO, key);
             assert_eq!(exchange(&mut nodes), 0);
-            assert!(nodes[0].is_sought(key));
-            let mut loan = Loan::new(key);
-            while let Some(missing) = loan.missing() {
-                loan.add(bytes.slice(missing));
-            }
-            nodes[0].lend(loan);
+            assert_eq!(nodes[0].lend(bytes.clone()), key);
             assert_eq!(exchange(&mut nodes), 0, "snapshots are stored elsewhere");
             assert_eq!(nodes[1].content(key), Some(bytes));
             assert_eq!((nodes[0].bytes_used, nodes[1].bytes_used), (0, length as usize));
-            nodes.iter_mut().for_each(|node| node.forget(key));
+            nodes[0].forget(key);
+            nodes[1].stop_borrowing(key);
+            assert_eq!(nodes[0].content(key), None);
             assert_eq!((nodes[1].bytes_used, nodes[1].content(key)), (0, None));
         }
     }

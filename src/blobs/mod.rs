@@ -50,6 +50,5 @@ mod window;
 pub use crate::wire::{BLOB_BYTES_MAX, BlobId, BlobKey, BlobMessage};
 pub use content::Content;
 pub use effect::{BlobEffect, BlobProblem, BlobProgress, Priority};
-pub(crate) use lending::Loan;
 pub(crate) use store::{BlobStore, StoredPart};
 pub use transfers::Transfers;

@@ -58,9 +58,11 @@ impl Peer {
 
     /// Notes that the peer is looking for a blob.
     pub fn seek(&mut self, blob: BlobKey) {
-        if self.seeks.len() < SEEKS_MAX {
-            self.seeks.insert(blob);
+        // Most of them have arrived by then, and the peer asks for the others again.
+        if self.seeks.len() == SEEKS_MAX {
+            self.seeks.clear();
         }
+        self.seeks.insert(blob);
     }
 
     pub fn seeks(&self, blob: BlobKey) -> bool {

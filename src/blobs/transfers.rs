@@ -28,6 +28,8 @@ const BLOBS_ACTIVE_MAX: usize = 32;
 
 /// The order in which blobs are downloaded: by priority, then first come, first served.
 pub(super) type Turn = (Priority, u64);
+/// The first turn of the blobs that wait for all others.
+const LAST_TURNS: Turn = (Priority::Normal, 1 << 63);
 
 /// A node's blobs, and their exchange with its peers.
 pub struct Transfers {
@@ -121,25 +123,36 @@ impl Transfers {
 
     /// Downloads a blob if necessary, and keeps it until [`release`](Self::release).
     pub fn want(&mut self, now: Moment, key: BlobKey, priority: Priority) {
+        self.want_from(now, key, (priority, 0));
+    }
+
+    /// Does the same once the room's references are known and no other blob is arriving, unless somebody [hurries](Self::hurry) it.
+    pub(crate) fn want_last(&mut self, now: Moment, key: BlobKey) {
+        self.want_from(now, key, LAST_TURNS);
+    }
+
+    fn want_from(&mut self, now: Moment, key: BlobKey, (priority, first): Turn) {
         self.uses += 1;
-        let (uses, before) = (self.uses, self.blobs.get(&key).and_then(|blob| blob.turn));
+        let uses = self.uses;
+        let turn = (priority, first + uses);
+        let before = self.blobs.get(&key).and_then(|blob| blob.turn);
         if before.is_some_and(|(former, _)| former <= priority) || key.length as usize > BLOB_BYTES_MAX {
             return;
         }
         self.change(key, |blob| {
-            (blob.turn, blob.last_use) = (Some((priority, uses)), uses);
+            (blob.turn, blob.last_use) = (Some(turn), uses);
             blob.expect(now);
         });
         if self.blobs[&key].is_complete() {
             return self.effects.push(BlobEffect::Complete(key));
         }
-        self.queue.insert((priority, uses), key);
+        self.queue.insert(turn, key);
         match before {
             Some(before) => {
                 self.queue.remove(&before);
                 for peer in self.peers.values_mut() {
                     let held = peer.holds.remove(&before);
-                    peer.holds.extend(held.map(|held| ((priority, uses), held)));
+                    peer.holds.extend(held.map(|held| (turn, held)));
                 }
             }
             None => self.unsought.push(key),
@@ -247,7 +260,10 @@ impl Transfers {
             self.seek_interval = (self.seek_interval * 2).min(SEEK_INTERVAL_MAX);
             peers.iter().for_each(|node| self.seek_all(*node));
         }
-        peers.into_iter().for_each(|node| self.request(now, node));
+        let mut earlier = self.queue.range(..LAST_TURNS).filter_map(|(_, key)| self.blobs.get(key));
+        let is_turn_of_last = self.knows_references && earlier.all(BlobState::has_problem);
+        let end = if is_turn_of_last { (Priority::Normal, u64::MAX) } else { LAST_TURNS };
+        peers.into_iter().for_each(|node| self.request(now, node, end));
     }
 
     /// Returns when [`tick`](Self::tick) is next due.
@@ -453,8 +469,8 @@ impl Transfers {
         }
     }
 
-    /// Requests as much as a peer's window allows.
-    fn request(&mut self, now: Moment, node: NodeId) {
+    /// Requests as much as a peer's window allows, of the blobs whose turn is before `end`.
+    fn request(&mut self, now: Moment, node: NodeId, end: Turn) {
         loop {
             let Some(peer) = self.peers.get_mut(&node).filter(|peer| !peer.holds.is_empty()) else { return };
             let Some((line, free)) = peer.free(now) else { return };
@@ -462,7 +478,7 @@ impl Transfers {
             let (space, dice) = (self.bytes_max.saturating_sub(self.bytes_used), &mut self.dice);
             let Some(peer) = self.peers.get_mut(&node) else { return };
             let mut added = 0;
-            let message = peer.holds.values().take(BLOBS_ACTIVE_MAX).find_map(|(key, groups)| {
+            let message = peer.holds.range(..end).take(BLOBS_ACTIVE_MAX).find_map(|(_, (key, groups))| {
                 let blob = self.blobs.get_mut(key)?;
                 let before = blob.allocated;
                 let message = blob.next_request(now, node, *groups, (free, space.saturating_sub(added)), dice);

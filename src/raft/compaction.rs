@@ -12,6 +12,11 @@ use super::{
 use bytes::Bytes;
 use std::{collections::BTreeMap, sync::Arc};
 
+/// A log of this size takes a newcomer about as long as a snapshot of `LONG_LOG_COST` times the size, because that is
+/// compressed and comes from all members.
+const LONG_LOG_BYTES: u64 = 256 * 1024;
+const LONG_LOG_COST: u64 = 4;
+
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Snapshots {
     /// The snapshot at the newest mark, while the game's state is still missing.
@@ -269,7 +274,8 @@ impl Node {
         let is_outdated = self.snapshots.outdated_until.take_if(|last| *last <= stored.index()).is_some();
         let mut base = self.log.base_before(stored.index(), if is_outdated { 0 } else { self.config.tail_bytes });
         // Without the first entry, newcomers get the snapshot instead of a longer tail.
-        if stored.len() < self.log.bytes() {
+        let cost = if self.log.bytes() >= LONG_LOG_BYTES { LONG_LOG_COST } else { 1 };
+        if stored.len() < cost * self.log.bytes() {
             base = base.max(LogIndex(1));
         }
         if let Some(leadership) = self.role.leadership()

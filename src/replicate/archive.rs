@@ -10,7 +10,7 @@ use bevy_ecs::prelude::*;
 use serde::{Deserialize, Serialize};
 
 /// The kind of the blobs that contain archives.
-const KIND: &str = "log";
+pub(super) const KIND: &str = "log";
 
 /// The commands of a room since the last [`Archived`], on the room's entity. Only apps that handle [`Archived`] have it.
 ///

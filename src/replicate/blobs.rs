@@ -140,6 +140,24 @@ impl Room {
         self.shared().map(|shared| shared.downloads()).unwrap_or_default()
     }
 
+    /// Returns how much of a large state has arrived from the other players, in compressed bytes.
+    ///
+    /// This is `None` before and after the download, and for states below 256 KiB, so show a loading screen until
+    /// [`is_caught_up`](Self::is_caught_up). A download from the host shows in the room's `SaveStatus`.
+    ///
+    /// ```
+    /// # use bevy_ecs::prelude::*;
+    /// # use bevy_quorum::prelude::*;
+    /// fn show_progress(room: Single<&Room>) {
+    ///     if let Some(download) = room.state_download() {
+    ///         println!("{} of {} kB", download.received / 1_000, download.length / 1_000);
+    ///     }
+    /// }
+    /// ```
+    pub fn state_download(&self) -> Option<BlobProgress> {
+        self.shared()?.state_download()
+    }
+
     fn request_blob(&self, request: BlobRequest) -> Result<(), BlobError> {
         if self.request(Request::Blob(request)) { Ok(()) } else { Err(BlobError::NotOpen) }
     }
@@ -166,8 +184,9 @@ pub(super) fn keep(
     let count = references.0.entry(blob.key()).or_default();
     *count += 1;
     if *count == 1 {
+        let keep = if blob.kind() == super::archive::KIND { BlobRequest::KeepLast } else { BlobRequest::Keep };
         // A closed room doesn't need it.
-        let _ = room.request_blob(BlobRequest::Keep(blob.key()));
+        let _ = room.request_blob(keep(blob.key()));
     }
 }
 

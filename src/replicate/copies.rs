@@ -9,7 +9,7 @@ use super::{
     shared_state::is_primary,
 };
 use crate::{
-    lifecycle::{OnDiscard, OnRemove},
+    lifecycle::OnRemove,
     state::{Age, Arrival, Cause, Change, Portable, SharedChildOf, SharedId, StateRegistry, ValueType},
     wire,
 };
@@ -247,10 +247,4 @@ fn despawn(world: &mut World, room: Entity, despawns: &[Change]) {
 
 pub(super) fn detach_from_parent(detached: OnRemove<SharedChildOf>, mut commands: Commands) {
     commands.entity(detached.entity).try_remove::<ChildOf>();
-}
-
-/// Despawns the app's copies of a room's entities when the room goes away.
-pub(super) fn despawn_all(removed: OnDiscard<SharedEntities>, rooms: Query<&SharedEntities>, mut commands: Commands) {
-    let copies = rooms.get(removed.entity).into_iter().flat_map(|copies| copies.0.values());
-    copies.for_each(|copy| commands.entity(*copy).try_despawn());
 }

@@ -7,6 +7,7 @@ use super::{
     prediction::Predictions,
     progress::{Progress, with},
     recording::{Playback, Recorder},
+    second_world::Building,
     shared_state::{self, SharedState},
 };
 use crate::{
@@ -42,7 +43,7 @@ pub(super) fn clear(world: &mut World, room: Entity) {
     }
     if let Ok(mut entity) = world.get_entity_mut(room) {
         entity.remove::<(SharedState, SharedEntities, Archive, Voter, Learner, Leader)>();
-        entity.remove::<(Predictions, Recorder, Playback)>();
+        entity.remove::<(Predictions, Building, Recorder, Playback)>();
         #[cfg(feature = "webrtc")]
         entity.remove::<(crate::feed::Audience, crate::saved::SaveStatus)>();
     }

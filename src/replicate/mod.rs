@@ -21,6 +21,7 @@ mod game_state;
 mod going_on;
 pub(crate) mod inspect;
 mod leaving;
+mod leftovers;
 #[cfg(feature = "webrtc")]
 mod lobby;
 #[cfg(debug_assertions)]
@@ -61,6 +62,7 @@ mod room_internals;
 #[cfg(feature = "webrtc")]
 mod saved_rooms;
 mod saving;
+mod second_world;
 pub(crate) mod shared_state;
 #[cfg(feature = "webrtc")]
 mod solo;

@@ -7,7 +7,7 @@ use super::{
     apply::{self, ApplyBudget},
     blobs,
     command_handlers::CommandEvents,
-    copies, leaving, log_problems, outcomes,
+    copies, leaving, leftovers, log_problems, outcomes,
     peers::{self, Permitted},
     phase::{self, RoomPhase},
     progress::Progress,
@@ -85,7 +85,7 @@ impl Plugin for QuorumPlugin {
             .add_observer(outcomes::settle_on_leaving)
             .add_observer(leaving::clean_up)
             .add_observer(leaving::stop_recording)
-            .add_observer(copies::despawn_all)
+            .add_observer(leftovers::begin)
             .add_observer(revival::notice_despawn)
             .add_observer(blobs::keep)
             .add_observer(blobs::release)
@@ -97,6 +97,7 @@ impl Plugin for QuorumPlugin {
                     recording::play.run_if(any_with_component::<Playback>).before(QuorumSystems::Reflect),
                     peers::reflect_rooms.run_if(peers::any_new_view).in_set(QuorumSystems::Reflect),
                     apply::queue_updates.run_if(apply::any_updates).in_set(QuorumSystems::Apply),
+                    leftovers::queue_more.run_if(resource_exists::<leftovers::Leftovers>).in_set(QuorumSystems::Apply),
                     phase::follow.run_if(resource_exists::<State<RoomPhase>>).after(QuorumSystems::Apply),
                     log_problems::log_problems.after(QuorumSystems::Apply),
                     recording::record_blobs.after(QuorumSystems::Apply),

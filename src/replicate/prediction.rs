@@ -6,6 +6,7 @@
 use super::{
     Proposal, Room, SharedEntities, copies,
     progress::{End, Progress, with},
+    second_world,
     shared_state::SharedState,
 };
 use crate::{
@@ -18,6 +19,7 @@ use crate::{
 use bevy_ecs::prelude::*;
 use bytes::Bytes;
 use std::{
+    borrow::Cow,
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
 };
@@ -113,7 +115,10 @@ pub(super) fn spawns(changes: &[Change]) -> Vec<Spawn> {
 
 /// Shows what a command has changed, with the predictions on top. `own` is its proposal if this app has made it.
 pub(super) fn show_committed(world: &mut World, room: Entity, mut changes: Vec<Change>, own: Option<Proposal>) {
-    let Some(mut predictions) = world.get_mut::<Predictions>(room) else { return copies::show(world, room, &changes) };
+    let Some(mut predictions) = world.get_mut::<Predictions>(room) else {
+        second_world::note(world, room, &changes);
+        return copies::show(world, room, &changes);
+    };
     let guess = own.and_then(|own| predictions.take(own));
     let confirmed = guess.as_ref().map(|guess| predictions.confirm(guess, &changes)).unwrap_or_default();
     let is_urgent = match &guess {
@@ -131,22 +136,32 @@ pub(super) fn show_committed(world: &mut World, room: Entity, mut changes: Vec<C
     mark(world, room);
 }
 
-/// Removes from a difference what predictions cover.
-pub(super) fn pass_difference(world: &mut World, room: Entity, changes: &mut Vec<Change>) {
+/// Call this before a difference is shown.
+pub(super) fn expect_difference(world: &mut World, room: Entity) {
     if world.get::<Predictions>(room).is_some_and(Predictions::change_families) {
         take_back(world, room);
     }
-    absorb(world, room, changes);
+}
+
+/// Takes a part of a difference, and returns what predictions don't cover of it.
+pub(super) fn pass_difference<'a>(world: &mut World, room: Entity, changes: &'a [Change]) -> Cow<'a, [Change]> {
+    let mut changes = Cow::Borrowed(changes);
+    second_world::note(world, room, &changes);
+    with(world, room, |predictions: &mut Predictions| predictions.absorb(changes.to_mut()));
+    changes
 }
 
 /// Takes committed changes, and removes those from the list that predictions cover.
 pub(super) fn absorb(world: &mut World, room: Entity, changes: &mut Vec<Change>) {
+    second_world::note(world, room, changes);
     with(world, room, |predictions: &mut Predictions| predictions.absorb(changes));
 }
 
 /// Looks at the state that the app should show, including its predictions.
 pub(crate) fn with_shown<T>(world: &World, room: Entity, look: impl FnOnce(&Store) -> T) -> Option<T> {
-    Some(match world.get::<Predictions>(room) {
+    // The second world gets a difference only part by part.
+    let is_whole = world.get::<Progress>(room).is_none_or(|progress| progress.showing.is_none());
+    Some(match world.get::<Predictions>(room).filter(|_| is_whole) {
         Some(predictions) => look(predictions.state.predicted().store()),
         None => look(world.get::<SharedState>(room)?.lock().shown()),
     })
@@ -200,7 +215,11 @@ fn predict_proposals(world: &mut World, room: Entity) {
     if is_settling(world, room) {
         return;
     }
-    begin(world, room);
+    if world.get::<Predictions>(room).is_none()
+        && let Some(state) = second_world::build(world, room)
+    {
+        world.entity_mut(room).insert(Predictions::new(state));
+    }
     let Ok(mut entity) = world.get_entity_mut(room) else { return };
     let Ok((component, mut predictions)) = entity.get_components_mut::<(&Room, &mut Predictions)>() else { return };
     predictions.follow_proposals(component, &wanted);
@@ -208,28 +227,6 @@ fn predict_proposals(world: &mut World, room: Entity) {
     predictions.run_again(&mut changes);
     copies::show(world, room, &changes);
     mark(world, room);
-}
-
-/// Creates the second world once the app has caught up.
-fn begin(world: &mut World, entity: Entity) {
-    let Ok(room) = world.get_entity(entity) else { return };
-    let is_ready = room.get().is_some_and(|room: &Room| room.is_caught_up() && !room.is_witness());
-    let Some(machine) = room.get::<SharedState>().filter(|_| is_ready && !room.contains::<Predictions>()) else {
-        return;
-    };
-    let machine = machine.lock();
-    let state =
-        machine.can_skip().then(|| PredictedState::new(machine.state().registry().clone(), machine.shown().clone()));
-    drop(machine);
-    match state {
-        Some(state) => state.into_iter().for_each(|state| _ = world.entity_mut(entity).insert(Predictions::new(state))),
-        None => {
-            tracing::warn!(
-                "nothing is predicted: that needs shared state, and handlers that all take `In<Decided<T>>`"
-            );
-            world.remove_resource::<PredictedCommands>();
-        }
-    }
 }
 
 /// Gives the marker to exactly those copies that show a prediction.

@@ -15,7 +15,7 @@ use super::{
 use crate::{
     raft::Blocked,
     room::{ReadError, Rejoin, Request},
-    state::{Accepted, Change, CommandInfo, Reject},
+    state::{Accepted, Change, CommandInfo, Reject, free_if_large},
     wire::RESERVED,
 };
 use bevy_ecs::prelude::*;
@@ -29,9 +29,18 @@ const RESERVED_AT_ONCE: usize = 4_000;
 /// A difference that the app shows over several frames. No other report is shown in the meantime.
 #[derive(Clone)]
 pub(super) struct Showing {
-    changes: Arc<Vec<Change>>,
+    changes: Arc<Difference>,
     reserved: usize,
     shown: usize,
+}
+
+struct Difference(Vec<Change>);
+
+impl Drop for Difference {
+    fn drop(&mut self) {
+        let count = self.0.len();
+        free_if_large(&mut self.0, count);
+    }
 }
 
 /// Shows a report. Returns whether that may have taken a while.
@@ -74,9 +83,13 @@ pub(super) fn show(world: &mut World, room: Entity, report: Report) -> Step {
 /// Takes a report that only concerns the plugin's bookkeeping.
 fn note(world: &mut World, room: Entity, report: Report) {
     match report {
-        Report::Difference { mut changes, .. } => {
-            prediction::pass_difference(world, room, &mut changes);
-            let showing = (!changes.is_empty()).then(|| Showing { changes: changes.into(), reserved: 0, shown: 0 });
+        Report::Difference { changes, .. } => {
+            prediction::expect_difference(world, room);
+            let showing = (!changes.is_empty()).then(|| Showing {
+                changes: Arc::new(Difference(changes)),
+                reserved: 0,
+                shown: 0,
+            });
             with(world, room, |progress: &mut Progress| (progress.showing, progress.is_settling) = (showing, true));
         }
         Report::Archive(archive) => with(world, room, |shown: &mut Archive| *shown = archive),
@@ -108,19 +121,21 @@ pub(super) fn show_more(world: &mut World, room: Entity) -> bool {
     let Some(showing) = world.get::<Progress>(room).and_then(|progress| progress.showing.as_ref()) else {
         return false;
     };
-    let Showing { changes, mut reserved, mut shown } = showing.clone();
-    let unreserved = &changes[reserved..end_of_entity(&changes, reserved + RESERVED_AT_ONCE)];
+    let Showing { changes: difference, mut reserved, mut shown } = showing.clone();
+    let changes = &difference.0;
+    let unreserved = &changes[reserved..end_of_entity(changes, reserved + RESERVED_AT_ONCE)];
     copies::reserve(world, room, unreserved);
     reserved += unreserved.len();
     if reserved == changes.len() {
-        let end = end_of_entity(&changes, shown + SHOWN_AT_ONCE);
-        copies::show_reserved(world, room, &changes[shown..end]);
+        let end = end_of_entity(changes, shown + SHOWN_AT_ONCE);
+        let uncovered = prediction::pass_difference(world, room, &changes[shown..end]);
+        copies::show_reserved(world, room, &uncovered);
         shown = end;
     }
     // An observer may have despawned or replaced the room.
     with(world, room, |progress: &mut Progress| {
         let is_unfinished = progress.showing.is_some() && shown < changes.len();
-        progress.showing = is_unfinished.then_some(Showing { changes, reserved, shown });
+        progress.showing = is_unfinished.then(|| Showing { changes: difference.clone(), reserved, shown });
     });
     true
 }

@@ -42,6 +42,7 @@ pub(crate) struct DrivenByHand(#[cfg_attr(not(feature = "playtest"), allow(dead_
 /// Starts the room on an entity. Its game begins with the state that every room starts with, or with that of the room
 /// it continues.
 pub(super) fn start(world: &mut World, entity: Entity) {
+    super::leftovers::finish(world);
     let Some(mut room) = world.get_mut::<Room>(entity) else { return };
     let Some(entry) = room.take_entry() else { return };
     let is_witness = room.is_witness();
@@ -101,7 +102,7 @@ fn try_start(world: &mut World, entity: Entity, mut entry: Entry, is_witness: bo
         }
         with(world, entity, |room: &mut Room| room.machine = Arc::downgrade(&state.0));
     } else {
-        entry.options.node.early_mark_entries = None;
+        entry.options.node.early_marks = Default::default();
     }
     launch(world, entity, entry, inheritance, &state)?;
     old.into_iter().for_each(|old| blobs::hand_over(world, old, entity));
@@ -129,8 +130,9 @@ fn fit_to_game(options: &mut NodeOptions, registry: &StateRegistry, is_witness: 
     // Each snapshot ends an archive, and a game may have chosen its own intervals.
     let (config, default) = (&options.config, Config::default());
     let has_own_marks = (config.mark_entries, config.mark_bytes) != (default.mark_entries, default.mark_bytes);
+    options.early_marks.at_rest = !has_own_marks;
     if !has_own_marks && !registry.handles(Archived::NAME) {
-        options.early_mark_entries =
+        options.early_marks.entries =
             Some(if interval.is_some() || registry.has_streams() { EARLY_MARK_TICKS } else { EARLY_MARK_COMMANDS });
     }
 }

@@ -93,6 +93,7 @@ pub(crate) struct Shared {
     view_version: AtomicU64,
     /// The progress of the blobs that aren't complete yet.
     downloads: Mutex<BTreeMap<BlobId, BlobProgress>>,
+    state_download: Mutex<Option<BlobProgress>>,
     complete_blobs: Mutex<BTreeSet<BlobKey>>,
     clock: RoomClock,
     ended: Mutex<bool>,
@@ -323,6 +324,15 @@ impl Shared {
         lock(&self.downloads).clone()
     }
 
+    pub fn publish_state_download(&self, progress: Option<BlobProgress>) {
+        *lock(&self.state_download) = progress;
+        self.wake_app();
+    }
+
+    pub fn state_download(&self) -> Option<BlobProgress> {
+        *lock(&self.state_download)
+    }
+
     pub fn complete_blobs(&self) -> MutexGuard<'_, BTreeSet<BlobKey>> {
         lock(&self.complete_blobs)
     }
@@ -385,6 +395,7 @@ pub(crate) fn bridge(app: Waker, clock: RoomClock) -> (AppSide, RoomSide) {
         views: Mutex::default(),
         view_version: AtomicU64::new(0),
         downloads: Mutex::default(),
+        state_download: Mutex::default(),
         complete_blobs: Mutex::default(),
         clock,
         ended: Mutex::new(false),

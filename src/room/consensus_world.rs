@@ -4,9 +4,9 @@ use super::{
     Horizon, NetworkOptions, NodeOptions, RoomError, RoomOptions, RoomSide, Transport, Update, set_invitation,
     systems::{
         self, BLOBS_BYTES_MAX, Background, Blobs, Branches, Bridge, Bypass, Clock, Comparison, ConsensusNode, Contact,
-        Effects, Expiry, ExtraSnapshots, FETCH_BYTES_MIN, History, Members, Messages, Notices, Patches, References,
-        Replacement, Reporter, RoomRules, Seats, Sessions, Shutdown, Store, ViewState, WITNESS_BYTES_MAX, Whispers,
-        withdraw_stored,
+        EarlyMarks, Effects, Expiry, ExtraSnapshots, FETCH_BYTES_MIN, History, Members, Messages, Notices, Patches,
+        References, Replacement, Reporter, RoomRules, Seats, Sessions, Shutdown, Store, ViewState, WITNESS_BYTES_MAX,
+        Whispers, withdraw_stored,
     },
 };
 use crate::{
@@ -125,7 +125,8 @@ impl ConsensusWorld {
         let members = (Members::default(), Seats::default(), rules, branches, reporter);
         let run = public_seed("bevy_quorum 2026-12 run of a room's messages", seed);
         let direct = (Whispers::default(), Messages::new(run), Notices::default(), bypass);
-        let checks = (Contact::new(now, options.join_timeout), Comparison::new(now, options.early_mark_entries));
+        let checks =
+            (Contact::new(now, options.join_timeout), Comparison::default(), EarlyMarks::new(now, options.early_marks));
         let rest = (References::new(options.references), Shutdown::default(), patches, ExtraSnapshots::default());
         let node = world.spawn((core, app, members, direct, checks, rest)).id();
         #[cfg(feature = "webrtc")]

@@ -2,6 +2,7 @@
 
 use super::{
     OpenMode, ReferenceReader, RoomError, Runner, StateError, Transport, WantedRule, add_or_replace, in_memory,
+    systems::MarkPolicy,
 };
 use crate::{
     link::Link,
@@ -73,8 +74,7 @@ pub(crate) struct NodeOptions {
     /// Reads the rules in a snapshot's state.
     pub rules_in_state: fn(&[u8]) -> Option<Rules>,
     pub join_timeout: Option<Duration>,
-    /// The number of entries from which on a small state is worth a snapshot. `None` if only `config` decides.
-    pub early_mark_entries: Option<u64>,
+    pub early_marks: MarkPolicy,
     pub runner: Option<Box<dyn Runner>>,
     /// Whether the store outlasts the process, here or at a host.
     pub is_stored: bool,
@@ -136,7 +136,7 @@ impl RoomOptions {
                 mutant: None,
                 rules_in_state: |_| None,
                 join_timeout: None,
-                early_mark_entries: None,
+                early_marks: MarkPolicy::default(),
                 runner: None,
                 is_stored: false,
                 check_old_store: None,

@@ -30,8 +30,11 @@ pub(crate) struct PredictedState {
 impl PredictedState {
     /// # Errors
     /// Returns an error if this build can't read the state.
-    pub fn new(registry: StateRegistry, committed: Store) -> Result<Self, StateError> {
-        let world = StateWorld::restored(registry, committed.clone())?;
+    pub fn new(registry: StateRegistry, mut committed: Store) -> Result<Self, StateError> {
+        let mut world = StateWorld::restored(registry, committed.clone())?;
+        // Otherwise, the first command would copy both.
+        committed.records.unshare();
+        world.store.records.unshare();
         Ok(Self { committed, world, entities: BTreeSet::new(), values: BTreeSet::new() })
     }
 

@@ -29,6 +29,12 @@ pub(crate) struct StateWorld {
     pub(super) pause: Option<super::carried::Pause>,
 }
 
+impl Drop for StateWorld {
+    fn drop(&mut self) {
+        super::free_if_large(&mut self.world, self.entities.len());
+    }
+}
+
 impl StateWorld {
     /// Creates the state that every room starts with: no entities, and the default of each resource.
     ///

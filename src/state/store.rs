@@ -4,6 +4,7 @@ use super::{
     Blob, Build, Change, Envelope, Portable, SharedId, Value, ValueRef, ValueType,
     lasting_ids::LASTING_IDS,
     record::{Record, StoredType, number_of},
+    records::Records,
     registry::StateRegistry,
     work::Work,
 };
@@ -47,7 +48,7 @@ pub(crate) struct Store {
     pub present: BTreeSet<NodeId>,
     /// The builds of the game that members play with.
     pub builds: BTreeMap<NodeId, MemberBuild>,
-    pub(super) records: BTreeMap<SharedId, Record>,
+    pub(super) records: Records,
     #[serde(skip)]
     pub(super) bytes: usize,
     /// Follows the other fields in a [sealed](Self::seal_onto) store, unless it is empty. Releases 2 to 4 don't have it.
@@ -66,6 +67,11 @@ pub(crate) struct MemberBuild {
 }
 
 impl Store {
+    /// Returns the number of entities, including the room itself.
+    pub fn count(&self) -> usize {
+        self.records.len()
+    }
+
     /// Records the build of the game that a member plays with.
     pub fn set_build(&mut self, member: NodeId, since: LogIndex, build: Build) {
         self.builds.insert(member, MemberBuild { build, since, left: None });
@@ -126,7 +132,14 @@ impl Store {
     pub fn without_entities(&self) -> Self {
         let records: BTreeMap<_, _> = self.records.range(..=SharedId::ROOM).map(|(id, it)| (*id, it.clone())).collect();
         let bytes = records.values().map(|record| record.0.len() + ENTITY_BYTES).sum();
-        Self { types: self.types.clone(), records, bytes, ..Self::default() }
+        Self { types: self.types.clone(), records: records.into(), bytes, ..Self::default() }
+    }
+
+    /// Removes everything except for the resources.
+    pub fn remove_entities(&mut self) {
+        let rest = self.without_entities();
+        self.records = rest.records;
+        self.bytes = rest.bytes;
     }
 
     pub fn last_id(&self) -> u64 {
@@ -226,6 +239,9 @@ impl Store {
 
     /// Replaces values, which are ordered by entity. Returns the changes that make a difference.
     pub fn replace(&mut self, mut changes: Vec<Change>, registry: &StateRegistry) -> Vec<Change> {
+        if changes.is_empty() {
+            return changes;
+        }
         let mut number = (usize::MAX, 0);
         let mut records = self.records.range_mut(changes.first().map_or(SharedId::ROOM, Change::id)..);
         let (mut next, mut kept) = (records.next(), 0);
@@ -294,7 +310,7 @@ impl Store {
         for id in self.records.keys().filter(|id| **id != SharedId::ROOM && !former.contains(**id)) {
             changes.push(Change::Spawn(*id));
         }
-        for (id, record) in &self.records {
+        for (id, record) in self.records.iter() {
             let before = former.records.get(id);
             if before.is_some_and(|before| Arc::ptr_eq(&before.0, &record.0)) {
                 continue;
@@ -385,7 +401,8 @@ impl<'de> Deserialize<'de> for Store {
         let (types, last_id, time, present, builds, records): (_, _, _, _, _, BTreeMap<SharedId, Record>) =
             Deserialize::deserialize(deserializer)?;
         let bytes = records.values().map(|record| record.0.len() + ENTITY_BYTES).sum();
-        let store = Self { types, last_id, time, present, builds, records, bytes, work: Work::default() };
+        let store =
+            Self { types, last_id, time, present, builds, records: records.into(), bytes, work: Work::default() };
         if store.is_valid() { Ok(store) } else { Err(D::Error::custom("not a valid state")) }
     }
 }

@@ -2,7 +2,7 @@
 //! that don't know it ignore.
 
 use super::{Ask, BlobKey, Payload, WHISPER_BYTES_MAX, Welcome, Where, Whisper, decode, encode};
-use crate::raft::{KeptIds, LogIndex, LogPosition, NodeId, Serial, Term};
+use crate::raft::{Digest, KeptIds, LogIndex, LogPosition, NodeId, Serial, Term};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
@@ -64,6 +64,13 @@ pub(crate) enum Notice {
     SharedByAll(LogPosition),
     /// Whether and how far the room is saved at its host, in the encoding of `room::systems::branches::saving`.
     Saving(Bytes),
+    /// The sender needs the snapshot with this digest.
+    AskForParts(Digest),
+    /// The leader's answer: the blob that lists its parts, or `None` while they are being packed.
+    Parts {
+        digest: Digest,
+        list: Option<BlobKey>,
+    },
 }
 
 /// A reliable message from one member's app to another's.

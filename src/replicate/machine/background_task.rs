@@ -1,4 +1,4 @@
-//! Background threads that encode and decode snapshots. On platforms without threads, the work runs immediately.
+//! Background threads for work on a whole state. On platforms without threads, the work runs immediately.
 
 use crate::mutex::lock;
 use crate::room::Shared;
@@ -9,7 +9,7 @@ use std::{
 };
 
 /// Where a task runs.
-pub(super) enum Workplace {
+pub(crate) enum Workplace {
     /// On the current thread: in tests, which must be reproducible, and on platforms without threads.
     Here,
     /// On its own thread, which wakes the app when it finishes.
@@ -17,7 +17,7 @@ pub(super) enum Workplace {
 }
 
 /// A running or finished task.
-pub(super) struct Task<T>(Arc<Mutex<Option<thread::Result<T>>>>);
+pub(crate) struct Task<T>(Arc<Mutex<Option<thread::Result<T>>>>);
 
 impl<T: Send + 'static> Task<T> {
     pub fn begin(workplace: Workplace, work: impl FnOnce() -> T + Send + 'static) -> Self {

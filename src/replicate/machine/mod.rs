@@ -5,6 +5,7 @@
 
 mod background_task;
 mod builds;
+mod differences;
 mod patches;
 mod queue;
 mod report;
@@ -23,6 +24,7 @@ use crate::{
     state::{Change, CommandInfo, Envelope, Load, Reject, StateRegistry, StateWorld, Store, fingerprint},
     wire::is_from_room,
 };
+pub(super) use background_task::Task;
 use bevy_ecs::prelude::*;
 use queue::Queue;
 pub(crate) use report::{ArchiveChange, Executed, Report, Restoration};
@@ -56,6 +58,7 @@ pub(crate) struct Machine {
     /// Whether the log has started over on another branch.
     has_moved: bool,
     queue: Queue,
+    comparing: Option<Task<differences::Differences>>,
     entrance: Entrance,
     handlers: HandlerKinds,
     /// Whether the state stays as it is, because the room has ended or another one is about to continue it.
@@ -114,6 +117,7 @@ impl Machine {
             fingerprint: 0,
             has_moved: false,
             queue: Queue::default(),
+            comparing: None,
             entrance: Entrance::CatchingUp,
             handlers,
             is_paused: false,
@@ -178,11 +182,6 @@ impl Machine {
         self.queue.pop(self.state.registry())
     }
 
-    /// Lets the app have the state as it is, even if it is incomplete. Returns whether it didn't have it.
-    pub fn stop_skipping(&mut self) -> bool {
-        self.queue.finish_skipping(&self.state, self.archive.as_ref(), self.applied, self.parent)
-    }
-
     /// Records that a handler in the app's frame has rejected the last command.
     pub fn reject(&mut self, author: NodeId, serial: Serial, index: LogIndex, reason: Reject) {
         self.rejections.record(author, serial, index, &Err(reason));
@@ -202,6 +201,9 @@ impl Machine {
     }
 
     fn try_step(&mut self, app: Option<&World>) -> Result<Step, StateError> {
+        if let Some(step) = self.work_on_comparing() {
+            return Ok(step);
+        }
         if let Some(step) = self.work_on_restoring(app)? {
             return Ok(step);
         }
@@ -218,7 +220,7 @@ impl Machine {
         let index = update.as_ref().map_or(Some(self.applied.next()), LogUpdate::index);
         if self.queue.skips_until().zip(index).is_some_and(|(end, index)| index > end.max(self.horizon.catch_up)) {
             self.next = update;
-            self.stop_skipping();
+            self.begin_comparing();
             return Ok(Step::Worked);
         }
         let Some(update) = update else { return Ok(if self.follow_entrance() { Step::Noted } else { Step::Idle }) };

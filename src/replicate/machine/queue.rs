@@ -1,11 +1,11 @@
 //! The reports that wait for the app. An app that is catching up gets one difference in place of many commands.
 
-use super::{ArchiveChange, Executed, Report, Restoration};
+use super::{ArchiveChange, Executed, Report, Restoration, differences::Differences};
 use crate::{
     raft::{LogIndex, Moment},
     replicate::{Archive, Parent},
     room::{ABSENCE_MIN, MISSED_MAX},
-    state::{Change, Delta, OwnerCommand, Portable, StateRegistry, StateWorld, Store, StreamCommand, Tick},
+    state::{Change, Delta, OwnerCommand, Portable, StateRegistry, Store, StreamCommand, Tick},
 };
 use std::collections::VecDeque;
 
@@ -70,6 +70,9 @@ impl Queue {
         let report = self.reports.pop_front()?;
         self.changing -= usize::from(report.changes().next().is_some());
         match &mut self.shown {
+            Some(shown) if self.changing > 0 && matches!(report, Report::Difference { is_clearing: true, .. }) => {
+                shown.remove_entities()
+            }
             Some(shown) if self.changing > 0 => report.changes().for_each(|change| shown.apply(change, registry)),
             _ => self.shown = None,
         }
@@ -144,25 +147,24 @@ impl Queue {
         }
     }
 
-    /// Reports the difference to the state at `applied`. Returns `false` if nothing was skipped.
+    /// Returns the app's state while skipping, and whether the app needs new entities.
+    pub fn skipped_from(&self) -> Option<(&Store, bool)> {
+        self.skipping.as_ref().map(|skipping| (&skipping.shown, skipping.respawns))
+    }
+
+    /// Reports the differences to the state at `applied`.
     pub fn finish_skipping(
         &mut self,
-        state: &StateWorld,
+        differences: Differences,
         archive: Option<&Archive>,
         applied: LogIndex,
         parent: Option<Parent>,
-    ) -> bool {
-        let Some(Skipping { shown, respawns, restored, held, .. }) = self.skipping.take() else { return false };
-        let difference = |from: &Store, to: &Store| {
-            to.changes_since(from, state.registry()).expect("a world contains only types that its build knows")
-        };
-        let cleared = respawns.then(|| shown.without_entities());
-        if let Some(cleared) = &cleared {
-            self.push(Report::Difference { changes: difference(&shown, cleared), is_clearing: true });
+    ) {
+        let Some(Skipping { shown, respawns, restored, held, .. }) = self.skipping.take() else { return };
+        if let Some(changes) = differences.clearing {
+            self.push(Report::Difference { changes, is_clearing: true });
         }
-        let mut changes = difference(cleared.as_ref().unwrap_or(&shown), state.store());
-        state.arrange_for_app(&mut changes);
-        self.push(Report::Difference { changes, is_clearing: false });
+        self.push(Report::Difference { changes: differences.changes, is_clearing: false });
         self.shown = Some(shown);
         let restored = restored.map(|restored| {
             Report::Restored(Restoration {
@@ -182,7 +184,6 @@ impl Queue {
         }
         self.push(Report::DifferenceSettled);
         self.push(Report::Applied(applied));
-        true
     }
 }
 

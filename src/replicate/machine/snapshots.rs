@@ -229,7 +229,7 @@ impl Machine {
     }
 
     /// Where the room's tasks run.
-    fn workplace(&self) -> Option<Workplace> {
+    pub fn workplace(&self) -> Option<Workplace> {
         let shared = self.handle.as_ref()?.shared();
         Some(if shared.is_driven_by_hand() { Workplace::Here } else { Workplace::Thread(shared.clone()) })
     }

@@ -180,7 +180,7 @@ impl Playback {
         let (room, blobs) = (&self.driver.shared, &self.cue.recording.blobs);
         for request in lock(&self.driver.requests).try_iter() {
             match request {
-                Request::Blob(BlobRequest::Keep(key)) if blobs.contains_key(&key.id) => {
+                Request::Blob(BlobRequest::Keep(key) | BlobRequest::KeepLast(key)) if blobs.contains_key(&key.id) => {
                     _ = room.complete_blobs().insert(key)
                 }
                 Request::Blob(BlobRequest::Load { blob, reply }) if let Some(bytes) = blobs.get(&blob) => {

@@ -32,6 +32,8 @@ pub(crate) enum BlobRequest {
     Add(Content),
     /// The room refers to a blob, so that every member keeps it.
     Keep(BlobKey),
+    /// The same for the room's history, which is downloaded after everything else.
+    KeepLast(BlobKey),
     /// The room no longer refers to it.
     Release(BlobKey),
     /// Replies with the bytes once they have arrived.
@@ -97,7 +99,8 @@ impl RoomBlobs {
     pub fn handle(&mut self, now: Moment, request: BlobRequest) {
         match request {
             BlobRequest::Add(content) => self.transfers.add(now, &content),
-            BlobRequest::Keep(blob) => {
+            BlobRequest::KeepLast(blob) if !self.replies.contains_key(&blob.id) => self.transfers.want_last(now, blob),
+            BlobRequest::Keep(blob) | BlobRequest::KeepLast(blob) => {
                 let priority = if self.replies.contains_key(&blob.id) { Priority::Urgent } else { Priority::Normal };
                 self.transfers.want(now, blob, priority);
             }
@@ -133,6 +136,7 @@ impl RoomBlobs {
                     app.complete_blobs().remove(&blob);
                     store.iter_mut().for_each(|store| store.remove(blob));
                 }
+                BlobEffect::Complete(blob) if !transfers.is_stored(blob) => {}
                 BlobEffect::Complete(blob) => {
                     app.complete_blobs().insert(blob);
                     if let Some((_, waiting)) = replies.remove(&blob.id)

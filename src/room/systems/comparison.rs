@@ -1,8 +1,8 @@
-//! Compares the state with the leader's about once a second, and has snapshots taken early where that is cheap or needed.
+//! Compares the state with the leader's about once a second, and has a snapshot settle any difference.
 
 use super::{components::*, patches::Patches};
 use crate::{
-    raft::{LogIndex, Moment, Node, NodeId, Role},
+    raft::{LogIndex, Moment, NodeId, Role},
     room::{Difference, Update},
     wire::Notice,
 };
@@ -14,10 +14,8 @@ const COMPARE_INTERVAL: Duration = Duration::from_secs(1);
 const REPEATS: u8 = 3;
 /// The shortest time between two reports about the same peer.
 const REPORT_INTERVAL: Duration = Duration::from_secs(60);
-/// The shortest time between two snapshots that aren't due by the node's own limits.
-const MARK_INTERVAL: Duration = Duration::from_secs(10);
 
-/// When to compare states and to take snapshots.
+/// When to compare states.
 #[derive(Component, Default)]
 pub struct Comparison {
     commit: LogIndex,
@@ -27,25 +25,11 @@ pub struct Comparison {
     reported: BTreeMap<NodeId, Moment>,
     /// Whether a snapshot has to find out which state is wrong.
     needs_mark: bool,
-    marked_at: Moment,
-    /// The number of entries from which on a small state is worth a snapshot.
-    early_entries: Option<u64>,
 }
 
 impl Comparison {
-    pub fn new(now: Moment, early_entries: Option<u64>) -> Self {
-        Self { marked_at: now, early_entries, ..Self::default() }
-    }
-
     pub fn deadline(&self) -> Moment {
         self.due.unwrap_or(Moment::NEVER)
-    }
-
-    /// Returns whether newcomers would get the state much sooner than the log.
-    fn is_log_long(&self, node: &Node) -> bool {
-        let (entries, bytes) = node.since_last_mark();
-        let state_bytes = node.snapshot().map_or(0, |snapshot| snapshot.state.len() as u64);
-        self.early_entries.is_some_and(|least| entries >= least) && bytes >= 2 * state_bytes
     }
 }
 
@@ -89,10 +73,7 @@ pub fn compare(
                 members.for_each(|peer| _ = sessions.send(peer, payload.clone()));
             }
         }
-        let is_worth_it =
-            |comparison: &Comparison| now >= comparison.marked_at + MARK_INTERVAL && comparison.is_log_long(node);
-        if leads && (comparison.needs_mark || is_worth_it(&comparison)) {
-            comparison.marked_at = now;
+        if leads && comparison.needs_mark {
             node.request_mark();
         }
         comparison.needs_mark = false;

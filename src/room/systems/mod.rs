@@ -9,6 +9,7 @@ mod bypass;
 mod comparison;
 mod components;
 mod connection;
+mod early_marks;
 mod expiry;
 mod extra_snapshots;
 mod held_writes;
@@ -43,6 +44,8 @@ pub(super) use comparison::Comparison;
 pub use components::LEAVE_TIMEOUT;
 pub(super) use components::*;
 pub(super) use connection::Contact;
+pub(super) use early_marks::EarlyMarks;
+pub(crate) use early_marks::MarkPolicy;
 pub(super) use expiry::{Expiry, withdraw_stored};
 pub(super) use extra_snapshots::ExtraSnapshots;
 pub(super) use history::History;
@@ -89,6 +92,7 @@ pub(super) fn add_to(schedule: &mut Schedule, is_witness: bool) {
             step::check_timers,
             seats::review,
             comparison::compare,
+            early_marks::request,
             snapshots::exchange,
             blobs::check_timers,
             members::follow,

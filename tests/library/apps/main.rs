@@ -39,7 +39,9 @@ mod habits;
 mod hierarchy;
 mod inputs;
 mod joint_rolls;
+mod large_downloads;
 mod large_state;
+mod large_worlds;
 mod leaving;
 #[cfg(feature = "transform")]
 mod levels;

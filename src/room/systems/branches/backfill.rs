@@ -2,7 +2,7 @@
 
 use super::BranchingItem;
 use crate::{
-    blobs::{BlobId, BlobKey, Loan, Priority},
+    blobs::{BlobId, BlobKey},
     raft::{Kept, KeptIds, Ledger, LogPosition, Moment, NodeId},
     wire::{self, Notice, Worth},
 };
@@ -115,11 +115,7 @@ impl BranchingItem<'_, '_> {
         let blob = BlobKey { id: BlobId::of(&bytes), length: bytes.len() as u32 };
         // The size alone tells the peer that it is too much.
         if bytes.len() <= BYTES_MAX && backfill.loans.insert(blob, now + PATIENCE).is_none() {
-            let mut loan = Loan::new(blob);
-            while let Some(range) = loan.missing() {
-                loan.add(bytes.slice(range));
-            }
-            self.blobs.lock().transfers.lend(loan);
+            self.blobs.lock().transfers.lend(bytes);
         }
         if backfill.loans.len() > LOANS_MAX {
             backfill.loans.values_mut().min().into_iter().for_each(|oldest| *oldest = now);
@@ -130,8 +126,7 @@ impl BranchingItem<'_, '_> {
     fn begin_download(&mut self, now: Moment, from: NodeId, blob: BlobKey) {
         let backfill = &mut self.branches.backfill;
         let mut blobs = self.blobs.lock();
-        // The blob is forgotten afterwards, so it mustn't be one that this node has for another reason.
-        if backfill.wanted.is_empty() || backfill.download.is_some() || blobs.transfers.progress(blob).is_some() {
+        if backfill.wanted.is_empty() || backfill.download.is_some() {
             return;
         }
         if blob.length as usize > backfill.bytes_left {
@@ -139,7 +134,7 @@ impl BranchingItem<'_, '_> {
         }
         backfill.download = Some(Download { blob, from, deadline: now + PATIENCE });
         blobs.snapshots.journal = Some(blob);
-        blobs.transfers.want(now, blob, Priority::Snapshot);
+        blobs.transfers.borrow(now, blob);
     }
 
     fn finish_download(&mut self, now: Moment, download: Download) {
@@ -149,7 +144,7 @@ impl BranchingItem<'_, '_> {
         if bytes.is_none() && now < download.deadline && self.sessions.lock().stats(download.from).is_some() {
             return;
         }
-        blobs.transfers.forget(download.blob);
+        blobs.transfers.stop_borrowing(download.blob);
         let branches = &mut *self.branches;
         let backfill = &mut branches.backfill;
         backfill.download = None;
