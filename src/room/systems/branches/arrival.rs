@@ -41,6 +41,12 @@ pub struct Arrival {
 }
 
 impl Arrival {
+    /// Returns whether this player's own work waits, for example for commands that it builds on.
+    #[cfg(feature = "webrtc")]
+    pub fn is_blocked(&self) -> bool {
+        !self.has_arrived && self.blocked_checks > 0
+    }
+
     /// Gives the work of another former world time to arrive.
     pub fn expect_work(&mut self) {
         self.quiet_checks = 0;

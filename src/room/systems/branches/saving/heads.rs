@@ -159,18 +159,19 @@ impl Saving<'_, '_, '_> {
     /// Returns a head whose work this leader may lack. Until a former name is locked, a removed member can write under it.
     pub(super) fn worse_head(&self) -> Option<(&Name, &Arc<Head>)> {
         let names = &self.saver.names;
-        let present =
-            names.present.listing.heads.iter().filter(|head| !self.is_better(head)).map(|head| (&names.present, head));
+        let gives_way = |head: &&Arc<Head>| !self.is_better(head) || self.needs_other_heads();
+        let present = names.present.listing.heads.iter().filter(gives_way).map(|head| (&names.present, head));
         let locked = names.former.iter().filter(|name| name.listing.is_locked);
         let former = locked.flat_map(|name| name.listing.heads.iter().map(move |head| (name, head)));
         present.chain(former).find(|(_, head)| self.fate(head).is_none())
     }
 
-    /// One world is merged at a time.
+    /// One world is merged at a time, unless it depends on another.
     fn may_merge(&self) -> bool {
         let branches = &*self.room.branches;
         let has_only_copies = branches.formers.all().len() == branches.shelf.record().copies.len();
-        self.is_saver() && self.has_present_members() && has_only_copies && !branches.carrier.is_carrying()
+        let is_free = self.is_saver() && has_only_copies && !branches.carrier.is_carrying();
+        (is_free || self.needs_other_heads()) && self.has_present_members()
     }
 
     pub(super) fn receive_contents(&mut self, job: &Job, contents: &Contents) {

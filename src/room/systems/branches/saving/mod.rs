@@ -255,6 +255,12 @@ impl Saving<'_, '_, '_> {
         self.node().role() == Role::Leader
     }
 
+    /// Returns whether this leader can't carry its former world by itself. It may have left a saved world before it had that
+    /// world's journal, and another head has those commands.
+    fn needs_other_heads(&self) -> bool {
+        self.leads() && self.room.branches.arrival.is_blocked()
+    }
+
     /// Returns whether this node leads, and its game has shown that it can read the world.
     fn is_saver(&self) -> bool {
         self.leads() && self.room.branches.arrival.has_arrived && self.room.reporter.has_caught_up

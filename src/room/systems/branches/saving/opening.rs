@@ -60,7 +60,7 @@ impl Saving<'_, '_, '_> {
 
     /// Returns the head that this node should go on from.
     pub(super) fn better_head(&self) -> Option<Arc<Head>> {
-        let may_change = self.is_saver()
+        let may_change = (self.is_saver() || self.needs_other_heads())
             && self.now >= self.saver.opening.next_adoption
             && !self.room.branches.carrier.is_carrying();
         if !(may_change || self.is_opening()) || self.is_shut_out() || self.room.shutdown.asked_at.is_some() {

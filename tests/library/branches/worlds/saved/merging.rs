@@ -114,3 +114,49 @@ fn a_friend_who_has_missed_an_owners_load_keeps_a_copy() {
     let reader = party.open_copy(bob, 0);
     assert_eq!([party.plots(bob), party.plots(reader)], [[0, 2], [0, 1]]);
 }
+
+/// A member saves a world beside those at the host, as if all had been saved at the same moment.
+fn save_beside(party: &mut Party, guest: Guest, toil: usize, plot: u32) {
+    let others = std::mem::take(&mut party.host().files);
+    party.come_back(guest);
+    party.toil(guest, toil);
+    party.build_and_go(guest, plot);
+    party.host().files.extend(others);
+}
+
+#[test]
+fn a_visitor_who_is_killed_while_merging_has_replaced_no_world_that_it_lacks() {
+    for killed_after in [500, 1_000, 1_500, 2_000, 3_000, 5_000] {
+        let mut party = saved(valley);
+        let friends: [Guest; 4] = party.friends();
+        let link = party.link(friends[0]);
+        party.night();
+        (0..).zip(friends).for_each(|(plot, friend)| save_beside(&mut party, friend, 0, plot));
+        let visitor = party.visit(&link);
+        party.run_for(ms(killed_after));
+        party.kill(visitor);
+        let next = party.visit(&link);
+        party.wait(15);
+        assert_eq!(party.plots(next), [0, 1, 2, 3]);
+    }
+}
+
+#[test]
+fn work_on_a_world_whose_journal_never_arrived_is_carried_through_the_host() {
+    let mut party = saved(valley).config(compacting());
+    let [ada, bob, cleo] = party.friends();
+    party.night();
+    save_beside(&mut party, cleo, 40, 1);
+    party.restart(bob);
+    assert!(party.run_until(ms(10_000), |party| party.room(bob).status().leader.is_some()));
+    party.host().is_down = true;
+    party.until_inside(bob);
+    party.act(bob, Do::Build(2));
+    party.quit(bob);
+    party.host().is_down = false;
+    save_beside(&mut party, ada, 200, 3);
+    party.restart(bob);
+    party.wait(20);
+    assert_eq!(party.plots(bob), [1, 2, 3]);
+    assert!(party.told(bob).copies.is_empty());
+}
