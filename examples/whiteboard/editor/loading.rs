@@ -2,7 +2,7 @@
 //! empty one.
 
 use bevy::prelude::*;
-use bevy_quorum::{prelude::*, saved::SaveStatus};
+use bevy_quorum::{blobs::BlobProgress, prelude::*, saved::SaveStatus};
 use std::time::Duration;
 use web_time::Instant;
 
@@ -20,6 +20,8 @@ pub struct Loading {
     /// This peer has just joined the board, so its log starts empty.
     is_newcomer: bool,
     room: Option<Entity>,
+    /// How much of a large board has arrived from the others, in percent. It stays while the board is put together.
+    downloaded: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -47,6 +49,9 @@ fn watch(rooms: Query<(Entity, &Room, &RoomState, Option<&SaveStatus>)>, mut loa
     };
     if loading.room != Some(entity) {
         *loading = Loading { room: Some(entity), is_newcomer: room.is_watcher(), ..default() };
+    }
+    if let Some(download) = room.state_download() {
+        loading.note_download(download);
     }
     // A watcher doesn't search for people. Its status line says what it waits for.
     if !room.is_watcher() || !matches!(state, RoomState::Joining) {
@@ -78,7 +83,12 @@ impl Loading {
     /// log, because they don't know its length.
     pub fn percent(&self, status: &RoomStatus) -> Option<u64> {
         let is_known = self.is_receiving() && is_voter(status) && status.commit.0 > 0;
-        is_known.then(|| (100 * status.applied.0 / status.commit.0).min(99))
+        let applied = is_known.then(|| 100 * status.applied.0 / status.commit.0);
+        self.downloaded.or(applied).map(|percent| percent.min(99))
+    }
+
+    pub fn note_download(&mut self, download: BlobProgress) {
+        self.downloaded = (100 * download.received as u64).checked_div(download.length as u64);
     }
 
     fn advance(&mut self, state: &RoomState, status: &RoomStatus, is_caught_up: bool, now: Instant) {

@@ -80,7 +80,7 @@ pub fn uninvited(status: &RoomStatus) -> (&'static str, &'static str) {
 
 fn joining(status: &RoomStatus, loading: &Loading) -> (Mood, String) {
     let (mood, text) = match &status.rendezvous {
-        _ if status.leader.is_some() => (Mood::Busy, "Loading the board…"),
+        _ if status.leader.is_some() => return receiving(status, loading),
         _ if status.other_version.is_some() => (Mood::Waiting, version_mismatch(status.other_version)),
         RendezvousState::Blocked(_) => (Mood::Waiting, "This browser can't connect to other people"),
         full if full.is_room_full() => (Mood::Waiting, "This board is full. Waiting for somebody to leave"),
@@ -91,6 +91,11 @@ fn joining(status: &RoomStatus, loading: &Loading) -> (Mood, String) {
         _ => (Mood::Busy, "Looking for the people on this board…"),
     };
     (mood, text.into())
+}
+
+fn receiving(status: &RoomStatus, loading: &Loading) -> (Mood, String) {
+    let percent = loading.percent(status).map(|percent| format!(" {percent} %"));
+    (Mood::Busy, format!("Loading the board…{}", percent.unwrap_or_default()))
 }
 
 fn open(status: &RoomStatus, loading: &Loading, waiting: Waiting) -> (Mood, String) {
@@ -106,8 +111,7 @@ fn open(status: &RoomStatus, loading: &Loading, waiting: Waiting) -> (Mood, Stri
         return (Mood::Busy, waiting.after("Reconnecting…"));
     }
     if loading.is_receiving() {
-        let percent = loading.percent(status).map(|percent| format!(" {percent} %"));
-        return (Mood::Busy, format!("Loading the board…{}", percent.unwrap_or_default()));
+        return receiving(status, loading);
     }
     if let Some(Trouble::Diverged | Trouble::Split) = status.trouble {
         let text = "Not everybody sees the same board. Somebody's whiteboard may need an update";
@@ -206,7 +210,7 @@ fn more_people_are(count: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use bevy_quorum::raft::NodeId;
+    use bevy_quorum::{blobs::BlobProgress, raft::NodeId};
 
     fn room(voters: u64, learners: u64, linked: &[u64]) -> RoomStatus {
         RoomStatus {
@@ -323,6 +327,17 @@ mod tests {
         assert_eq!(joining_text(&newcomer), "The signaling server is full. Trying again…");
         let led = RoomStatus { leader: Some(NodeId(1)), ..newcomer };
         assert_eq!(joining_text(&led), "Loading the board…");
+    }
+
+    #[test]
+    fn a_newcomer_sees_how_much_of_a_large_board_has_arrived() {
+        let led = RoomStatus { leader: Some(NodeId(1)), ..newcomer() };
+        let mut loading = Loading::default();
+        for (received, expected) in [(15_000_000, "Loading the board… 25 %"), (60_000_000, "Loading the board… 99 %")]
+        {
+            loading.note_download(BlobProgress { received, length: 60_000_000 });
+            assert_eq!(describe(&RoomState::Joining, &led, &loading, Waiting::default()).1, expected);
+        }
     }
 
     #[test]
