@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     lifecycle::OnRemove,
-    state::{Age, Arrival, Cause, Change, Portable, SharedChildOf, SharedId, StateRegistry, ValueType},
+    state::{Age, Arrival, Cause, Change, IdMap, Portable, SharedChildOf, SharedId, StateRegistry, ValueType},
     wire,
 };
 use bevy_ecs::{bundle::BundleScratch, entity::EntityHash, prelude::*};
@@ -33,7 +33,7 @@ use std::{collections::HashMap, sync::Arc};
 /// }
 /// ```
 #[derive(Component, Default)]
-pub struct SharedEntities(pub(crate) HashMap<SharedId, Entity, EntityHash>);
+pub struct SharedEntities(pub(crate) IdMap<Entity>);
 
 impl SharedEntities {
     /// Returns the app's copy of a shared entity, or `None` if it doesn't exist.

@@ -4,18 +4,16 @@ use super::{SharedId, Value, registry::TypeUse};
 use crate::mutex::lock;
 use bevy_ecs::{
     component::ComponentId,
-    entity::EntityHash,
     prelude::*,
     system::{SystemBuffer, SystemMeta},
     world::DeferredWorld,
 };
 use std::{
     any::TypeId,
-    collections::HashMap,
     sync::{Mutex, MutexGuard},
 };
 
-pub(super) type EntitiesById = HashMap<SharedId, Entity, EntityHash>;
+pub(super) type EntitiesById = super::IdMap<Entity>;
 
 /// The entities of a room's world while a handler runs. At other times, they aren't in the world, but beside it.
 #[derive(Resource, Default)]

@@ -377,6 +377,10 @@ impl Store {
     }
 
     pub(super) fn is_valid(&self) -> bool {
+        self.has_valid_head() && self.records.values().all(|record| record.is_valid(self.types.len()))
+    }
+
+    pub(super) fn has_valid_head(&self) -> bool {
         let is_unique = |(index, kind): (usize, &StoredType)| !self.types[..index].contains(kind);
         self.types.iter().enumerate().all(is_unique)
             && self.records.last_key_value().is_none_or(|(last, _)| last.0 <= self.last_id || last.is_lasting())
@@ -385,7 +389,6 @@ impl Store {
                 .range(..SharedId(LASTING_IDS.start))
                 .next_back()
                 .is_none_or(|(last, _)| last.0 <= self.last_id)
-            && self.records.values().all(|record| record.is_valid(self.types.len()))
     }
 }
 

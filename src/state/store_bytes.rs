@@ -61,6 +61,10 @@ impl Store {
 
     /// Returns `None` if the patch doesn't fit this store.
     pub fn patched(self, patch: StorePatch) -> Option<Self> {
+        let types = patch.head.types.len();
+        // Then the records that stay needn't be checked again.
+        let keeps_validity = types >= self.types.len()
+            && patch.records.iter().flat_map(|(_, record)| record).all(|record| record.is_valid(types));
         let mut store = Self { records: self.records, bytes: self.bytes, work: patch.work, ..patch.head };
         let size = |record: Option<&Record>| record.map_or(0, |record| record.0.len() + ENTITY_BYTES);
         for (id, record) in patch.records {
@@ -71,7 +75,7 @@ impl Store {
             };
             store.bytes -= size(former.as_ref());
         }
-        store.is_valid().then_some(store)
+        (keeps_validity && store.has_valid_head() || store.is_valid()).then_some(store)
     }
 
     pub fn ids(&self) -> impl Iterator<Item = SharedId> {

@@ -6,16 +6,15 @@ use crate::{
     raft::LogIndex,
     replicate::game_state::GameState,
     room::{Fingerprints, Patch, Request, StateError, Ticket},
-    state::{Change, SharedId, StateWorld},
+    state::{Change, IdMap, SharedId, StateWorld},
     wire,
 };
-use bevy_ecs::entity::EntityHash;
-use std::collections::{HashMap, VecDeque};
+use std::collections::VecDeque;
 
 #[derive(Default)]
 pub(super) struct Patching {
     /// When each entity last changed. `None` if the store doesn't outlast the process.
-    changed: Option<HashMap<SharedId, LogIndex, EntityHash>>,
+    changed: Option<IdMap<LogIndex>>,
     resuming: Option<Resuming>,
     /// Whether this build has computed another state than the stored one, until a snapshot confirms the stored one.
     pub was_updated: bool,
@@ -31,7 +30,7 @@ struct Resuming {
 
 impl Patching {
     pub fn switch_on(&mut self) {
-        self.changed = Some(HashMap::default());
+        self.changed = Some(IdMap::default());
     }
 
     pub fn is_resuming(&self) -> bool {
@@ -50,7 +49,7 @@ impl Patching {
 
     /// Forgets everything, because another state replaces this one.
     pub fn start_over(&mut self) {
-        self.changed.iter_mut().for_each(HashMap::clear);
+        self.changed.iter_mut().for_each(IdMap::clear);
         self.resuming = None;
         self.was_updated = false;
     }
