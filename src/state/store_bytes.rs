@@ -82,3 +82,27 @@ impl Store {
         self.records.keys().copied()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::record::StoredType;
+
+    #[test]
+    fn a_patch_is_refused_if_any_record_would_have_an_unknown_type() {
+        let id = SharedId(1);
+        let mut store = Store { last_id: id.0, ..Store::default() };
+        store.types.push(StoredType { name: "health".into(), version: 0 });
+        // The number of a type, the length of its value, and the value.
+        store.records.insert(id, Record([0, 1, 7].into()));
+        assert!(store.clone().patched(store.patch([id].into_iter())).is_some());
+
+        let mut with_other_type = store.patch([id].into_iter());
+        with_other_type.records[0].1 = Some(Record([1, 1, 7].into()));
+        assert!(store.clone().patched(with_other_type).is_none());
+
+        let mut without_types = store.patch([].into_iter());
+        without_types.head.types.clear();
+        assert!(store.patched(without_types).is_none());
+    }
+}
