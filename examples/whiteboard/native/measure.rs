@@ -73,6 +73,8 @@ struct Measurement {
     started: Instant,
     /// When the first element had a mesh.
     visible: Option<Duration>,
+    /// What had been received when the first element arrived. The history follows later.
+    bytes_until_shown: Option<u64>,
     /// When the board last changed on screen.
     changed: Instant,
     /// The number of the movement. The first wait, for the board itself, comes before all of them.
@@ -103,6 +105,10 @@ fn measure(
     mut exit: MessageWriter<AppExit>,
 ) {
     let now = Instant::now();
+    let received_bytes: u64 = links.iter().map(|link| link.bytes_in).sum();
+    if !board.is_empty() {
+        measurement.bytes_until_shown.get_or_insert(received_bytes);
+    }
     let is_open = |(room, state): (&Room, &RoomState)| {
         matches!(state, RoomState::Open) && room.is_caught_up() && room.status().applied == room.status().commit
     };
@@ -127,7 +133,8 @@ fn measure(
             let report = json!({
                 "elements": board.len(), "visible_ms": measurement.visible.map(|time| time.as_millis()),
                 "complete_ms": (measurement.changed - measurement.started).as_millis(), "memory_mb": memory_mb(),
-                "received_bytes": links.iter().map(|link| link.bytes_in).sum::<u64>(),
+                "bytes_until_shown": measurement.bytes_until_shown,
+                "received_bytes": received_bytes,
             });
             output.line(report.to_string());
             (measurement.movement, measurement.changed) = (Some(0), now);
@@ -140,7 +147,15 @@ fn measure(
 impl Measurement {
     fn new() -> Self {
         let now = Instant::now();
-        Self { started: now, visible: None, changed: now, movement: None, is_moving: false, frames: Vec::new() }
+        Self {
+            started: now,
+            visible: None,
+            bytes_until_shown: None,
+            changed: now,
+            movement: None,
+            is_moving: false,
+            frames: Vec::new(),
+        }
     }
 
     fn report(&self) -> String {
