@@ -40,7 +40,7 @@ async function sees(board, file, most = DIFFERENCES_MAX) {
 /** Saves the board as SVG. That file and the saved PNG contain the drawing, and look the same in a browser. */
 async function reopensPictures(board, downloads) {
     const [png, svg] = ["png", "svg"].map((ending) => join(downloads, `whiteboard.${ending}`));
-    for (const instruction of ["choose Menu", "choose Save as SVG"]) await follow(board.page, instruction);
+    for (const instruction of ["choose Menu", "choose Save", "choose Save as SVG"]) await follow(board.page, instruction);
     const markup = await until(svg, () => readFile(svg, "utf8").then((text) => text.includes("</svg>") && text, () => false));
     for (const [file, copies] of [[png, 2], [svg, 3]]) {
         await choose(board.page, file);

@@ -76,6 +76,7 @@ for (const browser of [chromium, firefox]) {
         await drop(ada, "support/first_hour/encrypted.pdf");
         await isTold(ada, "is encrypted");
         await drop(ada, "support/first_hour/worksheet.pdf");
+        await act(ada, "choose Add");
         await ada.wait("the pages", ({ elements }) => elements.frame === 3 && elements.picture === 3);
         await act(ada, "drag 500 320 600 330", "key t", "click 520 270", "write Forty-two");
 
@@ -91,9 +92,10 @@ for (const browser of [chromium, firefox]) {
         await act(ada, "key Escape");
         await isTold(bob, "stopped presenting");
 
-        const input = await saved(ada, "pdf");
+        const input = await saved(ada, "save as pdf");
         const pages = execFileSync("pdftotext", ["-", "-"], { input, encoding: "utf8" }).split("\f");
-        assert.deepEqual(pages.slice(0, -1).map((text) => text.trim()), ["Forty-two", "", ""]);
+        assert.deepEqual(pages.slice(0, -1).map((text) => text.includes("Forty-two")), [true, false, false]);
+        assert.ok(pages.slice(0, -1).every((text) => text.trim()), "each page has its own text");
         const pixel = execFileSync("pdftoppm", "-f 3 -r 72 -x 400 -y 400 -W 1 -H 1 -".split(" "), { input });
         assert.deepEqual([...pixel.subarray(-3)], [200, 200, 255]);
     });

@@ -9,6 +9,9 @@ import { Board, Host, chromium, cleanUp, crash, firefox, strokes, until } from "
 
 afterEach(cleanUp);
 
+/** Returns the digest as earlier releases compute it. */
+const releasedDigest = (status) => status.digest_without_pictures ?? status.digest;
+
 const STORES = new URL("../releases/stores/", import.meta.url);
 
 /** Returns what a release showed for a store, with its link on this host. */
@@ -41,7 +44,7 @@ async function restore(browser, host, release, name) {
 }
 
 function shows(board, { strokes: count, digest }) {
-    return board.wait("the stored board", (status) => status.strokes === count && status.digest === digest);
+    return board.wait("the stored board", (status) => status.strokes === count && releasedDigest(status) === digest);
 }
 
 for (const [release, name] of [["49ecc69", "page"], ["49ecc69", "page-killed"], ["13dc858", "page"]]) {
@@ -74,7 +77,7 @@ test("13dc858: a page that was killed has its snapshot, its blobs and its pendin
     const expected = await expectation(host, "13dc858", "page-killed");
     await restore(browser, host, "13dc858", "page-killed");
     const board = await Board.open(browser, expected.link);
-    await board.wait("the stored board", (status) => status.digest === expected.committed && status.pending === 2);
+    await board.wait("the stored board", (status) => releasedDigest(status) === expected.committed && status.pending === 2);
     await board.wait("the picture and the history", (status) => status.blobs.held === 2);
 });
 

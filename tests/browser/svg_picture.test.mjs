@@ -17,7 +17,7 @@ test("the toolbar's button adds an SVG picture, which is selected", async () => 
     await board.wait("a leader", (status) => status.role === "leader");
     const dialog = board.page.waitForFileChooser({ timeout: TIMEOUT_MS });
     await settle(board.page, 8);
-    await follow(board.page, "choose Add a picture or file");
+    await follow(board.page, "choose Add a PDF or picture");
     await (await dialog).accept([file]);
     await showsPixel(board, "the dot", [640, 400], isNear([0, 128, 0]));
     await board.page.focus("#board");

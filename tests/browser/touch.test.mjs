@@ -57,6 +57,7 @@ test("one finger draws and opens menus, and pinching leaves no stroke", async ()
     await touchscreen.touchEnd();
     assert.equal((await board.wait("a frame", ({ elements }) => elements.frame === 1)).strokes, 2);
     await tap("Menu");
+    await tap("Settings");
     await tap("Light or dark");
     await until("the dark theme", async () => (await colors(board.page)).light < 50_000);
 });
@@ -91,6 +92,7 @@ test("a phone that is held sideways reaches every property, undo and the lasso",
 
     await tap([450, 280]);
     await tap("Menu");
+    await tap("Settings");
     await tap("Select with a lasso");
     await swipe([220, 100], [400, 100], [400, 250], [220, 250]);
     await tap("Delete");

@@ -1,14 +1,16 @@
 //! The window, with all visible parts of the whiteboard. It sleeps while nothing happens.
 
 use super::screenshot::{Picture, PicturePlugin};
-use crate::platform::waker;
+use crate::platform::{set_full_screen, waker};
 use crate::time_lapse;
 use crate::transfer;
 use crate::{
     board::Title,
     canvas::CanvasPlugin,
     drawing::theme::Theme,
-    editor::{CanvasSystems, NewShape, PenTip, People, Pointer, Toolbox, Writing, loading::LoadingPlugin},
+    editor::{
+        CanvasSystems, NewShape, PenTip, People, Pointer, Toolbox, Writing, loading::LoadingPlugin, slides::Slideshow,
+    },
     panels::PanelsPlugin,
     presence::PresencePlugin,
     recent::BoardsPlugin,
@@ -105,7 +107,7 @@ impl Plugin for WindowPlugin {
                 )
                 .add_systems(Update, follow_window_theme.before(CanvasSystems::Draw))
                 .add_systems(Update, (settle, transfer::request.after(CanvasSystems::Draw), transfer::download))
-                .add_systems(Update, (keep_library.after(DroppedFilesSystems), show_title));
+                .add_systems(Update, (keep_library.after(DroppedFilesSystems), show_title, fill_screen));
         }
         if let Some(picture) = &self.picture {
             app.add_plugins(PicturePlugin { picture: picture.clone(), board_only: self.board_only });
@@ -146,6 +148,13 @@ fn show_title(titles: Query<&Title>, mut window: Single<&mut Window, With<Primar
         #[cfg(target_arch = "wasm32")]
         crate::platform::browser::document::document().inspect(|page| page.set_title(&title));
         window.title = title;
+    }
+}
+
+fn fill_screen(show: Res<Slideshow>, mut window: Single<&mut Window, With<PrimaryWindow>>, mut is_full: Local<bool>) {
+    if *is_full != show.0.is_some() {
+        *is_full = show.0.is_some();
+        set_full_screen(&mut window, *is_full);
     }
 }
 

@@ -86,6 +86,14 @@ impl Area {
         (from - part.min * size, size)
     }
 
+    /// Returns the part with these shares of the width and height, turned like the whole.
+    pub fn part(self, shares: Rect) -> Option<Self> {
+        let whole = self.px();
+        let middle = self.turn_point(whole.min + shares.center() * whole.size());
+        let half = shares.half_size() * whole.size();
+        Some(Self { turn: self.turn, ..Self::between(middle - half, middle + half)? })
+    }
+
     /// Returns where a point of the turned area was before, in pixels.
     pub fn turn_back(self, point: Vec2) -> Vec2 {
         self.rotate(point, -self.angle())

@@ -5,6 +5,7 @@ use super::{
     Route, ShapeKind, Stroke,
     editor::{BoardParams, Editor},
     edits::Edit,
+    sheets::AddSheets,
     undo::Rule,
 };
 use bevy::prelude::*;
@@ -92,6 +93,10 @@ pub(super) fn add_picture(add: In<Decided<AddPicture>>, board: BoardParams) -> R
 
 pub(super) fn put_picture(put: In<Decided<PutPicture>>, board: BoardParams) -> Result<(), Reject> {
     Editor::new(board, &put).add_picture(&put.value.0, Picture::COST)
+}
+
+pub(super) fn add_sheets(add: In<Decided<AddSheets>>, board: BoardParams) -> Result<(), Reject> {
+    Editor::new(board, &add).add_sheets(&add)
 }
 
 pub(super) fn adopt(adopt: In<Decided<Adopt>>, board: BoardParams) -> Result<(), Reject> {

@@ -4,6 +4,7 @@ use super::{
     Area, Bends, Connection, Content, ElementId, FillStyle, Head, Holds, Ink, Look, Picture, Pressure, Route, Shape,
     ShapeKind, Stroke, StrokeError, codec,
     cost::{COST_MAX, fill_cost, line_cost},
+    sheets::Sheet,
     stroke::{COORDINATE_MAX, Point, STEPS_PER_PX},
     text::LINE_HEIGHT,
 };
@@ -108,6 +109,10 @@ pub struct Drawn {
     /// The frame that hides what sticks out of it, and its area if something does.
     pub frame: Option<ElementId>,
     pub clip: Option<Area>,
+    /// What makes a frame the page of a document.
+    pub sheet: Option<Sheet>,
+    /// The sheet that the element is pinned to.
+    pub lies_on: Option<ElementId>,
 }
 
 impl Drawn {
@@ -148,7 +153,20 @@ impl Drawn {
 
     fn plain(kind: Kind, area: Area, look: Look, line: Stroke) -> Self {
         let (text, route, holds, label_offset, frame, clip) = Default::default();
-        Self { kind, area, look, line: Arc::new(line), text, route, holds, label_offset, frame, clip }
+        Self {
+            kind,
+            area,
+            look,
+            line: Arc::new(line),
+            text,
+            route,
+            holds,
+            label_offset,
+            frame,
+            clip,
+            sheet: None,
+            lies_on: None,
+        }
     }
 
     /// Returns the same line or polygon with a route, if there is one.
@@ -314,13 +332,14 @@ impl Drawn {
     /// Returns the same element for copies of the shapes and the frame that it names. Those without a copy are dropped.
     pub fn renumbered(mut self, copy: impl Fn(ElementId) -> Option<ElementId>) -> Self {
         self.holds = self.holds.map(|hold| Some(super::Hold { shape: copy(hold?.shape)?, ..hold? }));
+        self.lies_on = self.lies_on.and_then(&copy);
         self.frame = self.frame.and_then(copy);
         self
     }
 
     /// Returns the elements on which this one's appearance depends.
     pub fn leaders(&self) -> impl Iterator<Item = ElementId> + use<> {
-        self.holds.into_iter().flatten().map(|hold| hold.shape).chain(self.frame)
+        self.holds.into_iter().flatten().map(|hold| hold.shape).chain(self.frame).chain(self.lies_on)
     }
 
     /// Returns where the label of an arrow belongs if the arrow has this area, in pixels.
@@ -338,6 +357,11 @@ impl Drawn {
 
     pub fn is_frame(&self) -> bool {
         self.kind == Kind::Shape(ShapeKind::Frame)
+    }
+
+    /// Returns what to call a frame.
+    pub fn name(&self) -> &str {
+        self.text.as_ref().map_or("Unnamed", Content::as_str)
     }
 
     /// Returns whether people can write in the element.

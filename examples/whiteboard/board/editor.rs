@@ -15,6 +15,7 @@ use super::{
     element::{Aspect, Elements, Property},
     pages::{PAGE_LENGTH, PAGES_MAX, Page, PageId, Pages},
     shared_elements::{Originals, SharedElements},
+    sheets::{AddSheets, Pin, Pinning, Sheet},
     undo::{Flipped, Rule, Timeline, Touch},
 };
 use bevy::prelude::*;
@@ -88,6 +89,7 @@ pub type BoardParams<'w, 's> = (
         Shared<'w, 's, &'static Remains>,
         Shared<'w, 's, &'static Blob, With<Picture>>,
     ),
+    (Shared<'w, 's, &'static mut Pinning>, Shared<'w, 's, &'static ElementId, With<Sheet>>),
     (Lookup<'w, Artist>, Shared<'w, 's, &'static mut Timeline>),
     (Lookup<'w, PageId>, Shared<'w, 's, &'static Page>),
     ResMut<'w, Totals>,
@@ -111,6 +113,7 @@ impl<'w, 's> Editor<'w, 's> {
             (ids, originals, fields),
             (marks, placements, styles, layers, texts, bindings, extras),
             (connections, backgrounds, identities, remains, files),
+            (pinnings, sheets),
             (people, timelines),
             (page_ids, pages),
             totals,
@@ -133,6 +136,9 @@ impl<'w, 's> Editor<'w, 's> {
             remains,
             files,
             lines: default(),
+            pinnings,
+            sheets,
+            writing: default(),
             deleted: default(),
             page_ids,
             pages,
@@ -151,10 +157,31 @@ impl<'w, 's> Editor<'w, 's> {
             Some(look) => self.add(add.id, cost, add.continued, (ink, Style::new(look))),
             None => self.add(add.id, cost, add.continued, ink),
         }
+        .map(drop)
     }
 
     /// Adds a shape on top.
     pub fn add_shape(&mut self, add: &AddShape) -> Result<(), Reject> {
+        self.spawn_shape(add).map(drop)
+    }
+
+    pub fn add_sheets(mut self, add: &AddSheets) -> Result<(), Reject> {
+        // The history is written once, because a command doesn't see what it has spawned.
+        self.is_step = false;
+        let mut touched = Vec::new();
+        for (frame, sheet) in add.frames(&self.elements).map_err(Reject::because)? {
+            let entity = self.spawn_shape(&frame)?;
+            if let Some(document) = &add.document {
+                self.elements.room.insert(entity, document.clone());
+            }
+            self.elements.room.insert(entity, sheet);
+            touched.push(edits::added(frame.id, self.index));
+        }
+        self.record(touched, add.continued);
+        Ok(())
+    }
+
+    fn spawn_shape(&mut self, add: &AddShape) -> Result<SharedId, Reject> {
         let (author, index) = (self.author, self.index);
         let shape = Shape { author, index, kind: add.kind, route: add.route.clone() };
         let appearance =
@@ -185,7 +212,7 @@ impl<'w, 's> Editor<'w, 's> {
             return Err(Reject::because(format!("a board can show at most {} different pictures", Picture::FILES_MAX)));
         }
         let picture = Picture { author: self.author, index: self.index, area: add.area, cost };
-        self.add(add.id, cost.into(), add.continued, (picture, add.file.clone()))
+        self.add(add.id, cost.into(), add.continued, (picture, add.file.clone())).map(drop)
     }
 
     /// Keeps what a file says about elements that the author has added.
@@ -251,7 +278,7 @@ impl<'w, 's> Editor<'w, 's> {
         elements.check()
     }
 
-    fn add(&mut self, id: ElementId, cost: u64, continued: bool, original: impl Bundle) -> Result<(), Reject> {
+    fn add(&mut self, id: ElementId, cost: u64, continued: bool, original: impl Bundle) -> Result<SharedId, Reject> {
         if self.elements.ids.get(&id).is_some() {
             return Err(Reject::because("this is already on the board"));
         }
@@ -259,11 +286,11 @@ impl<'w, 's> Editor<'w, 's> {
         let totals = &mut self.elements.totals;
         (totals.shown, totals.cost) = (totals.shown + 1, totals.cost + cost);
         self.elements.check()?;
-        self.elements.room.spawn((id, original, Mark { shown: true, writer: self.index }));
+        let entity = self.elements.room.spawn((id, original, Mark { shown: true, writer: self.index }));
         if self.is_step {
             self.record(vec![edits::added(id, self.index)], continued);
         }
-        Ok(())
+        Ok(entity)
     }
 
     /// Keeps somebody else's version of a text. The author's undo leaves it there.
@@ -277,7 +304,14 @@ impl<'w, 's> Editor<'w, 's> {
             elements.set(spare.id, Property::Shown(true), self.index);
             return elements.check();
         }
-        spare.copy(elements, kind).map_or(Ok(()), |copy| self.add_shape(&copy))
+        let Some(copy) = spare.copy(elements, kind) else { return Ok(()) };
+        let entity = self.spawn_shape(&copy)?;
+        if let Some(pin) = self.elements.pin(spare.id) {
+            self.elements
+                .room
+                .insert(entity, Pinning { pin: Some(Pin { area: copy.area, ..pin }), writer: self.index });
+        }
+        Ok(())
     }
 
     /// Changes the elements that are still shown.

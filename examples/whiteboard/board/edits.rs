@@ -21,6 +21,11 @@ pub trait Edit: Send + Sync {
     fn changes(&self, elements: &dyn Elements, index: LogIndex) -> Vec<(ElementId, Property)>;
     /// Whether this belongs to the same action as the author's previous command, so that both are undone together.
     fn is_continued(&self) -> bool;
+    /// Returns the elements that the author has placed, with their areas.
+    fn areas(&self) -> Vec<(ElementId, Area)> {
+        Vec::new()
+    }
+
     /// Shortens a text that doesn't fit into the command, and returns the commands that add the rest.
     fn split_off(&mut self) -> Vec<Append> {
         Vec::new()
@@ -123,6 +128,12 @@ pub struct Assign {
 const ASSIGNED_MAX: usize = 32;
 
 impl Edit for Assign {
+    fn areas(&self) -> Vec<(ElementId, Area)> {
+        let area =
+            |property: &Property| if let Property::Area(area) = property { Some((self.id, *area)) } else { None };
+        self.properties.iter().filter_map(area).collect()
+    }
+
     fn changes(&self, _: &dyn Elements, _: LogIndex) -> Vec<(ElementId, Property)> {
         let valid = self.properties.iter().take(ASSIGNED_MAX).filter(|property| property.is_valid());
         valid.map(|property| (self.id, property.clone())).collect()
@@ -173,6 +184,10 @@ impl Place {
 }
 
 impl Edit for Place {
+    fn areas(&self) -> Vec<(ElementId, Area)> {
+        self.areas.0.clone()
+    }
+
     fn changes(&self, _: &dyn Elements, _: LogIndex) -> Vec<(ElementId, Property)> {
         self.areas.0.iter().map(|(id, area)| (*id, Property::Area(*area))).collect()
     }
@@ -208,6 +223,10 @@ impl End {
 }
 
 impl Edit for PlaceEnd {
+    fn areas(&self) -> Vec<(ElementId, Area)> {
+        self.areas.0.clone()
+    }
+
     fn changes(&self, elements: &dyn Elements, _: LogIndex) -> Vec<(ElementId, Property)> {
         let merged = |id, area| self.end.copy(area, elements.area(id)?);
         self.areas.0.iter().map(|&(id, area)| (id, Property::Area(merged(id, area).unwrap_or(area)))).collect()
@@ -242,6 +261,10 @@ impl Rewrite {
 }
 
 impl Edit for Rewrite {
+    fn areas(&self) -> Vec<(ElementId, Area)> {
+        vec![(self.id, self.area)]
+    }
+
     fn changes(&self, elements: &dyn Elements, _: LogIndex) -> Vec<(ElementId, Property)> {
         let area = match self.seen.zip(elements.area(self.id)) {
             Some((seen, present)) => self.area.following(seen, present),
@@ -353,6 +376,10 @@ impl TryFrom<Vec<ElementId>> for Ids {
 pub struct Areas(Vec<(ElementId, Area)>);
 
 impl Areas {
+    pub fn as_slice(&self) -> &[(ElementId, Area)] {
+        &self.0
+    }
+
     /// Splits any number of areas into lists that each fit into a command.
     pub fn lists(areas: impl IntoIterator<Item = (ElementId, Area)>) -> Vec<Self> {
         let mut areas: Vec<_> = areas.into_iter().collect();

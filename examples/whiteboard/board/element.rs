@@ -1,10 +1,12 @@
 //! What strokes, shapes and pictures have in common: an id, a place, a level, and the properties that commands change.
 
-use super::{ADDRESS_BYTES_MAX, Area, Content, Crop, End, Groups, Hold, Look, LookChange, Rgb, Route, Ties, stored};
+use super::{
+    ADDRESS_BYTES_MAX, Area, Content, Crop, End, Groups, Hold, Look, LookChange, Rgb, Route, Ties, sheets::Pin, stored,
+};
 use bevy::prelude::Component;
 use bevy_quorum::{prelude::Portable, raft::LogIndex};
 use serde::{Deserialize, Serialize};
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// An element's id. Its author chooses it at random, so the element has an id before it is committed.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Portable)]
@@ -115,6 +117,8 @@ pub enum Property {
     /// This and the next one are [`Extras`](super::Extras).
     Link(Option<Arc<str>>),
     Crop(Option<Crop>),
+    /// The sheet that an element lies on.
+    Pin(Option<Box<Pin>>),
 }
 
 /// The name of a [`Property`].
@@ -137,6 +141,7 @@ pub enum Aspect {
     Background,
     Link,
     Crop,
+    Pin,
 }
 
 impl Aspect {
@@ -144,7 +149,10 @@ impl Aspect {
     pub fn all() -> impl Iterator<Item = Self> {
         let [start, tip] = [End::Start, End::Tip].map(Self::Hold);
         let whole = [Self::Text, Self::Area, Self::Level, Self::Groups, Self::Locked, Self::Frame, start, tip];
-        whole.into_iter().chain([Self::Route, Self::Link, Self::Crop]).chain((0..Look::PARTS).map(Self::LookPart))
+        whole
+            .into_iter()
+            .chain([Self::Route, Self::Link, Self::Crop, Self::Pin])
+            .chain((0..Look::PARTS).map(Self::LookPart))
     }
 }
 
@@ -167,6 +175,7 @@ impl Property {
             Self::Background(_) => Aspect::Background,
             Self::Link(_) => Aspect::Link,
             Self::Crop(_) => Aspect::Crop,
+            Self::Pin(_) => Aspect::Pin,
         }
     }
 
@@ -177,6 +186,7 @@ impl Property {
             Self::Hold(_, hold) => hold.is_none_or(|hold| hold.is_valid()),
             Self::Route(route) => route.as_ref().is_none_or(|route| route.is_valid()),
             Self::Link(Some(link)) => link.len() <= ADDRESS_BYTES_MAX,
+            Self::Pin(Some(pin)) => pin.is_valid(),
             Self::Look(_) | Self::Ties(_) => false,
             _ => true,
         }
@@ -189,8 +199,24 @@ pub trait Elements {
     fn property(&self, id: ElementId, aspect: Aspect) -> Option<(Property, LogIndex)>;
     /// Changes a property of an existing element.
     fn set(&mut self, id: ElementId, property: Property, writer: LogIndex);
-    /// Returns lines that may be bound to an element, including all that were before the present command.
-    fn lines_near(&self, id: ElementId) -> Vec<ElementId>;
+    /// Returns what may be bound or pinned to an element, including all that was before the present command.
+    fn followers(&self, id: ElementId) -> Vec<ElementId>;
+
+    /// Returns the shown sheets.
+    fn sheets(&self) -> BTreeMap<ElementId, Area>;
+
+    fn pin(&self, id: ElementId) -> Option<Pin> {
+        match self.property(id, Aspect::Pin)?.0 {
+            Property::Pin(pin) => pin.map(|pin| *pin),
+            _ => None,
+        }
+    }
+
+    /// Returns the shown elements that are pinned to a sheet.
+    fn writing_on(&self, sheet: ElementId) -> Vec<ElementId> {
+        let is_on_it = |id: &ElementId| self.is_shown(*id) && self.pin(*id).is_some_and(|pin| pin.sheet == sheet);
+        self.followers(sheet).into_iter().filter(is_on_it).collect()
+    }
 
     fn is_shown(&self, id: ElementId) -> bool {
         matches!(self.property(id, Aspect::Shown), Some((Property::Shown(true), _)))

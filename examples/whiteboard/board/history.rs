@@ -1,8 +1,11 @@
 //! The board's history: all commands since it was created, so that a time-lapse can show how it was drawn.
 
 use super::{
-    Adopt, BoardPlugin, ElementId, Ink, KeepFields, Mark, MoreFields, Rename, apart::SpareText, editor::Totals,
+    Adopt, BoardPlugin, ElementId, Ink, KeepFields, Mark, MoreFields, Rename,
+    apart::SpareText,
+    editor::Totals,
     person::Introduce,
+    sheets::{EditSheets, SheetChange},
 };
 use bevy::prelude::*;
 use bevy_quorum::{prelude::*, replay::Rerun, replicate::ArchivedCommand, room::StateError, state::Archived};
@@ -56,9 +59,11 @@ fn add_prologue(
     Ok(())
 }
 
-/// Returns `false` for the commands that don't change the picture.
+/// Returns `false` for the commands that don't change the picture, or only complete the previous step.
 pub fn is_step(command: &ArchivedCommand) -> bool {
+    let is_pinning = |edit: EditSheets| matches!(edit.change, SheetChange::Pin { .. } | SheetChange::Unpin(_));
     command.open::<Introduce>().is_none()
+        && !command.open().is_some_and(is_pinning)
         && command.open::<KeepFields>().is_none()
         && command.open::<MoreFields>().is_none()
         && command.open::<Adopt>().is_none()

@@ -32,6 +32,7 @@ mod rice;
 mod route;
 mod shape;
 mod shared_elements;
+pub mod sheets;
 pub mod simplify;
 mod state;
 mod stored;
@@ -114,6 +115,8 @@ impl Plugin for BoardPlugin {
             .replicate::<Connection>()
             .replicate::<connection::Remains>()
             .replicate::<Extras>()
+            .replicate::<sheets::Sheet>()
+            .replicate::<sheets::Pinning>()
             .replicate::<Title>()
             .replicate::<Background>()
             .replicate::<Mark>()
@@ -138,6 +141,8 @@ impl Plugin for BoardPlugin {
             .add_command(commands::edit::<Append>)
             .add_command(commands::edit::<Reroute>)
             .add_command(commands::put_picture)
+            .add_command(commands::add_sheets)
+            .add_command(commands::edit::<sheets::EditSheets>)
             .add_command(commands::more_fields)
             .add_command(commands::adopt)
             .add_command(commands::revert)

@@ -1,12 +1,13 @@
 //! The board as it will be once this person's drafts are committed.
 
 use super::{
-    AddPicture, AddShape, AddStroke, Background, Board, ElementId, Ink, KeepFields, MoreFields, Picture, Placement,
-    Rgb, Shape, Style, Text,
+    AddPicture, AddShape, AddStroke, Area, Background, Board, ElementId, Ink, KeepFields, MoreFields, Picture,
+    Placement, Rgb, Shape, Style, Text,
     drawn::Origin,
     element::{Aspect, Elements, Property},
     pages::{Page, PageId, Pages},
     record::{Parts, Record},
+    sheets::AddSheets,
     undo::{Timeline, Touch},
 };
 use bevy_quorum::raft::{LogIndex, NodeId};
@@ -82,6 +83,21 @@ impl<'a> Overlay<'a> {
         self.add(&Parts { file: Some(&add.file), ..Parts::new(add.id, Origin::Picture(&picture)) })
     }
 
+    /// Returns the sheets that are new.
+    pub fn add_sheets(&mut self, add: &AddSheets, author: NodeId, index: LogIndex) -> Vec<ElementId> {
+        let mut added = Vec::new();
+        for (frame, sheet) in add.frames(self).unwrap_or_default() {
+            if self.add_shape(&frame, author, index)
+                && let Some((record, _)) = self.changed.get_mut(&frame.id)
+            {
+                record.drawn.sheet = Some(sheet);
+                record.file.clone_from(&add.document);
+                added.push(frame.id);
+            }
+        }
+        added
+    }
+
     pub fn keep_fields(&mut self, keep: &KeepFields) {
         for (id, fields) in keep.entries() {
             if let Some((record, _)) = self.changed.get_mut(id) {
@@ -105,7 +121,7 @@ impl<'a> Overlay<'a> {
         let aimed = followers.chain(changed).collect::<BTreeMap<_, _>>().into_iter().filter_map(|(id, since)| {
             let mut record = self
                 .record(id)
-                .filter(|it| it.drawn.is_line() || it.drawn.frame.is_some() || it.drawn.clip.is_some())?
+                .filter(|it| it.drawn.is_line() || it.drawn.leaders().next().is_some() || it.drawn.clip.is_some())?
                 .clone();
             let aimed = record.aimed(|other| self.record(other));
             (std::mem::replace(&mut record.drawn, aimed) != record.drawn).then_some((id, (record, since)))
@@ -129,6 +145,10 @@ impl<'a> Overlay<'a> {
 
     pub fn finish(mut self, timeline: &Timeline) -> Preview {
         self.aim();
+        // A sheet moves shapes, and those move their arrows.
+        if self.changed.values().any(|(record, _)| record.drawn.lies_on.is_some()) {
+            self.aim();
+        }
         let (can_undo, can_redo) = (timeline.can_undo(&self), timeline.can_redo(&self));
         let is_on_board = |id: &ElementId| self.board.get(*id).is_some_and(Record::is_shown);
         let hidden = self.changed.keys().copied().filter(is_on_board).collect();
@@ -169,7 +189,14 @@ impl Elements for Overlay<'_> {
         self.changed.insert(id, (record, self.since));
     }
 
-    fn lines_near(&self, id: ElementId) -> Vec<ElementId> {
+    fn sheets(&self) -> BTreeMap<ElementId, Area> {
+        let ids = self.board.sheets().map(|(id, _)| id).chain(self.changed.keys().copied());
+        let records = ids.filter_map(|id| Some((id, self.record(id)?)));
+        let sheets = records.filter(|(_, record)| record.is_shown() && record.drawn.sheet.is_some());
+        sheets.map(|(id, record)| (id, record.drawn.area)).collect()
+    }
+
+    fn followers(&self, id: ElementId) -> Vec<ElementId> {
         let drafts = self.lines.range((id, ElementId(0))..=(id, ElementId(u64::MAX))).map(|(_, line)| *line);
         self.board.followers(id).chain(drafts).collect()
     }

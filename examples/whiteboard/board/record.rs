@@ -7,6 +7,7 @@ use super::{
     Look, Mark, Picture, Placement, Route, Shape, Style, Text, Ties,
     drawn::{Kind, Origin},
     element::{Aspect, Property},
+    sheets::{Pin, Pinning, Sheet},
     stored,
 };
 use bevy::ecs::query::ROQueryItem;
@@ -19,7 +20,7 @@ pub type Components = (
     &'static Mark,
     (Option<&'static Placement>, Option<&'static Style>, Option<&'static Layer>, Option<&'static Text>),
     (Option<&'static Binding>, Option<&'static Blob>, Option<&'static FileFields>, Option<&'static Connection>),
-    Option<&'static Extras>,
+    (Option<&'static Extras>, Option<&'static Sheet>, Option<&'static Pinning>),
 );
 
 /// The place of a drawn element in the stack. Of two elements on the same level, the one with the lower id is below.
@@ -33,13 +34,14 @@ pub struct Record {
     /// What the element is tied to.
     pub ties: Ties,
     pub groups: Groups,
-    /// The file of a picture.
+    /// The file of a picture, or the document of a sheet.
     pub file: Option<Blob>,
     /// What only an Excalidraw file needs.
     pub fields: Option<FileFields>,
     pub extras: Extras,
     /// What commands have stored about a line. [`Self::drawn`] has its ends where its shapes are.
     line: Option<Box<StoredLine>>,
+    pinned: Option<Box<Pinned>>,
     writers: Writers,
     /// The number of the element's last change.
     pub(super) changed: u64,
@@ -54,6 +56,13 @@ struct StoredLine {
     connection: Option<Connection>,
 }
 
+/// What commands have stored about an element on a sheet. [`Record::drawn`] has it where the sheet is.
+#[derive(Clone, Debug)]
+struct Pinned {
+    pin: Pin,
+    drawn: Drawn,
+}
+
 /// The last commands to change each property.
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Writers {
@@ -62,6 +71,7 @@ struct Writers {
     layered: LogIndex,
     written: LogIndex,
     tied: [LogIndex; 3],
+    pinned: LogIndex,
 }
 
 /// Borrowed [`Components`].
@@ -79,12 +89,15 @@ pub struct Parts<'a> {
     pub fields: Option<&'a FileFields>,
     pub connection: Option<&'a Connection>,
     pub extras: Option<&'a Extras>,
+    pub sheet: Option<Sheet>,
+    pub pinning: Pinning,
 }
 
 impl<'a> Parts<'a> {
     pub fn of(components: ROQueryItem<'a, '_, Components>) -> Option<Self> {
-        let (id, originals, mark, (placement, style, layer, text), (binding, file, fields, connection), extras) =
+        let (id, originals, mark, (placement, style, layer, text), (binding, file, fields, connection), rest) =
             components;
+        let (extras, sheet, pinning) = rest;
         let origin = Origin::of(originals)?;
         let (placement, style, layer, binding) = (placement.copied(), style.copied(), layer.copied(), binding.copied());
         Some(Self {
@@ -100,6 +113,8 @@ impl<'a> Parts<'a> {
             fields,
             connection,
             extras,
+            sheet: sheet.copied(),
+            pinning: pinning.copied().unwrap_or_default(),
         })
     }
 
@@ -107,7 +122,22 @@ impl<'a> Parts<'a> {
     pub fn new(id: ElementId, origin: Origin<'a>) -> Self {
         let mark = Mark { shown: true, writer: origin.index() };
         let (placement, style, layer, text, binding, file, fields, connection, extras) = Default::default();
-        Self { id, origin, mark, placement, style, layer, text, binding, file, fields, connection, extras }
+        Self {
+            id,
+            origin,
+            mark,
+            placement,
+            style,
+            layer,
+            text,
+            binding,
+            file,
+            fields,
+            connection,
+            extras,
+            sheet: None,
+            pinning: Pinning::default(),
+        }
     }
 
     /// Hashes what commands have stored. Properties that an element doesn't use add nothing, so a stored board keeps its
@@ -131,11 +161,14 @@ impl<'a> Parts<'a> {
         );
         parts.extend((more != Default::default()).then(|| format!("{more:?}")));
         parts.extend(self.extras.into_iter().flat_map(Extras::chosen).map(|extra| format!("{extra:?}")));
+        parts.extend(self.sheet.map(|sheet| format!("{sheet:?}")));
+        parts.extend(self.pinning.pin.map(|pin| format!("{pin:?}")));
+        parts.extend(self.file.map(|file| file.id().to_string()));
         // No separators are needed: a stroke's encoding marks its own end.
         match self.origin {
             Origin::Ink(ink) => drop(hasher.update(&ink.encoded)),
             Origin::Shape(shape) => drop(hasher.update(format!("{:?}", shape.kind).as_bytes())),
-            Origin::Picture(_) => {}
+            Origin::Picture(picture) => parts.push(format!("{:?}", picture.area)),
         }
         hasher.update(parts.concat().as_bytes()).finalize()
     }
@@ -148,6 +181,7 @@ impl<'a> Parts<'a> {
             layered: self.layer.map_or(added, |layer| layer.writer),
             written: self.text.map_or(added, |text| text.writer),
             tied: self.binding.unwrap_or_default().writers,
+            pinned: self.pinning.writer,
         }
     }
 }
@@ -160,7 +194,7 @@ impl Record {
         let text = text.and_then(|text| text.content.as_ref());
         let binding = binding.unwrap_or_default();
         let drawn = Drawn::new(*origin, Appearance { area, look, text, connection: *connection }).ok()?;
-        let drawn = Drawn { frame: binding.frame, ..drawn };
+        let drawn = Drawn { frame: binding.frame, sheet: parts.sheet, ..drawn };
         let level = layer.map_or(Level::new(origin.index()), |layer| layer.level);
         let line = match origin {
             Origin::Shape(shape) if shape.kind.is_line() => Some(Box::new(StoredLine {
@@ -172,7 +206,30 @@ impl Record {
         };
         let (file, fields, writers, hash) = (file.cloned(), fields.cloned(), parts.writers(), parts.hash(&drawn));
         let (ties, groups, extras) = (binding.ties(), binding.groups, parts.extras.cloned().unwrap_or_default());
-        Some(Self { drawn, level, ties, groups, file, fields, extras, line, mark: *mark, writers, changed: 0, hash })
+        let mut record = Self {
+            drawn,
+            level,
+            ties,
+            groups,
+            file,
+            fields,
+            extras,
+            line,
+            pinned: None,
+            mark: *mark,
+            writers,
+            changed: 0,
+            hash,
+        };
+        record.pin(parts.pinning.pin);
+        Some(record)
+    }
+
+    fn pin(&mut self, pin: Option<Pin>) {
+        // Sheets that followed each other could form a cycle.
+        let pin = pin.filter(|_| self.drawn.sheet.is_none());
+        self.drawn.lies_on = pin.map(|pin| pin.sheet);
+        self.pinned = pin.map(|pin| Box::new(Pinned { pin, drawn: self.drawn.clone() }));
     }
 
     #[cfg(test)]
@@ -186,6 +243,8 @@ impl Record {
         // Adopting a line doesn't change its writers.
         let text = parts.text.and_then(|text| text.content.as_ref());
         self.writers == parts.writers()
+            && self.drawn.sheet == parts.sheet
+            && self.file.as_ref() == parts.file
             && self.extras == parts.extras.cloned().unwrap_or_default()
             && self
                 .line
@@ -206,34 +265,47 @@ impl Record {
         self.is_shown() && self.line.as_ref().is_some_and(|line| line.connection.is_none())
     }
 
-    /// Returns how the element looks beside the shapes and the frame that `find` returns.
+    /// Returns how the element looks beside the shapes, the frame and the sheet that `find` returns.
     pub fn aimed<'a>(&self, find: impl Fn(ElementId) -> Option<&'a Self>) -> Drawn {
-        let mut drawn = self.stored().unwrap_or_else(|| self.drawn.clone());
+        let mut drawn = self.stored().unwrap_or_else(|| self.without_sheet().clone());
+        if let Some(Pinned { pin, .. }) = self.pinned.as_deref() {
+            let sheet = find(pin.sheet).filter(|sheet| sheet.drawn.sheet.is_some());
+            let area = pin.area_on(sheet.map_or(pin.seen, |sheet| sheet.drawn.area)).filter(|area| *area != drawn.area);
+            drawn = area.and_then(|area| drawn.placed(area).ok()).filter(Drawn::is_affordable).unwrap_or(drawn);
+        }
         // An end stays at an erased shape, but an erased frame hides nothing.
         drawn.aim(|id| find(id).map(|other| &other.drawn));
         drawn.clip.take_if(|_| !drawn.frame.and_then(&find).is_some_and(Self::is_shown));
         drawn
     }
 
+    fn without_sheet(&self) -> &Drawn {
+        self.pinned.as_ref().map_or(&self.drawn, |pinned| &pinned.drawn)
+    }
+
     /// Returns a line as commands have stored it, or `None` if that is how it is drawn.
     fn stored(&self) -> Option<Drawn> {
         let line = self.line.as_ref()?;
         let route = line.connection.as_ref().and_then(|it| it.route.as_ref()).or(line.route.as_ref());
-        let is_same = line.area == self.drawn.area && route == self.drawn.route.as_ref();
-        (!is_same).then(|| Drawn { route: route.cloned(), ..self.drawn.clone() }.placed(line.area).ok())?
+        let drawn = self.without_sheet();
+        let is_same = line.area == drawn.area && route == drawn.route.as_ref();
+        (!is_same).then(|| Drawn { route: route.cloned(), ..drawn.clone() }.placed(line.area).ok())?
     }
 
     /// Returns the element as it would look somewhere else. Returns `None` if it can't be drawn there.
     pub fn placed(&self, area: Area) -> Option<Self> {
         let line = self.line.clone().map(|line| Box::new(StoredLine { area, ..*line }));
-        Some(Self { drawn: self.drawn.placed(area).ok()?, line, ..self.clone() })
+        Some(Self { drawn: self.drawn.placed(area).ok()?, line, pinned: None, ..self.clone() })
     }
 
     /// Returns the element with another text, in the area that it needs. Returns `None` if it can't say that.
     pub fn rewritten(&self, text: Option<Content>, area: Area) -> Option<Self> {
         let drawn = self.drawn.saying(text)?;
         let drawn = if drawn.is_line() { drawn } else { drawn.placed(area).ok()? };
-        Some(Self { drawn, ..self.clone() })
+        let mut record = Self { drawn, ..self.clone() };
+        // Only a line keeps its stored area.
+        record.pin(self.pinned.as_ref().map(|pinned| pinned.pin).filter(|_| self.drawn.is_line()));
+        Some(record)
     }
 
     /// Returns `false` if the element is erased.
@@ -250,7 +322,9 @@ impl Record {
         let Writers { placed, styled, layered, written, .. } = self.writers;
         Some(match aspect {
             Aspect::Shown => (Property::Shown(self.mark.shown), self.mark.writer),
-            Aspect::Area => (Property::Area(self.line.as_ref().map_or(self.drawn.area, |line| line.area)), placed),
+            Aspect::Area => {
+                (Property::Area(self.line.as_ref().map_or(self.without_sheet().area, |line| line.area)), placed)
+            }
             Aspect::Look | Aspect::LookPart(_) => Style { look: self.drawn.look, writers: styled }.property(aspect)?,
             Aspect::Level => (Property::Level(self.level), layered),
             Aspect::Ties | Aspect::Group | Aspect::Groups | Aspect::Locked | Aspect::Frame => {
@@ -260,6 +334,9 @@ impl Record {
                 self.line.as_ref()?.connection.clone().unwrap_or_default().property(aspect)
             }
             Aspect::Link | Aspect::Crop => self.extras.property(aspect),
+            Aspect::Pin => {
+                (Property::Pin(self.pinned.as_ref().map(|pinned| Box::new(pinned.pin))), self.writers.pinned)
+            }
             Aspect::Text if self.drawn.can_have_text() => (Property::Text(self.drawn.text.clone()), written),
             Aspect::Text | Aspect::Background => return None,
         })
@@ -277,8 +354,20 @@ impl Record {
     /// Changes a property in a preview. Changes that can't be drawn have no effect, because the room will reject them.
     /// The caller [aims](Self::aimed) the element afterwards.
     pub fn set(&mut self, property: Property, writer: LogIndex) {
+        let mut pin = self.pinned.take().map(|pinned| {
+            self.drawn = pinned.drawn;
+            pinned.pin
+        });
+        if let Property::Pin(new) = &property {
+            pin = new.as_deref().copied();
+        }
+        self.set_stored(property, writer);
+        self.pin(pin);
+    }
+
+    fn set_stored(&mut self, property: Property, writer: LogIndex) {
         let binding = self.binding();
-        let Writers { placed, styled, layered, written, tied } = &mut self.writers;
+        let Writers { placed, styled, layered, written, tied, pinned } = &mut self.writers;
         match property {
             Property::Shown(shown) => self.mark = Mark { shown, writer },
             Property::Area(area) => {
@@ -306,6 +395,7 @@ impl Record {
                 line.connection = Some(connection);
             }
             Property::Link(_) | Property::Crop(_) => self.extras.set(property, writer),
+            Property::Pin(_) => *pinned = writer,
             Property::Background(_) => {}
             Property::Text(text) => {
                 if let Some(drawn) = self.drawn.saying(text) {

@@ -7,6 +7,7 @@ use super::{
     editor::{BOARD_BYTES_MAX, BOARD_COST_MAX, ELEMENTS_MAX, Totals},
     element::{Aspect, Elements, Property},
     pages::{Page, PageId, Pages},
+    sheets::{Pinning, Sheet},
     undo::Touch,
 };
 use bevy::{ecs::component::Mutable, prelude::*};
@@ -32,6 +33,8 @@ pub struct SharedElements<'w, 's> {
     pub texts: Shared<'w, 's, &'static mut Text>,
     pub bindings: Shared<'w, 's, &'static mut Binding>,
     pub extras: Shared<'w, 's, &'static mut Extras>,
+    pub pinnings: Shared<'w, 's, &'static mut Pinning>,
+    pub sheets: Shared<'w, 's, &'static ElementId, With<Sheet>>,
     pub connections: Shared<'w, 's, &'static mut Connection>,
     pub backgrounds: Shared<'w, 's, &'static mut Background>,
     pub identities: Shared<'w, 's, &'static ElementId>,
@@ -39,6 +42,8 @@ pub struct SharedElements<'w, 's> {
     pub files: Shared<'w, 's, &'static Blob, With<Picture>>,
     /// The lines that were bound to each shape when the command first needed to know.
     pub lines: OnceCell<BTreeMap<ElementId, Vec<ElementId>>>,
+    /// The same for the elements that were pinned to each sheet.
+    pub writing: OnceCell<BTreeMap<ElementId, Vec<ElementId>>>,
     /// The elements that this command has deleted. They are there until it ends.
     pub deleted: BTreeSet<ElementId>,
     pub page_ids: Lookup<'w, PageId>,
@@ -97,6 +102,16 @@ impl SharedElements<'_, '_> {
                 }
             }
             lines
+        })
+    }
+
+    fn writing(&self) -> &BTreeMap<ElementId, Vec<ElementId>> {
+        self.writing.get_or_init(|| {
+            let mut writing: BTreeMap<_, Vec<_>> = BTreeMap::new();
+            for (entity, pin) in self.pinnings.iter().filter_map(|(entity, pinning)| Some((entity, pinning.pin?))) {
+                writing.entry(pin.sheet).or_default().extend(self.identities.get(entity).ok());
+            }
+            writing
         })
     }
 
@@ -210,6 +225,7 @@ impl Elements for SharedElements<'_, '_> {
             }
             Aspect::Hold(_) | Aspect::Route => self.connection(entity)?.property(aspect),
             Aspect::Link | Aspect::Crop => self.extras(entity).property(aspect),
+            Aspect::Pin => self.pinnings.get(entity).ok().copied().unwrap_or_default().property(),
             Aspect::Background => return None,
             Aspect::Text => match (self.texts.get(entity), origin()?) {
                 (Ok(text), _) => (Property::Text(text.content.clone()), text.writer),
@@ -261,12 +277,22 @@ impl Elements for SharedElements<'_, '_> {
                 self.totals.bytes += extras.bytes();
                 put(&mut self.extras, &mut self.room, entity, extras);
             }
+            Property::Pin(pin) => {
+                put(&mut self.pinnings, &mut self.room, entity, Pinning { pin: pin.map(|pin| *pin), writer })
+            }
             Property::Background(_) => {}
         }
     }
 
-    fn lines_near(&self, id: ElementId) -> Vec<ElementId> {
-        self.lines().get(&id).cloned().unwrap_or_default()
+    fn followers(&self, id: ElementId) -> Vec<ElementId> {
+        let sheet = self.ids.get(&id).and_then(|entity| self.sheets.get(entity).ok());
+        let writing = sheet.and_then(|sheet| self.writing().get(sheet));
+        self.lines().get(&id).into_iter().chain(writing).flatten().copied().collect()
+    }
+
+    fn sheets(&self) -> BTreeMap<ElementId, Area> {
+        let shown = self.sheets.iter().map(|(_, id)| *id).filter(|id| self.is_shown(*id));
+        shown.filter_map(|id| Some((id, self.area(id)?))).collect()
     }
 }
 

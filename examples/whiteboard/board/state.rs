@@ -6,10 +6,14 @@ use super::{
     editor::Artist,
     pages::{Page, PageId},
     record::{Components, Parts, Rank, Record},
+    sheets::{Pinning, Sheet},
     undo::Timeline,
 };
 use bevy::prelude::*;
-use bevy_quorum::{prelude::StateRestored, raft::NodeId};
+use bevy_quorum::{
+    prelude::{Blob, StateRestored},
+    raft::NodeId,
+};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::OnceLock,
@@ -26,7 +30,10 @@ pub struct Board {
     shown: BTreeSet<Rank>,
     /// The shown pictures, from bottom to top.
     pictures: BTreeSet<Rank>,
-    /// Shapes and frames, each with the lines that are bound to it and the elements that it clips.
+    /// The shown sheets, which are among the shapes too.
+    sheets: BTreeSet<ElementId>,
+    has_had_sheets: bool,
+    /// Shapes and frames, each with the elements that are bound or pinned to it, or that it clips.
     followers: BTreeSet<(ElementId, ElementId)>,
     /// The lines that [need adoption](Record::needs_adoption).
     loose: BTreeSet<ElementId>,
@@ -50,6 +57,16 @@ impl Board {
         self.pictures.iter().filter_map(|(_, id)| Some((*id, self.records.get(id)?)))
     }
 
+    /// Returns the shown sheets, in any order.
+    pub fn sheets(&self) -> impl Iterator<Item = (ElementId, &Record)> {
+        self.sheets.iter().filter_map(|id| Some((*id, self.records.get(id)?)))
+    }
+
+    /// Returns `false` if there is no sheet that an undo could bring back, and nothing is pinned.
+    pub(super) fn has_had_sheets(&self) -> bool {
+        self.has_had_sheets
+    }
+
     /// Returns the number of shown strokes and shapes.
     pub fn len(&self) -> usize {
         self.shown.len()
@@ -64,16 +81,28 @@ impl Board {
         self.records.get(&id)
     }
 
-    /// Returns the hash of the shown strokes and shapes, with their ids, authors and order.
+    /// Returns the hash of the shown elements, with their ids, authors and order.
     pub fn digest(&self) -> blake3::Hash {
-        let hashed = self.hashed.get_or_init(|| {
+        let mut hasher = self.hashed().clone();
+        for (_, picture) in self.pictures() {
+            hasher.update(picture.hash.as_bytes());
+        }
+        hasher.finalize()
+    }
+
+    /// Returns the digest that earlier releases compute.
+    pub fn digest_without_pictures(&self) -> blake3::Hash {
+        self.hashed().finalize()
+    }
+
+    fn hashed(&self) -> &blake3::Hasher {
+        self.hashed.get_or_init(|| {
             let mut hasher = blake3::Hasher::new();
             self.shown().for_each(|(_, record)| {
                 hasher.update(record.hash.as_bytes());
             });
             hasher
-        });
-        hashed.finalize()
+        })
     }
 
     /// Returns a version that changes whenever an element does.
@@ -100,7 +129,7 @@ impl Board {
         self.background.color
     }
 
-    /// Returns the lines that are bound to a shape and the elements that a frame clips, including erased ones.
+    /// Returns the elements that are bound or pinned to one, or that it clips, including erased ones.
     pub fn followers(&self, id: ElementId) -> impl Iterator<Item = ElementId> {
         self.followers.range((id, ElementId(0))..=(id, ElementId(u64::MAX))).map(|(_, follower)| *follower)
     }
@@ -112,6 +141,7 @@ impl Board {
 
     /// Adds an element, or updates it, and moves what follows it.
     pub fn set(&mut self, parts: &Parts) {
+        self.has_had_sheets |= parts.sheet.is_some() || parts.pinning.pin.is_some();
         self.unlink(parts.id);
         self.replace(parts);
         if let Some(record) = self.records.get(&parts.id) {
@@ -132,7 +162,12 @@ impl Board {
     }
 
     fn aim_followers(&mut self, id: ElementId) {
-        self.followers(id).collect::<Vec<_>>().into_iter().for_each(|follower| self.aim(follower));
+        let followers: Vec<_> = self.followers(id).collect();
+        // A sheet moves shapes, and those move their arrows.
+        let pinned =
+            followers.iter().filter(|follower| self.get(**follower).is_some_and(|it| it.drawn.lies_on == Some(id)));
+        let indirect: Vec<_> = pinned.flat_map(|pinned| self.followers(*pinned)).collect();
+        followers.into_iter().chain(indirect).for_each(|follower| self.aim(follower));
     }
 
     fn aim(&mut self, id: ElementId) {
@@ -186,6 +221,7 @@ impl Board {
             return;
         }
         *self.kinds.entry(record.drawn.kind.name()).or_default() += 1;
+        self.sheets.extend(record.drawn.sheet.map(|_| id));
         if record.is_picture() {
             self.pictures.insert(rank);
             return;
@@ -203,6 +239,7 @@ impl Board {
         if record.is_shown() {
             self.kinds.entry(record.drawn.kind.name()).and_modify(|count| *count -= 1);
         }
+        self.sheets.remove(&id);
         if record.is_picture() {
             self.pictures.remove(&rank);
         } else if self.shown.remove(&rank) {
@@ -221,9 +258,12 @@ impl Board {
         self.aim_followers(id);
     }
 
-    /// Returns the number of shown elements of each kind.
+    /// Returns the number of shown elements of each kind. A document's page is a frame and a picture, as in a saved drawing.
     pub fn kinds(&self) -> BTreeMap<&'static str, usize> {
-        self.kinds.clone().into_iter().filter(|(_, count)| *count > 0).collect()
+        let mut kinds = self.kinds.clone();
+        *kinds.entry(super::Kind::Picture.name()).or_default() +=
+            self.sheets().filter(|(_, sheet)| sheet.file.is_some()).count();
+        kinds.into_iter().filter(|(_, count)| *count > 0).collect()
     }
 }
 
@@ -275,6 +315,9 @@ pub(super) fn follow_entities(app: &mut App) {
         .add_observer(update::<FileFields>)
         .add_observer(update::<Connection>)
         .add_observer(update::<Extras>)
+        .add_observer(update::<Sheet>)
+        .add_observer(update::<Pinning>)
+        .add_observer(update::<Blob>)
         .add_observer(|set: On<Insert, Background>, backgrounds: Query<&Background>, mut board: ResMut<Board>| {
             board.background = backgrounds.get(set.entity).copied().unwrap_or_default();
         })

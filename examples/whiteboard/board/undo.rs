@@ -6,7 +6,7 @@
 //! by the command before that, so that earlier actions can be undone, too. Redo follows the same rule. Undo skips actions
 //! of which nothing is left to restore. Undo and redo are ordinary commands: they never rewrite the log.
 //!
-//! Neither erases an element that somebody else has changed since, or has bound an arrow to.
+//! Neither erases an element that somebody else has changed since, has bound an arrow to, or has written on.
 
 use super::{
     ElementId, End, edits,
@@ -104,7 +104,8 @@ impl Touch {
         // The whole look names its latest writer, which saves a search for each part.
         let aspects = Aspect::all().filter(|aspect| !matches!(aspect, Aspect::LookPart(_))).chain([Aspect::Look]);
         { aspects }.any(|aspect| later(self.id, aspect).is_some())
-            || elements.lines_near(self.id).into_iter().any(is_bound)
+            || elements.followers(self.id).into_iter().any(is_bound)
+            || elements.writing_on(self.id).into_iter().any(|id| later(id, Aspect::Pin).is_some())
     }
 }
 

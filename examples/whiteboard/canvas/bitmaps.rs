@@ -25,7 +25,7 @@ thread_local! {
     /// The maximum width and height of a texture. Some browsers allow only WebGL's minimum, to prevent fingerprinting.
     static SIDE_MAX: Cell<u32> = const { Cell::new(2_048) };
     /// The bitmaps whose textures don't exist yet.
-    static WAITING: RefCell<Vec<(AssetPath<'static>, ImageBitmap)>> = const { RefCell::new(Vec::new()) };
+    static WAITING: RefCell<Vec<(AssetPath<'static>, Vec<ImageBitmap>)>> = const { RefCell::new(Vec::new()) };
 }
 
 pub fn upload_in_renderer(app: &mut App) {
@@ -35,28 +35,32 @@ pub fn upload_in_renderer(app: &mut App) {
 
 /// Returns the image for the asset at `path`. It receives its pixels before it is first drawn.
 pub async fn load(file: &[u8], path: AssetPath<'static>) -> Result<Image, PictureError> {
-    let bitmap = picture_file::bitmap(file, SIDE_MAX.get()).await?;
-    let (size, format) = (dimensions(&bitmap).to_extents(), TextureFormat::Rgba8UnormSrgb);
+    let levels = picture_file::bitmaps(file, SIDE_MAX.get()).await?;
+    let (size, format) = (dimensions(&levels[0]).to_extents(), TextureFormat::Rgba8UnormSrgb);
     let mut image = Image::new_uninit(size, TextureDimension::D2, format, RenderAssetUsages::default());
+    image.texture_descriptor.mip_level_count = levels.len() as u32;
     image.texture_descriptor.usage |= TextureUsages::RENDER_ATTACHMENT;
-    WAITING.with_borrow_mut(|waiting| waiting.push((path, bitmap)));
+    WAITING.with_borrow_mut(|waiting| waiting.push((path, levels)));
     Ok(image)
 }
 
 fn upload(assets: Res<AssetServer>, images: Res<RenderAssets<GpuImage>>, queue: Res<RenderQueue>) {
-    for (path, bitmap) in WAITING.take() {
+    for (path, levels) in WAITING.take() {
         match assets.get_handle::<Image>(&path).map(|handle| images.get(&handle)) {
             // The picture has left the window in the meantime.
-            None => bitmap.close(),
-            Some(None) => WAITING.with_borrow_mut(|waiting| waiting.push((path, bitmap))),
+            None => levels.iter().for_each(ImageBitmap::close),
+            Some(None) => WAITING.with_borrow_mut(|waiting| waiting.push((path, levels))),
             Some(Some(image)) => {
-                let source = ExternalImageSource::ImageBitmap(bitmap.clone());
-                let from = CopyExternalImageSourceInfo { source, origin: Origin2d::ZERO, flip_y: false };
-                let to = image.texture.as_image_copy().to_tagged(PredefinedColorSpace::Srgb, false);
-                queue.copy_external_image_to_texture(&from, to, dimensions(&bitmap).to_extents());
+                for (mip_level, bitmap) in (0..).zip(&levels) {
+                    let source = ExternalImageSource::ImageBitmap(bitmap.clone());
+                    let from = CopyExternalImageSourceInfo { source, origin: Origin2d::ZERO, flip_y: false };
+                    let mut to = image.texture.as_image_copy().to_tagged(PredefinedColorSpace::Srgb, false);
+                    to.mip_level = mip_level;
+                    queue.copy_external_image_to_texture(&from, to, dimensions(bitmap).to_extents());
+                }
                 // The copy is only queued, and needs an open bitmap.
                 queue.submit([]);
-                bitmap.close();
+                levels.iter().for_each(ImageBitmap::close);
             }
         }
     }

@@ -31,6 +31,12 @@ impl Depth {
         Self::of_step(STEPS - NEW_STEPS + nth.min(NEW_STEPS as usize - 1) as u32)
     }
 
+    /// The depth of a piece of the `nth` sheet: above the grid, and beneath the stack.
+    pub fn sheet(nth: usize, layer: usize) -> Self {
+        const LAYERS: usize = 256;
+        Self(Self::GRID.0 + ((nth + 1) * LAYERS + layer.min(LAYERS - 1)) as f32 / STEPS as f32)
+    }
+
     fn of_step(step: u32) -> Self {
         Self(GROUND + step as f32 / STEPS as f32 * GROUND)
     }

@@ -14,9 +14,11 @@ mod layers;
 mod paint;
 mod picture_loader;
 mod pictures;
+mod sheets;
 mod uncommitted;
 
 pub use camera::projection;
+pub use sheets::Sheets;
 pub use uncommitted::PENDING_GRACE;
 
 use crate::editor::{CanvasSystems, SeenBoard, Shown, View, update_shown};
@@ -43,6 +45,8 @@ impl Plugin for CanvasPlugin {
             .init_resource::<Shown>()
             .init_resource::<Paper>()
             .init_resource::<Depths>()
+            .init_resource::<Sheets>()
+            .add_plugins(crate::transfer::document_files::plugin)
             .init_resource::<committed::Committed>()
             .init_resource::<uncommitted::Uncommitted>()
             .register_asset_loader(picture_loader::PictureLoader)
@@ -57,6 +61,8 @@ impl Plugin for CanvasPlugin {
                     committed::draw_committed,
                     uncommitted::draw_uncommitted,
                     pictures::draw_pictures,
+                    sheets::draw_tiles,
+                    sheets::place_sprites,
                     cache::plan_frame,
                     (
                         camera::aim,

@@ -27,7 +27,7 @@ impl AssetLoader for PictureLoader {
         let mut file = Vec::new();
         reader.read_to_end(&mut file).await?;
         #[cfg(not(target_arch = "wasm32"))]
-        let image = Image::from_dynamic(crate::formats::picture_file::decode(&file).await?.into(), true, default());
+        let image = with_mipmaps(crate::formats::picture_file::decode(&file).await?);
         #[cfg(target_arch = "wasm32")]
         let image = super::bitmaps::load(&file, _context.path().clone()).await?;
         Ok(image)
@@ -36,4 +36,14 @@ impl AssetLoader for PictureLoader {
     fn extensions(&self) -> &[&str] {
         &[EXTENSION]
     }
+}
+
+/// Without smaller copies, thin lines would vanish from a picture that is shown small.
+#[cfg(not(target_arch = "wasm32"))]
+fn with_mipmaps(picture: image::RgbaImage) -> Image {
+    let smaller = crate::formats::mipmaps(picture.clone());
+    let mut image = Image::from_dynamic(picture.into(), true, default());
+    image.texture_descriptor.mip_level_count += smaller.len() as u32;
+    image.data.get_or_insert_default().append(&mut smaller.concat());
+    image
 }

@@ -54,9 +54,9 @@ pub fn erasable_beneath<'a>(elements: impl Iterator<Item = (ElementId, &'a Recor
     here.max_by_key(|(id, record)| (record.level, *id)).filter(|(_, record)| can_erase(record)).map(|(id, _)| id)
 }
 
-/// Pictures stay, because people draw on them.
+/// Pictures and sheets stay, because people draw on them.
 fn can_erase(record: &Record) -> bool {
-    !record.is_picture() && !record.ties.is_locked
+    !record.is_picture() && record.drawn.sheet.is_none() && !record.ties.is_locked
 }
 
 /// Returns whether two rectangles have a point in common. Unlike `Rect::intersect`, this includes empty rectangles.
@@ -83,6 +83,12 @@ pub fn topmost(elements: &[(ElementId, &Record)], at: Vec2, radius: f32) -> Opti
         }
     };
     elements.iter().rev().find(|(_, record)| is_here(record)).map(|(id, _)| *id)
+}
+
+/// Returns the topmost of these sheets at a point.
+pub fn sheet_at<'a>(sheets: impl Iterator<Item = (ElementId, &'a Record)>, at: Vec2) -> Option<ElementId> {
+    let here = sheets.filter(|(_, sheet)| sheet.drawn.area.bounds().contains(at));
+    here.max_by_key(|(id, sheet)| (sheet.level, *id)).map(|(id, _)| id)
 }
 
 /// Returns whether a point lies inside a shape that people can grab there, on the name of a frame, or on the

@@ -161,7 +161,7 @@ const ROWS: &[Row] = &[
         ],
         "",
     ),
-    Row("Add a picture or file", &[Action(C::ChooseFile, "Add a picture or file", &["Ctrl O", "9"])], ""),
+    Row("Add a PDF, picture or drawing", &[Action(C::ChooseFile, "Add a PDF or picture", &["Ctrl O", "9"])], ""),
     Row(
         "Save to a file, as a picture",
         &[
@@ -208,6 +208,8 @@ const ROWS: &[Row] = &[
             Action(C::Toggle(Open::Ask(Question::Fill)), "Type a fill…", &[]),
             Action(C::Toggle(Open::Ask(Question::ShapeName)), "Add to the library…", &[]),
             Action(C::Toggle(Open::Boards), "Your boards", &[]),
+            Action(C::Toggle(Open::Join), "Join a board…", &[]),
+            Action(C::Toggle(Open::Slides), "Pages and slides", &[]),
             Action(C::Toggle(Open::Export), "Export with a preview…", &[]),
         ],
         "",

@@ -2,7 +2,10 @@
 
 use super::Shown;
 use crate::{
-    board::{Area, Board, Drafts, Drawn, ElementId, End, Hold, Holds, Kind, Place, PlaceEnd, Record, ShapeKind},
+    board::{
+        Area, Board, Drafts, Drawn, ElementId, End, Hold, Holds, Kind, Place, PlaceEnd, Record, ShapeKind,
+        sheets::SheetMove,
+    },
     drawing::hit,
 };
 use bevy::prelude::*;
@@ -105,9 +108,22 @@ pub fn propose_places<'a>(
     drafts: &mut Drafts,
     room: &Room,
 ) -> Result<(), ProposeError> {
+    let areas: Vec<_> = areas.into_iter().collect();
+    let sheets = areas.iter().filter_map(|&(id, to)| {
+        let from = present(id).filter(|record| record.drawn.sheet.is_some())?.drawn.area;
+        Some(SheetMove { id, from, to: to.upright() })
+    });
+    let moves: Vec<_> = sheets.filter(|one| one.from != one.to).collect();
+    drafts.move_sheets(room, &moves, continued)?;
+    continued |= !moves.is_empty();
+
     let mut by_end: BTreeMap<Option<End>, Vec<_>> = BTreeMap::new();
     for (id, area) in areas {
         let Some(record) = present(id).filter(|record| record.drawn.area != area) else { continue };
+        // Writing follows its sheet by itself.
+        if record.drawn.sheet.is_some() || moves.iter().any(|one| Some(one.id) == record.drawn.lies_on) {
+            continue;
+        }
         let is_all = |end: &End| record.drawn.is_line() && end.copy(area, record.drawn.area) == Some(area);
         by_end.entry([End::Start, End::Tip].into_iter().find(is_all)).or_default().push((id, area));
     }

@@ -102,7 +102,7 @@ impl Command {
     pub fn is_for_drawing(self) -> bool {
         match self {
             Self::Take(tool) => tool != Tool::Hand,
-            Self::Toggle(Open::Ask(_) | Open::Library) => true,
+            Self::Toggle(Open::Ask(_) | Open::Library | Open::Palette) => true,
             Self::SaveSelected(_) | Self::SaveAs | Self::Slideshow | Self::TurnSlide(_) => false,
             Self::ZoomIn | Self::ZoomOut | Self::ZoomReset | Self::ZoomToFit | Self::ZoomToSelection => false,
             Self::SwitchTheme | Self::SwitchGrid | Self::SwitchPanels | Self::SwitchReadOnly | Self::SwitchNumbers => {

@@ -1,5 +1,5 @@
 //! What lies inside frames, and moves with them. Nothing stores that: the elements in a frame are those that lie entirely
-//! inside it when somebody moves it, and those that it clips.
+//! inside it when somebody moves it, and those that it clips. A sheet also has the elements that are pinned to it.
 
 use super::Shown;
 use crate::{
@@ -47,7 +47,9 @@ pub fn contents(
     let counts = |record: &Record| locked == Locked::Included || !record.ties.is_locked;
     let records: Vec<_> = selected.iter().filter_map(|id| Some((*id, shown.get(board, *id)?))).collect();
     let frames = records.iter().filter(|(_, record)| record.drawn.is_frame() && counts(record)).take(FRAMES_MAX);
-    let frames = frames.map(|(id, record)| (*id, record.drawn.area.px()));
+    let frames = frames.map(|(id, record)| (*id, record.drawn.area.bounds()));
+    let sheets = records.iter().filter(|(_, record)| record.drawn.sheet.is_some() && counts(record));
+    let sheets: BTreeSet<_> = sheets.map(|(id, _)| *id).collect();
     let is_whole = |(frame, area): &(ElementId, Rect)| {
         !records.iter().any(|(id, record)| id != frame && encloses(*area, record.drawn.area.bounds()))
     };
@@ -61,12 +63,28 @@ pub fn contents(
         .into_iter()
         .filter(|(id, record)| if record.ties.is_locked { locked != Locked::Excluded } else { !selected.contains(id) });
     let inside = others.filter_map(|(id, record)| {
+        if let Some(sheet) = record.drawn.lies_on.filter(|sheet| sheets.contains(sheet)) {
+            return Some((id, sheet));
+        }
+        // A sheet that lies over another one takes nothing of it.
+        let is_taken = record.drawn.sheet.is_some() || record.drawn.lies_on.is_some();
         let bounds = record.drawn.area.bounds();
-        let mut frames = frames.iter().filter(|(.., is_whole)| *is_whole || record.ties.is_locked);
+        let mut frames = frames
+            .iter()
+            .filter(|(frame, ..)| !is_taken || !sheets.contains(frame))
+            .filter(|(.., is_whole)| *is_whole || record.ties.is_locked);
         let (frame, ..) = frames.find(|(frame, area, _)| {
             encloses(*area, bounds) || record.drawn.clip.is_some() && record.drawn.frame == Some(*frame)
         })?;
         Some((id, *frame))
     });
     inside.collect()
+}
+
+/// Adds what is pinned to the sheets among these elements.
+pub fn with_writing(mut ids: BTreeSet<ElementId>, board: &Board, shown: &Shown) -> BTreeSet<ElementId> {
+    let writing =
+        shown.unsorted(board).filter(|(_, record)| record.drawn.lies_on.is_some_and(|sheet| ids.contains(&sheet)));
+    ids.extend(writing.map(|(id, _)| id).collect::<Vec<_>>());
+    ids
 }

@@ -159,8 +159,9 @@ pub fn propose_moves(
     let ids: BTreeSet<_> =
         moved.keys().flat_map(|id| board.followers(*id)).chain(shown.preview.shown.keys().copied()).collect();
     let lines = ids.into_iter().filter(|id| !areas.contains_key(id)).filter_map(|id| Some((id, present(id)?)));
-    let lines =
-        lines.filter(|(_, it)| is_elbow(&it.drawn) && is_moved(&it.drawn)).map(|(id, it)| (id, it.aimed(|_| None)));
+    let lines = lines
+        .filter(|(_, it)| is_elbow(&it.drawn) && is_moved(&it.drawn))
+        .map(|(id, it)| (id, it.aimed(|other| present(other).filter(|other| other.drawn.sheet.is_some()))));
     propose_detours(lines.take(ARROWS_MAX).collect(), &moved, (board, shown), drafts, room)
 }
 

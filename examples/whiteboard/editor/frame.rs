@@ -81,13 +81,13 @@ impl SelectionFrame {
         angle - self.0.angle()
     }
 
-    /// Returns where an element lies after the box has been turned by an angle. Frames stay as they are, because what is
+    /// Returns where an element lies after the box has been turned by an angle. Frames other than sheets stay, because what is
     /// inside them doesn't turn.
     pub fn turn(self, drawn: &Drawn, area: Area, angle: f32) -> Option<Area> {
         let (middle, rotation) = (self.0.px().center(), Rot2::radians(angle));
         let turned = |point: Vec2| middle + rotation * (point - middle);
         match drawn.kind {
-            Kind::Shape(ShapeKind::Frame) => None,
+            Kind::Shape(ShapeKind::Frame) if drawn.sheet.is_none() => None,
             Kind::Shape(kind) if kind.is_line() && drawn.route.is_none() => area.with_ends(area.ends().map(turned)),
             _ => {
                 let by = turned(area.px().center()) - area.px().center();

@@ -39,7 +39,7 @@ pub struct LoadingPlugin;
 
 impl Plugin for LoadingPlugin {
     fn build(&self, app: &mut App) {
-        app.init_resource::<Loading>().add_systems(Update, watch);
+        app.init_resource::<Loading>().add_systems(Update, watch.before(super::ToolSystems::Choose));
     }
 }
 

@@ -15,6 +15,7 @@ pub mod elbows;
 pub mod frame;
 pub mod groups;
 pub mod input;
+pub mod joining;
 pub mod line_handles;
 pub mod loading;
 pub mod majority;

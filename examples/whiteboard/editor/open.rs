@@ -44,6 +44,12 @@ pub enum Open {
     Commands,
     Library,
     Ask(Question),
+    /// Asks for the link or the code of another board.
+    Join,
+    /// Asks which pages of a document to add.
+    ChoosePages,
+    /// The list of pages and slides.
+    Slides,
 }
 
 /// What a dialog with one text field asks for.
@@ -60,7 +66,7 @@ pub enum Question {
 impl Open {
     /// Returns whether this has a text field that takes all keys.
     pub fn takes_keys(self) -> bool {
-        matches!(self, Self::Search | Self::Commands | Self::Library | Self::Ask(_))
+        matches!(self, Self::Search | Self::Commands | Self::Library | Self::Ask(_) | Self::Join | Self::ChoosePages)
     }
 
     /// Returns whether this dialog dims the board and takes all clicks.
@@ -74,6 +80,7 @@ impl Open {
                 | Self::Person(_)
                 | Self::Menu
                 | Self::MainMenu
+                | Self::Slides
                 | Self::Search
                 | Self::Library
                 | Self::Commands

@@ -1,4 +1,4 @@
-//! Finds texts on the board. Case and line breaks don't matter.
+//! Finds texts on the board. Case, accents, kinds of quotes and line breaks don't matter.
 
 use super::Shown;
 use crate::{
@@ -6,6 +6,7 @@ use crate::{
     drawing::in_reading_order,
 };
 use bevy::math::Rect;
+use unicode_normalization::UnicodeNormalization;
 
 /// The maximum length of what people search for.
 pub const QUERY_BYTES_MAX: usize = 200;
@@ -38,8 +39,29 @@ pub fn has_words(text: &str, query: &str) -> bool {
 }
 
 /// In upper case, ß is the same as ss, and Greek has only one sigma.
-fn folded(text: &str) -> String {
-    let text = text.trim().to_uppercase();
+pub fn folded(text: &str) -> String {
+    let text = if text.is_ascii() {
+        text.trim().to_uppercase()
+    } else {
+        text.chars().filter_map(plain).nfkd().filter_map(plain).nfc().collect::<String>().trim().to_uppercase()
+    };
     let is_plain = text.is_ascii() && !text.contains('\n') && !text.contains("  ");
     if is_plain { text } else { text.split_whitespace().collect::<Vec<_>>().join(" ") }
+}
+
+/// Returns what people type for a letter, or `None` if they leave it out.
+fn plain(letter: char) -> Option<char> {
+    Some(match letter {
+        // Accents, and the vowel signs of Hebrew and Arabic. In other scripts, marks make different letters.
+        '\u{300}'..='\u{36f}' | '\u{591}'..='\u{5bd}' | '\u{64b}'..='\u{655}' => return None,
+        // The soft hyphen, joiners and direction marks.
+        '\u{ad}' | '\u{200b}'..='\u{200f}' => return None,
+        '‘' | '’' | '‚' | '‹' | '›' | 'ʼ' | '´' | '′' => '\'',
+        '“' | '”' | '„' | '«' | '»' | '″' => '"',
+        '‐'..='―' | '−' => '-',
+        'ø' | 'Ø' => 'O',
+        'ł' | 'Ł' => 'L',
+        'đ' | 'Đ' => 'D',
+        other => other,
+    })
 }

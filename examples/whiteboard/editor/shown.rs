@@ -102,6 +102,11 @@ impl Shown {
         self.with_changes(board.pictures()).filter(|(_, record)| record.is_picture())
     }
 
+    /// Returns the sheets that this person sees, in any order.
+    pub fn sheets<'a>(&'a self, board: &'a Board) -> impl Iterator<Item = (ElementId, &'a Record)> {
+        self.with_changes(board.sheets()).filter(|(_, record)| record.drawn.sheet.is_some())
+    }
+
     /// Returns what elbow arrows go round, without anybody's drag. The frames of a drag share the result.
     pub fn obstacles(&self, board: &Board) -> &[(ElementId, Rect)] {
         self.obstacles.get_or_init(|| {
@@ -206,6 +211,10 @@ pub fn update_shown(
         let copied: BTreeSet<_> =
             people.copied().chain(shown.dragging.keys().filter(|_| shown.is_copying)).copied().collect();
         shown.aim_moving(&board, &copied);
+        // A sheet moves shapes, and those move their arrows.
+        if shown.moving.values().any(|record| record.drawn.sheet.is_some()) {
+            shown.aim_moving(&board, &copied);
+        }
         let moved = shown.moving.keys().filter(|id| !copied.contains(id));
         shown.hidden = shown.preview.hidden.iter().chain(moved).chain(rewritten.keys()).copied().collect();
         shown.add_detours(&board, &moved_to);

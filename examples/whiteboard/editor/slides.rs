@@ -3,7 +3,7 @@
 use super::Shown;
 use crate::{
     board::{Board, ElementId},
-    drawing::in_reading_order,
+    drawing::{hit::encloses, in_reading_order},
 };
 use bevy::prelude::*;
 
@@ -17,7 +17,8 @@ pub struct Slide {
     /// Its place among the slides, from zero, and their number.
     pub index: usize,
     pub count: usize,
-    /// The frame with a margin for the panels, in board pixels.
+    /// The frame, and the same with a margin for the panels of those who follow, in board pixels.
+    pub area: Rect,
     pub sight: Rect,
 }
 
@@ -27,12 +28,26 @@ const MARGIN: Vec2 = Vec2::new(0.06, 0.26);
 /// Returns all slides, in the order of the pages of a PDF document.
 pub fn slides(board: &Board, shown: &Shown) -> Vec<Slide> {
     let frames = shown.unsorted(board).filter(|(_, record)| record.drawn.is_frame());
-    let frames = in_reading_order(frames.map(|(id, record)| (id, record.drawn.area.px())));
+    let frames = in_reading_order(frames.map(|(id, record)| (id, record.drawn.area.bounds())));
     let slide = |(index, &(frame, area)): (usize, &(ElementId, Rect))| Slide {
         frame,
         index,
         count: frames.len(),
+        area,
         sight: Rect::from_center_size(area.center(), area.size() * (1.0 + MARGIN)),
     };
     frames.iter().enumerate().map(slide).collect()
+}
+
+/// Returns the slide that this person is looking at: the nearest to the middle, or the first in an overview.
+pub fn in_sight(slides: &[Slide], sight: Rect) -> Option<&Slide> {
+    let distance = |slide: &&Slide| sight.center().clamp(slide.area.min, slide.area.max).distance(sight.center());
+    let nearest = slides.iter().min_by(|one, other| distance(one).total_cmp(&distance(other)))?;
+    let is_large = (nearest.area.size() / sight.size()).max_element() > 0.5;
+    slides.iter().find(|slide| !is_large && encloses(sight, slide.area)).or(Some(nearest))
+}
+
+/// Returns a whole page, or the beginning of one that is too long to be read at once.
+pub fn readable_part(page: Rect) -> Rect {
+    Rect { max: page.max.with_y(page.max.y.min(page.min.y + 2.0 * page.width())), ..page }
 }

@@ -25,6 +25,11 @@ impl View {
         self.corner + screen / self.zoom
     }
 
+    /// Returns the part of the board that a window of this size shows.
+    pub fn sight(self, window: Vec2) -> Rect {
+        Rect::from_corners(self.corner, self.to_board(window))
+    }
+
     pub fn to_screen(self, board: Vec2) -> Vec2 {
         (board - self.corner) * self.zoom
     }

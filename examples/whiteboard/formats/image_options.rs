@@ -15,6 +15,8 @@ pub struct ImageOptions {
     /// Without a choice, a light image is transparent if the drawing's file was.
     pub is_transparent: Option<bool>,
     pub is_dark: bool,
+    /// Makes each page of a PDF document one picture.
+    pub is_flat: bool,
     /// The pixels for each of the board's. Without a choice, a PNG image has two, and an SVG image one.
     pub scale: Option<f32>,
 }

@@ -8,7 +8,7 @@ mod image_options;
 mod json;
 pub mod library;
 mod open;
-mod pdf;
+pub mod pdf;
 pub mod picture_file;
 mod png;
 mod scene;
@@ -16,21 +16,25 @@ mod svg;
 
 pub use colors::typed_color;
 pub use excalidraw::{
-    Difference, Link, Loss, check_space_for_extras, drop_transparency, fields_of, for_older_builds, is_transparent,
-    shown_part, visible_part, write_clipboard,
+    Difference, Link, Loss, check_space_for_extras, drop_transparency, fields_of, for_older_builds, had_id,
+    is_transparent, shown_part, visible_part, write_clipboard,
 };
 pub use image_options::ImageOptions;
 pub use open::{Contents, OpenError, open};
 #[cfg(not(target_arch = "wasm32"))]
 pub use open::{FILE_BYTES_MAX, read_file};
-pub use pdf::{brightness, read_pdf};
+pub use pdf::brightness;
+#[cfg(not(target_arch = "wasm32"))]
+pub use png::mipmaps;
 pub use scene::{Item, Scene, counted, renumber};
 
 use crate::{board::Rgb, drawing};
 use bevy::math::Rect;
+use pdf::PagePictures;
 
 /// The empty space around exported elements, in board pixels.
 const MARGIN_PX: f32 = 10.0;
+const PREVIEW_PAGES_MAX: usize = 30;
 
 /// Reads a drawing in Excalidraw's format.
 pub fn read(file: &[u8]) -> Result<Scene, OpenError> {
@@ -80,14 +84,21 @@ impl Format {
         background: Option<Rgb>,
         options: ImageOptions,
     ) -> Result<Vec<u8>, String> {
-        if self == Self::Excalidraw {
-            return Ok(excalidraw::write(items, background).into_bytes());
-        }
-        let drawing = (!options.omits_drawing && self != Self::Pdf).then(|| excalidraw::write(items, background));
-        let (items, paper) = options.apply(items, background);
         if self == Self::Pdf {
-            return pdf::write(&items, paper, options.scale.unwrap_or(1.0)).await;
+            return write_pdf(items, background, options).await;
         }
+        let drawing = if self == Self::Excalidraw || !options.omits_drawing {
+            Some(excalidraw::write(&PagePictures::default().replace_sheets(items).await?, background))
+        } else {
+            None
+        };
+        if self == Self::Excalidraw {
+            return Ok(drawing.unwrap_or_default().into_bytes());
+        }
+        let scale =
+            (self == Self::Png).then(|| fitting_scale(items, options.scale.unwrap_or(png::SCALE), png::SIDE_MAX_PX));
+        let items = PagePictures { scale, is_dark: options.is_dark }.replace_sheets(items).await?;
+        let (items, paper) = options.apply(&items, background);
         if self == Self::Svg {
             return Ok(svg::write(&items, paper, options.scale.unwrap_or(1.0), drawing.as_deref()).into_bytes());
         }
@@ -113,6 +124,18 @@ impl Format {
     }
 }
 
+async fn write_pdf(items: &[Item], background: Option<Rgb>, options: ImageOptions) -> Result<Vec<u8>, String> {
+    let scale = options.scale.unwrap_or(1.0);
+    // Original pages have their own colours and size.
+    let (items, paper) = if options.is_dark || scale != 1.0 {
+        options.apply(&PagePictures { scale: None, is_dark: options.is_dark }.replace_sheets(items).await?, background)
+    } else {
+        options.apply(items, background)
+    };
+    let file = pdf::write(&items, paper, scale).await?;
+    if options.is_flat { pdf::flatten(file).await } else { Ok(file) }
+}
+
 /// Returns a small PNG picture of these elements, without the drawing inside.
 pub async fn preview(
     items: &[Item],
@@ -120,8 +143,18 @@ pub async fn preview(
     options: ImageOptions,
     side_px: f32,
 ) -> Result<Vec<u8>, String> {
-    let (items, paper) = options.apply(items, background);
+    let scale = Some(fitting_scale(items, png::SCALE, side_px));
+    // Nobody can recognise the pages in a picture of very many, and drawing them would take long.
+    let is_crowded = items.iter().filter(|item| item.document.is_some()).count() > PREVIEW_PAGES_MAX;
+    let (mut items, paper) = options.apply(items, background);
+    if !is_crowded {
+        items = PagePictures { scale, is_dark: options.is_dark }.replace_sheets(&items).await?;
+    }
     png::write(&items, paper, png::SCALE, side_px).await
+}
+
+fn fitting_scale(items: &[Item], wanted: f32, side_max_px: f32) -> f32 {
+    wanted.min(side_max_px / frame(items).size().max_element())
 }
 
 fn bounds(items: &[Item]) -> Option<Rect> {

@@ -1,7 +1,7 @@
 //! Draws a board as a PNG picture, without a graphics card.
 
 use super::{
-    Item, frame,
+    Item, fitting_scale, frame,
     picture_file::{self, PictureError},
     visible_part,
 };
@@ -9,8 +9,9 @@ use crate::{
     board::{Drawn, Rgb},
     drawing::{self, Triangles, triangles},
 };
-use bevy::math::{Rect, Vec2};
+use bevy::math::{Rect, UVec2, Vec2};
 use bytes::Bytes;
+use std::borrow::Cow;
 use tiny_skia::{
     Color, ColorU8, FillRule, FilterQuality, IntSize, Paint, PathBuilder, Pattern, Pixmap, PixmapPaint, SpreadMode,
     Transform,
@@ -38,7 +39,7 @@ pub fn shrinkage(items: &[Item], chosen_scale: Option<f32>) -> Option<String> {
 /// Returns a PNG picture of these elements, which are ordered from bottom to top. Without paper, it is transparent.
 pub async fn write(items: &[Item], paper: Option<Rgb>, scale: f32, side_max_px: f32) -> Result<Vec<u8>, String> {
     let frame = frame(items);
-    let scale = scale.min(side_max_px / frame.size().max_element());
+    let scale = fitting_scale(items, scale, side_max_px);
     let size = (frame.size() * scale).ceil().clamp(Vec2::ONE, Vec2::splat(side_max_px));
     let mut canvas = Pixmap::new(size.x as u32, size.y as u32).ok_or("the picture is too large")?;
     if let Some([red, green, blue]) = paper {
@@ -75,6 +76,13 @@ pub async fn write(items: &[Item], paper: Option<Rgb>, scale: f32, side_max_px: 
 fn draw_picture(canvas: &mut Pixmap, drawn: &Drawn, picture: &Pixmap, part: Option<Rect>, transform: Transform) {
     let Drawn { area, look, clip, .. } = drawn;
     let ((corner, size), middle) = (area.uncropped(part), area.px().center());
+    // The filter reads only four pixels, and would skip thin lines.
+    let mut picture = Cow::Borrowed(picture);
+    while (size.abs() * transform.sx * 1.5).cmplt(UVec2::new(picture.width(), picture.height()).as_vec2()).all()
+        && let Some(smaller) = half_of(&picture)
+    {
+        picture = Cow::Owned(smaller);
+    }
     let place = Transform::from_scale(size.x / picture.width() as f32, size.y / picture.height() as f32)
         .post_translate(corner.x, corner.y)
         .post_concat(Transform::from_rotate_at(area.angle().to_degrees(), middle.x, middle.y));
@@ -87,10 +95,21 @@ fn draw_picture(canvas: &mut Pixmap, drawn: &Drawn, picture: &Pixmap, part: Opti
     let mut path = PathBuilder::new();
     outline.iter().take(1).for_each(|at| path.move_to(at.x, at.y));
     outline.iter().skip(1).for_each(|at| path.line_to(at.x, at.y));
-    let shader = Pattern::new(picture.as_ref(), SpreadMode::Pad, FilterQuality::Bilinear, look.opacity(), place);
+    let shader = Pattern::new((*picture).as_ref(), SpreadMode::Pad, FilterQuality::Bilinear, look.opacity(), place);
     if let Some(path) = path.finish() {
         canvas.fill_path(&path, &Paint { shader, ..Paint::default() }, FillRule::Winding, transform, None);
     }
+}
+
+fn half_of(picture: &Pixmap) -> Option<Pixmap> {
+    let mut half = Pixmap::new(picture.width() / 2, picture.height() / 2)?;
+    let scale = Transform::from_scale(
+        half.width() as f32 / picture.width() as f32,
+        half.height() as f32 / picture.height() as f32,
+    );
+    let paint = PixmapPaint { quality: FilterQuality::Bilinear, ..PixmapPaint::default() };
+    half.draw_pixmap(0, 0, picture.as_ref(), &paint, scale, None);
+    Some(half)
 }
 
 /// Returns the part of a convex polygon in which `depth` isn't negative.
@@ -129,11 +148,24 @@ fn oriented(triangles: &Triangles) -> impl Iterator<Item = [[f32; 2]; 3]> + '_ {
     })
 }
 
+/// Returns the pixels of a picture at half its size, a quarter, and so on until one side is a single pixel.
+#[cfg(not(target_arch = "wasm32"))]
+pub fn mipmaps(picture: image::RgbaImage) -> Vec<Vec<u8>> {
+    let levels = std::iter::successors(premultiplied(picture), half_of).skip(1);
+    levels.map(Pixmap::take_demultiplied).collect()
+}
+
 async fn decode(file: &[u8]) -> Result<Option<Pixmap>, PictureError> {
-    let Some(mut picture) = picture_file::decode_if_intact(file).await? else { return Ok(None) };
-    for image::Rgba([red, green, blue, alpha]) in picture.pixels_mut() {
+    Ok(picture_file::decode_if_intact(file).await?.and_then(premultiplied))
+}
+
+fn premultiplied(mut picture: image::RgbaImage) -> Option<Pixmap> {
+    for [red, green, blue, alpha] in picture.as_chunks_mut().0 {
+        if *alpha == u8::MAX {
+            continue;
+        }
         let color = ColorU8::from_rgba(*red, *green, *blue, *alpha).premultiply();
         (*red, *green, *blue) = (color.red(), color.green(), color.blue());
     }
-    Ok(IntSize::from_wh(picture.width(), picture.height()).and_then(|size| Pixmap::from_vec(picture.into_raw(), size)))
+    IntSize::from_wh(picture.width(), picture.height()).and_then(|size| Pixmap::from_vec(picture.into_raw(), size))
 }

@@ -64,9 +64,20 @@ pub struct Item {
     pub fields: Option<FileFields>,
     /// The file of a picture. Its copies share it.
     pub picture: Option<Bytes>,
+    /// The file of a sheet.
+    pub document: Option<Bytes>,
 }
 
 impl Item {
+    /// Gives a picture or a sheet its file.
+    pub fn attach(&mut self, file: Bytes) {
+        if self.drawn.sheet.is_some() {
+            self.document = Some(file);
+        } else {
+            self.picture = Some(file);
+        }
+    }
+
     /// Moves the element by a distance in board pixels. Returns `None`, and leaves it, if it would be off the board.
     pub fn shift(&mut self, by: Vec2) -> Option<()> {
         self.drawn = self.drawn.placed(self.drawn.area.moved_to(self.drawn.area.corners().0 + by)?).ok()?;
@@ -77,7 +88,7 @@ impl Item {
 impl From<Drawn> for Item {
     fn from(drawn: Drawn) -> Self {
         let (ties, groups, fields, picture) = Default::default();
-        Self { id: ElementId::random(), drawn, ties, groups, fields, picture }
+        Self { id: ElementId::random(), drawn, ties, groups, fields, picture, document: None }
     }
 }
 

@@ -91,12 +91,20 @@ pub struct Arguments {
     /// pages of a PDF document. A library goes into the window's panel of shapes
     #[arg(long, value_name = "FILE")]
     pub open: Option<PathBuf>,
+    /// Adds only these pages of a PDF document, such as 1-3,7. The others never leave this machine
+    #[arg(long, value_name = "LIST", requires = "open")]
+    pub pages: Option<String>,
+
     /// Saves the board, then exits. The ending decides on the format: .excalidraw, .png, .svg or .pdf
     #[arg(long, value_name = "FILE", value_parser = export, conflicts_with = "screenshot")]
     pub export: Option<(PathBuf, Format)>,
     /// Exports only the frame with this name, and what is inside it
     #[arg(long, value_name = "NAME", requires = "export")]
     pub frame: Option<String>,
+    /// Exports a PDF document whose pages are pictures. Only this hides what is covered
+    #[arg(long, requires = "export")]
+    pub flatten: bool,
+
     /// Exports an image without a background
     #[arg(long, requires = "export")]
     pub transparent: bool,
@@ -136,6 +144,9 @@ impl Arguments {
             clap::error::ErrorKind::DisplayHelp | clap::error::ErrorKind::DisplayVersion => error.exit(),
             _ => usage(&error),
         })?;
+        if args.flatten && !matches!(args.export, Some((_, Format::Pdf))) {
+            return Err(Failure::Usage("--flatten needs a .pdf file".into()));
+        }
         if matches!(args.export, Some((_, Format::Excalidraw))) && args.image_options() != ImageOptions::default() {
             return Err(Failure::Usage(
                 "--transparent, --dark, --scale and --without-drawing need a .png, .svg or .pdf file".into(),
@@ -171,7 +182,13 @@ impl Arguments {
 
     pub fn image_options(&self) -> ImageOptions {
         let is_transparent = self.transparent.then_some(true);
-        ImageOptions { omits_drawing: self.without_drawing, is_transparent, is_dark: self.dark, scale: self.scale }
+        ImageOptions {
+            omits_drawing: self.without_drawing,
+            is_transparent,
+            is_dark: self.dark,
+            is_flat: self.flatten,
+            scale: self.scale,
+        }
     }
 
     /// Returns how to share the board. A link that came from a page goes on leading there.

@@ -2,7 +2,7 @@
 
 use super::errors::Failure;
 use crate::{
-    board::{Board, Drafts, ElementId},
+    board::{Board, Drafts, ElementId, sheets::Sheet},
     editor::{Locked, Shown, with_contents},
     formats::{Format, counted},
     transfer::{
@@ -115,7 +115,9 @@ fn begin(
 
 fn frame_with_contents(name: &str, board: &Board, shown: &Shown) -> Result<BTreeSet<ElementId>, String> {
     let frames = shown.unsorted(board).filter(|(_, record)| record.drawn.is_frame());
-    let named = frames.filter(|(_, frame)| frame.drawn.text.as_ref().is_some_and(|text| text.as_str() == name));
+    // A page's name needs its document only if there are several.
+    let is_meant = |text: &str| text == name || Sheet::split_name(text).0 == name;
+    let named = frames.filter(|(_, frame)| frame.drawn.text.as_ref().is_some_and(|text| is_meant(text.as_str())));
     let named: BTreeSet<_> = named.map(|(id, _)| id).collect();
     match named.len() {
         0 => Err(format!("the board has no frame named {name:?}")),

@@ -4,7 +4,11 @@ use super::{cli::Arguments, errors::Failure, export::Gaps};
 use crate::{
     board::Stroke,
     editor::Opened,
-    formats::{self, Contents, FILE_BYTES_MAX, OpenError, Scene},
+    formats::{
+        self, Contents, FILE_BYTES_MAX, OpenError, Scene,
+        pdf::{Document, Reader, page_ranges, page_warning},
+    },
+    platform::pdf_worker::messages::Drawing,
     transfer::{
         draw_queue::DrawQueue,
         pictures::{self, PictureQueue},
@@ -13,6 +17,9 @@ use crate::{
 use std::path::{Path, PathBuf};
 
 const ONLY_A_PICTURE: &str = "a picture without a drawing inside; add it with --paste";
+
+/// The size at which a page is drawn only to find out what it lacks.
+const TRIAL_PX: u16 = 32;
 
 pub struct Inputs {
     pub elements: DrawQueue,
@@ -49,6 +56,8 @@ impl Inputs {
 fn scene(path: &Path, args: &Arguments) -> Result<(Scene, Option<Vec<u8>>), OpenError> {
     let file = formats::read_file(path, FILE_BYTES_MAX)?;
     let scene = match formats::open(&file) {
+        Ok(Contents::Pdf) => bevy::tasks::block_on(pages(path, file, args))?,
+        Ok(_) if args.pages.is_some() => return Err(OpenError::OtherKind("not a PDF document; leave out --pages")),
         Ok(Contents::Library(_)) if !args.headless && !args.is_for_script() => {
             return Ok((Scene::default(), Some(file)));
         }
@@ -56,11 +65,30 @@ fn scene(path: &Path, args: &Arguments) -> Result<(Scene, Option<Vec<u8>>), Open
         Err(OpenError::Library(_)) if args.headless || args.is_for_script() => formats::read(&file)?,
         Ok(Contents::Scene(scene)) => scene,
         Ok(Contents::Strokes(strokes)) => Scene::from_iter(strokes),
-        Ok(Contents::Pdf) => bevy::tasks::block_on(formats::read_pdf(file))?,
+
         Ok(Contents::Picture) => return Err(OpenError::OtherKind(ONLY_A_PICTURE)),
         Err(error) => return Err(error),
     };
     Ok((scene, None))
+}
+
+async fn pages(path: &Path, file: Vec<u8>, args: &Arguments) -> Result<Scene, OpenError> {
+    let document = Document::open(&path.file_name().unwrap_or_default().to_string_lossy(), file).await?;
+    let chosen =
+        page_ranges::parse(args.pages.as_deref().unwrap_or("1-"), document.sizes.len()).map_err(OpenError::Pages)?;
+    let scene = document.take(chosen.into_iter().collect()).await?;
+    // A window reports what a page lacks when it shows that page.
+    if args.headless || args.is_for_script() {
+        let mut reader = Reader::default();
+        for (page, item) in (0..).zip(&scene.items) {
+            let Some(file) = &item.document else { continue };
+            let trial = Drawing { page, page_size: [TRIAL_PX.into(); 2], size: [TRIAL_PX; 2], ..Drawing::default() };
+            if let Some(warning) = page_warning(item.drawn.name(), &reader.draw(file, trial).await) {
+                eprintln!("whiteboard: {}: {warning}.", path.display());
+            }
+        }
+    }
+    Ok(scene)
 }
 
 fn strokes(path: &Path) -> Result<Vec<Stroke>, OpenError> {

@@ -8,6 +8,7 @@ pub mod export;
 pub mod folder;
 pub mod headless;
 pub mod inputs;
+pub mod join;
 pub mod measure;
 pub mod name_file;
 pub mod output;
@@ -61,7 +62,7 @@ fn run() -> Result<AppExit, errors::Failure> {
         app.add_systems(Startup, show);
     }
     if let Some(file) = library {
-        app.world().resource::<Inbox>().push(FileDrag::Dropped(Ok(file)));
+        app.world().resource::<Inbox>().push(FileDrag::Dropped(Ok(file.into())));
     }
     if let Some(permission) = args.code {
         session::print_code(&mut app, permission);

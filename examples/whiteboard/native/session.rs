@@ -7,6 +7,7 @@ use super::{
     errors::Failure,
     export::ExportPlugin,
     folder::Folder,
+    join::{Found, find_board},
     name_file::keep_name,
     output::Output,
     setup::Setup,
@@ -46,7 +47,7 @@ use std::{
 const SERVER_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Resource)]
-struct CommandLine(Arguments);
+pub struct CommandLine(pub Arguments);
 
 /// The signaling server that a first visit needs, and when this peer began trying to reach it.
 #[derive(Resource)]
@@ -85,11 +86,15 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
     if args.broadcast {
         app.add_observer(sharing::broadcast_at_start);
     }
+    if !args.headless && !args.board_only {
+        app.add_systems(Update, find_board.before(switch_boards));
+    }
     let mut setup = Some(setup);
     app.add_plugins(ContinuationPlugin)
         .add_message::<StartOwnBoard>()
         .add_message::<OpenBoard>()
         .init_resource::<Output>()
+        .init_resource::<Found>()
         .add_observer(|_: On<Upgraded>| eprintln!("whiteboard: {}", crate::panels::UPGRADED))
         .insert_resource(args.sharing())
         .insert_resource(CommandLine(args))
@@ -130,7 +135,7 @@ fn enter(commands: &mut Commands, setup: Setup) {
     commands.spawn(room);
 }
 
-/// Leaves the board for a new one of this person's own, or for one from the list.
+/// Leaves the board for a new one of this person's own, for one from the list, or for one that they join.
 fn switch_boards(
     (mut starts, mut openings): (MessageReader<StartOwnBoard>, MessageReader<OpenBoard>),
     mut commands: Commands,
@@ -139,9 +144,11 @@ fn switch_boards(
     (args, continuation): (Res<CommandLine>, Res<Continuation>),
     (mut drafts, mut elements, mut pictures): (ResMut<Drafts>, ResMut<DrawQueue>, ResMut<PictureQueue>),
     mut notice: ResMut<Notice>,
+    mut found: ResMut<Found>,
 ) {
     let chosen = openings.read().last().map(|opening| Path::new(&opening.0));
     let setup = match chosen {
+        _ if let Some(setup) = found.0.take() => Ok(setup),
         _ if starts.read().count() > 0 => Setup::own_board(&args.0, &continuation.folder),
         Some(folder) if folder != continuation.folder.path() => Setup::in_folder(&args.0, folder),
         _ => return,

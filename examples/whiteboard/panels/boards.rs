@@ -80,8 +80,7 @@ pub fn show(
             }
         });
         if may_be_deleted.0 {
-            let warning = ui.scope(|ui| widgets::fact(ui, tokens, Icon::Alert, MayBeDeleted::WARNING));
-            super::controls::name(&warning.response.interact(Sense::click()), "Warning");
+            widgets::warning(ui, tokens, MayBeDeleted::WARNING);
         }
     });
     if !stays || matches!(choice, Some(Choice::New | Choice::Duplicate | Choice::Open(_))) {

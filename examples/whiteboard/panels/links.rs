@@ -1,4 +1,4 @@
-//! The badges of elements with links. A click on a badge opens its link.
+//! The badges of elements with links. A click on a badge opens its link, or goes to the element that it names.
 
 use super::{
     icons::{self, Icon},
@@ -7,9 +7,10 @@ use super::{
 use crate::{
     board::{Board, ElementId, Extras, FileFields},
     drawing::{self, theme::Theme},
-    editor::{Notice, Shown, View},
-    formats::{Link, fields_of},
+    editor::{Notice, Shown, View, free_area},
+    formats::{Link, fields_of, had_id},
     platform::open_link,
+    tools::fit,
 };
 use bevy::prelude::*;
 use bevy_egui::{
@@ -24,7 +25,7 @@ const BADGES_MAX: usize = 100;
 
 pub fn show(
     mut contexts: EguiContexts,
-    (theme, view, board, shown): (Res<Theme>, Res<View>, Res<Board>, Res<Shown>),
+    (theme, mut view, board, shown): (Res<Theme>, ResMut<View>, Res<Board>, Res<Shown>),
     changed: Query<&ElementId, Or<(Changed<FileFields>, Changed<Extras>)>>,
     mut links: Local<BTreeMap<ElementId, Link>>,
     mut notice: ResMut<Notice>,
@@ -38,8 +39,9 @@ pub fn show(
     }
     let (context, tokens) = (&*contexts.ctx_mut()?, theme.tokens());
     let window = context.content_rect();
+    let seen = *view;
     let in_sight = links.iter().filter_map(|(id, link)| {
-        let area = view.area_on_screen(drawing::bounds(&shown.get(&board, *id)?.drawn));
+        let area = seen.area_on_screen(drawing::bounds(&shown.get(&board, *id)?.drawn));
         (window.intersects(area) && area.size().max_elem() >= BADGE_PX).then_some((link, area))
     });
     let id = |number: usize| Id::new(("link", number));
@@ -68,6 +70,10 @@ pub fn show(
                 painter.galley(area.center() - text.size() / 2.0, text, tokens.weak_text);
             }
             if response.on_hover_cursor(CursorIcon::PointingHand).on_hover_text(&link.address).clicked() {
+                if let Some(area) = link.element().and_then(|id| area_of(id, &board, &shown)) {
+                    *view = fit(&[area], free_area(Vec2::new(window.width(), window.height())));
+                    return;
+                }
                 let target = link.target().ok_or_else(|| "it isn't a web page or a mail address".to_owned());
                 if let Err(reason) = target.and_then(|target| open_link(&target)) {
                     notice.show(format!("This link can't be opened: {reason}"));
@@ -76,4 +82,10 @@ pub fn show(
         });
     }
     Ok(())
+}
+
+fn area_of(id: &str, board: &Board, shown: &Shown) -> Option<Rect> {
+    let named =
+        shown.unsorted(board).filter(|(_, record)| record.fields.as_ref().is_some_and(|fields| had_id(fields, id)));
+    named.map(|(_, record)| record.drawn.bounds()).reduce(|all, area| all.union(area))
 }

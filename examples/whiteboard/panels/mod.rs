@@ -8,6 +8,7 @@ mod boards;
 mod bring_back;
 #[cfg(target_arch = "wasm32")]
 pub mod browser;
+mod choose_pages;
 mod commands;
 mod confirm;
 mod continue_board;
@@ -21,6 +22,7 @@ mod fonts;
 mod going_on;
 mod help;
 mod icons;
+mod join;
 mod join_notice;
 mod library;
 mod line_field;
@@ -42,6 +44,7 @@ mod selection;
 #[cfg(not(target_arch = "wasm32"))]
 mod shaped_field;
 mod share;
+mod slides;
 mod status;
 mod status_text;
 mod together;
@@ -127,7 +130,15 @@ impl Plugin for PanelsPlugin {
                     // Closes its text field before another panel opens one.
                     (ask_name::show, writing::show).chain(),
                     (people::show, boards::show, share::show, help::show, export::show, menu::show),
-                    (search::show, commands::show, library::show, ask::show),
+                    (
+                        search::show,
+                        commands::show,
+                        library::show,
+                        ask::show,
+                        join::show,
+                        choose_pages::show,
+                        slides::show,
+                    ),
                     (
                         confirm::show,
                         continue_board::show,
@@ -157,8 +168,9 @@ fn is_present(board: crate::editor::SeenBoard) -> bool {
     !board.is_past()
 }
 
-fn are_shown(hidden: Res<Hidden>) -> bool {
-    !hidden.0
+/// A slideshow has the tools that it needs in its own bar.
+fn are_shown(hidden: Res<Hidden>, show: Res<crate::editor::slides::Slideshow>) -> bool {
+    !hidden.0 && show.0.is_none()
 }
 
 /// Returns where the [`free_area`] ends at the moment. On a phone, the properties can be much taller than usual.
@@ -172,7 +184,7 @@ pub fn free_bottom(context: &egui::Context) -> f32 {
 /// Floating panels without a backdrop close when the person continues drawing.
 fn close_when_drawing(pointer: Res<Pointer>, mut open: ResMut<Open>) {
     let pressed = pointer.motions.iter().any(|(_, motion, _)| matches!(motion, Motion::Press(_)));
-    if pressed && !open.covers_board() {
+    if pressed && !open.covers_board() && *open != Open::Slides {
         open.set_if_neq(Open::Nothing);
     }
 }

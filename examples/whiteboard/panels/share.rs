@@ -29,11 +29,11 @@ use bevy_quorum::{feed::Audience, prelude::*, saved::SaveStatus};
 const SIGNALING: &str = "A signaling server introduces your devices to each other. It sees their network addresses and \
     a room number. It can't read what you draw.";
 
-const ONLINE: &str = "Nostr relays and STUN servers, run by strangers, introduce your devices to each other. They see \
+const ONLINE: &str = "The public servers are Nostr relays and STUN servers, which do the same. They see \
     network addresses and who meets whom. They can't read what you draw.";
 
-const CODES: &str =
-    "A code works for ten minutes. People type it under Share on the page, or start the program with it.";
+const PUBLIC_SERVERS: &str = "Strangers run them. They see who meets whom, but not what you draw.";
+const CODES: &str = "A code works for ten minutes. People type it in the menu, under Join a board.";
 
 const PEER_TO_PEER: &str = "Strokes travel encrypted from device to device. No server stores them.";
 
@@ -41,7 +41,7 @@ const ON_SERVER: &str = "The server keeps an encrypted copy of the board. It can
 
 const SERVER_LOST: &str = "No server answers, so nobody new can join right now. Everybody here can go on drawing.";
 
-const SERVER_FULL: &str = "The signaling server is full, so nobody new can join right now. Everybody here can go on \
+const SERVER_FULL: &str = "The server is full, so nobody new can join right now. Everybody here can go on \
     drawing.";
 
 const TOO_FEW_HERE: &str = "Nobody new can join until more of the people who store this board are back. You can go on \
@@ -91,10 +91,8 @@ pub fn show(
             Some(false) => continues = widgets::quiet_button(ui, tokens, "Continue on a board of your own…").clicked(),
             None => {}
         }
-        #[cfg(target_arch = "wasm32")]
         if widgets::quiet_button(ui, tokens, "Join another board with a link or a code…").clicked() {
-            commands.write(Command::Close);
-            bevy_quorum::page::ask_for_link();
+            commands.write(Command::Toggle(Open::Join));
         }
         ui.add_space(6.0);
         room.zip(save_status).into_iter().for_each(|(room, status)| saving.show(ui, tokens, room, status, &mut notice));
@@ -148,9 +146,8 @@ fn codes(ui: &mut Ui, tokens: &Tokens, room: &Room, notice: &mut Notice) {
 fn facts(ui: &mut Ui, tokens: &Tokens, room: Option<&Room>, is_on_server: bool) {
     fact(ui, tokens, Icon::Check, "No server sees the key after the #.");
     fact(ui, tokens, Icon::Check, if is_on_server { ON_SERVER } else { PEER_TO_PEER });
-    if !room.and_then(Room::invitation).is_some_and(Invitation::is_online) {
-        fact(ui, tokens, Icon::Help, SIGNALING);
-    }
+    let details = ui.collapsing("Details", |ui| [SIGNALING, ONLINE].map(|text| fact(ui, tokens, Icon::Help, text)));
+    super::controls::name(&details.header_response, "Details");
     match room.map(|room| &room.status().rendezvous) {
         Some(RendezvousState::Lost(_)) => fact(ui, tokens, Icon::Alert, SERVER_LOST),
         Some(RendezvousState::Full(_)) => fact(ui, tokens, Icon::Alert, SERVER_FULL),
@@ -196,7 +193,7 @@ fn online_switch(ui: &mut Ui, tokens: &Tokens, room: &Room, sharing: &Sharing, n
             Err(error) => notice.show(format!("That didn't work: {error}.")),
         }
     }
-    ui.label(RichText::new(ONLINE).size(12.0).color(tokens.weak_text));
+    ui.label(RichText::new(PUBLIC_SERVERS).size(12.0).color(tokens.weak_text));
 }
 
 /// The links that this person can give to others.

@@ -17,6 +17,7 @@ use bevy_egui::{
     egui::{Align2, Context, Id, vec2},
 };
 
+pub const PANEL: &str = "toolbar";
 /// The width of the toolbar in a wide window.
 pub const WIDTH_PX: f32 = TOOLS.len() as f32 * (widgets::BUTTON_PX + GAP_PX) - GAP_PX + widgets::FRAME_WIDTH_PX;
 const GAP_PX: f32 = 4.0;
@@ -26,7 +27,7 @@ const FURTHER: [(Command, Icon); 3] = [
     (Command::Take(Tool::Frame), Icon::Frame),
     (Command::Toggle(Open::Library), Icon::Library),
 ];
-const FURTHER_FROM_PX: f32 = 1000.0;
+pub const FURTHER_FROM_PX: f32 = 1000.0;
 
 const TOOLS: [(Tool, Icon); 12] = [
     (Tool::Hand, Icon::Hand),
@@ -85,7 +86,7 @@ pub fn show(
         Screen::Phone => (Align2::CENTER_BOTTOM, 0.0),
         Screen::Sideways => (Align2::LEFT_BOTTOM, 0.0),
     };
-    widgets::panel_at(context, tokens, "toolbar", edge, vec2(-left, 0.0), |ui| {
+    widgets::panel_at(context, tokens, PANEL, edge, vec2(-left, 0.0), |ui| {
         ui.horizontal(|ui| {
             ui.spacing_mut().item_spacing.x = if is_phone { 0.0 } else { GAP_PX };
             let tools = TOOLS.into_iter().filter(|(tool, _)| !is_phone || is_on_phones(*tool, &toolbox));

@@ -9,22 +9,32 @@ use crate::{
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
-    egui::{Align2, Frame, Label, Margin},
+    egui::{Align2, Frame, Label, Margin, Sense},
 };
 use bevy_quorum::prelude::*;
+use std::time::Duration;
+use web_time::Instant;
 
 const MAY_ONLY_WATCH: &str = "You can watch this board. To draw too, ask somebody who draws here.";
 const IS_READ_ONLY: &str = "You are only looking around.";
 const PADDING_PX: i8 = 7;
+/// How long somebody who may only watch is told so.
+const HINT_TIME: Duration = Duration::from_secs(8);
 
 pub fn show(
     mut contexts: EguiContexts,
     rooms: Query<(&Room, &RoomState)>,
     (theme, toolbox): (Res<Theme>, Res<Toolbox>),
     mut commands: MessageWriter<Command>,
+    mut since: Local<Option<Instant>>,
 ) -> Result {
     let has_failed = rooms.iter().any(|(_, state)| matches!(state, RoomState::Failed(_)));
     if !toolbox.only_watches || has_failed {
+        *since = None;
+        return Ok(());
+    }
+    let has_no_choice = !toolbox.is_read_only || !rooms.iter().all(|(room, _)| may_draw(room));
+    if has_no_choice && since.get_or_insert_with(Instant::now).elapsed() > HINT_TIME {
         return Ok(());
     }
     let context = contexts.ctx_mut()?;
@@ -33,8 +43,9 @@ pub fn show(
     widgets::panel_in_row(context, theme.tokens(), "watching", edge, 1, |ui| {
         Frame::new().inner_margin(Margin::symmetric(PADDING_PX, 2)).show(ui, |ui| {
             ui.set_max_width(width);
-            if !toolbox.is_read_only || !rooms.iter().all(|(room, _)| may_draw(room)) {
-                ui.add(Label::new(MAY_ONLY_WATCH).wrap());
+            if has_no_choice {
+                let hint = ui.add(Label::new(MAY_ONLY_WATCH).wrap().sense(Sense::click()));
+                super::controls::name(&hint, "You can watch");
                 return;
             }
             ui.horizontal(|ui| {

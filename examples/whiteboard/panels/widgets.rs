@@ -265,6 +265,12 @@ pub fn fact(ui: &mut Ui, tokens: &Tokens, icon: Icon, text: &str) {
     ui.add_space(3.0);
 }
 
+/// Shows bad news, under a name that tests can wait for.
+pub fn warning(ui: &mut Ui, tokens: &Tokens, text: &str) {
+    let shown = ui.scope(|ui| fact(ui, tokens, Icon::Alert, text));
+    controls::name(&shown.response.interact(Sense::click()), "Warning");
+}
+
 /// Shows a dialog in the middle of the window. Returns `false` once it is closed with its close button or a click
 /// outside it.
 pub fn dialog(context: &Context, tokens: &Tokens, title: &str, width: f32, add: impl FnOnce(&mut Ui)) -> bool {

@@ -1,13 +1,17 @@
-//! The converter as a module for a page's worker. Natively, it converts its standard input.
+//! The reader as a module for a page's worker. The native whiteboard contains the reader itself.
 
-fn main() {
-    #[cfg(not(target_arch = "wasm32"))]
-    bevy_quorum_pdf_pages::serve().expect("the standard input and output are open");
-}
+fn main() {}
 
-/// See [`bevy_quorum_pdf_pages::answer`].
+/// Returns the encoded answer to an encoded request.
 #[cfg(target_arch = "wasm32")]
 #[wasm_bindgen::prelude::wasm_bindgen]
-pub fn answer(file: Vec<u8>) -> String {
-    bevy_quorum_pdf_pages::answer(file)
+pub fn answer(request: &[u8]) -> Option<Vec<u8>> {
+    use bevy_quorum_pdf_pages::{Reader, messages};
+    use std::cell::RefCell;
+
+    thread_local! {
+        static READER: RefCell<Reader> = RefCell::default();
+    }
+    let request = messages::decode(request)?;
+    Some(READER.with_borrow_mut(|reader| reader.answer(request)))
 }

@@ -4,6 +4,7 @@
 pub mod browser;
 mod clipboard;
 pub mod download;
+mod full_screen;
 pub mod job;
 pub mod library_store;
 pub mod log;
@@ -13,6 +14,7 @@ mod waker;
 
 pub use clipboard::{Clip, Clipboard};
 
+pub use full_screen::set_full_screen;
 pub use open_link::open_link;
 pub use waker::waker;
 

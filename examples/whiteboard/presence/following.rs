@@ -167,7 +167,7 @@ pub fn send(
     let me = rooms.iter().find_map(|room| room.status().node);
     let is_watched = following.leader().is_none() && me.is_some_and(|me| people.followers(me).next().is_some());
     // A window of another shape can show the slide larger than this whole window.
-    let slide = show.0.map(|slide| slide.sight).filter(|sight| fitted(*sight, window.size()) == *view);
+    let slide = show.0.filter(|slide| fitted(slide.area, window.size()) == *view).map(|slide| slide.sight);
     pacer.keep_repeating(Outlook {
         sight: is_watched
             .then(|| Sight::of(slide.unwrap_or(Rect::from_corners(view.corner, view.to_board(window.size()))))),

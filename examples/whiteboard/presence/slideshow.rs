@@ -5,13 +5,13 @@ use crate::{
     board::may_draw,
     editor::{
         Command, Notice, Open, SeenBoard, Selection, Shown, Tool, Toolbox, View, Writing,
-        slides::{Slideshow, slides},
+        slides::{Slideshow, in_sight, slides},
     },
 };
 use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_quorum::prelude::*;
 
-/// Begins at the selected frame, or at the first one.
+/// Begins at the selected frame, or at the one in sight.
 pub fn present(
     mut commands: MessageReader<Command>,
     (board, shown, open, writing): (SeenBoard, Res<Shown>, Res<Open>, Res<Writing>),
@@ -35,13 +35,14 @@ pub fn present(
     let all = if is_wanted { slides(&board, &shown) } else { Vec::new() };
     // Others may add, move and delete frames meanwhile.
     let is_current = |frame| show.0.map_or(selection.ids().contains(&frame), |slide| slide.frame == frame);
-    let index = all.iter().find(|slide| is_current(slide.frame)).or(show.0.as_ref()).map_or(0, |slide| slide.index);
+    let current = all.iter().find(|slide| is_current(slide.frame)).or(show.0.as_ref());
+    let index = current.or_else(|| in_sight(&all, view.sight(window.size()))).map_or(0, |slide| slide.index);
     let next = all.get(index.saturating_add_signed(step.unwrap_or(0))).or(all.last()).copied();
     let is_resized = std::mem::replace(&mut *size, window.size()) != window.size();
     if let Some(next) =
         next.filter(|next| step.is_some() || is_resized || show.0.is_none_or(|it| it.frame != next.frame))
     {
-        *view = fitted(next.sight, window.size());
+        *view = fitted(next.area, window.size());
     }
     match (std::mem::replace(&mut show.0, next), next) {
         (None, Some(_)) => {

@@ -30,6 +30,10 @@ pub fn save(card: &Card) -> Result<(), String> {
     store(cards)
 }
 
+pub fn card(link: &str) -> Option<Card> {
+    list(&()).into_iter().find(|card| board_of(&card.place) == board_of(link))
+}
+
 pub fn list(_: &Here) -> Vec<Card> {
     let json = local_storage().and_then(|storage| storage.get_item(KEY).ok()?);
     json.and_then(|json| serde_json::from_str(&json).ok()).map(newest_first).unwrap_or_default()

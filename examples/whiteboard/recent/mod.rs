@@ -1,5 +1,6 @@
 //! The boards that this person has opened. Each has a card with names and a small picture, so that they find it again.
 
+mod last_view;
 #[cfg(not(target_arch = "wasm32"))]
 mod on_disk;
 
@@ -17,7 +18,7 @@ pub use store::{Here, delete, list, place};
 use crate::{
     board::{Board, Kind, Rgb, ShapeKind, Stroke, Title, Version},
     drawing::font_size,
-    editor::{CanvasSystems, Open, People, loading::Loading},
+    editor::{CanvasSystems, Open, People, ToolSystems, View, loading::Loading},
 };
 use bevy::prelude::*;
 use bevy_quorum::{
@@ -31,6 +32,8 @@ use web_time::{Instant, SystemTime};
 
 /// How often the card of the open board is updated. Opening the list updates it, too.
 const INTERVAL: Duration = Duration::from_secs(10);
+/// So does a view that has rested for this long.
+const VIEW_REST: Duration = Duration::from_secs(1);
 /// The maximum number of names on a card.
 const NAMES_MAX: usize = 3;
 /// The maximum length of a title. Longer ones wouldn't fit on a card.
@@ -78,6 +81,8 @@ pub struct Card {
     /// When the board was last open, in seconds since 1970.
     pub opened: u64,
     pub lines: Vec<Line>,
+    #[serde(default)]
+    pub view: Option<last_view::LastView>,
 }
 
 /// A stroke in the small picture. Its coordinates are fractions of the picture's longer side, in steps of 1/255.
@@ -95,6 +100,7 @@ impl Plugin for BoardsPlugin {
         // The tools open the list before the canvas is drawn, and its panel reads the cards in the same frame.
         app.add_message::<OpenBoard>()
             .init_resource::<MayBeDeleted>()
+            .add_systems(Update, last_view::restore.after(ToolSystems::Choose).before(ToolSystems::Act))
             .add_systems(Update, remember.after(CanvasSystems::Draw));
     }
 }
@@ -104,6 +110,9 @@ fn remember(
     (here, titles): (store::Here, Query<&Title>),
     (board, people, loading, open): (Res<Board>, Res<People>, Res<Loading>, Res<Open>),
     mut saved: Local<Option<(String, Option<Title>, Version, Instant)>>,
+    view: Res<View>,
+    mut moved_at: Local<Option<Instant>>,
+    mut closings: MessageReader<bevy::window::WindowCloseRequested>,
 ) {
     let Some(room) = rooms.iter().next().filter(|room| loading.is_done() && !room.is_watcher()) else { return };
     let Some(place) = store::place(room, &here) else { return };
@@ -111,8 +120,13 @@ fn remember(
     let is_current = saved.as_ref().is_some_and(|(known, known_name, version, when)| {
         (known, known_name.as_ref()) == (&place, name) && (*version == board.version() || when.elapsed() < INTERVAL)
     });
+    if view.is_changed() {
+        *moved_at = Some(Instant::now());
+    }
+    let is_closing = closings.read().count() > 0;
+    let has_moved = moved_at.take_if(|time| is_closing || time.elapsed() >= VIEW_REST).is_some();
     // Nobody looks for an empty board without a name.
-    if is_current && !opens_list || board.is_empty() && name.is_none() {
+    if is_current && !opens_list && !has_moved || board.is_empty() && name.is_none() {
         return;
     }
     let mut names = people.names_without(room.status().node);
@@ -122,6 +136,7 @@ fn remember(
         is_shared: !names.is_empty() && room.status().voters.len() + room.status().learners.len() > 1,
         people: names,
         opened: now(),
+        view: Some((*view).into()),
         title: name.map(|name| name.0.clone()).or_else(|| title(&board)),
         lines: small_picture(&lines(&board)),
     };

@@ -33,6 +33,10 @@ pub fn save(card: &Card) -> io::Result<()> {
     fs::write(Path::new(&card.place).join(CARD_FILE), serde_json::to_vec(card)?)
 }
 
+pub fn card(place: &str) -> Option<Card> {
+    read(Path::new(place))
+}
+
 /// Lists the boards next to the open one.
 pub fn list(here: &Here) -> Vec<Card> {
     here.0.parent().map(cards_in).unwrap_or_default()

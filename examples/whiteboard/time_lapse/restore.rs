@@ -2,7 +2,7 @@
 
 use super::TimeLapse;
 use crate::{
-    board::{Board, Drafts, ElementId, Picture, Record, history::AnnounceRestore},
+    board::{Board, Drafts, ElementId, Record, history::AnnounceRestore},
     editor::{Notice, Past, arrivals::Names},
     transfer::draw_queue::is_backed_up,
 };
@@ -87,7 +87,7 @@ impl Restoring {
 /// Proposes a restore as fast as the room commits it, and then returns to the present.
 pub fn propose(
     (mut lapse, mut past): (ResMut<TimeLapse>, ResMut<Past>),
-    (rooms, files, now): (Query<&Room>, Query<&Blob, With<Picture>>, Res<Board>),
+    (rooms, files, now): (Query<&Room>, Query<&Blob, With<ElementId>>, Res<Board>),
     (mut drafts, mut notice): (ResMut<Drafts>, ResMut<Notice>),
     mut redraw: MessageWriter<RequestRedraw>,
 ) {

@@ -1,10 +1,12 @@
 //! Copies and pastes elements, in the format of Excalidraw's clipboard.
 
-use super::copies::Copies;
-use crate::editor::draft;
+use super::{copies::Copies, pasted_text};
 use crate::{
     board::Drafts,
-    editor::{Notice, Pointer, Selection, Tool, Toolbox, View},
+    editor::{
+        Notice, Open, Pointer, Selection, Tool, Toolbox, View,
+        joining::{Joining, invitation_in},
+    },
     formats::{self, Difference, Scene, library::Library},
     transfer::{
         dropped_files::{FileDrag, Inbox, check_size},
@@ -57,9 +59,8 @@ impl Clipboard {
                 return None;
             }
             Err(_) => {
-                let drawn = draft::drawn(text, Vec2::ZERO, toolbox.text_size(), toolbox.look)?;
                 let differences = Difference::of_text(text, &toolbox.look).collect();
-                Scene { items: vec![drawn.into()], differences, ..default() }
+                Scene { items: pasted_text::elements(text, toolbox.look)?, differences, ..default() }
             }
         };
         if let Some(warning) = scene.warning() {
@@ -86,6 +87,8 @@ pub fn paste(
     (mut clipboard, view, mut notice): (ResMut<Clipboard>, Res<View>, ResMut<Notice>),
     (rooms, window): (Query<&Room>, Single<&Window, With<PrimaryWindow>>),
     (pointer, inbox, waker): (Res<Pointer>, Option<Res<Inbox>>, Option<Res<AppWaker>>),
+    mut joining: ResMut<Joining>,
+    mut open: ResMut<Open>,
 ) {
     let Some(room) = rooms.iter().next().filter(|_| !toolbox.only_watches) else { return pasted.clear() };
     let mut ready = Vec::new();
@@ -96,7 +99,14 @@ pub fn paste(
                 if let Some(inbox) = &inbox
                     && !matches!(Library::read(text), Ok(None)) =>
             {
-                inbox.push(FileDrag::Dropped(Ok(text.clone().into_bytes())));
+                inbox.push(FileDrag::Dropped(Ok(text.clone().into_bytes().into())));
+            }
+            FileDrag::Pasted(text)
+                if !text.starts_with('{')
+                    && let Some(link) = invitation_in(text) =>
+            {
+                joining.pasted = Some(link.to_owned());
+                *open = Open::Join;
             }
             FileDrag::Pasted(text) | FileDrag::Placed(text, _) if !clipboard.texts.contains(text) => {
                 if let Some(scene) = Clipboard::elements(text, &toolbox, &mut notice) {

@@ -22,6 +22,8 @@ impl Desk {
             app.init_resource::<Selection>()
                 .init_resource::<Pointer>()
                 .init_resource::<Toolbox>()
+                .init_resource::<Open>()
+                .init_resource::<Joining>()
                 .init_resource::<View>();
             app.add_systems(Update, (paste, draw_next).chain());
             app.world_mut().spawn((Window::default(), PrimaryWindow));

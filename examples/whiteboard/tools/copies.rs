@@ -1,7 +1,10 @@
 //! Copies of elements, for duplicating and pasting.
 
 use crate::{
-    board::{AddPicture, Board, Drafts, ElementId, Kind, Record},
+    board::{
+        AddPicture, Board, Drafts, ElementId, Kind, Record,
+        sheets::{AddSheets, DOCUMENT_KIND, NewSheet},
+    },
     editor::{Locked, Notice, Selection, Shown, with_contents},
     formats::{Item, picture_file::extension, renumber},
 };
@@ -17,7 +20,7 @@ pub struct Copies(Vec<Copied>);
 #[derive(Clone, Debug)]
 struct Copied {
     item: Item,
-    /// The file of a picture.
+    /// The file of a picture, or the document of a sheet.
     file: Option<Blob>,
 }
 
@@ -49,13 +52,15 @@ impl Copies {
     /// Keeps the bytes of a picture, which other boards and programs need.
     pub fn keep_picture(&mut self, blob: BlobId, bytes: &Bytes) {
         for copied in self.0.iter_mut().filter(|copied| copied.file.as_ref().is_some_and(|file| file.id() == blob)) {
-            copied.item.picture = Some(bytes.clone());
+            copied.item.attach(bytes.clone());
         }
     }
 
     /// Returns the elements for other programs, without the pictures whose bytes are missing.
     pub fn items(&self) -> Vec<Item> {
-        let complete = self.0.iter().filter(|copied| copied.file.is_none() || copied.item.picture.is_some());
+        let complete = self.0.iter().filter(|copied| {
+            copied.file.is_none() || copied.item.picture.is_some() || copied.item.drawn.sheet.is_some()
+        });
         complete.map(|copied| copied.item.clone()).collect()
     }
 
@@ -93,18 +98,28 @@ impl Copies {
             let mut item = item.clone();
             item.shift(by).map(|()| (item, file.clone()))
         });
-        let (items, files): (Vec<_>, Vec<_>) = moved.unzip();
+        let mut moved: Vec<_> = moved.collect();
+        // Writing is pinned to the sheets that are there already.
+        moved.sort_by_key(|(item, _)| item.drawn.sheet.is_none());
+        let (items, files): (Vec<_>, Vec<_>) = moved.into_iter().unzip();
         let (mut added, mut kept, mut shared) = (Vec::new(), Vec::new(), HashMap::new());
-        for (Item { id, drawn, groups, fields, picture, .. }, mut file) in renumber(items).zip(files) {
+        for (Item { id, drawn, groups, fields, picture, document, .. }, mut file) in renumber(items).zip(files) {
             let continued = !added.is_empty();
             // The picture may come from another board. Its copies share their bytes, which are hashed only once.
-            if let Some(bytes) = picture {
+            if let Some(bytes) = picture.or(document) {
+                let kind = if drawn.sheet.is_some() { DOCUMENT_KIND } else { extension(&bytes) };
                 let known = shared.remove(&bytes.as_ptr());
-                let blob = known.map_or_else(|| room.add_blob(bytes.clone(), extension(&bytes)), Ok)?;
+                let blob = known.map_or_else(|| room.add_blob(bytes.clone(), kind), Ok)?;
                 shared.insert(bytes.as_ptr(), blob.clone());
                 file = Some(blob);
             }
-            if drawn.kind == Kind::Picture {
+            if let Some(sheet) = NewSheet::of(id, &drawn) {
+                if !room.goes_on() {
+                    return Err("this board may be shared with older whiteboards, which have no such pages".into());
+                }
+                drafts
+                    .add_sheets(room, AddSheets { document: file, sheets: vec![sheet], is_last: false, continued })?;
+            } else if drawn.kind == Kind::Picture {
                 let Some(file) = file else { continue };
                 drafts.add_picture(room, AddPicture { id, area: drawn.area, file, continued }, drawn.look.opacity)?;
                 drafts.put_in_frame(room, id, drawn.frame)?;

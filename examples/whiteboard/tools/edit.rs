@@ -8,8 +8,10 @@ use crate::{
     },
     drawing::hit,
     editor::{
-        Alignment, Axis, Command, Locked, Notice, Selection, Shown, Toolbox, align, contents::contents,
-        elbows::propose_moves, groups, with_contents,
+        Alignment, Axis, Command, Locked, Notice, Selection, Shown, Toolbox, align,
+        contents::{contents, with_writing},
+        elbows::propose_moves,
+        groups, with_contents,
     },
 };
 use bevy::prelude::*;
@@ -84,6 +86,10 @@ pub fn edit_selection(
             Command::Background(color) => edit.drafts.set_background(room, color, false),
             Command::Lock => edit.revise(Change::Lock(edit.unlocked().count() > 0), false),
             Command::Align(alignment) => edit.align(alignment),
+            Command::Flip(_) if edit.records().any(|(_, record)| record.drawn.sheet.is_some()) => {
+                notice.show("Pages can be turned, but not mirrored");
+                Ok(())
+            }
             Command::Flip(axis) => edit.flip(axis),
             Command::Restack(direction) => edit.restack(direction),
             Command::Look(change) => edit.restyle(&[change]),
@@ -126,9 +132,10 @@ impl Edit<'_> {
 
     /// Erases the selected elements, except for locked ones. Then, what was inside an erased frame is selected.
     fn erase(&mut self) -> Result<(), ProposeError> {
-        let unlocked: BTreeSet<_> = self.unlocked().map(|(id, _)| id).collect();
+        let unlocked = with_writing(self.unlocked().map(|(id, _)| id).collect(), self.board, self.shown);
         let inside = contents(self.selection.ids(), Locked::Excluded, self.board, self.shown).into_keys();
-        let left: Vec<_> = self.selection.ids().difference(&unlocked).copied().chain(inside).collect();
+        let left: Vec<_> =
+            self.selection.ids().iter().copied().chain(inside).filter(|id| !unlocked.contains(id)).collect();
         self.drafts.erase(self.room, unlocked.into_iter().map(|id| (id, self.shown.text(self.board, id))))?;
         self.selection.replace(left);
         Ok(())

@@ -5,7 +5,7 @@ use crate::editor::{Command, Modifiers, letter_of};
 use crate::{
     board::{Drafts, steps},
     drawing::theme::Theme,
-    editor::{Notice, Open, PenTip, Pointer, Selection, Tool, Toolbox, Typing, slides::Slideshow},
+    editor::{Notice, Open, PenTip, Pointer, Selection, Tool, Toolbox, Typing, Writing, slides::Slideshow},
 };
 use bevy::{input::keyboard::KeyboardInput, prelude::*};
 use bevy_quorum::prelude::*;
@@ -117,6 +117,7 @@ pub fn run_commands(
     (mut toolbox, mut theme, mut open): (ResMut<Toolbox>, ResMut<Theme>, ResMut<Open>),
     (mut drafts, mut selection): (ResMut<Drafts>, ResMut<Selection>),
     (board, tip, pointer): (Res<Board>, Res<PenTip>, Res<Pointer>),
+    writing: Res<Writing>,
     mut notice: ResMut<Notice>,
     rooms: Query<&Room>,
 ) {
@@ -150,6 +151,8 @@ pub fn run_commands(
             Command::SelectAll | Command::SwitchLasso => toolbox.tool = Tool::Select,
             // Escape only cancels the gesture. See `pointer::track`.
             Command::Close if pointer.pressed.is_some() => {}
+            // The list stays open beside the work, so Escape only ends the text.
+            Command::Close if *open == Open::Slides && writing.0.is_some() => {}
             Command::Close => {
                 if *open == Open::Nothing {
                     selection.replace([]);

@@ -61,6 +61,7 @@ pub fn open_menu(
         None => selection.bounds(&board, &shown).is_some_and(|bounds| bounds.contains(on_board)),
     };
     if !is_selected {
+        let hit = hit.or_else(|| hit::sheet_at(shown.sheets(&board), on_board));
         let clicked = hit.map(|id| groups::clicked(id, &selection, &board, &shown));
         selection.replace(clicked.unwrap_or_default());
     }

@@ -13,9 +13,11 @@ mod laser;
 mod lost;
 mod menu;
 mod new_shape;
+mod pasted_text;
 mod pen;
 mod restyle;
 mod select;
+mod slide_edits;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -28,8 +30,9 @@ pub use keys::is_shortcut;
 pub use lost::Lost;
 pub use menu::MenuPosition;
 pub use select::{TURN_HANDLE, TURN_HANDLE_PX};
+pub use slide_edits::SlideEdit;
 pub use text::{TEXT_SIZES, Write};
-pub use zoom_to_fit::{everything, fit};
+pub use zoom_to_fit::{everything, fit, fit_page};
 
 use crate::editor::adoption;
 use crate::editor::{
@@ -61,10 +64,12 @@ impl Plugin for ToolsPlugin {
             .init_resource::<NewShape>()
             .init_resource::<Selection>()
             .init_resource::<Lost>()
+            .init_resource::<crate::editor::joining::Joining>()
             .init_resource::<Laser>()
             .init_resource::<Writing>()
             .init_resource::<text::StrayKeys>()
             .add_message::<Write>()
+            .add_message::<SlideEdit>()
             .init_resource::<select::Gesture>()
             .init_resource::<clipboard::Clipboard>()
             .add_observer(clipboard::add_picture)
@@ -82,6 +87,7 @@ impl Plugin for ToolsPlugin {
                 (
                     follow_permission,
                     follow_builds,
+                    text::divert_invitation,
                     keys::read_keys,
                     text::close_for_commands,
                     keys::run_commands,
@@ -104,6 +110,7 @@ impl Plugin for ToolsPlugin {
                         laser::point,
                         dropper::take_color,
                         lost::bring_back,
+                        slide_edits::edit_slides,
                         select::select,
                         (text::keep_up, text::restyle, text::write, text::rescue_lost).chain(),
                         menu::open_menu,

@@ -5,7 +5,10 @@ use crate::editor::{Draft, Writer};
 use crate::{
     board::{Drafts, Drawn, ElementId, Look, LookChange, Record, steps},
     drawing::{hit, letters::Font},
-    editor::{Command, Motion, Notice, Open, People, Pointer, Tool, View},
+    editor::{
+        Command, Motion, Notice, Open, People, Pointer, Tool, View,
+        joining::{Joining, invitation_in},
+    },
 };
 use bevy::prelude::*;
 use std::time::Duration;
@@ -138,6 +141,22 @@ pub fn restyle(mut writer: Writer, mut commands: MessageReader<Command>) {
             _ => continue,
         };
         writer.propose(|draft, proposer| draft.restyle(change, proposer));
+    }
+}
+
+/// Takes an invitation out of the text that it has been pasted into, and offers to join instead.
+pub fn divert_invitation(mut writer: Writer, mut joining: ResMut<Joining>, mut open: ResMut<Open>) {
+    let Some(draft) = &mut writer.writing.bypass_change_detection().0 else { return };
+    let before = writer.shown.text(&writer.board, draft.id).map_or("", |text| text.as_str());
+    let mut pasted = None;
+    while let Some(link) = invitation_in(&draft.typed).filter(|link| !before.contains(link)).map(str::to_owned) {
+        draft.typed = draft.typed.replace(&link, "");
+        pasted = Some(link);
+    }
+    if pasted.is_some() {
+        writer.close();
+        joining.pasted = pasted;
+        *open = Open::Join;
     }
 }
 

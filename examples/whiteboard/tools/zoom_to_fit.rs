@@ -2,7 +2,10 @@
 
 use crate::{
     board::Board,
-    editor::{Command, Selection, Shown, View, ZOOM_RANGE, free_area},
+    editor::{
+        Command, Selection, Shown, View, ZOOM_RANGE, free_area,
+        slides::{Slideshow, in_sight, readable_part, slides},
+    },
 };
 use bevy::{prelude::*, window::PrimaryWindow};
 
@@ -16,6 +19,7 @@ const ZOOM_MAX: f32 = 1.0;
 pub fn zoom(
     mut requests: MessageReader<Command>,
     mut view: ResMut<View>,
+    show: Res<Slideshow>,
     (board, shown, selection): (crate::editor::SeenBoard, Res<Shown>, Res<Selection>),
     window: Single<&Window, With<PrimaryWindow>>,
 ) {
@@ -29,6 +33,13 @@ pub fn zoom(
                 view.zoom_at(middle, factor);
             }
             Command::ZoomToFit => *view = zoom_to_fit(&board, &shown, free_area(window.size())),
+            Command::TurnSlide(by) if show.0.is_none() => {
+                let slides = slides(&board, &shown);
+                let current = in_sight(&slides, view.sight(window.size()));
+                if let Some(next) = current.and_then(|slide| slides.get(slide.index.saturating_add_signed(*by))) {
+                    *view = fit_page(next.area, free_area(window.size()));
+                }
+            }
             Command::ZoomToSelection => {
                 if let Some(bounds) = selection.bounds(&board, &shown) {
                     *view = fit(&[bounds], free_area(window.size()));
@@ -50,6 +61,11 @@ pub fn zoom_to_fit(board: &Board, shown: &Shown, free: Rect) -> View {
 /// Returns the areas of everything that this person sees, from bottom to top.
 pub fn everything<'a>(board: &'a Board, shown: &'a Shown) -> impl Iterator<Item = Rect> + 'a {
     shown.elements(board).into_iter().map(|(_, record)| record.drawn.bounds())
+}
+
+/// Shows a whole page, or the beginning of a very long one.
+pub fn fit_page(page: Rect, free: Rect) -> View {
+    fit(&[readable_part(page)], free)
 }
 
 /// Fits `elements`, which are ordered from bottom to top.

@@ -5,7 +5,10 @@ use super::{
     pictures::SceneQueue,
 };
 use crate::{
-    board::{AddPicture, Board, Drafts, ElementId, Rgb, Stroke},
+    board::{
+        AddPicture, Board, Drafts, ElementId, Rgb, Stroke,
+        sheets::{AddSheets, DOCUMENT_KIND, NewSheet},
+    },
     editor::{Notice, Opened},
     formats::{Item, Scene, counted, drop_transparency, for_older_builds, picture_file::extension, renumber},
 };
@@ -28,7 +31,7 @@ const OTHER_BACKGROUND: &str =
 /// The elements still to be drawn.
 #[derive(Resource, Debug, Default)]
 pub struct DrawQueue {
-    documents: DocumentQueue,
+    pub documents: DocumentQueue,
     files: SceneQueue,
     waiting: VecDeque<Waiting>,
     /// The latest proposal of the current step. If this person does something else in between, another step begins.
@@ -64,11 +67,6 @@ impl DrawQueue {
         self.files.push(scene);
     }
 
-    /// Does the same for the pages of a PDF document.
-    pub fn add_document(&mut self, file: Vec<u8>) {
-        self.documents.push(file);
-    }
-
     #[cfg(test)]
     pub fn add_file(&mut self, items: Vec<Item>) {
         self.add_scene(Scene { items, ..default() });
@@ -85,7 +83,7 @@ impl DrawQueue {
     /// Returns the number of elements that have been refused, or are still in the queue.
     #[cfg(not(target_arch = "wasm32"))]
     pub fn missing(&self) -> usize {
-        self.refused + self.files.left_out + self.len()
+        self.refused + self.documents.refused + self.files.left_out + self.len()
     }
 
     fn add_prepared(&mut self, Scene { items, mut background, .. }: Scene) {
@@ -102,7 +100,11 @@ impl DrawQueue {
         room: &Room,
     ) -> Result<Rect, String> {
         let preview = drafts.preview(board, room.status().node.unwrap_or(NodeId(0)));
-        let committed = board.pictures().chain(board.shown()).map(|(_, record)| record);
+        let committed = board
+            .pictures()
+            .chain(board.shown())
+            .filter(|(id, _)| !preview.hidden.contains(id))
+            .map(|(_, record)| record);
         let present: Vec<_> = committed.chain(preview.shown.values().map(|(record, _)| record)).collect();
         let waiting: Vec<_> = self.waiting.iter().map(|waiting| &waiting.item).collect();
         find_space(pages, &present, &waiting).inspect_err(|_| self.refused += std::mem::take(pages).len())
@@ -168,6 +170,23 @@ impl DrawQueue {
         self.shared.iter().rfind(|(known, _)| known.as_ptr() == file.as_ptr()).map(|(_, blob)| blob.clone())
     }
 
+    fn share(&mut self, file: &Bytes, kind: &str, room: &Room) -> Result<Blob, Box<dyn std::error::Error>> {
+        if let Some(known) = self.blob(file) {
+            return Ok(known);
+        }
+        let blob = room.add_blob(file.clone(), kind)?;
+        self.shared.push((file.clone(), blob.clone()));
+        Ok(blob)
+    }
+
+    /// Takes the rest of a row of sheets from the queue, because the room places a row as a whole.
+    fn take_row(&mut self, first: NewSheet) -> Vec<NewSheet> {
+        let next = self.waiting.iter().map_while(|waiting| NewSheet::of(waiting.item.id, &waiting.item.drawn));
+        let rest: Vec<_> = next.take_while(|sheet| sheet.area.y == first.area.y).collect();
+        self.proposed.extend(self.waiting.drain(..rest.len()).map(|waiting| waiting.item.id));
+        [first].into_iter().chain(rest).collect()
+    }
+
     fn add(
         &mut self,
         item: &Item,
@@ -176,10 +195,11 @@ impl DrawQueue {
         drafts: &mut Drafts,
     ) -> Result<(), Box<dyn std::error::Error>> {
         let (Item { id, drawn, .. }, continued) = (item, self.step.is_some());
-        if let Some(picture) = &item.picture {
-            let known = self.blob(picture);
-            let file = known.clone().map_or_else(|| room.add_blob(picture.clone(), extension(picture)), Ok)?;
-            self.shared.extend(known.is_none().then(|| (picture.clone(), file.clone())));
+        if let Some(first) = NewSheet::of(*id, drawn) {
+            let document = item.document.as_ref().map(|file| self.share(file, DOCUMENT_KIND, room)).transpose()?;
+            drafts.add_sheets(room, AddSheets { document, sheets: self.take_row(first), is_last: true, continued })?;
+        } else if let Some(picture) = &item.picture {
+            let file = self.share(picture, extension(picture), room)?;
             drafts.add_picture(room, AddPicture { id: *id, area: drawn.area, file, continued }, drawn.look.opacity)?;
             drafts.put_in_frame(room, *id, drawn.frame)?;
         } else {
@@ -215,6 +235,10 @@ pub fn draw_next(
     while !(is_arriving && (queue.files.needs_board() || !room.goes_on()))
         && let Some(mut scene) = queue.files.pop(&mut notice, waker.as_deref())
     {
+        if !room.goes_on() && scene.items.iter().any(|item| item.drawn.sheet.is_some()) {
+            queue.documents.make_pictures(scene);
+            continue;
+        }
         if scene.is_document {
             let first = queue.place_pages(&mut scene.items, &board, &drafts, room);
             let first = first.map_err(|reason| notice.show(format!("These pages can't be added: {reason}."))).ok();

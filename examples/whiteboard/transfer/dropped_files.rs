@@ -28,7 +28,7 @@ pub enum FileDrag {
     Over,
     Left,
     /// The content of a dropped file, or a sentence explaining why it can't be read.
-    Dropped(Result<Vec<u8>, String>),
+    Dropped(Result<NamedFile, String>),
     /// Text from the clipboard. See `tools::clipboard`.
     Pasted(String),
     /// A drawing from the library, and the place in the window where it belongs.
@@ -36,8 +36,20 @@ pub enum FileDrag {
     /// The person wants to paste, but the system's clipboard can't be read.
     PasteDenied,
     /// The next file comes from the clipboard.
-    #[cfg_attr(not(target_arch = "wasm32"), allow(dead_code))]
     PastingFile,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct NamedFile {
+    /// Empty for what comes from the clipboard.
+    pub name: String,
+    pub contents: Vec<u8>,
+}
+
+impl From<Vec<u8>> for NamedFile {
+    fn from(contents: Vec<u8>) -> Self {
+        Self { name: String::new(), contents }
+    }
 }
 
 /// Where events wait that don't come from a system: a browser's, and the files that somebody has chosen.
@@ -129,7 +141,7 @@ fn read_files(
             notice.show("You can't add files while you only watch");
             continue;
         }
-        let contents = match contents {
+        let NamedFile { name, contents } = match contents {
             Ok(contents) => contents,
             Err(reason) => {
                 notice.show(reason);
@@ -141,7 +153,7 @@ fn read_files(
             Ok(Contents::Strokes(strokes)) if strokes.len() == 1 => ("1 stroke".to_owned(), Scene::from_iter(strokes)),
             Ok(Contents::Strokes(strokes)) => (format!("{} strokes", strokes.len()), Scene::from_iter(strokes)),
             Ok(Contents::Pdf) => {
-                queue.add_document(contents.clone());
+                queue.documents.push(name.clone(), contents.clone());
                 continue;
             }
             Ok(Contents::Library(new)) => {
@@ -180,8 +192,8 @@ pub fn check_size(bytes: u64) -> Result<(), String> {
 }
 
 #[cfg(not(target_arch = "wasm32"))]
-mod native {
-    use super::{DROPPED_FILES_MAX, FileDrag, Inbox, check_size};
+pub(super) mod native {
+    use super::{DROPPED_FILES_MAX, FileDrag, Inbox, NamedFile, check_size};
     use crate::{editor::Command, platform::download::CLOSED_AT_ONCE};
     use bevy::{ecs::system::NonSendMarker, prelude::*, tasks::IoTaskPool, window::FileDragAndDrop};
     use rfd::AsyncFileDialog;
@@ -205,7 +217,7 @@ mod native {
             return;
         }
         let (inbox, opened) = (inbox.clone(), Instant::now());
-        let chosen = AsyncFileDialog::new().set_title("Add pictures or drawings").pick_files();
+        let chosen = AsyncFileDialog::new().set_title("Add pictures, drawings or PDF documents").pick_files();
         let add = async move {
             match chosen.await {
                 Some(files) => {
@@ -220,10 +232,11 @@ mod native {
         IoTaskPool::get().spawn(add).detach();
     }
 
-    fn contents(path: &Path) -> Result<Vec<u8>, String> {
+    pub fn contents(path: &Path) -> Result<NamedFile, String> {
         let unreadable = |error| format!("This file can't be read: {error}.");
         check_size(fs::metadata(path).map_err(unreadable)?.len())?;
-        fs::read(path).map_err(unreadable)
+        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        Ok(NamedFile { name, contents: fs::read(path).map_err(unreadable)? })
     }
 }
 

@@ -1,10 +1,12 @@
 //! Brings files onto the board, and the board into files.
 
-mod documents;
+pub mod document_files;
+pub mod documents;
 pub mod download;
 pub mod draw_queue;
 pub mod dropped_files;
 pub mod library;
+pub mod page_texts;
 pub mod pictures;
 pub mod save;
 

@@ -19,7 +19,7 @@ use bytes::Bytes;
 use std::collections::{HashMap, VecDeque};
 #[cfg(not(target_arch = "wasm32"))]
 use {
-    super::dropped_files::{DROPPED_BYTES_MAX, FileDrag},
+    super::dropped_files::{DROPPED_BYTES_MAX, DROPPED_FILES_MAX, FileDrag, Inbox, native},
     crate::{
         editor::Command,
         formats::{self, Contents, OpenError, picture_file::is_picture},
@@ -148,13 +148,28 @@ pub fn paste(
     mut commands: MessageReader<Command>,
     mut queue: ResMut<PictureQueue>,
     mut texts: MessageWriter<FileDrag>,
+    inbox: Res<Inbox>,
     mut notice: ResMut<Notice>,
 ) {
     if commands.read().any(|command| *command == Command::Paste) {
-        if let Ok(file) = pasted() {
+        let files = arboard::Clipboard::new().and_then(|mut clipboard| clipboard.get().file_list()).unwrap_or_default();
+        if !files.is_empty() {
+            for path in files.iter().take(DROPPED_FILES_MAX as usize) {
+                // The list has Windows's line endings on every system.
+                let path = path.to_str().map_or(&**path, |path| Path::new(path.trim_end_matches('\r')));
+                inbox.push(FileDrag::PastingFile);
+                inbox.push(FileDrag::Dropped(native::contents(path)));
+            }
+            return inbox.report_surplus(files.len());
+        }
+        let text = arboard::Clipboard::new().and_then(|mut clipboard| clipboard.get_text());
+        // Spreadsheets also offer a picture of their cells.
+        if !text.as_ref().is_ok_and(|text| text.contains('\t'))
+            && let Ok(file) = pasted()
+        {
             return queue.push(file, true);
         }
-        match arboard::Clipboard::new().and_then(|mut clipboard| clipboard.get_text()) {
+        match text {
             Ok(text) => _ = texts.write(FileDrag::Pasted(text)),
             Err(arboard::Error::ContentNotAvailable) => notice.show("There is nothing to paste"),
             Err(_) => _ = texts.write(FileDrag::PasteDenied),

@@ -64,7 +64,7 @@ pub enum Reason {
 pub struct Saved {
     pub request: Save,
     pub file: Result<Vec<u8>, String>,
-    /// The number of pictures that had to be left out.
+    /// The number of pictures and pages that had to be left out.
     pub missing: usize,
     /// What else people should know about the file, without a full stop.
     pub remark: Option<String>,
@@ -126,7 +126,7 @@ fn load_pictures(
         *saving = Saving { request: Some(request.clone()), ..default() };
     }
     let Saving { request: Some(request), requested, waiting, .. } = &mut *saving else { return };
-    let pictures = shown.pictures(&board).filter(|(id, _)| request.includes(*id));
+    let pictures = shown.pictures(&board).chain(shown.sheets(&board)).filter(|(id, _)| request.includes(*id));
     let files = pictures.filter_map(|(_, record)| record.file.as_ref().map(Blob::id));
     waiting
         .extend(files.filter(|file| requested.insert(*file) && rooms.iter().any(|room| room.load_blob(*file).is_ok())));
@@ -166,17 +166,20 @@ fn finish(
     let elements = shown.elements(&board);
     let holders = LazyCell::new(|| arrows::Holders::of(&board, &shown));
     let elements = elements.into_iter().filter(|(id, _)| request.includes(*id));
-    let items = elements.map(|(id, record)| {
-        let picture = record.file.as_ref().and_then(|file| saving.files.get(&file.id()));
-        let mut item = Item { id, picture: picture.cloned(), ..record.into() };
+    let (complete, missing): (Vec<_>, Vec<_>) =
+        elements.partition(|(_, record)| record.file.iter().all(|file| saving.files.contains_key(&file.id())));
+    let items = complete.into_iter().map(|(id, record)| {
+        let mut item = Item { id, ..record.into() };
+        if let Some(file) = &record.file {
+            item.attach(saving.files[&file.id()].clone());
+        }
         // The arrows of older boards are bound only once somebody edits the board.
         if record.needs_adoption() && record.drawn.kind == Kind::Shape(ShapeKind::Arrow) {
             item.drawn.holds = holders.holds(&item.drawn);
         }
         item
     });
-    let (items, missing): (Vec<_>, _) =
-        items.partition(|item| item.drawn.kind != Kind::Picture || item.picture.is_some());
+    let items: Vec<_> = items.collect();
     let (missing, background, mut options) = (missing.len(), shown.background(&board), *options);
     if !request.only.is_empty() && !options.is_dark {
         // Only a file's first element knows its background.

@@ -5,7 +5,7 @@ use crate::{
     editor::{Command, can_draw},
     panels::browser::text_field,
     platform::browser::{address::window, clipboard, document, events},
-    transfer::dropped_files::{DROPPED_FILES_MAX, FileDrag, Inbox, check_size},
+    transfer::dropped_files::{DROPPED_FILES_MAX, FileDrag, Inbox, NamedFile, check_size},
 };
 use bevy::prelude::*;
 use js_sys::Uint8Array;
@@ -31,7 +31,8 @@ fn listen(inbox: Res<Inbox>) {
     }
     events::listen(&window, "paste", move |event: ClipboardEvent| {
         let Some(pasted) = event.clipboard_data() else { return };
-        if contains_files(&pasted) {
+        // Spreadsheets also offer a picture of their cells.
+        if contains_files(&pasted) && !pasted.get_data("text/plain").is_ok_and(|text| text.contains('\t')) {
             inbox.push(FileDrag::PastingFile);
             read(&inbox, pasted.files());
         } else if !text_field::has_focus()
@@ -89,7 +90,7 @@ fn paste(inbox: Res<Inbox>, mut commands: MessageReader<Command>) {
                 }
                 picture => {
                     inbox.push(FileDrag::PastingFile);
-                    FileDrag::Dropped(picture)
+                    FileDrag::Dropped(picture.map(NamedFile::from))
                 }
             },
             Ok(None) => FileDrag::Dropped(Err("There is nothing to paste".to_owned())),
@@ -104,7 +105,9 @@ fn read(inbox: &Inbox, files: Option<FileList>) {
     let (count, files) = (list.length(), (0..DROPPED_FILES_MAX).map_while(|at| list.get(at)).collect::<Vec<_>>());
     spawn_local(async move {
         for file in files {
-            inbox.push(FileDrag::Dropped(contents(&file).await));
+            inbox.push(FileDrag::Dropped(
+                contents(&file).await.map(|contents| NamedFile { name: file.name(), contents }),
+            ));
         }
         inbox.report_surplus(count as usize);
     });

@@ -21,6 +21,7 @@ use crate::{
     board::{self, BoardPlugin, Myself},
     editor::{
         Notice, Open,
+        joining::{Attempt, Joining},
         loading::StartOwnBoard,
         majority::{ContinueAsNew, MajorityPlugin},
         sharing::{self, Sharing},
@@ -47,7 +48,7 @@ use crate::{
     recent::in_browser,
 };
 use bevy::prelude::*;
-use bevy_quorum::prelude::*;
+use bevy_quorum::{feed::WatchLink, prelude::*};
 use join::Join;
 use settings::Settings;
 
@@ -111,7 +112,17 @@ fn app(address: &Address, join: Join, settings: Settings, strokes: Vec<board::St
         .add_systems(Startup, enter)
         .add_systems(PostStartup, (browser_defaults::prevent, pen::listen_to_pens))
         .add_systems(Update, (draw_next, pictures::adding()).after(DroppedFilesSystems))
-        .add_systems(Update, (show_link, document::uncover, name::store, start_own_board, open_board))
+        .add_systems(
+            Update,
+            (
+                show_link,
+                document::uncover,
+                name::store,
+                start_own_board,
+                open_board,
+                join_pasted.run_if(resource_exists::<Joining>),
+            ),
+        )
         .add_systems(Update, ((join::retry_without_store, continue_as_new).chain(), join::tell_what_is_stored));
     if let Some(secret) = name::browser_secret() {
         app.insert_resource(secret);
@@ -174,6 +185,19 @@ fn open_board(mut requests: MessageReader<OpenBoard>) {
     if let Some(OpenBoard(link)) = requests.read().last() {
         address::open(link);
     }
+}
+
+fn join_pasted(mut joining: ResMut<Joining>, mut open: ResMut<Open>) {
+    let Attempt::Wanted { link_or_code: link, .. } = std::mem::take(&mut joining.attempt) else { return };
+    *open = Open::Nothing;
+    // The link may lead to another site, whose address also names the board's server.
+    let Some(page) = address::window().ok().and_then(|window| window.location().href().ok()) else { return };
+    let page = page.split(['?', '#']).next().unwrap_or_default();
+    let here = link
+        .parse::<Invitation>()
+        .map(|link| link.link_at(page))
+        .or_else(|_| link.parse::<WatchLink>().map(|link| link.link_at(page)));
+    here.iter().for_each(|link| address::open(link));
 }
 
 /// Continues the board as a new one when the person asks for it. If that fails, the old board stays open.

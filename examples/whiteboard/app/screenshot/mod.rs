@@ -69,6 +69,7 @@ fn stay_awake(mut redraw: MessageWriter<RequestRedraw>) {
 fn check_board(
     rooms: Query<(&Room, &RoomState)>,
     (start, picture): (Res<StartTime>, Res<Picture>),
+    sheets: Res<crate::canvas::Sheets>,
     complete: Option<Res<BoardComplete>>,
     mut commands: Commands,
 ) {
@@ -79,7 +80,11 @@ fn check_board(
         RoomState::Open => room.status().applied < room.status().commit || waits && room.status().leader.is_none(),
         RoomState::Failed(_) | RoomState::Closed => false,
     };
-    if complete.is_none() && start.0.elapsed() + WARM_UP >= picture.after && !rooms.iter().any(is_behind) {
+    if complete.is_none()
+        && start.0.elapsed() + WARM_UP >= picture.after
+        && !rooms.iter().any(is_behind)
+        && !sheets.is_drawing()
+    {
         commands.insert_resource(BoardComplete(Instant::now()));
     }
 }

@@ -56,7 +56,13 @@ impl Line {
         }
         let mut line = Self { glyphs: Vec::with_capacity(text.len()), width: 0.0 };
         let mut before = None;
-        for (source, letter) in text.char_indices() {
+        let mut letters = text.char_indices().peekable();
+        while let Some((source, mut letter)) = letters.next() {
+            // Some systems write an accent after its letter.
+            while let Some(joined) = letters.peek().and_then(|(_, accent)| font.joined(letter, *accent)) {
+                letter = joined;
+                letters.next();
+            }
             let (found, width) = font.letter(letter);
             let is_kerned = font == Font::Excalidraw(found.face) && width > 0.0;
             let pair = std::mem::replace(&mut before, is_kerned.then_some(letter)).filter(|_| is_kerned);
@@ -74,6 +80,14 @@ impl Line {
 }
 
 impl Font {
+    fn joined(self, letter: char, accent: char) -> Option<char> {
+        if accent.is_ascii() {
+            return None;
+        }
+        unicode_normalization::char::compose(letter, accent)
+            .filter(|joined| self.letter(*joined).0 != self.letter(BOX).0)
+    }
+
     /// Returns a letter, and its width as a share of the font size. Unknown letters are boxes.
     pub(super) fn letter(self, letter: char) -> (Letter, f32) {
         if is_invisible(letter) {

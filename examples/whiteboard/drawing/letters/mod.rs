@@ -22,7 +22,8 @@ use super::{
 };
 use crate::board::{Align, LINE_HEIGHT, Look, ShapeKind, Typeface};
 use bevy::prelude::*;
-use line::{BOX, Glyph, Letter, Line};
+pub use line::Letter;
+use line::{BOX, Glyph, Line};
 use std::{collections::BTreeSet, f32::consts::FRAC_1_SQRT_2, ops::Range, sync::Arc};
 
 /// Text is legible if its font size is at least this many times the tolerance: four pixels on screen.
@@ -277,19 +278,28 @@ impl<'a> Layout<'a> {
         })
     }
 
-    /// Returns each glyph with its origin, and the letters that it stands for. Those go to the first glyph of a cluster.
-    pub fn glyphs(&self) -> impl Iterator<Item = (Letter, Vec2, &'a str)> {
+    pub fn clusters(&self) -> impl Iterator<Item = Cluster<'a>> {
         self.rows.iter().flat_map(move |row| {
-            let (starts, mut previous) =
-                (row.line.glyphs.iter().map(|glyph| glyph.source).collect::<BTreeSet<_>>(), None);
-            row.line.glyphs.iter().map(move |glyph| {
-                let end = starts.range(glyph.source + 1..).next().copied().unwrap_or(row.text.len());
-                let text =
-                    row.text.get(glyph.source..end).filter(|_| previous.replace(glyph.source) != Some(glyph.source));
-                let pen = Vec2::new(glyph.left, self.font.baseline()) + glyph.offset;
-                (glyph.letter, row.corner + pen * self.scale, text.unwrap_or_default())
+            let starts: BTreeSet<_> = row.line.glyphs.iter().map(|glyph| glyph.source).collect();
+            let place = move |left: f32, offset: Vec2| {
+                row.corner + (Vec2::new(left, self.font.baseline()) + offset) * self.scale
+            };
+            row.line.glyphs.chunk_by(|one, next| one.source == next.source).map(move |glyphs| {
+                let source = glyphs[0].source;
+                let end = starts.range(source + 1..).next().copied().unwrap_or(row.text.len());
+                Cluster {
+                    text: row.text.get(source..end).unwrap_or_default(),
+                    glyphs: glyphs.iter().map(|glyph| (glyph.letter, place(glyph.left, glyph.offset))).collect(),
+                    start: place(glyphs[0].left, Vec2::ZERO),
+                    width: glyphs.iter().map(|glyph| glyph.width).sum::<f32>() * self.scale.x,
+                }
             })
         })
+    }
+
+    /// Returns the glyph of a space, and its width as a share of the font size.
+    pub fn blank(&self) -> (Letter, f32) {
+        self.font.letter(' ')
     }
 
     /// Returns the font size in both directions. They differ if the text is stretched.
@@ -362,4 +372,12 @@ impl<'a> Layout<'a> {
         triangles.vertices.extend(corners.map(|at| (row.corner + Vec2::from(at) * self.scale).to_array()));
         triangles.indices.extend([0, 1, 2, 0, 2, 3].map(|corner| index + corner));
     }
+}
+
+/// Letters that are drawn together, such as one with its marks. Positions are on the baseline, in board pixels.
+pub struct Cluster<'a> {
+    pub text: &'a str,
+    pub glyphs: Vec<(Letter, Vec2)>,
+    pub start: Vec2,
+    pub width: f32,
 }

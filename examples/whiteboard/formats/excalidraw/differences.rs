@@ -20,7 +20,6 @@ pub enum Difference {
     Arrowhead,
     Color,
     DeepGroups,
-    PartOfPdf,
 }
 
 /// Something that won't be saved as it came.
@@ -67,7 +66,7 @@ impl Difference {
             Self::IntricateLine => "the style of very intricate lines",
             Self::Arrowhead => "some arrowheads",
             Self::Color => "some colours",
-            Self::PartOfPdf => "some fonts or photos of this PDF document",
+
             Self::DeepGroups => return format!("more than {GROUPS_MAX} levels of groups"),
         }
         .to_owned()

@@ -52,7 +52,7 @@ fn crop(numbers: [f64; 6]) -> String {
     crop.to_json()
 }
 
-fn with_value(fields: &str, name: &str, value: String) -> String {
+pub fn with_value(fields: &str, name: &str, value: String) -> String {
     if let Ok([element, label @ ..]) = json::list(fields, 2).as_deref() {
         // The fields have the `earlier` form.
         let mut element = Object::parse(element).unwrap_or_default();

@@ -1,9 +1,9 @@
 //! The links of elements.
 
-use super::kept::VALUES;
+use super::kept::{self, VALUES};
 use crate::{
     board::{ADDRESS_BYTES_MAX, FileFields},
-    formats::json::Object,
+    formats::json::{self, Object},
 };
 
 /// Where an element leads. Anybody on the board may have written it.
@@ -39,6 +39,17 @@ impl Link {
         (link.address.len() <= ADDRESS_BYTES_MAX && link.target().is_some()).then_some(link)
     }
 
+    /// Returns the fields of a new element with this link.
+    pub fn into_fields(self) -> Option<FileFields> {
+        super::extras::with_value("", "link", json::to_json(&self.address)).try_into().ok()
+    }
+
+    /// Returns the element that a link within a drawing names. See [`had_id`].
+    pub fn element(&self) -> Option<&str> {
+        let (_, query) = self.address.split_once('?')?;
+        query.split(['&', '#']).find_map(|parameter| parameter.strip_prefix("element="))
+    }
+
     /// Returns the address to open, in plain ASCII. Returns `None` unless it is a web page or a mail address.
     pub fn target(&self) -> Option<String> {
         let lowercase = self.address.to_ascii_lowercase();
@@ -49,6 +60,12 @@ impl Link {
         };
         is_allowed.then(|| self.address.bytes().map(escaped).collect())
     }
+}
+
+/// Returns whether an element, or one of its groups, had this id in its file.
+pub fn had_id(fields: &FileFields, id: &str) -> bool {
+    let kept = Some(fields.as_str()).filter(|fields| fields.contains(id)).and_then(Object::parse);
+    kept.map(|kept| kept::wish(&kept)).is_some_and(|wish| wish.id.iter().chain(&wish.groups).any(|known| known == id))
 }
 
 #[cfg(test)]

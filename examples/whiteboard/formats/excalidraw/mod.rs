@@ -27,7 +27,7 @@ pub use background::{drop_transparency, is_transparent};
 pub use differences::{Difference, Loss};
 pub use extras::{check_space_for_extras, fields_of, shown_part};
 pub use kept::visible_part;
-pub use link::Link;
+pub use link::{Link, had_id};
 pub use read::{for_older_builds, read};
 pub use write::{write, write_clipboard};
 

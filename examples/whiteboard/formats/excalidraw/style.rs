@@ -69,7 +69,10 @@ pub fn is_transparent(element: &Object, field: &str) -> bool {
 
 /// Returns the look of an element whose line is `widening` times as wide as the file says.
 pub fn look(element: &Object, widening: f32) -> Look {
-    let (line, fill) = (color(element, "strokeColor"), color(element, "backgroundColor"));
+    let line = color(element, "strokeColor");
+    // A browser's canvas ignores a colour that it can't read, and goes on filling with black.
+    let is_invalid = element.text("backgroundColor").is_some_and(|fill| !fill.is_empty() && css_color(&fill).is_none());
+    let fill = if is_invalid { Some(([0; 3], 100)) } else { color(element, "backgroundColor") };
     let width = number(element, "strokeWidth", 2.0) * widening * STEPS_PER_PX;
     let plain = match line {
         // Every shape has a line, but the thinnest one is hardly visible.

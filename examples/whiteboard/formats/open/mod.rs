@@ -16,7 +16,7 @@ use super::{
     library::{Library, LibraryError},
     picture_file,
 };
-use crate::board::Stroke;
+use crate::{board::Stroke, platform::pdf_worker::PdfError};
 
 const MEGABYTE: u64 = 1024 * 1024;
 /// The maximum size of a file that is named on the command line, in bytes.
@@ -31,7 +31,7 @@ pub enum Contents {
     Scene(Scene),
     Strokes(Vec<Stroke>),
     Library(Library),
-    /// The file is a document for [`read_pdf`](super::read_pdf).
+    /// The file is a document for [`Document::open`](super::pdf::Document::open).
     Pdf,
     /// The file is a picture without a drawing inside.
     Picture,
@@ -51,7 +51,9 @@ pub enum OpenError {
     #[error(transparent)]
     Library(#[from] LibraryError),
     #[error("{0}")]
-    Pdf(String),
+    Pages(String),
+    #[error(transparent)]
+    Pdf(#[from] PdfError),
     #[error("the file is empty")]
     Empty,
     #[error("it is {0}")]

@@ -1,15 +1,17 @@
 //! Writes texts that readers can search and copy, and embeds their glyphs.
 
-use super::{file::File, paths::set_color, turn};
+use super::{file::File, paths::set_color, writer::turn};
 use crate::{
     board::Drawn,
     drawing::{
         fonts::Face,
+        letters::Letter,
         paint::{layout, text_color},
     },
 };
+use bevy::math::Vec2;
 use pdf_writer::{
-    Content, Name, Rect, Ref, Str,
+    Content, Name, Rect, Ref, Str, TextStr,
     types::{CidFontType, FontFlags, SystemInfo, UnicodeCmap},
 };
 use skrifa::{
@@ -38,17 +40,45 @@ impl Fonts {
         }
         set_color(content, text_color(drawn));
         content.begin_text();
-        let (size, mut face) = (layout.font_size(), None);
-        for (letter, at, text) in layout.glyphs() {
-            if face.replace(letter.face) != Some(letter.face) {
-                content.set_font(Name(name(letter.face).as_bytes()), 1.0);
+        let size = layout.font_size();
+        let mut face = None;
+        for cluster in layout.clusters() {
+            if let [(letter, at)] = cluster.glyphs[..] {
+                self.show(content, &mut face, (letter, cluster.text), at, size);
+                continue;
             }
-            let codes = self.0.entry(letter.face).or_default();
-            let next = (codes.len() + 1) as u16;
-            let code = codes.entry((letter.glyph.to_u32() as u16, text.to_owned())).or_insert(next);
-            content.set_text_matrix([size.x, 0.0, 0.0, -size.y, at.x, at.y]).show(Str(&code.to_be_bytes()));
+            // Several glyphs stand for these letters. Readers ignore them, and take the text from a blank of the same width.
+            content.begin_marked_content_with_properties(Name(b"Span")).properties().actual_text(TextStr(""));
+            cluster.glyphs.iter().for_each(|(letter, at)| self.show(content, &mut face, (*letter, ""), *at, size));
+            content.end_marked_content();
+            let (blank, blank_width) = layout.blank();
+            self.show(
+                content,
+                &mut face,
+                (blank, cluster.text),
+                cluster.start,
+                size.with_x(cluster.width / blank_width),
+            );
         }
         content.end_text();
+    }
+
+    /// `face` is the font that the content has chosen last.
+    fn show(
+        &mut self,
+        content: &mut Content,
+        face: &mut Option<Face>,
+        (letter, text): (Letter, &str),
+        at: Vec2,
+        size: Vec2,
+    ) {
+        if face.replace(letter.face) != Some(letter.face) {
+            content.set_font(Name(name(letter.face).as_bytes()), 1.0);
+        }
+        let codes = self.0.entry(letter.face).or_default();
+        let next = (codes.len() + 1) as u16;
+        let code = codes.entry((letter.glyph.to_u32() as u16, text.to_owned())).or_insert(next);
+        content.set_text_matrix([size.x, 0.0, 0.0, -size.y, at.x, at.y]).show(Str(&code.to_be_bytes()));
     }
 
     /// Returns `None` if a font hasn't arrived, or has run out of codes.

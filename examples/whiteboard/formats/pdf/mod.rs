@@ -1,145 +1,167 @@
 //! Writes a board as a PDF document with a page for each frame, and reads the pages of documents.
 
+mod fallback_font;
 mod file;
 mod fonts;
+mod page_pictures;
+pub mod page_ranges;
 mod paths;
 mod pictures;
 mod read;
+mod reader;
+mod writer;
 
-pub use read::{brightness, is_pdf, read_pdf};
+pub use page_pictures::{PagePictures, brightness};
+pub use read::{Document, is_pdf};
+pub use reader::{PagePicture, Reader, page_warning};
 
-use super::{Item, Link, counted, frame, visible_part};
+use super::{Item, counted, frame};
 use crate::{
-    board::Rgb,
+    board::{ElementId, Rgb, sheets::QUARTER_TURN},
     drawing::{self, hit, in_reading_order},
+    platform::pdf_worker::messages::Original,
 };
-use bevy::math::{Affine2, Rect, Vec2};
-use file::File;
-use pdf_writer::{
-    Content, Name, Ref, Str,
-    types::{ActionType, AnnotationType},
-};
+use bevy::math::{Rect, Vec2};
+use bytes::Bytes;
+use writer::Writer;
 
 const POINTS_PER_PX: f32 = 0.75;
-/// Readers refuse larger pages.
-const SIDE_MAX_POINTS: f32 = 14_400.0;
 const PAGES_MAX: usize = 1_000;
 /// Frames that overlap repeat what is inside them.
 const BYTES_MAX: usize = 256 << 20;
+/// The pixels of a flattened page for each of the board's. That makes 192 to an inch.
+const FLAT_SCALE: f32 = 2.0;
+/// A warning names at most this many pages.
+const NAMED_MAX: usize = 3;
 
 /// Returns a document with these elements, which are ordered from bottom to top. Without frames, it has one page.
 pub async fn write(items: &[Item], paper: Option<Rgb>, scale: f32) -> Result<Vec<u8>, String> {
-    let (areas, mut document, mut pages) = (page_areas(items), Document::default(), Vec::new());
-    if areas.len() > PAGES_MAX {
+    let pages = pages(items);
+    if pages.len() > PAGES_MAX {
         return Err(format!("a PDF document can have at most {PAGES_MAX} frames; export a selection"));
     }
-    let bounds: Vec<_> = items.iter().map(|item| drawing::bounds(&item.drawn)).collect();
-    for area in areas {
-        // A page doesn't show its own frame, or a piece of its neighbour's.
-        let shows = |(item, bounds): &(&Item, &Rect)| {
-            if item.drawn.is_frame() { hit::encloses(area, **bounds) } else { hit::overlap(area, **bounds) }
-        };
-        let shown: Vec<_> = items.iter().zip(&bounds).filter(shows).map(|(item, _)| item).collect();
-        for picture in shown.iter().filter_map(|item| item.picture.clone()).collect::<Vec<_>>() {
-            document.pictures.embed(&mut document.file, picture).await.map_err(|error| error.to_string())?;
-        }
-        pages.push(document.page(area, &shown, paper, scale));
-        if document.file.pdf.len() > BYTES_MAX {
-            return Err(format!("a PDF document can have at most {} MB; export a selection", BYTES_MAX >> 20));
+    let mut reader = Reader::default();
+    // A frame can show a detail of a sheet, or several sheets.
+    let mut backdrops = Vec::new();
+    for sheet in items {
+        let is_framed = |page: &Page| page.sheet().is_none() && hit::overlap(page.bounds, sheet.drawn.area.bounds());
+        if sheet.document.is_some() && pages.iter().any(is_framed) {
+            backdrops.extend(PagePictures::default().draw(sheet, &mut reader).await?);
         }
     }
-    document.fonts.embed(&mut document.file).ok_or("a font can't be embedded")?;
-    Ok(document.file.finish(pages))
+    let measured: Vec<_> = backdrops.iter().chain(items).map(|item| (item, drawing::bounds(&item.drawn))).collect();
+
+    let mut writer = Writer::default();
+    let mut documents = Vec::new();
+    let mut originals = Vec::new();
+    for page in &pages {
+        let candidates = if page.sheet().is_some() { &measured[backdrops.len()..] } else { &measured };
+        let shown: Vec<_> =
+            candidates.iter().filter(|(item, bounds)| page.shows(item, *bounds)).map(|(item, _)| *item).collect();
+        let original = page.original(&mut documents);
+        match page.frame.filter(|_| original.is_some()) {
+            Some(sheet) => {
+                writer.add_page(sheet.drawn.area.px(), sheet.drawn.area.angle(), &shown, None, scale).await?
+            }
+            None => writer.add_page(page.bounds, 0.0, &shown, paper, scale).await?,
+        }
+        originals.push(original);
+    }
+    let writing = writer.finish()?;
+    if documents.is_empty() {
+        return Ok(writing);
+    }
+    check_size(writing.len() + documents.iter().map(Bytes::len).sum::<usize>())?;
+    Ok(reader.underlay(&writing.into(), documents, originals).await?.into())
 }
 
-/// Returns a warning without a full stop if some elements are on no page.
+/// Replaces each page of a document with its picture, so that nothing covered is left.
+pub async fn flatten(file: Vec<u8>) -> Result<Vec<u8>, String> {
+    let file = Bytes::from(file);
+    let mut reader = Reader::default();
+    let sizes: Vec<_> = reader.open(&file).await?.into_iter().map(|points| points / POINTS_PER_PX).collect();
+    let all: Vec<_> = (0..sizes.len() as u16).collect();
+    let document = Document { name: String::new(), file, sizes };
+    let mut sheets = document.lay_out(&all, &document.file).map_err(|error| error.to_string())?;
+    let mut writer = Writer::default();
+    for (sheet, size) in sheets.iter_mut().zip(&document.sizes) {
+        // Far from the origin, the page's size would be rounded.
+        sheet.shift(-sheet.drawn.area.px().min);
+        let pictures = PagePictures { scale: Some(FLAT_SCALE), is_dark: false }.draw(sheet, &mut reader).await?;
+        writer.add_page(Rect { min: Vec2::ZERO, max: *size }, 0.0, &Vec::from_iter(&pictures), None, 1.0).await?;
+    }
+    writer.finish()
+}
+
+/// Returns a warning without a full stop if some elements are on no page, or run over a sheet's edge.
 pub fn omissions(items: &[Item]) -> Option<String> {
-    let areas = page_areas(items);
-    let is_outside = |bounds: &Rect| !areas.iter().take(PAGES_MAX).any(|area| hit::overlap(*area, *bounds));
+    let mut pages = pages(items);
+    pages.truncate(PAGES_MAX);
+    let is_outside = |bounds: &Rect| !pages.iter().any(|page| hit::overlap(page.bounds, *bounds));
     let count = items.iter().map(|item| drawing::bounds(&item.drawn)).filter(is_outside).count();
-    (count > 0).then(|| format!("Each frame is a page, so the document lacks {} outside them", counted(count)))
+    let outside =
+        (count > 0).then(|| format!("Each frame is a page, so the document lacks {} outside them", counted(count)));
+
+    let writing: Vec<_> = items
+        .iter()
+        .filter(|item| !item.drawn.is_frame() && item.drawn.clip.is_none())
+        .map(|item| (item, item.drawn.extent()))
+        .collect();
+    let is_cutting = |page: &&Page| {
+        writing
+            .iter()
+            .any(|(item, extent)| page.shows(item, *extent) && !hit::encloses(page.bounds.inflate(1.0), *extent))
+    };
+    let cutting = pages.iter().filter(|page| page.sheet().is_some()).filter(is_cutting).filter_map(|page| page.frame);
+    let mut names: Vec<_> = cutting.map(|sheet| format!("“{}”", sheet.drawn.name())).take(NAMED_MAX + 1).collect();
+    names.iter_mut().skip(NAMED_MAX).for_each(|name| "and others".clone_into(name));
+    let cut = (!names.is_empty()).then(|| format!("Writing is cut off at the edge of {}", names.join(", ")));
+    outside.into_iter().chain(cut).reduce(|first, second| format!("{first}. {second}"))
 }
 
-fn page_areas(items: &[Item]) -> Vec<Rect> {
-    let frames = items.iter().filter(|item| item.drawn.is_frame()).map(|item| (item.id, item.drawn.area.px()));
-    let areas: Vec<_> =
-        in_reading_order(frames).into_iter().map(|(_, area)| area).filter(|it| !it.is_empty()).collect();
-    if areas.is_empty() { vec![frame(items)] } else { areas }
+fn check_size(bytes: usize) -> Result<(), String> {
+    if bytes > BYTES_MAX {
+        return Err(format!("a PDF document can have at most {} MB; export a selection", BYTES_MAX >> 20));
+    }
+    Ok(())
 }
 
-#[derive(Default)]
-struct Document {
-    file: File,
-    fonts: fonts::Fonts,
-    pictures: pictures::Pictures,
+/// The part of the board that becomes a page.
+struct Page<'a> {
+    frame: Option<&'a Item>,
+    bounds: Rect,
 }
 
-impl Document {
-    fn page(&mut self, area: Rect, items: &[&Item], paper: Option<Rgb>, scale: f32) -> Ref {
-        let scale = (scale * POINTS_PER_PX).min(SIDE_MAX_POINTS / area.size().max_element());
-        // A page's origin is at its bottom.
-        let to_page =
-            Affine2::from_scale(Vec2::new(scale, -scale)) * Affine2::from_translation(-area.min.with_y(area.max.y));
-        let on_page = |it: Rect| {
-            rectangle(Rect::from_corners(to_page.transform_point2(it.min), to_page.transform_point2(it.max)))
-        };
-        let mut content = Content::new();
-        content.transform(to_page.to_cols_array());
-        if let Some(color) = paper {
-            paths::set_color(&mut content, color);
-            content.rect(area.min.x, area.min.y, area.width(), area.height()).fill_nonzero();
+fn pages(items: &[Item]) -> Vec<Page<'_>> {
+    let frames = items.iter().filter(|item| item.drawn.is_frame()).map(|item| (Some(item), item.drawn.area.bounds()));
+    let pages = in_reading_order(frames).into_iter().map(|(frame, bounds)| Page { frame, bounds });
+    let pages: Vec<_> = pages.filter(|page| !page.bounds.is_empty()).collect();
+    if pages.is_empty() { vec![Page { frame: None, bounds: frame(items) }] } else { pages }
+}
+
+impl Page<'_> {
+    fn sheet(&self) -> Option<ElementId> {
+        self.frame.filter(|frame| frame.drawn.sheet.is_some()).map(|frame| frame.id)
+    }
+
+    fn shows(&self, item: &Item, bounds: Rect) -> bool {
+        match self.sheet().zip(item.drawn.lies_on) {
+            Some((own, other)) if own != other => false,
+            // A page doesn't show its own frame, or a piece of its neighbour's.
+            _ if item.drawn.is_frame() => hit::encloses(self.bounds, bounds),
+            _ => hit::overlap(self.bounds, bounds),
         }
-        items.iter().for_each(|item| self.element(&mut content, item));
-        let links = items.iter().filter_map(|item| {
-            let (target, id) = (Link::of(item.fields.as_ref()?)?.target()?, self.file.next());
-            let mut link = self.file.pdf.annotation(id);
-            link.subtype(AnnotationType::Link).rect(on_page(drawing::bounds(&item.drawn))).border(0.0, 0.0, 0.0, None);
-            link.action().action_type(ActionType::Uri).uri(Str(target.as_bytes()));
-            Some(id)
+    }
+
+    /// Returns the page that belongs beneath the writing, and adds its document to the list.
+    fn original(&self, documents: &mut Vec<Bytes>) -> Option<Original> {
+        let Item { drawn, document, .. } = self.frame?;
+        let file = document.as_ref()?;
+        let document = documents.iter().position(|known| known.as_ptr() == file.as_ptr()).unwrap_or_else(|| {
+            documents.push(file.clone());
+            documents.len() - 1
         });
-        let links: Vec<_> = links.collect();
-        let (contents, id) = (self.file.stream(&content.finish()), self.file.next());
-        let mut page = self.file.pdf.page(id);
-        page.parent(file::PAGES).media_box(on_page(area)).contents(contents).annotations(links);
-        page.pair(Name(b"Resources"), file::RESOURCES);
-        id
+        let quarter_turns = drawn.area.turn.wrapping_add(QUARTER_TURN / 2) / QUARTER_TURN;
+        Some(Original { document, page: drawn.sheet?.page, quarter_turns })
     }
-
-    fn element(&mut self, content: &mut Content, item: &Item) {
-        content.save_state();
-        if let Some(frame) = item.drawn.clip.map(|frame| frame.px()) {
-            content.rect(frame.min.x, frame.min.y, frame.width(), frame.height()).clip_nonzero().end_path();
-        }
-        if item.drawn.look.opacity() < 1.0 {
-            // Parts of the same element don't shine through each other.
-            let mut parts = Content::new();
-            self.parts(&mut parts, item);
-            self.file.set_opacity(content, item.drawn.look.opacity());
-            self.file.draw_group(content, parts, rectangle(item.drawn.bounds().inflate(super::MARGIN_PX)));
-        } else {
-            self.parts(content, item);
-        }
-        content.restore_state();
-    }
-
-    fn parts(&mut self, content: &mut Content, Item { drawn, picture, fields, .. }: &Item) {
-        turn(content, drawn.area.angle(), drawn.area.px().center());
-        if let Some(picture) = picture {
-            self.pictures.draw(content, picture, drawn.area, fields.as_ref().and_then(visible_part));
-        }
-        paths::draw(&mut self.file, content, drawn);
-        self.fonts.write(content, drawn);
-    }
-}
-
-fn turn(content: &mut Content, angle: f32, middle: Vec2) {
-    if angle != 0.0 {
-        content.transform(
-            (Affine2::from_angle_translation(angle, middle) * Affine2::from_translation(-middle)).to_cols_array(),
-        );
-    }
-}
-
-fn rectangle(Rect { min, max }: Rect) -> pdf_writer::Rect {
-    pdf_writer::Rect::new(min.x, min.y, max.x, max.y)
 }

@@ -1,27 +1,20 @@
-//! Reads a document's pages, with the converter in `examples/whiteboard/pdf_pages`.
+//! Turns the chosen pages of a document into sheets.
 
+use super::{POINTS_PER_PX, Reader};
 use crate::{
-    board::FileFields,
-    drawing::{paper::Paper, theme::Theme},
-    formats::{self, Difference, OpenError, Scene},
-    platform::pdf_worker,
+    board::{
+        Area, Drawn, STEPS_PER_PX, ShapeKind,
+        sheets::{DOCUMENT_BYTES_MAX, GAP, ROW_LENGTH, SHEETS_MAX, Sheet},
+    },
+    formats::{Item, OpenError, Scene},
 };
+use bevy::math::Vec2;
+use bytes::Bytes;
 
-const FILE_BYTES_MAX: u64 = 64 << 20;
 /// Mail programs and servers put other things before a document.
 const PREFIX_BYTES_MAX: usize = 1_024;
-
-/// What the kept fields of a page's picture say.
-const PAGE_MARK: &str = r#""isPdfPage":true"#;
-
-/// Returns how bright to show a picture, in percent. Light ink would vanish on a white page, so that becomes grey.
-pub fn brightness(fields: Option<&FileFields>, paper: Paper) -> u8 {
-    if paper.ink_theme() == Theme::Dark && fields.is_some_and(|fields| fields.as_str().contains(PAGE_MARK)) {
-        45
-    } else {
-        100
-    }
-}
+/// Larger pages are shown smaller. An export still has their own size.
+const SIDE_MAX_PX: f32 = 16_000.0;
 
 pub fn is_pdf(file: &[u8]) -> bool {
     let start = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
@@ -30,19 +23,65 @@ pub fn is_pdf(file: &[u8]) -> bool {
     !is_drawing && start.windows(5).take(PREFIX_BYTES_MAX).any(|bytes| bytes == b"%PDF-")
 }
 
-/// Returns a frame and a locked picture for each page. This takes seconds.
-pub async fn read_pdf(file: Vec<u8>) -> Result<Scene, OpenError> {
-    if file.len() as u64 > FILE_BYTES_MAX {
-        return Err(OpenError::TooLarge { bytes: file.len() as u64, limit: FILE_BYTES_MAX });
+/// A whole document, which only this device has.
+#[derive(Clone, Debug)]
+pub struct Document {
+    pub name: String,
+    pub file: Bytes,
+    /// The size of each page, in board pixels.
+    pub sizes: Vec<Vec2>,
+}
+
+impl Document {
+    pub async fn open(file_name: &str, file: Vec<u8>) -> Result<Self, OpenError> {
+        check_size(&file)?;
+        let file = Bytes::from(file);
+        let in_pixels =
+            |points: Vec2| (points * POINTS_PER_PX.recip().min(SIDE_MAX_PX / points.max_element())).max(Vec2::ONE);
+        let sizes = Reader::default().open(&file).await?.into_iter().map(in_pixels).collect();
+        let name = file_name.strip_suffix(".pdf").or(file_name.strip_suffix(".PDF")).unwrap_or(file_name);
+        Ok(Self { name: name.to_owned(), file, sizes })
     }
-    let answer = pdf_worker::ask(file).await.map_err(OpenError::Pdf)?;
-    let (word, result) = answer.split_once(' ').unwrap_or_default();
-    if word == "refused" {
-        return Err(OpenError::Pdf(result.to_owned()));
+
+    /// Returns sheets for these pages. Their file has nothing of the others.
+    pub async fn take(self, pages: Vec<u16>) -> Result<Scene, OpenError> {
+        if pages.len() > SHEETS_MAX {
+            let reason = format!("that is {} pages, but the limit is {SHEETS_MAX}; choose fewer", pages.len());
+            return Err(OpenError::Pages(reason));
+        }
+        let file = Reader::default().extract(&self.file, pages.clone()).await?;
+        check_size(&file)?;
+        Ok(Scene { items: self.lay_out(&pages, &file)?, is_document: true, ..Scene::default() })
     }
-    let mut scene = Scene { is_document: true, ..formats::read(result.as_bytes())? };
-    let mark = FileFields::try_from(format!(r#"{{"v":{{"customData":{{{PAGE_MARK}}}}}}}"#)).ok();
-    scene.items.iter_mut().for_each(|item| item.fields = item.picture.as_ref().and(mark.clone()));
-    scene.differences.extend((word == "partial").then_some(Difference::PartOfPdf));
-    Ok(scene)
+
+    /// Puts sheets in rows. `file` has these pages, in this order.
+    pub(super) fn lay_out(&self, pages: &[u16], file: &Bytes) -> Result<Vec<Item>, OpenError> {
+        let gap = GAP as f32 / STEPS_PER_PX;
+        let mut items = Vec::new();
+        let mut next_top = 0.0;
+        for row in pages.chunks(ROW_LENGTH) {
+            let mut corner = Vec2::new(0.0, next_top);
+            for page in row {
+                let size = self.sizes[usize::from(*page)];
+                let name = Sheet::name(&format!("Page {}", page + 1), &self.name);
+                let frame = Area::between(corner, corner + size)
+                    .and_then(|area| Drawn::shape(ShapeKind::Frame, area, Sheet::LOOK, name).ok())
+                    .ok_or_else(|| {
+                        OpenError::Pages("these pages are too large for one board; choose fewer".to_owned())
+                    })?;
+                let sheet = Drawn { sheet: Some(Sheet { page: items.len() as u16 }), ..frame };
+                items.push(Item { document: Some(file.clone()), ..sheet.into() });
+                corner.x += size.x.round() + gap;
+                next_top = next_top.max(corner.y + size.y.round() + gap);
+            }
+        }
+        Ok(items)
+    }
+}
+
+fn check_size(file: &[u8]) -> Result<(), OpenError> {
+    if file.len() > DOCUMENT_BYTES_MAX {
+        return Err(OpenError::TooLarge { bytes: file.len() as u64, limit: DOCUMENT_BYTES_MAX as u64 });
+    }
+    Ok(())
 }

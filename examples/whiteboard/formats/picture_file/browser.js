@@ -23,6 +23,18 @@ export async function drawSvg(bytes, output, width, height) {
     return { width, height, bytes: context.getImageData(0, 0, width, height).data.buffer };
 }
 
+/**
+ * Returns a bitmap at half its size, a quarter, and so on. The list ends early if the browser can't resize.
+ * @param {ImageBitmap} bitmap
+ * @returns {Promise<ImageBitmap[]>}
+ */
+export async function mipmaps(bitmap) {
+    const size = { resizeWidth: bitmap.width >> 1, resizeHeight: bitmap.height >> 1 };
+    if (!size.resizeWidth || !size.resizeHeight) return [];
+    const half = await createImageBitmap(bitmap, { ...size, premultiplyAlpha: "none" }).catch(() => null);
+    return half?.width === size.resizeWidth ? [half, ...(await mipmaps(half))] : [];
+}
+
 /** Fails if the page may not start workers. The script isn't fetched, because the page's server may be gone. */
 async function inWorker(request) {
     const script = `onmessage = async ({ data }) => {

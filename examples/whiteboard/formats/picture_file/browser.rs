@@ -10,6 +10,7 @@ use web_sys::ImageBitmap;
 extern "C" {
     #[wasm_bindgen(catch)]
     async fn run(file: &[u8], output: &str, side_max: u32, quality: f32) -> Result<JsValue, JsValue>;
+    async fn mipmaps(bitmap: &ImageBitmap) -> JsValue;
     #[wasm_bindgen(catch, js_name = drawSvg)]
     async fn draw_svg(file: &[u8], output: &str, width: u32, height: u32) -> Result<JsValue, JsValue>;
 }
@@ -40,8 +41,12 @@ pub async fn decode(file: &[u8]) -> Result<RgbaImage, PictureError> {
 }
 
 /// Decodes a picture on the board, scales it down to `side_max`, and leaves its pixels with the browser.
-pub async fn bitmap(file: &[u8], side_max: u32) -> Result<ImageBitmap, PictureError> {
-    show(file, "bitmap", side_max).await
+///
+/// Its smaller copies follow it. Without them, thin lines would vanish from a picture that is shown small.
+pub async fn bitmaps(file: &[u8], side_max: u32) -> Result<Vec<ImageBitmap>, PictureError> {
+    let whole = show(file, "bitmap", side_max).await?;
+    let smaller = js_sys::Array::from(&mipmaps(&whole).await);
+    Ok([whole].into_iter().chain(smaller.iter().map(JsCast::unchecked_into)).collect())
 }
 
 async fn show<T: JsCast>(file: &[u8], output: &str, side_max: u32) -> Result<T, PictureError> {

@@ -13,7 +13,7 @@ mod svg;
 mod svg_native;
 
 #[cfg(target_arch = "wasm32")]
-pub use codecs::bitmap;
+pub use codecs::bitmaps;
 pub use codecs::decode;
 pub use header::packed_pixels;
 pub use svg::is_svg;

@@ -8,7 +8,7 @@ use skrifa::{
 use std::collections::BTreeSet;
 
 /// Where the table `head` says whether `loca` has long offsets.
-const LONG_OFFSETS_AT: usize = 51;
+pub const LONG_OFFSETS_AT: usize = 51;
 
 /// Returns `None` if the font hasn't arrived.
 pub fn with_letters(face: Face, letters: &BTreeSet<char>) -> Option<Vec<u8>> {
@@ -51,14 +51,14 @@ fn outlines(font: &FontRef, mut needed: Vec<GlyphId>) -> Option<(Vec<u8>, Vec<u8
 }
 
 /// Returns the table `cmap`, with one list in format 12 for all of Unicode.
-fn character_map(glyphs: &[(char, GlyphId)]) -> Vec<u8> {
+pub fn character_map(glyphs: &[(char, GlyphId)]) -> Vec<u8> {
     let count = glyphs.len() as u32;
     let header = [1, 3 << 16 | 10, 12, 12 << 16, 16 + 12 * count, 0, count];
     let ranges = glyphs.iter().flat_map(|(letter, glyph)| [u32::from(*letter), u32::from(*letter), glyph.to_u32()]);
     header.into_iter().chain(ranges).flat_map(u32::to_be_bytes).collect()
 }
 
-fn assemble(mut tables: Vec<(&[u8; 4], Vec<u8>)>) -> Vec<u8> {
+pub fn assemble(mut tables: Vec<(&[u8; 4], Vec<u8>)>) -> Vec<u8> {
     tables.sort();
     let (count, steps) = (tables.len() as u16, tables.len().ilog2() as u16);
     let header = [1, 0, count, 16 << steps, steps, 16 * count - (16 << steps)];

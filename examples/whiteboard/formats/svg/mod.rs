@@ -1,6 +1,6 @@
 //! Writes a board as an SVG image, with paths for lines and areas, and text for texts.
 
-mod font_file;
+pub mod font_file;
 mod path;
 #[cfg(test)]
 mod tests;

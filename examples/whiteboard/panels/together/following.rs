@@ -4,7 +4,7 @@
 use crate::{
     drawing::theme::{Theme, Tokens},
     editor::{
-        Command, Notice, People,
+        Command, Notice, People, Tool, Toolbox,
         slides::{Slide, Slideshow},
     },
     panels::{
@@ -34,6 +34,7 @@ pub fn show(
     (rooms, people, theme): (Query<&Room>, Res<People>, Res<Theme>),
     (mut following, mut notice): (ResMut<Following>, ResMut<Notice>),
     (show, mut commands): (Res<Slideshow>, MessageWriter<Command>),
+    toolbox: Res<Toolbox>,
 ) -> Result {
     let Some((room, me)) = rooms.iter().find_map(|room| Some((room, room.status().node?))) else { return Ok(()) };
     let (context, tokens) = (contexts.ctx_mut()?, theme.tokens());
@@ -55,8 +56,14 @@ pub fn show(
         });
     } else if let Some(slide) = show.0 {
         let followers = people.followers(me).next().map(|_| format!(". {}", audience(&people, me))).unwrap_or_default();
-        line(context, tokens, format!("Slide {} of {}{followers}", slide.index + 1, slide.count), 2, true, |ui| {
-            slide_buttons(ui, tokens, slide, &mut commands)
+        let place = format!("Slide {} of {}{followers}", slide.index + 1, slide.count);
+        // A corner covers less of the slide than the middle would.
+        widgets::panel(context, tokens, "slideshow", Align2::RIGHT_BOTTOM, |ui| {
+            ui.spacing_mut().item_spacing.x = 0.0;
+            let buttons = ui.horizontal(|ui| slide_buttons(ui, tokens, slide, &toolbox, &mut commands));
+            let place =
+                LayoutJob::simple_singleline(format!("  {place}"), FontId::proportional(11.5), tokens.weak_text);
+            ui.label(widgets::shortened(ui, place, buttons.response.rect.width()));
         });
     } else if let Some(lead) = lead {
         let text = if lead == me { audience(&people, me) } else { format!("Following {}", people.name(lead)) };
@@ -74,8 +81,16 @@ fn slide_buttons(
     ui: &mut Ui,
     tokens: &Tokens,
     Slide { index, count, .. }: Slide,
+    toolbox: &Toolbox,
     commands: &mut MessageWriter<Command>,
 ) {
+    let tools = [(Tool::Laser, Icon::Laser), (Tool::Pen, Icon::Pen), (Tool::Eraser, Icon::Eraser)];
+    for (tool, icon) in tools.into_iter().filter(|_| !toolbox.only_watches) {
+        let state = if toolbox.tool == tool { ButtonState::Selected } else { ButtonState::Enabled };
+        if widgets::icon_button(ui, tokens, Face::of(Command::Take(tool), icon), state) {
+            commands.write(Command::Take(tool));
+        }
+    }
     for (by, icon, exists) in [(-1, Icon::Previous, index > 0), (1, Icon::Next, index + 1 < count)] {
         if widgets::icon_button(ui, tokens, Face::of(Command::TurnSlide(by), icon), ButtonState::enabled_if(exists)) {
             commands.write(Command::TurnSlide(by));

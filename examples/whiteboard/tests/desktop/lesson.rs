@@ -2,26 +2,26 @@
 
 use crate::{
     first_hour::{offers, open},
-    support::{DraggedFile, Lab, Person, VirtualScreen, eventually, first_hour},
+    support::{DraggedFile, Lab, Person, VirtualScreen, eventually, first_hour, poppler},
 };
-use std::{fs, path::Path, process::Command};
+use std::{fs, path::Path};
 
 const PAGES: [[u8; 3]; 3] = [[255, 200, 200], [200, 255, 200], [200, 200, 255]];
 
 impl Person<'_> {
-    fn does(&self, instructions: &[&str]) {
+    pub fn does(&self, instructions: &[&str]) {
         instructions.iter().for_each(|instruction| self.follow(instruction));
     }
 
     /// Types into a panel's field, and presses Enter.
-    fn answer(&self, field: &str, text: &str) {
+    pub fn answer(&self, field: &str, text: &str) {
         offers(self, field, true);
         self.act(&format!("type {text}"));
         self.press("Return");
         self.settle();
     }
 
-    fn is_told(&self, text: &str) {
+    pub fn is_told(&self, text: &str) {
         self.window.controls(text, |controls| controls.notice.as_ref()?.find(text));
     }
 }
@@ -36,6 +36,7 @@ pub fn a_teacher_writes_on_a_pdf_presents_it_and_exports_it() {
     DraggedFile::hold(&screens[0], &first_hour("encrypted.pdf")).release();
     ada.is_told("is encrypted");
     DraggedFile::hold(&screens[0], &first_hour("worksheet.pdf")).release();
+    ada.choose("Add");
     ada.sees(&[("frame", 3), ("picture", 3)]);
     ada.does(&["drag 500 320 600 330", "key t", "click 520 270", "write Forty-two"]);
 
@@ -49,22 +50,17 @@ pub fn a_teacher_writes_on_a_pdf_presents_it_and_exports_it() {
     }
     bob.is_told("stopped presenting");
     bob.press("alt+shift+d");
-    bob.sees_pixel("a page on which light ink can be read", (900, 200), [115; 3]);
+    bob.sees_pixel("a page on which light ink can be read", (900, 200), [36; 3]);
 
     ada.press("ctrl+slash");
-    ada.answer("Find a command", "pdf");
+    offers(&ada, "Find a command", true);
+    ada.press("p d f Down Return");
     ada.is_told("whiteboard.pdf");
-    let read = |program, options: &str| {
-        let output = Command::new(program).arg(lab.path("whiteboard.pdf")).args(options.split(' ')).output();
-        output
-            .ok()
-            .filter(|output| output.stderr.is_empty())
-            .expect("poppler-utils is installed, and finds no fault")
-            .stdout
-    };
-    let text = String::from_utf8(read("pdftotext", "-")).unwrap();
-    assert_eq!(text.split_terminator('\x0c').map(str::trim).collect::<Vec<_>>(), ["Forty-two", "", ""]);
-    assert!(read("pdftoppm", "-f 3 -r 72 -x 400 -y 400 -W 1 -H 1").ends_with(&PAGES[2]));
+    let saved = fs::read(lab.path("whiteboard.pdf")).unwrap();
+    let mut texts = poppler::texts(&saved);
+    texts[0] = texts[0].split_once(" Forty-two").map(|(before, after)| [before, after].concat()).expect("the answer");
+    assert_eq!(texts, poppler::texts(&fs::read(first_hour("worksheet.pdf")).unwrap()));
+    assert!(poppler::run("pdftoppm -f 3 -r 72 -x 400 -y 400 -W 1 -H 1 FILE", &saved).ends_with(&PAGES[2]));
 }
 
 pub fn boards_are_named_saved_duplicated_and_deleted() {
@@ -75,6 +71,7 @@ pub fn boards_are_named_saved_duplicated_and_deleted() {
     ada.answer("Name of the board", "Maths/7");
     says(&lab.path("window/card.json"), "Maths/7");
     ada.act("search --name ^Maths/7");
+    offers(&ada, "Maths/7", true);
 
     for (tool, kind) in [("key o", "ellipse"), ("key d", "diamond")] {
         ada.does(&[tool, "drag 900 500 1000 600", "key ctrl+s"]);

@@ -21,6 +21,8 @@ mod relayed;
 #[cfg(unix)]
 mod released;
 #[cfg(unix)]
+mod term;
+#[cfg(unix)]
 mod together;
 #[cfg(unix)]
 mod tools;
@@ -36,7 +38,8 @@ use std::process::ExitCode;
 
 /// The tests that always run. `.ci/whiteboard` runs the others, with `--include-ignored`.
 #[cfg(unix)]
-const MAIN_PATHS: [&str; 6] = [
+const MAIN_PATHS: [&str; 7] = [
+    "term::people_choose_search_and_rearrange_pages_and_find_their_place_again",
     "released::a_board_has_its_name_and_a_library_its_shape",
     "released::a_kept_copy_opens",
     "tours::arrows",
@@ -96,7 +99,7 @@ fn trials() -> Vec<Trial> {
         released::a_board_has_its_name_and_a_library_its_shape,
         released::a_kept_copy_opens,
         lesson::people_search_and_type_links_and_colours,
-        windows::three_windows_show_the_same_strokes,
+        term::people_choose_search_and_rearrange_pages_and_find_their_place_again, term::thin_lines_stay_visible_on_pages_and_in_small_pictures, term::people_join_with_a_code_and_a_viewer_gets_a_calm_window, term::a_link_leads_to_its_frame_and_a_copied_file_is_pasted,windows::three_windows_show_the_same_strokes,
     });
     trials.extend(tests! { input_method: tools::people_write_with_dead_keys_an_input_method_and_the_clipboard, });
     trials.extend(tests! { relay: relayed::relay_only_peers_connect_through_a_relay_and_report_it, });

@@ -70,7 +70,7 @@ fn the_toolbars_button_adds_a_selected_picture_for_both() {
     let ada = Person::sit_down(&screens[0], &lab, None);
     let bob = Person::sit_down(&screens[1], &lab, Some(&ada));
     ada.sees_ink("a second avatar", 1064..1065, 39);
-    ada.choose("Add a picture or file");
+    ada.choose("Add a PDF or picture");
     for person in [&ada, &bob] {
         person.sees_pixel("the dot", (640, 400), [0, 128, 0]);
     }

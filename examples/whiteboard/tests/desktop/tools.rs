@@ -109,7 +109,8 @@ pub fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
     fs::rename(picture, &drawing).unwrap();
     ada.press("ctrl+o");
     ada.sees(&[("ellipse", 2), ("rectangle", 4)]);
-    ada.choose_in_menu("Save as SVG");
+    ada.choose_in_menu("Save");
+    ada.choose("Save as SVG");
     let svg = || fs::read_to_string(lab.path("whiteboard.svg")).ok().filter(|file| file.contains("</svg>"));
     fs::write(&drawing, eventually(svg).unwrap()).unwrap();
     ada.press("9");

@@ -15,7 +15,7 @@ use std::{
 /// Waits until a whiteboard shows what the release showed. The digest covers each element's id, author, order and bytes.
 pub fn shows(whiteboard: &Whiteboard, stored: &Stored) -> Status {
     let (count, digest): (usize, String) = (stored.get("strokes"), stored.get("digest"));
-    whiteboard.wait("the stored board", |status| status.strokes == count && status.digest == digest)
+    whiteboard.wait("the stored board", |status| status.strokes == count && status.released_digest() == digest)
 }
 
 /// Waits for all kinds of elements, and for two blobs: the picture, and the history of the board that this one continues.
@@ -131,7 +131,7 @@ fn pending_strokes_of_the_second_release_are_committed_once_its_witness_is_back(
     let stored = Stored::unpack(SECOND, "board-killed", &lab.path("bob"));
     let bob = lab.open("bob");
     bob.wait("the committed strokes", |status| {
-        status.digest == stored.get::<String>("committed") && status.pending > 0
+        status.released_digest() == stored.get::<String>("committed") && status.pending > 0
     });
     bob.kill();
 
@@ -180,6 +180,18 @@ fn a_board_with_every_kind_of_element_is_saved_as_its_release_saved_it() {
 #[test]
 fn a_board_with_a_pdf_is_saved_as_its_release_saved_it() {
     assert_saved_as_by(FOURTH);
+}
+
+#[test]
+fn stored_boards_take_new_pages_while_their_other_members_are_away() {
+    for (release, name) in [(THIRD, "board"), (FOURTH, "board"), (FOURTH, "branch-ada")] {
+        let lab = Lab::new();
+        let stored = Stored::unpack(release, name, &lab.path("ada"));
+        let frames = shows(&lab.open("ada"), &stored).elements.get("frame").copied().unwrap_or(0);
+        let homework = crate::support::term("homework.pdf");
+        let ada = lab.whiteboard("ada", &["--signal", lab.url(), "--open", homework.to_str().unwrap()]);
+        ada.wait("two more pages", |status| status.elements.get("frame") == Some(&(frames + 2)));
+    }
 }
 
 fn assert_saved_as_by(release: &str) {
@@ -284,7 +296,7 @@ fn share_a_board_with(release: &str) {
         for one in [&ada, &bob, &watcher] {
             one.wait("everything", |it| it.elements.len() == 10 && it.strokes > 20 && it.blobs.held == 1);
         }
-        wait_for_agreement(&[&ada, &bob, &watcher]);
+        crate::support::wait_for_same(&[&ada, &bob, &watcher], Status::released_digest);
         let audience = Some(serde_json::json!({ "watchers": 1, "problem": null }));
         bob.wait("WebRTC and a watcher", |it| it.routes.values().eq(["direct"]) && it.audience == audience);
     }

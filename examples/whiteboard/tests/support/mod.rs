@@ -11,6 +11,7 @@ mod lab;
 mod likeness;
 mod on_failure;
 mod person;
+pub mod poppler;
 mod strokes;
 mod virtual_screen;
 mod whiteboard;
@@ -71,10 +72,15 @@ impl Lab {
 
 /// Waits until no whiteboard has pending changes and all show the same board.
 pub fn wait_for_agreement(party: &[&Whiteboard]) -> Status {
+    wait_for_same(party, |status| &status.digest)
+}
+
+/// The same with another digest, for parties with earlier releases.
+pub fn wait_for_same(party: &[&Whiteboard], digest: fn(&Status) -> &str) -> Status {
     let deadline = Instant::now() + TIMEOUT;
     loop {
         let mut all: Vec<Status> = party.iter().map(|one| one.status()).collect();
-        let same = all.iter().all(|status| status.pending == 0 && status.digest == all[0].digest);
+        let same = all.iter().all(|status| status.pending == 0 && digest(status) == digest(&all[0]));
         if same {
             return all.swap_remove(0);
         }
@@ -87,4 +93,9 @@ pub fn wait_for_agreement(party: &[&Whiteboard]) -> Status {
 pub fn first_hour(name: &str) -> std::path::PathBuf {
     let ending = if name.contains('.') { "" } else { ".excalidraw" };
     format!("{}/tests/support/first_hour/{name}{ending}", env!("CARGO_MANIFEST_DIR")).into()
+}
+
+/// Returns the path of a file in `term/`.
+pub fn term(name: &str) -> std::path::PathBuf {
+    format!("{}/tests/support/term/{name}", env!("CARGO_MANIFEST_DIR")).into()
 }

@@ -37,6 +37,7 @@ pub struct Status {
     pub routes: BTreeMap<String, String>,
     pub audience: Option<serde_json::Value>,
     pub branch: Option<u64>,
+    pub digest_without_pictures: Option<String>,
 }
 
 /// The number of pictures whose files are here, and of those that are still missing.
@@ -57,6 +58,11 @@ pub struct Controls {
 }
 
 impl Status {
+    /// Returns the digest as earlier releases compute it.
+    pub fn released_digest(&self) -> &str {
+        self.digest_without_pictures.as_ref().unwrap_or(&self.digest)
+    }
+
     pub fn leads(&self) -> bool {
         self.role == "leader"
     }

@@ -46,6 +46,13 @@ impl Hands<'_> {
         });
     }
 
+    /// A click selects a sheet, but a drag that begins on it selects its writing.
+    pub(super) fn click_on_sheet(&mut self, at: Vec2) {
+        let unlocked = self.shown.sheets(self.board).filter(|(_, sheet)| !sheet.ties.is_locked);
+        let selected: Vec<_> = self.selection.ids().iter().copied().chain(hit::sheet_at(unlocked, at)).collect();
+        self.selection.replace(selected);
+    }
+
     /// Goes into a group, or begins to crop a picture. Otherwise, returns where to write.
     pub(super) fn double_click(&mut self, at: Vec2, zoom: f32) -> Option<Write> {
         match self.unlocked_at(at, zoom) {

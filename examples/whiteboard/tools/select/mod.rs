@@ -22,6 +22,7 @@ use bevy_quorum::prelude::*;
 use clicks::Click;
 use std::{
     collections::{BTreeMap, BTreeSet},
+    f32::consts::FRAC_PI_2,
     time::Duration,
 };
 use web_time::Instant;
@@ -301,6 +302,7 @@ impl Hands<'_> {
             Grip::Stretch(frame, handle) => self.stretched(drag, (frame, handle), by, zoom, held),
             Grip::Turn(frame) => {
                 let angle = frame.angle_to(to, held.shift);
+                let angle = if self.has_sheet(drag) { (angle / FRAC_PI_2).round() * FRAC_PI_2 } else { angle };
                 let selected = self.selection.ids().iter().filter_map(|id| self.shown.settled(self.board, *id));
                 let frame = SelectionFrame::around(selected).unwrap_or(frame);
                 self.changed(drag, |before, now| {
@@ -334,8 +336,9 @@ impl Hands<'_> {
         let has =
             |kind| drag.areas.keys().filter_map(|id| self.present(drag, *id)).any(|record| record.drawn.kind == kind);
         // Stretching would distort letters, and a turned element in a box around several.
-        let would_distort =
-            has(Kind::Shape(ShapeKind::Text)) || !is_single && drag.areas.values().any(|area| area.turn != 0);
+        let would_distort = self.has_sheet(drag)
+            || has(Kind::Shape(ShapeKind::Text))
+            || !is_single && drag.areas.values().any(|area| area.turn != 0);
         // As in Excalidraw, Shift does the opposite for pictures.
         let keeps_proportions = would_distort || held.shift != has(Kind::Picture);
         let grabbed = frame.at(handle, 0.0);
@@ -355,6 +358,10 @@ impl Hands<'_> {
     /// can keep what others have changed in the meantime.
     fn changed(&self, drag: &Drag, change: impl Fn(Area, &Record) -> Option<Area>) -> BTreeMap<ElementId, Area> {
         drag.areas.iter().filter_map(|(id, before)| Some((*id, change(*before, self.present(drag, *id)?)?))).collect()
+    }
+
+    fn has_sheet(&self, drag: &Drag) -> bool {
+        drag.areas.keys().filter_map(|id| self.present(drag, *id)).any(|record| record.drawn.sheet.is_some())
     }
 
     /// Returns an element, unless somebody has erased or locked it.
@@ -382,6 +389,12 @@ impl Hands<'_> {
     }
 
     fn release(&mut self, gesture: Gesture, zoom: f32) {
+        if let [from, ..] = self.selection.lasso[..]
+            && matches!(gesture, Gesture::Lasso { .. })
+            && self.selection.lasso.iter().all(|to| from.distance(*to) * zoom < DRAG_MIN_PX)
+        {
+            self.click_on_sheet(from);
+        }
         self.selection.lasso.clear();
         if let (Gesture::Reshape { handle, .. }, Some((id, line))) = (&gesture, self.shown.reshaping.take()) {
             self.shown.dragging.clear();

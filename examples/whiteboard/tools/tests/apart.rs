@@ -36,7 +36,7 @@ impl Lab {
     }
 
     /// Leaves each of these people alone, and lets the others meet.
-    fn isolate(&mut self, people: &[Guest]) -> &mut Self {
+    pub(super) fn isolate(&mut self, people: &[Guest]) -> &mut Self {
         self.party.network().heal();
         people.iter().for_each(|it| self.party.network().partition(&[self.party.address(*it)]));
         self.party.run_for(Duration::from_secs(12));
@@ -44,7 +44,7 @@ impl Lab {
     }
 
     /// Gives so many commands that this person's board wins at the next meeting.
-    fn outwork(&mut self, winner: Guest) -> &mut Self {
+    pub(super) fn outwork(&mut self, winner: Guest) -> &mut Self {
         let name = self.party.app(winner).world().resource::<Myself>().0.clone();
         let introduce = Introduce(Person { name, browser: None });
         (0..20).for_each(|_| _ = self.party.room(winner).propose(&introduce).unwrap());
@@ -55,7 +55,7 @@ impl Lab {
         self.select(&[id]).run(Command::Write).write(text).stop_writing()
     }
 
-    fn erase(&mut self, id: ElementId) -> &mut Self {
+    pub(super) fn erase(&mut self, id: ElementId) -> &mut Self {
         self.run(Command::Take(Tool::Select)).select(&[id]).run(Command::Delete).wait()
     }
 
@@ -69,7 +69,7 @@ impl Lab {
         work
     }
 
-    fn paste_picture(&mut self, number: u64) {
+    pub(super) fn paste_picture(&mut self, number: u64) {
         let mut png = Vec::new();
         let picture = image::RgbImage::from_pixel(4, 4, image::Rgb([number as u8, (number >> 8) as u8, 0]));
         picture.write_to(&mut std::io::Cursor::new(&mut png), image::ImageFormat::Png).unwrap();

@@ -9,6 +9,8 @@ mod extremes;
 mod first_hour;
 mod gestures;
 mod habits;
+mod pasting;
+mod sheets;
 mod slow_frames;
 mod speed;
 mod texts;

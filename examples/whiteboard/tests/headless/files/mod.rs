@@ -1,5 +1,6 @@
 //! Opens and saves files on the command line. `cases/` has a small drawing for each way in which that can go wrong.
 
+mod documents;
 mod image_options;
 mod pdf;
 mod pictures;

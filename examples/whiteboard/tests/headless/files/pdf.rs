@@ -11,22 +11,27 @@ fn with_frames(count: usize) -> Export {
     Export::of_contents(serde_json::json!({ "elements": frames }).to_string().as_bytes(), "pdf")
 }
 
-fn first_page(document: &[u8]) -> RgbImage {
+pub fn first_page(document: &[u8]) -> RgbImage {
+    image::load_from_memory(&first_picture(document)).unwrap().into_rgb8()
+}
+
+pub fn first_picture(document: &[u8]) -> Vec<u8> {
     let drawing = json(&Export::of_contents(document, "excalidraw").flawless("the document"));
     let url = drawing["files"][drawing["elements"][0]["fileId"].as_str().unwrap()]["dataURL"].as_str().unwrap();
-    image::load_from_memory(&STANDARD.decode(url.split_once(',').unwrap().1).unwrap()).unwrap().into_rgb8()
+    STANDARD.decode(url.split_once(',').unwrap().1).unwrap()
 }
 
 #[test]
-fn pages_become_locked_pictures_in_frames_below_the_drawing() {
+fn pages_lie_below_the_drawing_and_are_saved_as_locked_pictures_in_frames() {
     let lab = Lab::new();
     fs::write(lab.path("strokes"), r##"[{"color":"#000000","width":2,"points":[[40,0],[90,40]]}]"##).unwrap();
     let options = ["--draw", &lab.path("strokes").display().to_string()];
     let saved =
         elements(&Export::with(&options, "--open", &first_hour("worksheet.pdf"), "excalidraw").flawless("the pages"));
     let line = |it: &Value| ["type", "x", "y", "width", "locked"].map(|name| it[name].to_string()).join(" ");
-    let page = |top| [format!("\"image\" 40.0 {top}.0 1123.0 true"), format!("\"frame\" 40.0 {top}.0 1123.0 false")];
-    assert_eq!(saved[1..].iter().map(line).collect::<Vec<_>>(), [200, 1174, 2148].map(page).concat());
+    let page =
+        |left| [format!("\"image\" {left}.0 220.0 1122.625 true"), format!("\"frame\" {left}.0 220.0 1122.625 false")];
+    assert_eq!(saved[..6].iter().map(line).collect::<Vec<_>>(), [40, 1343, 2646].map(page).concat());
 }
 
 #[test]
@@ -44,7 +49,7 @@ fn a_document_that_cannot_be_opened_says_why() {
         (whole[..whole.len() / 2].to_vec(), "is incomplete"),
         (b"%PDF-1.7\nnothing\n%%EOF".to_vec(), "is damaged"),
         (without_contents, "page 3 of the PDF document is damaged"),
-        (with_frames(101).flawless("frames"), "has 101 pages, but the limit is 100"),
+        (documents::book(1_001), "that is 1001 pages, but the limit is 1000"),
         ([whole, vec![0; 64 << 20]].concat(), "the limit is 64 MB"),
     ] {
         let Export { code, messages, file } = Export::of_contents(&file, "excalidraw");
@@ -90,38 +95,35 @@ fn a_page_has_opacity_and_only_harmless_links() {
     }
 }
 
-/// Returns a document whose pages have these numbers as their colours.
-fn with_colours(colours: std::ops::Range<u32>) -> Vec<u8> {
-    let page = |at: u32| {
-        let colour = format!("#{:06x}", at * 0x02_0713);
-        [
-            serde_json::json!({ "type": "frame", "x": 400 * at, "width": 300, "height": 9 }),
-            serde_json::json!({ "type": "rectangle", "x": 400 * at, "width": 9 + at, "height": 9, "strokeColor": colour }),
-        ]
+/// Returns a drawing with a different picture for each number.
+fn with_pictures(numbers: std::ops::Range<u32>) -> String {
+    let file = |at: u32| {
+        let picture =
+            STANDARD.encode(format!(r#"<svg xmlns="http://www.w3.org/2000/svg" width="9" height="{}"/>"#, at + 1));
+        (at.to_string(), serde_json::json!({ "dataURL": format!("data:image/svg+xml;base64,{picture}") }))
     };
-    let drawing = serde_json::json!({ "elements": Vec::from_iter(colours.flat_map(page)) });
-    Export::of_contents(drawing.to_string().as_bytes(), "pdf").flawless("the pages")
+    let element = |at: u32| serde_json::json!({ "type": "image", "x": 20 * at, "width": 9, "height": 9, "fileId": at.to_string(), "locked": true });
+    let files: serde_json::Map<_, _> = numbers.clone().map(file).collect();
+    serde_json::json!({ "elements": Vec::from_iter(numbers.map(element)), "files": files }).to_string()
 }
 
 #[test]
-fn pages_that_do_not_fit_at_a_meeting_stay_in_a_copy_and_their_author_learns_why() {
+fn pictures_that_do_not_fit_at_a_meeting_stay_in_a_copy_and_their_author_learns_why() {
     let lab = Lab::new();
     let names = ["ada", "bob"];
     lab.party(names).into_iter().for_each(|one| _ = one.leave());
-    let has_pages = |count| move |it: &Status| it.elements.get("picture") == Some(&count) && it.pending == 0;
-    for (name, colours) in [("ada", 0..61), ("bob", 61..121)] {
-        let file = lab.path("pages.pdf");
-        fs::write(&file, with_colours(colours.clone())).unwrap();
+    let has_pictures = |count| move |it: &Status| it.elements.get("picture") == Some(&count) && it.pending == 0;
+    for (name, numbers) in [("ada", 0..61), ("bob", 61..121)] {
+        let file = lab.path("pictures");
+        fs::write(&file, with_pictures(numbers.clone())).unwrap();
         let alone = lab.whiteboard(name, &["--open", file.to_str().unwrap()]);
-        alone.wait("the own pages", |it| {
-            has_pages(colours.len())(it) && it.elements.get("frame") == Some(&colours.len())
-        });
+        alone.wait("the own pictures", has_pictures(numbers.len()));
         alone.leave();
     }
 
     let [ada, bob] = names.map(|name| lab.whiteboard(name, &[]));
     bob.wait_for_error("couldn't be added: a board can show at most 100 different pictures");
-    ada.wait("a full board", has_pages(100));
+    ada.wait("a full board", has_pictures(100));
     let (_, errors) = bob.leave();
     assert!(!errors.contains("erased"), "{errors}");
 }

@@ -10,6 +10,7 @@ use crate::board::{
     Undo,
     apart::{EraseSeen, SpareText, TakeBack},
     history::AnnounceRestore,
+    sheets::{AddSheets, EditSheets, MOVED_MAX, NewSheet, Pin, ROW_LENGTH, Sheet, SheetMove},
     together::{Outlook, SELECTED_MAX, Selected},
 };
 use bevy::prelude::*;
@@ -95,6 +96,18 @@ pub fn commands() -> Vec<MessageType> {
             ))
         }),
         command::<EraseSeen, 0>(|any| bytes((any.by_id(&[0], Extremes::long), any.flip()))),
+        command::<AddSheets, 0>(|any| {
+            let sheet = |any: &mut Extremes| NewSheet {
+                id: any.new_id(),
+                sheet: Sheet { page: any.short() },
+                area: any.area(),
+                name: None,
+            };
+            let sheets = if any.rarely() { any.list(&[0, ROW_LENGTH + 1], sheet) } else { vec![sheet(any)] };
+            let document = any.rarely().then(|| any.picture.clone());
+            bytes(AddSheets { document, sheets, is_last: any.flip(), continued: any.flip() })
+        }),
+        command::<EditSheets, 0>(|any| [sheet_change(any), bytes(any.flip())].concat()),
         command::<Undo, 0>(|_| bytes(Undo)),
         command::<Redo, 0>(|_| bytes(Redo)),
         command::<Introduce, 0>(person),
@@ -171,7 +184,22 @@ fn property(any: &mut Extremes) -> Property {
         10 => Property::Background(look.fill),
         11 => Property::Link(any.maybe(Extremes::text).map(Into::into)),
         12 => Property::Crop(any.maybe(|any| Crop([(); 4].map(|()| any.short())))),
+        13 => Property::Pin(any.maybe(|any| Box::new(Pin { sheet: any.id(), seen: any.area(), area: any.area() }))),
         _ => Property::LookPart(any.pick(&look.parts())),
+    }
+}
+
+/// Returns the number of a variant, followed by its fields.
+fn sheet_change(any: &mut Extremes) -> Vec<u8> {
+    match any.pick(&[0_u8, 1, 2, 3, 4]) {
+        pin @ 0 => bytes((pin, areas(any), any.id(), any.area())),
+        unpin @ 1 => bytes((unpin, areas(any))),
+        moves @ 2 => bytes((
+            moves,
+            any.list(&[0, MOVED_MAX + 1], |any| SheetMove { id: any.id(), from: any.area(), to: any.area() }),
+        )),
+        reorder @ 3 => bytes((reorder, any.id(), any.id(), any.flip())),
+        erase => bytes((erase, ids(any))),
     }
 }
 

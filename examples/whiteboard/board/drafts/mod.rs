@@ -1,10 +1,12 @@
 //! This person's actions that the room has not committed yet. They appear immediately, are replaced once they are
 //! committed, and survive a restart.
 
+mod sheets;
+
 use super::{
-    AddPicture, AddShape, AddStroke, Append, Assign, Board, Change, Content, Drawn, ElementId, FileFields, Groups,
-    KeepFields, Kind, LookChange, MoreFields, Place, PlaceEnd, PutPicture, Reapply, Record, Redo, Reroute, Restack,
-    Revert, Revise, Rewrite, Rgb, Undo,
+    AddPicture, AddShape, AddStroke, Append, Area, Assign, Board, Change, Content, Drawn, ElementId, FileFields,
+    Groups, KeepFields, Kind, LookChange, MoreFields, Place, PlaceEnd, PutPicture, Reapply, Record, Redo, Reroute,
+    Restack, Revert, Revise, Rewrite, Rgb, Undo,
     apart::{EraseSeen, SpareText, TakeBack},
     append::PIECE_BYTES,
     edits::{self, Edit},
@@ -12,6 +14,7 @@ use super::{
     kept_texts::KeptTexts,
     permission::propose,
     preview::{Overlay, Preview},
+    sheets::{AddSheets, EditSheets, NewSheet},
     undo::{Flipped, Rule, Timeline},
 };
 use bevy::prelude::*;
@@ -30,6 +33,10 @@ pub struct Drafts {
     version: u64,
     latest: Option<Proposal>,
     undos: u64,
+    /// The sheets where this person sees them.
+    sheets: BTreeMap<ElementId, Area>,
+    /// Whether elements may be pinned, even if no sheet is left.
+    has_pins: bool,
 }
 
 struct Draft {
@@ -42,6 +49,7 @@ enum Action {
     Draw(Arc<AddStroke>),
     Shape(Arc<AddShape>),
     Picture(Arc<AddPicture>),
+    Sheets(Arc<AddSheets>),
     Keep(Arc<KeepFields>),
     More(Arc<MoreFields>),
     Edit(Arc<dyn Edit>),
@@ -62,12 +70,15 @@ impl Drafts {
             let add = AddShape { id, continued, kind, area, look, text, route, holds };
             self.wait(propose(room, &add)?, Action::Shape(Arc::new(add)));
             self.edit(room, rest)?;
+            self.pin_new(room, id, area)?;
             return self.put_in_frame(room, id, drawn.frame);
         }
         for add in AddStroke::all_of(id, &drawn.turned_line(), drawn.look.opacity) {
             let add = AddStroke { continued: add.continued || continued, ..add };
             let id = add.id;
+            let area = Area::around(add.stroke.grid());
             self.wait(propose(room, &add)?, Action::Draw(Arc::new(add)));
+            self.pin_new(room, id, area)?;
             self.put_in_frame(room, id, drawn.frame)?;
         }
         Ok(())
@@ -99,9 +110,15 @@ impl Drafts {
         present: Option<&Record>,
         continued: bool,
     ) -> Result<bool, ProposeError> {
+        self.sheets.extend(then.drawn.sheet.map(|_| (id, then.drawn.area)));
         let Some(present) = present else {
             let Drawn { area, look, frame, .. } = then.drawn;
-            if let Some(file) = then.file.clone() {
+            if let Some(sheet) = NewSheet::of(id, &then.drawn) {
+                self.add_sheets(
+                    room,
+                    AddSheets { document: then.file.clone(), sheets: vec![sheet], is_last: false, continued },
+                )?;
+            } else if let Some(file) = then.file.clone() {
                 self.add_picture(room, AddPicture { id, area, file, continued }, look.opacity)?;
                 self.put_in_frame(room, id, frame)?;
             } else {
@@ -125,7 +142,7 @@ impl Drafts {
             } else {
                 Vec::new()
             };
-            self.edit(room, [Assign { id, properties: vec![property], continued: continued || has_proposed }])?;
+            self.propose_edit(room, Assign { id, properties: vec![property], continued: continued || has_proposed })?;
             self.edit(room, rest)?;
             has_proposed = true;
         }
@@ -134,8 +151,9 @@ impl Drafts {
 
     /// Proposes a picture with an opacity in percent.
     pub fn add_picture(&mut self, room: &Room, add: AddPicture, opacity: u8) -> Result<(), ProposeError> {
-        let id = add.id;
+        let AddPicture { id, area, .. } = add;
         self.wait(propose(room, &PutPicture(add.clone()))?, Action::Picture(Arc::new(add)));
+        self.pin_new(room, id, area)?;
         let change = (opacity < 100).then_some(Change::Look(LookChange::Opacity(opacity)));
         self.edit(room, change.into_iter().flat_map(|change| Revise::also([id], change)))
     }
@@ -160,9 +178,16 @@ impl Drafts {
     ) -> Result<(), ProposeError> {
         for mut edit in edits {
             let rest = edit.split_off();
-            self.wait(propose(room, &edit)?, Action::Edit(Arc::new(edit)));
+            let areas = edit.areas();
+            self.propose_edit(room, edit)?;
             self.edit(room, rest)?;
+            self.pin(room, areas)?;
         }
+        Ok(())
+    }
+
+    fn propose_edit<T: Edit + Portable>(&mut self, room: &Room, edit: T) -> Result<(), ProposeError> {
+        self.wait(propose(room, &edit)?, Action::Edit(Arc::new(edit)));
         Ok(())
     }
 
@@ -208,7 +233,10 @@ impl Drafts {
         seen: impl IntoIterator<Item = (ElementId, Option<&'a Content>)>,
     ) -> Result<(), ProposeError> {
         if room.goes_on() {
-            return self.edit(room, EraseSeen::all(seen));
+            let (sheets, others): (Vec<_>, Vec<_>) = seen.into_iter().partition(|(id, _)| self.sheets.contains_key(id));
+            let has_begun = !others.is_empty();
+            self.edit(room, EraseSeen::all(others))?;
+            return self.erase_sheets(room, sheets.into_iter().map(|(id, _)| id).collect(), has_begun);
         }
         self.edit(room, Revise::all(seen.into_iter().map(|(id, _)| id), Change::Erase))
     }
@@ -292,6 +320,14 @@ impl Action {
         let added = match self {
             Self::Draw(add) => (add.id, overlay.draw(add, me, index), add.continued),
             Self::Shape(add) => (add.id, overlay.add_shape(add, me, index), add.continued),
+            Self::Sheets(add) => {
+                let touched: Vec<_> =
+                    overlay.add_sheets(add, me, index).into_iter().map(|id| edits::added(id, index)).collect();
+                if !touched.is_empty() {
+                    timeline.record(touched, overlay, index, add.continued);
+                }
+                return;
+            }
             Self::Picture(add) => (add.id, overlay.add_picture(add, me, index), add.continued),
             Self::Keep(keep) => return overlay.keep_fields(keep),
             Self::More(more) => return overlay.more_fields(more),
@@ -342,6 +378,7 @@ pub(super) fn follow_proposals(app: &mut App) {
     restore(app, Action::Picture);
     restore::<PutPicture>(app, |put| Action::Picture(Arc::new(put.0.clone())));
     restore::<TakeBack>(app, |take| Action::taking_back(&take));
+    restore(app, Action::Sheets);
     restore(app, Action::Keep);
     restore(app, Action::More);
     restore::<Undo>(app, |_| Action::Undo(Rule::Stored));
@@ -358,10 +395,12 @@ pub(super) fn follow_proposals(app: &mut App) {
         edit::<Assign>,
         edit::<Reroute>,
         edit::<Append>,
+        edit::<EditSheets>,
     ] {
         add(app);
     }
     app.init_resource::<Drafts>()
+        .add_systems(PreUpdate, sheets::follow_sheets.after(QuorumSystems::Apply))
         .add_observer(forget_settled)
         .add_observer(|add: On<Restored<AddShape>>, mut drafts: ResMut<Drafts>| {
             drafts.texts.keep(add.value.id, add.value.text.clone(), Some(add.proposal));

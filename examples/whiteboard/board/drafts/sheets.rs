@@ -1,0 +1,99 @@
+//! Proposes sheets, and pins whatever this person adds or moves to the sheet beneath it. So no tool has to know about that.
+
+use super::{Action, Drafts};
+use crate::board::{
+    Area, Board, ElementId, Version,
+    edits::{Areas, Ids},
+    element::Elements,
+    permission::propose,
+    sheets::{AddSheets, EditSheets, MOVED_MAX, SheetChange, SheetMove, sheet_beneath},
+};
+use bevy::prelude::*;
+use bevy_quorum::prelude::*;
+use std::{collections::BTreeMap, sync::Arc};
+
+impl Drafts {
+    pub fn add_sheets(&mut self, room: &Room, add: AddSheets) -> Result<(), ProposeError> {
+        let proposal = propose(room, &add)?;
+        // The room will move the new sheets away from those that they cover, and writing that is added now belongs to them.
+        self.sheets.retain(|_, old| add.sheets.iter().all(|new| new.area.bounds().intersect(old.bounds()).is_empty()));
+        self.sheets.extend(add.sheets.iter().map(|new| (new.id, new.area)));
+        self.wait(proposal, Action::Sheets(Arc::new(add)));
+        Ok(())
+    }
+
+    pub fn move_sheets(&mut self, room: &Room, moves: &[SheetMove], continued: bool) -> Result<(), ProposeError> {
+        self.sheets.extend(moves.iter().map(|one| (one.id, one.to)));
+        self.change_sheets(room, moves.chunks(MOVED_MAX).map(|moves| SheetChange::Move(moves.to_vec())), continued)
+    }
+
+    /// Proposes changes as one action.
+    pub fn change_sheets(
+        &mut self,
+        room: &Room,
+        changes: impl IntoIterator<Item = SheetChange>,
+        continued: bool,
+    ) -> Result<(), ProposeError> {
+        changes.into_iter().enumerate().try_for_each(|(index, change)| {
+            self.propose_edit(room, EditSheets { change, continued: continued || index > 0 })
+        })
+    }
+
+    pub(super) fn erase_sheets(
+        &mut self,
+        room: &Room,
+        ids: Vec<ElementId>,
+        continued: bool,
+    ) -> Result<(), ProposeError> {
+        self.change_sheets(room, Ids::lists(ids).into_iter().map(SheetChange::Erase), continued)
+    }
+
+    /// Pins a new element, as a part of the previous action.
+    pub(super) fn pin_new(&mut self, room: &Room, id: ElementId, area: Area) -> Result<(), ProposeError> {
+        match sheet_beneath(area, &self.sheets) {
+            Some(_) => self.pin(room, vec![(id, area)]),
+            None => Ok(()),
+        }
+    }
+
+    /// Pins or unpins elements that have got these areas, as a part of the previous action.
+    pub(super) fn pin(&mut self, room: &Room, areas: Vec<(ElementId, Area)>) -> Result<(), ProposeError> {
+        if self.sheets.is_empty() && !self.has_pins {
+            return Ok(());
+        }
+        let mut by_sheet: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (id, area) in areas.into_iter().filter(|(id, area)| area.is_valid() && !self.sheets.contains_key(id)) {
+            by_sheet.entry(sheet_beneath(area, &self.sheets)).or_default().push((id, area));
+        }
+        let mut changes = Vec::new();
+        for (sheet, areas) in by_sheet {
+            changes.extend(Areas::lists(areas).into_iter().map(|elements| match sheet {
+                Some(sheet) => SheetChange::Pin { elements, sheet, seen: self.sheets[&sheet] },
+                None => SheetChange::Unpin(elements),
+            }));
+        }
+        self.change_sheets(room, changes, true)
+    }
+}
+
+/// Notes where this person sees the sheets in this frame.
+pub fn follow_sheets(
+    room: Single<&Room>,
+    board: Res<Board>,
+    mut drafts: ResMut<Drafts>,
+    mut known: Local<(Version, u64)>,
+) {
+    let versions = (board.version(), drafts.version());
+    if std::mem::replace(&mut *known, versions) == versions {
+        return;
+    }
+    let drafts = drafts.bypass_change_detection();
+    drafts.has_pins = board.has_had_sheets();
+    // Other boards don't pay for a second preview.
+    if drafts.has_pins || drafts.waiting.values().any(|draft| matches!(draft.action, Action::Sheets(_))) {
+        let (overlay, _) = drafts.overlay(&board, room.status().node.unwrap_or(NodeId(0)));
+        drafts.sheets = overlay.sheets();
+    } else {
+        drafts.sheets.clear();
+    }
+}

@@ -1,0 +1,103 @@
+//! What the whiteboard asks its reader for PDF documents, and what that answers.
+//!
+//! The whiteboard compiles this file too, so that its page doesn't depend on the reader's code.
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use std::{collections::BTreeSet, time::Duration};
+
+/// The maximum size of an encoded request or answer.
+pub const MESSAGE_BYTES_MAX: usize = 512 << 20;
+
+/// The grey level of white paper in the dark theme.
+pub const DARK_PAPER: u8 = 36;
+
+/// Pages are counted from zero, in the document that was opened last.
+#[derive(Serialize, Deserialize)]
+pub enum Request {
+    /// Opens a document. The answer is [`Answer::Sizes`].
+    Open(Bytes),
+    /// Makes a document with only these pages. The answer is [`Answer::File`].
+    Extract(Vec<u16>),
+    /// The answer is [`Answer::Picture`] or [`Answer::NeedsFont`].
+    Draw(Drawing),
+    /// Reads a page's text. The answer is [`Answer::Text`].
+    Read(u16),
+    /// Puts original pages beneath those of the open document. The answer is [`Answer::File`].
+    Underlay { documents: Vec<Bytes>, originals: Vec<Option<Original>> },
+}
+
+impl Request {
+    /// Returns after how much time the reader is stopped. Other pages wait while one is drawn.
+    pub fn time_max(&self) -> Duration {
+        Duration::from_secs(if matches!(self, Self::Draw(_) | Self::Read(_)) { 30 } else { 120 })
+    }
+}
+
+/// A part of a page to draw. Lengths are in pixels.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct Drawing {
+    pub page: u16,
+    pub page_size: [u32; 2],
+    pub corner: [u32; 2],
+    pub size: [u16; 2],
+    /// Makes the paper dark and the print light.
+    pub is_dark: bool,
+    /// Asks for a PNG or JPEG file instead of four bytes for each pixel.
+    pub is_packed: bool,
+    /// A TrueType font with the letters that [`Answer::NeedsFont`] has named.
+    pub fallback_font: Option<Bytes>,
+}
+
+/// The page that belongs beneath some writing.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub struct Original {
+    pub document: usize,
+    pub page: u16,
+    /// How far people have turned it clockwise.
+    pub quarter_turns: u16,
+}
+
+#[derive(Serialize, Deserialize)]
+pub enum Answer {
+    /// The width and height of each page, in points.
+    Sizes(Vec<[f32; 2]>),
+    File(Bytes),
+    Picture {
+        bytes: Bytes,
+        gaps: BTreeSet<Gap>,
+    },
+    /// The page has these letters in East Asian fonts that the document doesn't contain.
+    NeedsFont(BTreeSet<char>),
+    Text(PageText),
+    Refused(String),
+}
+
+/// Something on a page that can't be drawn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Gap {
+    Letters,
+    Picture,
+    Mark,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct PageText {
+    pub lines: Vec<TextLine>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct TextLine {
+    pub text: String,
+    /// Left, top, right and bottom, as shares of the page's sides.
+    pub area: [f32; 4],
+}
+
+pub fn encode(message: &impl Serialize) -> Vec<u8> {
+    bincode::serde::encode_to_vec(message, bincode::config::standard()).expect("messages have only plain values")
+}
+
+pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
+    let format = bincode::config::standard().with_limit::<MESSAGE_BYTES_MAX>();
+    bincode::serde::decode_from_slice(bytes, format).ok().map(|(message, _)| message)
+}

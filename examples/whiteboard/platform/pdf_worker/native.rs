@@ -1,0 +1,86 @@
+//! The reader as a child process of the same program. Each message follows its length.
+
+use super::{
+    PdfError,
+    messages::{self, Answer, MESSAGE_BYTES_MAX, Request},
+};
+use bevy_quorum_pdf_pages::Reader;
+use std::{
+    io::{self, Read, Write},
+    process::{Child, Command, ExitCode, Stdio},
+    sync::mpsc::{RecvTimeoutError, channel},
+};
+
+/// Makes the native program act as the reader.
+pub const FLAG: &str = "--read-pdf";
+
+#[derive(Debug)]
+pub struct Worker(Child);
+
+impl Worker {
+    pub fn start() -> Result<Self, PdfError> {
+        // This path also works after an update has replaced the program's file.
+        let program = if cfg!(target_os = "linux") { Ok("/proc/self/exe".into()) } else { std::env::current_exe() };
+        let child = program.and_then(|program| {
+            Command::new(program).arg(FLAG).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()
+        });
+        child
+            .map(Self)
+            .map_err(|error| PdfError::Unavailable(format!("the reader for PDF documents can't start: {error}")))
+    }
+
+    /// Blocks its thread until the reader has answered or ended.
+    pub async fn ask(&mut self, request: &Request) -> Result<Answer, PdfError> {
+        let (input, output) = self.0.stdin.as_mut().zip(self.0.stdout.as_mut()).expect("both are pipes");
+        let answer = send(input, &messages::encode(request)).and_then(|()| receive(output));
+        answer.ok().and_then(|bytes| messages::decode(&bytes)).ok_or(PdfError::Stopped)
+    }
+}
+
+impl Drop for Worker {
+    fn drop(&mut self) {
+        // This fails only if the process is gone already.
+        let _ = self.0.kill().and_then(|()| self.0.wait());
+    }
+}
+
+/// Acts as the reader until its input ends. It keeps its own limits, which therefore hold even if the whiteboard is killed.
+pub fn serve() -> ExitCode {
+    #[cfg(target_os = "linux")]
+    {
+        const MEMORY_BYTES_MAX: u64 = 1 << 30;
+        // This fails only if the limit is lower already.
+        let _ = rlimit::Resource::DATA.set(MEMORY_BYTES_MAX, MEMORY_BYTES_MAX);
+    }
+    let mut reader = Reader::default();
+    while let Some(request) = receive(&mut io::stdin()).ok().and_then(|bytes| messages::decode::<Request>(&bytes)) {
+        let time_max = request.time_max();
+        let (working, watchdog) = channel::<()>();
+        std::thread::spawn(move || {
+            if watchdog.recv_timeout(time_max) == Err(RecvTimeoutError::Timeout) {
+                std::process::exit(1);
+            }
+        });
+        let answer = reader.answer(request);
+        drop(working);
+        if send(&mut io::stdout(), &answer).is_err() {
+            return ExitCode::FAILURE;
+        }
+    }
+    ExitCode::SUCCESS
+}
+
+fn send(pipe: &mut impl Write, message: &[u8]) -> io::Result<()> {
+    pipe.write_all(&(message.len() as u64).to_le_bytes())?;
+    pipe.write_all(message)?;
+    pipe.flush()
+}
+
+fn receive(pipe: &mut impl Read) -> io::Result<Vec<u8>> {
+    let mut length = [0; 8];
+    pipe.read_exact(&mut length)?;
+    let length = usize::try_from(u64::from_le_bytes(length)).ok().filter(|length| *length <= MESSAGE_BYTES_MAX);
+    let mut message = vec![0; length.ok_or(io::ErrorKind::FileTooLarge)?];
+    pipe.read_exact(&mut message)?;
+    Ok(message)
+}

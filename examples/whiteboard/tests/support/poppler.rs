@@ -1,0 +1,32 @@
+//! Reads PDF documents with Poppler's programs, which share no code with the whiteboard.
+
+use image::RgbImage;
+use std::process::Command;
+
+/// Runs a program. `FILE` among its arguments stands for the document.
+pub fn run(command: &str, document: &[u8]) -> Vec<u8> {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("FILE"), document).unwrap();
+    let mut words = command.split(' ');
+    let output = Command::new(words.next().unwrap()).args(words).current_dir(&folder).output();
+    let output = output.expect("poppler-utils is installed");
+    assert_eq!(String::from_utf8_lossy(&output.stderr), "", "{command}");
+    output.stdout
+}
+
+/// Returns the words of each page.
+pub fn texts(document: &[u8]) -> Vec<String> {
+    let text = String::from_utf8(run("pdftotext FILE -", document)).unwrap();
+    text.split_terminator('\x0c').map(|page| page.split_whitespace().collect::<Vec<_>>().join(" ")).collect()
+}
+
+/// Returns the size and the rotation of each page.
+pub fn sizes(document: &[u8]) -> Vec<String> {
+    let facts = String::from_utf8(run("pdfinfo -l 1000 FILE", document)).unwrap();
+    facts.lines().filter(|line| line.starts_with("Page ")).map(str::to_owned).collect()
+}
+
+/// Draws the first page, with one pixel for each point.
+pub fn picture(document: &[u8]) -> RgbImage {
+    image::load_from_memory(&run("pdftoppm -png -r 72 -l 1 -cropbox FILE", document)).unwrap().into_rgb8()
+}
