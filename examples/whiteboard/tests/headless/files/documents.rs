@@ -163,7 +163,9 @@ fn only_a_flattened_export_hides_what_is_covered() {
     let flat = desk.draw(red_box(9, 9), &["--flatten"]).flawless("the flat document");
     assert!(!unpacked(&flat).contains("Text 1."));
     assert_eq!(poppler::sizes(&flat), poppler::sizes(&book(1)));
-    assert_eq!(poppler::picture(&flat).get_pixel(36, 104).0, [255, 0, 0]);
+    // At any lower resolution, Poppler would round the colours.
+    let page = image::load_from_memory(&poppler::run("pdftoppm -png -r 192 FILE", &flat)).unwrap().into_rgb8();
+    assert_eq!(page.get_pixel(96, 277).0, [255, 0, 0]);
 }
 
 #[test]
