@@ -54,7 +54,7 @@ pub fn a_teacher_writes_on_a_pdf_presents_it_and_exports_it() {
 
     ada.press("ctrl+slash");
     offers(&ada, "Find a command", true);
-    ada.press("p d f Down Return");
+    ada.press("s a v e space a s space p d f Return");
     ada.is_told("whiteboard.pdf");
     let saved = fs::read(lab.path("whiteboard.pdf")).unwrap();
     let mut texts = poppler::texts(&saved);
