@@ -18,7 +18,7 @@ use web_time::Instant;
 const MAY_ONLY_WATCH: &str = "You can watch this board. To draw too, ask somebody who draws here.";
 const IS_READ_ONLY: &str = "You are only looking around.";
 const PADDING_PX: i8 = 7;
-/// How long somebody who may only watch is told so.
+/// How long a viewer sees the hint.
 const HINT_TIME: Duration = Duration::from_secs(8);
 
 pub fn show(
