@@ -51,7 +51,7 @@ const LAYOUT_FRAMES: u32 = 4;
 /// The same if only their text changes, because new letters appear one frame late.
 const TEXT_FRAMES: u32 = 1;
 
-/// Bevy's default plugins and everything people see. Another plugin provides the board itself.
+/// The engine and everything people see. Another plugin provides the board itself.
 ///
 /// `board_only` shows the board in light colours, at 100 % with its origin in the top left corner, and without the
 /// grid, panels, cursors or input.
@@ -75,10 +75,9 @@ impl Plugin for WindowPlugin {
             prevent_default_event_handling: false,
             ..default()
         };
-        let windows = bevy::window::WindowPlugin { primary_window: Some(window), ..default() };
-        app.add_plugins(BlobAssetPlugin)
-            .add_plugins(DefaultPlugins.set(windows).set(crate::platform::log::quiet()))
-            .insert_resource(WinitSettings { focused_mode: idle(), unfocused_mode: idle() })
+        app.add_plugins(BlobAssetPlugin);
+        super::engine::add_engine(app, window);
+        app.insert_resource(WinitSettings { focused_mode: idle(), unfocused_mode: idle() })
             // Nothing has a parent, so looking for unchanged hierarchies would only take time.
             .insert_resource(StaticTransformOptimizations::Disabled)
             .init_resource::<Theme>()

@@ -15,6 +15,7 @@ mod paint;
 mod picture_loader;
 mod pictures;
 mod sheets;
+mod sprite;
 mod uncommitted;
 
 pub use camera::projection;
@@ -38,7 +39,7 @@ pub struct CanvasPlugin {
 
 impl Plugin for CanvasPlugin {
     fn build(&self, app: &mut App) {
-        app.add_plugins((ink::InkPlugin, footprint::track_damage, layers::report_missed_frames))
+        app.add_plugins((ink::InkPlugin, sprite::plugin, footprint::track_damage, layers::report_missed_frames))
             .init_resource::<cache::Plan>()
             .init_resource::<layers::Layers>()
             .init_resource::<View>()

@@ -1,6 +1,8 @@
 //! Draws the pictures in sight. The others aren't in memory, because a picture needs much more of it than its file.
 
-use super::{Depths, depth::Depth, footprint::Footprint, picture_loader::PictureLoader, uncommitted::Uncommitted};
+use super::{
+    Depths, depth::Depth, footprint::Footprint, picture_loader::PictureLoader, sprite::Sprite, uncommitted::Uncommitted,
+};
 use crate::editor::SeenBoard;
 use crate::{
     board::{Board, Crop, Drawn, ElementId, FileFields, Record},
@@ -39,8 +41,12 @@ impl Part {
     }
 }
 
+/// The pixels of a picture, which gets its [`Sprite`] once they are loaded.
+#[derive(Component)]
+pub struct Pixels(Handle<Image>);
+
 pub fn draw_pictures(
-    sprites: Query<(Entity, &SpriteOf, &Part, &Sprite, &Transform)>,
+    sprites: Query<(&SpriteOf, (Entity, &Part, &Pixels, Option<(&Sprite, &Transform)>))>,
     rooms: Query<&Room>,
     (view, paper, window): (Res<View>, Res<Paper>, Single<&Window, With<PrimaryWindow>>),
     (board, shown, uncommitted): (SeenBoard, Res<Shown>, Res<Uncommitted>),
@@ -51,21 +57,20 @@ pub fn draw_pictures(
 ) {
     let sight = Rect::from_corners(view.corner, view.to_board(window.size()));
     let downloads = rooms.iter().flat_map(Room::downloads).map(|(blob, _)| blob).collect::<Vec<_>>();
-    let mut sprites: BTreeMap<_, _> =
-        sprites.iter().map(|(entity, of, part, sprite, place)| (*of, (entity, part, sprite, place))).collect();
+    let mut sprites: BTreeMap<_, _> = sprites.iter().collect();
     let (mut pixels, mut is_loading) = (0.0, false);
     for (of @ SpriteOf { id, .. }, record) in in_sight(sight, &board, &shown) {
-        let Some((entity, part, old, old_place)) = sprites.remove(&of) else {
+        let Some((entity, part, Pixels(handle), old)) = sprites.remove(&of) else {
             let may_load = !is_loading && pixels < PIXELS_MAX;
             if let Some(file) = record.file.as_ref().filter(|file| may_load && !downloads.contains(&file.id())) {
                 let image = assets.load(PictureLoader::path(file));
-                commands.spawn((of, Part::of(record), Sprite::from_image(image), Footprint::NOWHERE));
+                commands.spawn((of, Part::of(record), Pixels(image), Footprint::NOWHERE));
                 is_loading = true;
             }
             continue;
         };
-        let Some(image) = images.get(&old.image) else {
-            is_loading |= !matches!(assets.load_state(&old.image), LoadState::Failed(_));
+        let Some(image) = images.get(handle) else {
+            is_loading |= !matches!(assets.load_state(handle), LoadState::Failed(_));
             continue;
         };
         pixels += image.size_f32().element_product();
@@ -78,9 +83,10 @@ pub fn draw_pictures(
             commands.entity(entity).insert(part);
         }
         let color = Srgba::gray(f32::from(brightness(record.fields.as_ref(), *paper)) / 100.0).into();
-        let (new, place, footprint) = placed(Sprite { color, ..old.clone() }, &record.drawn, visible, image, depth);
-        if (new.custom_size, new.color, new.rect, place) != (old.custom_size, old.color, old.rect, *old_place) {
-            commands.entity(entity).insert((new, place, footprint));
+        let sprite = Sprite { image: Some(handle.clone()), part: visible, color };
+        let (new, place, footprint) = placed(sprite, &record.drawn, depth);
+        if old != Some((&new, &place)) {
+            commands.entity(entity).insert((place, footprint)).insert_if_neq(new);
         }
     }
     sprites.into_values().for_each(|(entity, ..)| commands.entity(entity).despawn());
@@ -103,16 +109,16 @@ fn in_sight<'a>(sight: Rect, board: &'a Board, shown: &'a Shown) -> Vec<(SpriteO
 }
 
 /// Gives a sprite the place, size and opacity of its element, and crops it to its frame.
-fn placed(sprite: Sprite, drawn: &Drawn, part: Rect, image: &Image, depth: Depth) -> (Sprite, Transform, Footprint) {
+fn placed(sprite: Sprite, drawn: &Drawn, depth: Depth) -> (Sprite, Transform, Footprint) {
     let (Drawn { area, look, .. }, visible) = (drawn, clip::visible_area(drawn));
     let (middle, (from, to)) = (area.turn_point(visible.center()), area.corners());
     // A negative scale mirrors the picture.
     let place = Transform::from_xyz(middle.x, -middle.y, depth.0)
         .with_rotation(Quat::from_rotation_z(-area.angle()))
-        .with_scale((to - from).signum().extend(1.0));
-    let pixel = |at: Vec2| (part.min + (at - from) / (to - from) * part.size()) * image.size_f32();
-    let rect = Some(Rect::from_corners(pixel(visible.min), pixel(visible.max)));
+        .with_scale(((to - from).signum() * visible.size()).extend(1.0));
+    let share = |at: Vec2| sprite.part.min + (at - from) / (to - from) * sprite.part.size();
+    let part = Rect::from_corners(share(visible.min), share(visible.max));
     let color = sprite.color.with_alpha(look.opacity());
     let footprint = Footprint { area: bounds(drawn), triangles: 2 };
-    (Sprite { custom_size: Some(visible.size()), rect, color, ..sprite }, place, footprint)
+    (Sprite { part, color, ..sprite }, place, footprint)
 }

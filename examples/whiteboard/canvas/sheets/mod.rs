@@ -3,7 +3,11 @@
 
 mod tiles;
 
-use super::{depth::Depth, footprint::Footprint};
+use super::{
+    depth::Depth,
+    footprint::Footprint,
+    sprite::{Sprite, WHOLE},
+};
 use crate::{
     board::{ElementId, sheets::SHEETS_MAX},
     drawing::{hit, paper::Paper, theme::Theme},
@@ -33,7 +37,6 @@ const EARLIER_PIXELS_MAX: u32 = 20_000_000;
 /// How far around the window tiles are drawn, as a share of its size.
 const MARGIN: f32 = 0.25;
 const EDGE_COLOR: Color = Color::srgb(0.7, 0.7, 0.7);
-const WHOLE: Rect = Rect { min: Vec2::ZERO, max: Vec2::ONE };
 
 #[derive(Resource, Default)]
 pub struct Sheets {
@@ -206,11 +209,13 @@ pub fn place_sprites(
     let is_dark = nearby.is_dark();
     let paper_color = if is_dark { Color::srgb_u8(DARK_PAPER, DARK_PAPER, DARK_PAPER) } else { Color::WHITE };
     for (nth, sheet) in nearby.sheets().iter().enumerate() {
-        let edge = (Piece::Edge(sheet.id), sheet.with_edge(), Sprite::from_color(EDGE_COLOR, Vec2::ONE));
-        let paper = (Piece::Paper { sheet: sheet.id, is_dark }, WHOLE, Sprite::from_color(paper_color, Vec2::ONE));
-        let tiles = sheets.drawn.iter().filter(|(tile, _)| tile.sheet == sheet.id).map(|(tile, image)| {
-            (Piece::Tile(*tile), tile.shares(), Sprite { image: image.clone(), ..Sprite::sized(Vec2::ONE) })
-        });
+        let edge = (Piece::Edge(sheet.id), sheet.with_edge(), Sprite::from_color(EDGE_COLOR));
+        let paper = (Piece::Paper { sheet: sheet.id, is_dark }, WHOLE, Sprite::from_color(paper_color));
+        let tiles = sheets
+            .drawn
+            .iter()
+            .filter(|(tile, _)| tile.sheet == sheet.id)
+            .map(|(tile, image)| (Piece::Tile(*tile), tile.shares(), Sprite::from_image(image.clone())));
         for (layer, (piece, shares, sprite)) in [edge, paper].into_iter().chain(tiles).enumerate() {
             let place = sheet.place(shares, Depth::sheet(nth, layer).0);
             let footprint = Footprint { area: sheet.bounds_of(shares), triangles: 2 };

@@ -136,6 +136,9 @@ cut_with_kerning("BoardCode", "CascadiaCode-*.woff2", features="")
 cut_with_kerning("BoardGrotesque", "LiberationSans-Regular.ttf")
 cut_with_kerning("BoardHeading", "LilitaOne_400Regular.ttf")
 
+# This one is already cut, and only needs its copy without outlines.
+save("NotoEmoji", TTFont(Path(__file__).parent / "fetched" / "NotoEmoji.ttf", recalcTimestamp=False))
+
 # Sites publish that folder, so it needs the licences, too.
 for licence in ["OFL.txt", "Symbola.txt", "BoardComic.txt"]:
     shutil.copy(Path(__file__).parent / licence, Path(__file__).parent / "fetched")

@@ -43,7 +43,7 @@ static SOURCES: LazyLock<[Source; Face::ALL.len()]> = LazyLock::new(|| {
         fetched!("JetBrainsMono"),
         embedded("Patrick Hand", include_bytes!("PatrickHand-Regular.ttf")),
         embedded("Inter", include_bytes!("Inter-Regular.ttf")),
-        embedded("Noto Emoji", include_bytes!("NotoEmoji-Regular.ttf")),
+        fetched!("NotoEmoji"),
         fetched!("NotoSansHan"),
         fetched!("NotoSansHanExtra"),
         fetched!("NotoSansHangul"),
