@@ -106,7 +106,13 @@ pub fn panel_at<R>(
     add: impl FnOnce(&mut Ui) -> R,
 ) -> R {
     let inward = -edge.to_sign() * MARGIN_PX;
-    area(id, edge, inward + offset).show(context, |ui| frame(tokens).show(ui, add).inner).inner
+    let earlier = context.memory(|memory| memory.area_rect(Id::new(id)));
+    let shown = area(id, edge, inward + offset).show(context, |ui| frame(tokens).show(ui, add).inner);
+    // A panel is placed by the size that it had in the previous frame, so a longer text would run over the window's edge.
+    if earlier.is_some_and(|earlier| (earlier.size() - shown.response.rect.size()).length() > 1.0) {
+        context.request_repaint();
+    }
+    shown.inner
 }
 
 /// Positions a panel at an edge of the window.

@@ -17,6 +17,8 @@ use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_quorum::{blobs::BlobId, prelude::*};
 use std::collections::BTreeSet;
 
+const COPIED_PAGES: &str = "Copied. Other windows get empty pages; export a PDF for them";
+
 const DENIED: &str = "The board can't read the clipboard. Press Ctrl V, or add a file instead.";
 
 /// What this person has copied.
@@ -44,8 +46,10 @@ impl Clipboard {
     }
 
     fn publish(&mut self, notice: &mut Notice) {
-        let text = formats::write_clipboard(&self.copies.items());
-        notice.copy(&text, "Copied");
+        let items = self.copies.items();
+        let text = formats::write_clipboard(&items);
+        let has_pages = items.iter().any(|item| item.drawn.sheet.is_some());
+        notice.copy(&text, if has_pages { COPIED_PAGES } else { "Copied" });
         self.texts.push(text);
     }
 
