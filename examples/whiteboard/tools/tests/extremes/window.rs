@@ -34,6 +34,7 @@ pub fn window(app: &mut App) {
     app.add_plugins((BlobAssetPlugin, TaskPoolPlugin::default(), AssetPlugin::default()))
         .init_asset::<Image>()
         .init_asset::<Mesh>()
+        .init_asset::<ColorMaterial>()
         .init_asset::<Shader>()
         .init_resource::<ClearColor>()
         .init_resource::<EguiGlobalSettings>()
