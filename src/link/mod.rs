@@ -27,7 +27,7 @@ mod refusal;
 mod report;
 mod route;
 #[cfg(feature = "webrtc")]
-mod router;
+pub(crate) mod router;
 #[cfg(any(feature = "webrtc", all(feature = "signaling", not(target_arch = "wasm32"))))]
 pub(crate) mod services;
 mod session_event;

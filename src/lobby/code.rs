@@ -1,6 +1,7 @@
 //! The text of a code.
 
-use super::{LobbyError, Place, mailbox};
+use super::{LobbyError, Place, asking};
+use crate::link::router::topic::Topic;
 use crate::wire::{Invitation, PROTOCOL_VERSION, Secret, random_bytes};
 use serde::{Deserialize, Serialize};
 use std::{fmt, str::FromStr};
@@ -32,7 +33,7 @@ impl Code {
     /// # Errors
     /// Returns an error if the code is wrong or has ended, or if no room answers within 15 seconds.
     pub async fn redeem(self, place: Place) -> Result<Invitation, LobbyError> {
-        mailbox::ask(self, place).await
+        asking::ask(self, place).await
     }
 
     /// Returns whether a text was probably meant as a link, and not as a code.
@@ -107,6 +108,14 @@ impl TryFrom<String> for Code {
 impl From<Code> for String {
     fn from(code: Code) -> Self {
         code.to_string()
+    }
+}
+
+impl Code {
+    /// Returns where the guests with this code meet its keeper.
+    pub(super) fn meeting(self) -> Topic {
+        let secret = self.topic();
+        Topic::new(&secret, format!("/code-{}", blake3::hash(secret.bytes())))
     }
 }
 

@@ -89,6 +89,8 @@ impl Keeper {
     pub fn answer(&mut self, now: u64, guest: PeerId, letter: Letter) -> Option<Letter> {
         match (letter, self.guests.iter_mut().find(|visit| visit.guest == guest)) {
             (Letter::Knock | Letter::Proof(..), _) if let Some(end) = self.ticket.end(now) => Some(end),
+            // The answer to its proof is lost, or still on its way.
+            (Letter::Knock, Some(Visit { welcome: Some(welcome), .. })) => Some(Letter::Welcome(welcome.clone())),
             (Letter::Knock, Some(visit)) => Some(Letter::Offer(self.id, visit.offer.clone())),
             (Letter::Knock, None) => {
                 let (exchange, offer) = start(Spake2::start_b, self.ticket.code);

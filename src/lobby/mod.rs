@@ -10,14 +10,16 @@
 //!
 //! **A listed room makes strangers its editors**, and editors are trusted.
 
+mod answering;
+mod asking;
+mod batches;
 mod code;
 pub(crate) mod exchange;
 pub(crate) mod lists;
-mod mailbox;
 pub(crate) mod place;
 pub(crate) mod task;
 
 pub use crate::{room::LobbyError, wire::listing::Listing};
+pub(crate) use answering::answer_guests;
 pub use code::Code;
-pub(crate) use mailbox::answer_guests;
 pub use place::Place;

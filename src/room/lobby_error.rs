@@ -25,7 +25,9 @@ pub enum LobbyError {
     #[error("this code has ended, because too many wrong ones were tried; ask for a new one")]
     TooManyGuesses,
     /// No room has answered.
-    #[error("no room answers to this code: it has expired, or is for another network or server; ask for a new one")]
+    #[error(
+        "no room answers to this code: it may be busy, gone, or on another network; try again, or ask for its link"
+    )]
     UnknownCode,
     /// No server can be reached.
     #[error(transparent)]
@@ -50,4 +52,7 @@ pub enum LobbyError {
     /// This app isn't in the room, or only watches.
     #[error("only an editor in an open room can invite people this way")]
     NotAnEditor,
+    /// A room is there, but hasn't got round to this guest.
+    #[error("the room is too busy to answer; try the same code again in a minute, or ask for its link")]
+    Busy,
 }

@@ -5,8 +5,8 @@ use crate::{
     link::{
         LinkId, Plane,
         meet::ServerId,
-        net::websocket::{self, Outbox, Progress},
-        router::{Command, Input, Router},
+        net::websocket::Outbox,
+        router::{Command, Input, Router, run_socket},
         transport::SharedTransport,
     },
     mutex::lock,
@@ -121,13 +121,7 @@ impl Driver {
             Command::Connect { server, plane, url, path } => {
                 let (outbox, queue) = Outbox::new();
                 let guard = self.spawn_guarded(plane, async move |shared| {
-                    let Err(error) = websocket::run(&url, &path, queue, |progress| match progress {
-                        Progress::Received(message) => shared.handle([Input::ServerMessage(server, message)]),
-                        Progress::Reached => shared.handle([Input::ServerReached(server)]),
-                        Progress::Opened => shared.handle([Input::ServerOpened(server)]),
-                    })
-                    .await;
-                    shared.handle([Input::ServerLost(server, error)]);
+                    run_socket(server, url, path, queue, |input| shared.handle([input])).await;
                 });
                 self.servers.insert(server, (outbox, guard));
             }

@@ -28,8 +28,9 @@ impl Servers {
     pub fn invite(&mut self, addresses: &[String]) {
         self.invited = addresses.iter().filter(|address| *address != NO_SERVER).cloned().collect();
         // A member's server would refuse a public page, and the browser would first ask the player about it.
-        if self.is_online() && is_public_page() {
-            self.invited.retain(|address| !is_local_address(address) || nostr_relay(address).is_some());
+        let is_public = |address: &String| !is_local_address(address) || nostr_relay(address).is_some();
+        if is_public_page() && self.invited.iter().any(is_public) {
+            self.invited.retain(is_public);
         }
         (self.uses_spares, self.alone_since) = (false, None);
     }

@@ -1,6 +1,9 @@
 //! How the router exchanges signals and the packets of tunnels at each kind of [`Address`].
 
-use super::{Command, PLANES, Router};
+use super::{
+    Command, PLANES, Router,
+    client::{Client, text},
+};
 use crate::{
     link::{
         LinkError, LinkEvent, Plane, Rendezvous, ServerKind, forwarding,
@@ -31,28 +34,14 @@ impl Router {
         let needs: Vec<_> = self.servers.all.iter().map(|(id, server)| (*id, self.servers.need(server))).collect();
         for (id, is_needed) in needs {
             let Some(server) = self.servers.all.get_mut(&id) else { continue };
-            if server.connects(clock, is_needed) {
-                // Each plane meets in its own room.
-                let (plane, url) = (server.plane, server.url.clone());
-                let room = format!("/{}-{}", self.config.room_name, ["c", "b"][plane as usize]);
-                let path = match server.kind {
-                    ServerKind::Nostr => String::new(),
-                    _ if self.routing.has_services => format!("{room}?{}", services::QUERY),
-                    _ => room,
-                };
-                tracing::debug!(?plane, "server {id}: connecting to {url}");
-                self.commands.push_back(Command::Connect { server: id, plane, url, path });
-            }
-            if server.pings(clock) {
-                let ping = server.ping(self.now + SERVER_PING_TIMEOUT);
-                if let (None, ServerKind::Nostr, Some(nostr)) = (&ping, server.kind, &mut self.nostr) {
-                    nostr.check_idle_relays(self.now);
-                    clock.wake_at(self.now);
-                }
-                let keep_alive = server.own.map(|_| text(&Request::KeepAlive));
-                self.commands.extend(ping.into_iter().chain(keep_alive).map(|it| Command::Write(id, it)));
-            }
-            if let Some(error) = server.timeout(clock) {
+            // Each plane meets in its own room.
+            let suffix = ["c", "b"][server.plane as usize];
+            let mut client = Client { id, server, commands: &mut self.commands };
+            client.connect(clock, is_needed, || {
+                let room = format!("/{}-{suffix}", self.config.room_name);
+                if self.routing.has_services { format!("{room}?{}", services::QUERY) } else { room }
+            });
+            if let Err(error) = client.watch(clock, self.nostr.as_mut().and_then(Nostr::idle_relays)) {
                 self.lose_server(id, Some(error));
             }
         }
@@ -66,7 +55,7 @@ impl Router {
             self.commands.extend(server.ping(by).map(|ping| Command::Write(*id, ping)));
         }
         if let Some(nostr) = &mut self.nostr {
-            nostr.check_relays(self.now, SERVER_CHECK_TIMEOUT);
+            nostr.relays.check(self.now, SERVER_CHECK_TIMEOUT);
         }
     }
 
@@ -74,7 +63,7 @@ impl Router {
         if self.servers.all.get_mut(&id).is_some_and(|server| server.hear(self.now) && server.kind == ServerKind::Nostr)
         {
             let new = || Nostr::new(&self.config.signal_key, &self.seed, self.paths[0].signal(SignalBody::Here));
-            self.nostr.get_or_insert_with(new).add_relay(self.now, id);
+            self.nostr.get_or_insert_with(new).relays.add(self.now, id);
         }
     }
 
@@ -86,7 +75,7 @@ impl Router {
             server.lose(self.now, error, &mut self.dice);
         }
         if let Some(nostr) = &mut self.nostr {
-            nostr.lose_relay(self.now, id);
+            nostr.relays.lose(self.now, id);
         }
         self.commands.push_back(Command::Disconnect(id));
         self.lose_addresses(|address| address.is_at(id), &reason);
@@ -235,20 +224,9 @@ impl Router {
         while let Some(output) = nostr.poll() {
             clock.wake_at(now);
             match output {
-                Output::Send { relay, text, timeout } => {
-                    self.servers.all.entry(relay).and_modify(|server| server.expect_answer(now + timeout));
-                    self.commands.push_back(Command::Write(relay, Message::Text(text)));
-                }
-                Output::Usable(relay) => {
-                    _ = self.servers.all.entry(relay).and_modify(|it| it.status = Rendezvous::Connected)
-                }
-                Output::Refused { relay, reason, is_final } => {
-                    let Some(server) = self.servers.all.get_mut(&relay) else { continue };
-                    tracing::debug!("server {relay} refuses signals: {reason}");
-                    server.status = Rendezvous::Lost(LinkError::Refused { url: server.url.clone(), reason });
-                    if is_final {
-                        server.leave();
-                        self.commands.push_back(Command::Disconnect(relay));
+                Output::Relay(id, output) => {
+                    if let Some(server) = self.servers.all.get_mut(&id) {
+                        Client { id, server, commands: &mut self.commands }.carry_out(now, output);
                     }
                 }
                 Output::Stun(urls) => self.ice.hear(urls),
@@ -259,8 +237,4 @@ impl Router {
             }
         }
     }
-}
-
-fn text(request: &Request) -> Message {
-    Message::Text(serde_json::to_string(request).expect("ids and JSON values have a text form"))
 }

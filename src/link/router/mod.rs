@@ -3,10 +3,13 @@
 //! Its driver passes in what sockets and the sessions report, calls [`Router::settle`], and carries out the
 //! [commands](Command). `matchbox/` drives it with real sockets, and the simulation in virtual time.
 
+mod client;
 mod connections;
 mod inbox;
 mod meeting;
+pub mod topic;
 
+pub use client::run_socket;
 pub use inbox::{INBOX_BYTES_MAX, INBOX_FRAMES_MAX};
 
 use super::{

@@ -49,6 +49,22 @@ test("a code works through a Nostr relay, outlives its opener, and stays secret"
     }
 });
 
+for (const kind of ["nostrRelay", "strictNostrRelay"]) {
+    test(`seven friends type one code at once (${kind})`, async (context) => {
+        const internet = new Internet();
+        const server = await internet.server();
+        const online = ["--online", "--nostr-relay", (await server[kind]()).url, "--ice-server", server.stun()];
+        const devices = [];
+        while (devices.length < 8) devices.push(await internet.device("ordinary"));
+        const ada = await devices.pop().whiteboard(...online, "--code", "draw", "--draw", await strokeFile(strokes(0, 3)));
+        const code = await ada.until("a code", (line) => line.match(/^code: (.*)/)?.[1]);
+        const friends = await Promise.all(devices.map((device) => device.whiteboard(...online, code)));
+        await timed(context, "from the code to the links", () => Promise.all(friends.map((friend) => becomes(friend, "a room", Boolean))));
+        // The strict relay pauses the calls that follow, for minutes.
+        if (kind === "nostrRelay") await timed(context, "from there to the board", () => agreed(3, ada, ...friends));
+    });
+}
+
 test("players on a local network who ask for a quick match end up together", async () => {
     const home = await new Internet().home("ordinary");
     const start = (device) => device.start(join(dirname(process.env.QUORUM_WHITEBOARD), "arena"), "--headless", "--quick");

@@ -10,11 +10,12 @@
 pub mod event;
 mod outbox;
 mod receive;
-pub mod relay;
+mod relay;
+pub mod relays;
 #[cfg(test)]
 mod tests;
 
-use super::{Address, Signal};
+use super::{Address, ServerId, Signal};
 use crate::{
     link::{
         paths::{Paths, Peer, State},
@@ -26,7 +27,7 @@ use crate::{
 use event::{Envelope, Events};
 use matchbox_socket::PeerId;
 use outbox::Outbox;
-use relay::{CONFIRMATION_TIMEOUT, Relay};
+use relays::{RelayOutput, Relays};
 use std::{
     collections::{BTreeMap, VecDeque},
     time::Duration,
@@ -38,24 +39,11 @@ const ANNOUNCEMENT_GAPS: [Duration; 2] = [Duration::from_secs(5), Duration::from
 const HEAL_INTERVAL: Duration = Duration::from_secs(300);
 /// How long a node is called through the relays after it has answered.
 const PATH_LIFETIME: Duration = Duration::from_secs(50);
-/// How long an event is kept for relays that are still connecting.
-const RECENT: Duration = Duration::from_secs(5);
 
 /// What the router has to do.
 #[derive(Debug, PartialEq)]
 pub enum Output {
-    /// Send a message, and reconnect unless the relay sends one within `timeout`.
-    Send {
-        relay: usize,
-        text: String,
-        timeout: Duration,
-    },
-    Usable(usize),
-    Refused {
-        relay: usize,
-        reason: String,
-        is_final: bool,
-    },
+    Relay(ServerId, RelayOutput),
     /// A member uses these STUN servers.
     Stun(Vec<String>),
     Signal(PeerId, Signal),
@@ -64,15 +52,11 @@ pub enum Output {
 }
 
 pub struct Nostr {
-    events: Events,
+    pub relays: Relays,
     dice: Dice,
-    /// Since when this node's clock counts as slow.
-    slow_since: Option<Moment>,
     greeting: Signal,
-    relays: BTreeMap<usize, Relay>,
     outbox: Outbox,
     sent: u64,
-    recent: VecDeque<(Moment, String)>,
     /// The events that were received, by sender and number.
     seen: BTreeMap<(PeerId, u64), Seen>,
     /// The announcements and greetings to answer, and when the next one may have its turn.
@@ -87,7 +71,6 @@ pub struct Nostr {
     announce_at: Moment,
     /// The number of announcements since the node has been alone.
     announcements: usize,
-    check_at: Moment,
     outputs: VecDeque<Output>,
 }
 
@@ -107,14 +90,11 @@ struct Answer {
 impl Nostr {
     pub fn new(signal_key: &Secret, seed: &Secret, greeting: Signal) -> Self {
         Self {
-            events: Events::new(signal_key, seed),
+            relays: Relays::new(Events::new(signal_key, seed)),
             dice: Dice::new(greeting.incarnation),
-            slow_since: None,
             greeting,
-            relays: BTreeMap::new(),
             outbox: Outbox::new(),
             sent: 0,
-            recent: VecDeque::new(),
             seen: BTreeMap::new(),
             answers: BTreeMap::new(),
             turn_at: Moment::ZERO,
@@ -124,42 +104,18 @@ impl Nostr {
             has_met: false,
             announce_at: Moment::ZERO + HEAL_INTERVAL,
             announcements: 0,
-            check_at: Moment::ZERO,
             outputs: VecDeque::new(),
         }
     }
 
     pub fn poll(&mut self) -> Option<Output> {
-        self.outputs.pop_front()
+        let for_relay = self.relays.outputs.pop_front();
+        for_relay.map(|(id, output)| Output::Relay(id, output)).or_else(|| self.outputs.pop_front())
     }
 
-    /// Subscribes at a relay whose socket has opened.
-    pub fn add_relay(&mut self, now: Moment, index: usize) {
-        let relay = self.relays.entry(index).or_default();
-        relay.is_connected = true;
-        relay.paused_until.take_if(|until| *until <= now);
-        if relay.paused_until.is_none() {
-            self.subscribe(index, SERVER_TIMEOUT);
-        }
-    }
-
-    pub fn lose_relay(&mut self, now: Moment, index: usize) {
-        self.relays.get_mut(&index).into_iter().for_each(|relay| relay.lose(now));
-    }
-
-    /// Makes the relays answer within `timeout`, by repeating the subscription.
-    pub fn check_relays(&mut self, now: Moment, timeout: Duration) {
-        if now >= self.check_at {
-            self.check_at = now + SERVER_TIMEOUT;
-            self.usable().into_iter().for_each(|relay| self.subscribe(relay, timeout));
-        }
-    }
-
-    /// Does the same now and then while no peer's silence would reveal a change of address.
-    pub fn check_idle_relays(&mut self, now: Moment) {
-        if self.is_alone && now >= self.check_at + PATIENCE {
-            self.check_relays(now, SERVER_TIMEOUT);
-        }
+    /// Returns the relays while no peer's silence would reveal a change of address.
+    pub fn idle_relays(&mut self) -> Option<&mut Relays> {
+        self.is_alone.then_some(&mut self.relays)
     }
 
     /// Learns whether this node lacks any connection that works.
@@ -183,7 +139,7 @@ impl Nostr {
 
     /// Sends the events that are due. They name the STUN servers in `stun`.
     pub fn tick(&mut self, now: Moment, unix_time: u64, paths: &Paths, stun: &[String]) {
-        self.tick_relays(now);
+        self.relays.tick(now);
         if now >= self.announce_at {
             let gap = ANNOUNCEMENT_GAPS.get(self.announcements).copied();
             // Those who answered in vain may be within reach later.
@@ -209,14 +165,14 @@ impl Nostr {
         }
         while let Some((to, signals)) = self.outbox.pop(now) {
             self.sent += 1;
-            self.publish(now, unix_time, &Envelope { number: self.sent, to, signals, stun: stun.to_vec() });
+            self.relays.publish(now, unix_time, &Envelope { number: self.sent, to, signals, stun: stun.to_vec() });
         }
     }
 
     /// Returns when [`tick`](Self::tick) is next due.
     pub fn deadline(&self) -> Moment {
         let answers = self.answers.values().map(|answer| answer.due.max(self.next_turn()));
-        let others = self.relays.values().filter_map(Relay::deadline).chain(self.outbox.deadline());
+        let others = self.outbox.deadline().into_iter().chain([self.relays.deadline()]);
         answers.chain(others).chain(self.answered.values().copied()).fold(self.announce_at, Moment::min)
     }
 
@@ -229,7 +185,7 @@ impl Nostr {
         let due = self.answers.iter().filter(|(_, answer)| answer.due.max(self.next_turn()) <= now);
         // Each node has its own order, so that they don't all answer the same peer.
         let next = due
-            .max_by_key(|(peer, it)| (it.is_greeting, peer.0.as_u128() ^ self.events.own.0.as_u128()))
+            .max_by_key(|(peer, it)| (it.is_greeting, peer.0.as_u128() ^ self.relays.events.own.0.as_u128()))
             .map(|it| *it.0);
         let Some((peer, answer)) = next.and_then(|peer| self.answers.remove_entry(&peer)) else { return };
         self.turn_at = now + if self.answers.is_empty() { Duration::ZERO } else { CALL_TURN };
@@ -248,51 +204,6 @@ impl Nostr {
         self.answers.remove(&from);
         self.answered.entry(from).or_insert(now + PATH_LIFETIME);
         self.outputs.extend(signals.into_iter().map(|signal| Output::Signal(from, signal)));
-    }
-
-    fn tick_relays(&mut self, now: Moment) {
-        let due = self.relays.iter().filter(|(_, relay)| relay.deadline().is_some_and(|due| due <= now));
-        for index in due.map(|(index, _)| *index).collect::<Vec<_>>() {
-            let Some(relay) = self.relays.get_mut(&index) else { continue };
-            if relay.paused_until.take().is_none() {
-                self.refuse(now, index, "it doesn't confirm them");
-            } else if relay.is_connected {
-                relay.is_subscribed = false;
-                self.subscribe(index, SERVER_TIMEOUT);
-            }
-        }
-    }
-
-    fn usable(&self) -> Vec<usize> {
-        self.relays.iter().filter(|(_, relay)| relay.is_usable()).map(|(index, _)| *index).collect()
-    }
-
-    /// Each subscription has a new id, because some relays ignore a repeated one.
-    fn subscribe(&mut self, relay: usize, timeout: Duration) {
-        let Some(Relay { subscription, .. }) = self.relays.get_mut(&relay) else { return };
-        *subscription += 1;
-        let close = (*subscription > 1).then(|| format!(r#"["CLOSE","{}"]"#, *subscription - 1));
-        let texts = [self.events.subscription(*subscription)].into_iter().chain(close);
-        self.outputs.extend(texts.map(|text| Output::Send { relay, text, timeout }));
-    }
-
-    /// Some relays refuse events that are a minute old, while all nodes and most relays accept early ones.
-    fn corrected(&self, unix_time: u64) -> u64 {
-        unix_time + if self.slow_since.is_some() { receive::AGE_MAX_SECONDS - 60 } else { 0 }
-    }
-
-    fn publish(&mut self, now: Moment, unix_time: u64, envelope: &Envelope) {
-        let Some(text) = self.events.publish(self.corrected(unix_time), envelope) else { return };
-        self.usable().into_iter().for_each(|relay| self.send_event(now, relay, text.clone()));
-        self.recent.retain(|(sent_at, _)| now < *sent_at + RECENT);
-        self.recent.push_back((now, text));
-    }
-
-    fn send_event(&mut self, now: Moment, index: usize, text: String) {
-        if let Some(relay) = self.relays.get_mut(&index) {
-            relay.confirm_by.get_or_insert(now + CONFIRMATION_TIMEOUT);
-            self.outputs.push_back(Output::Send { relay: index, text, timeout: SERVER_TIMEOUT });
-        }
     }
 }
 

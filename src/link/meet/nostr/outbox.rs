@@ -1,5 +1,6 @@
 //! Collects signals into few events, and limits how many are sent.
 
+use super::relays::{BATCH_BYTES_MAX, EVENTS};
 use crate::{
     link::{
         budget::Budget,
@@ -10,8 +11,6 @@ use crate::{
 use matchbox_socket::PeerId;
 use std::{collections::BTreeMap, time::Duration};
 
-/// Eight events a minute, which is what the strictest relays allow.
-const EVENTS: Budget = Budget::new(8, Duration::from_secs(60));
 /// How long a description waits for a public address to go with it.
 const GATHERING: Duration = Duration::from_secs(1);
 /// How long a public address waits for further ones while they are being gathered, and for those that are known already.
@@ -21,8 +20,6 @@ const BURST: Duration = Duration::from_millis(10);
 const LIFETIME: Duration = Duration::from_secs(15);
 /// The maximum number of receivers with waiting signals.
 const RECEIVERS_MAX: usize = 32;
-/// The size of signals from which on the rest waits for the next event. With Base64, an event stays below 4 KiB.
-const BATCH_BYTES_MAX: usize = 2_400;
 
 /// The signals that wait, by receiver. `None` stands for everybody.
 pub(super) struct Outbox {

@@ -1,25 +1,21 @@
 //! How a node handles the messages of Nostr relays.
 
 use super::{
-    Answer, Nostr, Output, RECENT, Seen,
+    Answer, Nostr, Output, Seen,
     event::{Envelope, Opened},
     heal_interval, needs_answer,
-    relay::Verdict,
+    relays::{AGE_MAX_SECONDS, Received},
 };
 use crate::{
     link::{
         meet::{Signal, SignalBody},
-        net::websocket::printable,
         paths::Paths,
     },
     raft::{Moment, NodeId},
 };
 use matchbox_socket::PeerId;
-use serde_json::Value;
 use std::time::Duration;
 
-/// How far an event's time may be from this machine's, in seconds.
-pub const AGE_MAX_SECONDS: u64 = 300;
 /// The maximum number of events that are remembered. Further ones are ignored until the oldest have expired.
 const SEEN_MAX: usize = 4_096;
 /// The maximum number of announcements that wait for an answer, and of peers that have answered.
@@ -34,64 +30,15 @@ const POSTPONEMENT: Duration = Duration::from_secs(6);
 impl Nostr {
     /// Handles a relay's message.
     pub fn receive(&mut self, now: Moment, unix_time: u64, index: usize, text: &str, paths: &Paths) {
-        let Ok(Value::Array(message)) = serde_json::from_str(text) else { return };
-        let Some(relay) = self.relays.get_mut(&index) else { return };
-        match (message.first().and_then(Value::as_str), message.get(2..).unwrap_or_default()) {
-            (Some("EOSE"), _) => self.subscribed(now, index),
-            (Some("OK"), [Value::Bool(true), ..]) => relay.confirmed(),
-            (Some("OK"), [_, Value::String(reason), ..]) if Verdict::of(reason) == Verdict::CarryOn => {
-                relay.confirmed()
-            }
-            (Some("OK"), [_, Value::String(reason), ..])
-                if Verdict::of(reason) == Verdict::TooOld
-                    && self.slow_since.is_none_or(|since| now < since + RECENT) =>
-            {
-                relay.confirmed();
-                if self.slow_since.is_none() {
-                    (self.slow_since, self.announce_at, self.announcements) = (Some(now), now, 0);
-                    self.recent.clear();
-                }
-            }
-            (Some("CLOSED"), [_, ..]) if message[1].as_str() != Some(&relay.subscription.to_string()) => {}
-            (Some("OK"), [_, Value::String(reason), ..]) | (Some("CLOSED"), [Value::String(reason), ..]) => {
-                self.refuse(now, index, reason);
-            }
-            (Some("EVENT"), [event, ..]) => match self.events.open(event) {
-                // Some relays pass ephemeral events on without confirming them.
-                Some(opened) if opened.from == self.events.own => relay.confirmed(),
-                Some(opened) => self.receive_event(now, self.corrected(unix_time), opened, paths),
-                None => {}
-            },
-            _ => {}
-        }
-    }
-
-    /// Leaves a relay alone for a while, or for good.
-    pub fn refuse(&mut self, now: Moment, index: usize, reason: &str) {
-        let is_final = Verdict::of(reason) == Verdict::Leave;
-        if is_final {
-            self.relays.remove(&index);
-        }
-        self.relays.get_mut(&index).into_iter().for_each(|relay| relay.pause(now));
-        let advice = if reason.starts_with("invalid") { "; check this machine's clock" } else { "" };
-        self.outputs.push_back(Output::Refused { relay: index, reason: printable(reason) + advice, is_final });
-    }
-
-    fn subscribed(&mut self, now: Moment, index: usize) {
-        let is_first = self.usable().is_empty();
-        let Some(relay) = self.relays.get_mut(&index).filter(|it| !it.is_subscribed && it.paused_until.is_none())
-        else {
-            return;
-        };
-        relay.is_subscribed = true;
-        self.outputs.push_back(Output::Usable(index));
-        if is_first {
+        match self.relays.receive(now, index, text) {
             // Others may have announced themselves in the meantime.
-            (self.announce_at, self.announcements) = (now, 0);
-            return self.recent.clear();
+            Some(Received::Ready) => {
+                self.announce_at = now;
+                self.announcements = 0;
+            }
+            Some(Received::Event(opened)) => self.receive_event(now, self.relays.corrected(unix_time), opened, paths),
+            None => {}
         }
-        let recent = self.recent.iter().filter(|(sent_at, _)| now < *sent_at + RECENT).map(|(_, text)| text.clone());
-        recent.collect::<Vec<_>>().into_iter().for_each(|text| self.send_event(now, index, text));
     }
 
     fn receive_event(&mut self, now: Moment, unix_time: u64, opened: Opened<Envelope>, paths: &Paths) {
@@ -102,7 +49,7 @@ impl Nostr {
         }
         match to {
             None => self.receive_announcement(now, from, first.clone(), paths),
-            Some(to) if to != self.events.own => {
+            Some(to) if to != self.relays.events.own => {
                 if let Some(answer) = self.answers.get_mut(&to).filter(|answer| !answer.is_postponed) {
                     (answer.due, answer.is_postponed) = (now + self.dice.between(POSTPONEMENT, POSTPONEMENT * 2), true);
                 }

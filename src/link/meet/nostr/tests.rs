@@ -3,7 +3,11 @@
 
 #![allow(clippy::unwrap_used)]
 
-use super::{receive::AGE_MAX_SECONDS, relay::PAUSE_MIN, *};
+use super::{
+    relay::{PAUSE_MIN, Relay},
+    relays::AGE_MAX_SECONDS,
+    *,
+};
 use crate::link::meet::{
     candidate::Candidate,
     description::{Description, DtlsRole},
@@ -39,7 +43,7 @@ impl Lab {
     fn join(&mut self, node: u64) {
         let paths = Paths::new(NodeId(node), Plane::Consensus, self.now.0);
         let mut nostr = Nostr::new(&Secret::from_bytes([7; 32]), &Secret::random(), paths.signal(SignalBody::Here));
-        nostr.add_relay(self.now, 0);
+        nostr.relays.add(self.now, 0);
         self.nodes.push(Node { nostr, paths, outputs: Vec::new() });
     }
 
@@ -94,7 +98,9 @@ impl Lab {
     fn carry_out(&mut self, index: usize, output: Output) {
         let node = &mut self.nodes[index];
         match &output {
-            Output::Send { text, .. } => return self.relay(index, &serde_json::from_str(text).unwrap()),
+            Output::Relay(_, RelayOutput::Send { text, .. }) => {
+                return self.relay(index, &serde_json::from_str(text).unwrap());
+            }
             Output::Signal(peer, signal) => {
                 node.paths.receive(self.now, Address::Nostr(*peer), signal.clone());
             }
@@ -175,7 +181,8 @@ fn repeated_and_old_events_change_nothing() {
         }
         let before = lab.events.len();
         lab.run(15);
-        let is_announcement = |event| lab.nodes[0].nostr.events.open::<Envelope>(event).unwrap().envelope.to.is_none();
+        let is_announcement =
+            |event| lab.nodes[0].nostr.relays.events.open::<Envelope>(event).unwrap().envelope.to.is_none();
         assert!(lab.events[before..].iter().all(is_announcement), "nobody answers");
         assert!(lab.nodes.iter().all(|node| node.outputs.is_empty()) && lab.is_connected(0) && lab.is_connected(1));
     }
@@ -190,7 +197,7 @@ fn a_restarted_node_takes_no_signal_that_was_meant_for_its_earlier_run() {
     lab.run(1);
     old.iter().for_each(|event| lab.tell(0, &json!(["EVENT", "room", event])));
     lab.run(60);
-    assert_eq!(lab.nodes[0].outputs, [Output::Usable(0)]);
+    assert_eq!(lab.nodes[0].outputs, [Output::Relay(0, RelayOutput::Usable)]);
     assert!(lab.nodes[0].paths.peers().is_empty());
 }
 
@@ -203,13 +210,13 @@ fn a_relay_sees_neither_nodes_nor_addresses_and_cannot_change_an_event() {
         fields.sort();
         assert_eq!(fields, ["content", "created_at", "id", "kind", "pubkey", "sig", "tags"]);
         assert!(
-            nostr.events.open::<Envelope>(event).is_some()
+            nostr.relays.events.open::<Envelope>(event).is_some()
                 && Events::new(&Secret::random(), &Secret::random()).open::<Envelope>(event).is_none()
         );
         for (field, value) in [("pubkey", json!("1".repeat(64))), ("content", lab.events[0]["id"].clone())] {
             let mut changed = event.clone();
             changed[field] = value;
-            assert!(nostr.events.open::<Envelope>(&changed).is_none(), "{field}");
+            assert!(nostr.relays.events.open::<Envelope>(&changed).is_none(), "{field}");
         }
     }
     for nonsense in [json!(7), json!([]), json!(["EVENT"]), json!(["EVENT", "room", 7]), json!(["OK", 1, 2, 3])] {
@@ -226,7 +233,7 @@ fn a_relay_that_asks_for_a_pause_gets_longer_and_longer_ones() {
     assert_eq!(lab.run(3_600), 7, "after 1, 3, 7, 15, 30, 45 and 60 minutes");
     lab.refusal = None;
     lab.run(901);
-    assert_eq!(lab.nodes[0].outputs.last(), Some(&Output::Usable(0)));
+    assert_eq!(lab.nodes[0].outputs.last(), Some(&Output::Relay(0, RelayOutput::Usable)));
 }
 
 #[test]
@@ -235,7 +242,10 @@ fn a_relay_that_wants_something_in_return_is_left_for_good() {
         let mut lab = Lab { refusal: Some(reason), ..Lab::default() };
         lab.join(5);
         assert_eq!(lab.run(1_000), 1);
-        assert_eq!(lab.nodes[0].outputs[1..], [Output::Refused { relay: 0, reason: reason.into(), is_final: true }]);
+        assert_eq!(
+            lab.nodes[0].outputs[1..],
+            [Output::Relay(0, RelayOutput::Refused { reason: reason.into(), is_final: true })]
+        );
     }
 }
 
@@ -274,9 +284,9 @@ fn a_node_whose_event_is_too_old_tries_a_later_time_once() {
 #[test]
 fn a_check_replaces_the_subscription() {
     let mut lab = pair();
-    lab.nodes[0].nostr.check_relays(lab.now, SERVER_TIMEOUT);
-    let sent = format!("{:?}", lab.nodes[0].nostr.outputs).replace(['"', '\\'], "");
+    lab.nodes[0].nostr.relays.check(lab.now, SERVER_TIMEOUT);
+    let sent = format!("{:?}", lab.nodes[0].nostr.relays.outputs).replace(['"', '\\'], "");
     assert!(["[REQ,2,", "limit:1", "[CLOSE,1]"].iter().all(|it| sent.contains(it)), "{sent}");
     lab.run(1);
-    assert_eq!(lab.nodes[0].nostr.usable(), [0]);
+    assert_eq!(lab.nodes[0].nostr.relays.usable(), [0]);
 }
