@@ -9,6 +9,7 @@ use hyper_util::client::proxy::matcher::Matcher;
 use std::{
     io::{Error, ErrorKind, Result},
     net::SocketAddr,
+    sync::Once,
     time::Duration,
 };
 
@@ -41,12 +42,27 @@ pub fn reach_server(url: &str, timeout: Duration) -> Result<()> {
 pub async fn connect(uri: &Uri) -> Result<TcpStream> {
     let (scheme, host, port) = parts(uri);
     let target = format!("{scheme}://{host}:{port}").parse().map_err(Error::other)?;
-    let proxy = Matcher::from_system().intercept(&target).filter(|it| it.uri().scheme_str() == Some("http"));
-    let Some(proxy) = proxy.filter(|_| !is_private_host(host)) else { return connect_directly(uri).await };
+    let proxy = Matcher::from_system().intercept(&target).filter(|_| !is_nearby(host));
+    let Some(proxy) = proxy else { return connect_directly(uri).await };
+    if let Some(kind) = proxy.uri().scheme_str().filter(|kind| *kind != "http") {
+        static WARNING: Once = Once::new();
+        WARNING.call_once(|| {
+            tracing::warn!("connecting without the system's {kind} proxy, because only http proxies work")
+        });
+        return connect_directly(uri).await;
+    }
     let login = proxy.basic_auth().and_then(|it| it.to_str().ok()).map(|it| format!("Proxy-Authorization: {it}\r\n"));
     let headers = format!("Host: {host}:{port}\r\nUser-Agent: {USER_AGENT}\r\n{}", login.unwrap_or_default());
     let asked = ask(proxy.uri(), &format!("CONNECT {host}:{port} HTTP/1.1\r\n{headers}\r\n")).await;
     asked.map_err(|error| Error::other(ProxyError(error.to_string())))
+}
+
+/// The system's own exceptions for such names aren't read on Windows and macOS.
+fn is_nearby(host: &str) -> bool {
+    let host = host.to_ascii_lowercase();
+    is_private_host(&host)
+        || !host.contains(['.', ':'])
+        || [".lan", ".internal", ".home.arpa"].iter().any(|end| host.ends_with(end))
 }
 
 async fn ask(proxy: &Uri, request: &str) -> Result<TcpStream> {
@@ -86,4 +102,15 @@ async fn connect_directly(uri: &Uri) -> Result<TcpStream> {
 fn parts(uri: &Uri) -> (&str, &str, u16) {
     let (scheme, port) = if matches!(uri.scheme_str(), Some("https" | "wss")) { ("https", 443) } else { ("http", 80) };
     (scheme, uri.host().unwrap_or_default(), uri.port_u16().unwrap_or(port))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_servers_on_the_internet_get_the_proxy() {
+        assert!(["gamebox", "Box.LAN", "db.internal", "192.168.1.2", "[::1]"].into_iter().all(is_nearby));
+        assert!(!["lan.example", "203.0.113.7", "[2001:db8::1]"].into_iter().any(is_nearby));
+    }
 }
