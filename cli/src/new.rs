@@ -12,13 +12,14 @@ const MANIFEST: &str = include_str!("../template/Cargo.toml.in");
 /// The versions that the library is tested with. A game's first build drops the crates that it doesn't need.
 const LOCK_FILE: &str = include_str!("../../Cargo.lock");
 const LOCK_FILE_FOR_BEVY_0_20: &str = include_str!("../../bevy_0_20/Cargo.lock");
-const FILES: [(&str, &str); 7] = [
-    (".gitignore", "/target\n/playtests\n"),
+const FILES: [(&str, &str); 8] = [
+    (".gitignore", "/target\n/playtests\n/profile\n"),
     ("README.md", include_str!("../template/README.md")),
     ("config.json", "{ \"online\": true }\n"),
     ("src/main.rs", include_str!("../template/src/main.rs")),
     ("src/game.rs", include_str!("../template/src/game.rs")),
     ("src/lobby.rs", include_str!("../template/src/lobby.rs")),
+    ("src/strangers.rs", include_str!("../template/src/strangers.rs")),
     ("src/view.rs", include_str!("../template/src/view.rs")),
 ];
 /// Cargo's folders, Rust's own crates, and the game's dependencies.

@@ -4,7 +4,11 @@ use bevy::prelude::*;
 use bevy_quorum::{lobby::Place, prelude::*};
 use bevy_quorum_devtools::Playtest;
 use clap::Parser;
-use std::sync::Mutex;
+use std::{
+    fs::File,
+    path::PathBuf,
+    sync::{LazyLock, Mutex},
+};
 
 /// A fight for two to eight players, without a server.
 #[derive(Parser, Resource)]
@@ -58,6 +62,23 @@ impl Options {
 
 pub fn plugin(app: &mut App) {
     app.add_plugins(crate::report::plugin).add_observer(print_link);
+}
+
+/// Keeps this player's key, so that a restart doesn't undo a vote. Each running program takes the first profile that is free.
+pub fn with_profile(room: Room) -> Room {
+    static PROFILE: LazyLock<Option<(PathBuf, File)>> = LazyLock::new(|| {
+        let parent = std::env::current_exe().ok()?.with_file_name("arena-profiles");
+        std::fs::create_dir_all(&parent).ok()?;
+        (1..=64).find_map(|number| {
+            let lock = File::create(parent.join(format!("{number}.lock"))).ok()?;
+            lock.try_lock().ok()?;
+            Some((parent.join(number.to_string()), lock))
+        })
+    });
+    match &*PROFILE {
+        Some((folder, _)) => room.profile(folder),
+        None => room,
+    }
 }
 
 pub fn window() -> Window {

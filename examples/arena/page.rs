@@ -32,6 +32,11 @@ pub fn plugin(app: &mut App) {
     app.add_systems(Last, crate::loading_screen::hide);
 }
 
+/// Keeps this player's key, so that reloading doesn't undo a vote.
+pub fn with_profile(room: Room) -> Room {
+    room.profile("arena")
+}
+
 pub fn window() -> Window {
     Window { canvas: Some("#board".into()), fit_canvas_to_parent: true, ..default() }
 }

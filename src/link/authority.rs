@@ -4,7 +4,7 @@
 //! prove an invitation. Renewing the room's secret therefore locks out everybody who isn't a member, and nobody else.
 
 use crate::raft::{InvitationKeys, Membership, NodeId, Permission};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// An invitation that a peer has proven.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,11 +23,20 @@ pub(super) struct Authority {
     is_disputed: bool,
     /// Whether any group of the room may go on without the others.
     pub has_branches: bool,
+    /// These may do nothing, whatever they prove.
+    pub banned: BTreeSet<NodeId>,
 }
 
 impl Authority {
     pub fn new(keys: InvitationKeys) -> Self {
-        Self { keys, members: BTreeMap::new(), committed_epoch: None, is_disputed: false, has_branches: false }
+        Self {
+            keys,
+            members: BTreeMap::new(),
+            committed_epoch: None,
+            is_disputed: false,
+            has_branches: false,
+            banned: BTreeSet::new(),
+        }
     }
 
     pub fn keys(&self) -> &InvitationKeys {
@@ -66,13 +75,13 @@ impl Authority {
     /// Returns whether a node is certainly neither a member nor invited. While this node's log is behind, it can't tell
     /// whether somebody joined or left in the meantime.
     pub fn excludes(&self, node: NodeId, grant: Option<Grant>) -> bool {
-        self.confirms(self.keys.epoch) && self.permission(node, grant).is_none()
+        self.banned.contains(&node) || (self.confirms(self.keys.epoch) && self.permission(node, grant).is_none())
     }
 
     /// Returns what a node may do, or `None` if this node knows neither a membership nor a valid invitation.
     pub fn permission(&self, node: NodeId, grant: Option<Grant>) -> Option<Permission> {
         let granted = grant.filter(|grant| grant.epoch == self.keys.epoch).map(|grant| grant.permission);
-        granted.max(self.members.get(&node).copied())
+        granted.max(self.members.get(&node).copied()).filter(|_| !self.banned.contains(&node))
     }
 }
 

@@ -170,6 +170,14 @@ impl Node {
         }
     }
 
+    /// Removes an unlinked member without renewing the invitations, if this node leads and can do that now.
+    pub(crate) fn dismiss(&mut self, member: NodeId) {
+        let is_gone = self.membership().members.contains_key(&member) && !self.links.contains(member);
+        if is_gone && self.has_proven_majority(self.membership().voters().filter(|voter| *voter != member)) {
+            self.set_member(member, None);
+        }
+    }
+
     /// Admits a newcomer. If the room is full, first removes a member that the newcomer may displace.
     fn admit(&mut self, joiner: Joiner) {
         if self.membership().members.len() < MEMBERS_MAX {

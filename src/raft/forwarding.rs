@@ -32,6 +32,8 @@ pub(super) struct Forwarding {
     forgotten: bool,
     /// Why the leader isn't appending or committing anything, according to its last answer.
     blocked: Option<Blocked>,
+    /// Later commands stay in the outbox, even if this node leads.
+    limit: Option<Serial>,
 }
 
 impl Forwarding {
@@ -84,6 +86,15 @@ impl Forwarding {
 }
 
 impl Node {
+    pub(crate) fn send_limit(&self) -> Option<Serial> {
+        self.forwarding.limit
+    }
+
+    /// Holds back this node's commands after `last`.
+    pub(crate) fn set_send_limit(&mut self, last: Serial) {
+        self.dirty |= self.forwarding.limit.replace(last) != Some(last);
+    }
+
     /// Sends the leader the commands that it lacks, in order, as far as the window allows. Only durable commands are
     /// sent: a serial that others have seen must never be reused for a different command after a crash.
     pub(super) fn forward(&mut self) {
@@ -112,6 +123,7 @@ impl Node {
             bytes <= self.config.append_bytes_max
         };
         let ready = self.outbox.ready(self.forwarding.sent.next());
+        let ready = ready.take_while(|(serial, _)| self.forwarding.limit.is_none_or(|limit| *serial <= limit));
         let count = if self.forwarding.is_probing() { 1 } else { usize::MAX };
         let commands: Vec<_> =
             ready.take(count).take_while(fits).map(|(serial, body)| (serial, body.clone())).collect();
@@ -231,6 +243,7 @@ impl Node {
             return;
         }
         let last = if self.durability.is_writing() { self.outbox.durable() } else { self.outbox.last() };
+        let last = self.forwarding.limit.map_or(last, |limit| limit.min(last));
         if last > self.outbox.durable() {
             self.durability.withhold(self.last(), last);
         }

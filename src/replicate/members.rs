@@ -18,6 +18,9 @@ impl Room {
     /// All existing invitations become invalid, because the member knows them. The other members get the
     /// [new one](Self::invitation) automatically, even if they are away at the moment.
     ///
+    /// A listed room keeps its invitation and its listing instead, and bans the member's key, as after a
+    /// [vote](Self::vote_out).
+    ///
     /// ```
     /// # use bevy_ecs::prelude::*;
     /// # use bevy_quorum::prelude::*;

@@ -14,6 +14,8 @@ mod command_handlers;
 mod continue_as_new;
 pub(crate) mod copies;
 mod direction;
+#[cfg(target_arch = "wasm32")]
+mod failed_exit;
 #[cfg(feature = "playtest")]
 #[doc(hidden)]
 pub mod fuzzing;
@@ -71,6 +73,7 @@ mod start_options;
 mod state_events;
 mod states;
 mod upgrade;
+mod voting;
 mod whisper;
 mod withheld;
 
@@ -112,6 +115,7 @@ pub use saving::{SaveLoaded, Saved};
 pub(crate) use start::DrivenByHand;
 pub use state_events::{Diverged, Rejoined, StateRestored};
 pub use upgrade::{Upgrade, Upgraded};
+pub use voting::VoteOpened;
 pub use whisper::Whispered;
 #[cfg(feature = "playtest")]
 pub(crate) use whisper::Whispers;

@@ -110,6 +110,10 @@ pub(super) fn reflect_rooms(
         if status.leader != former {
             commands.trigger(LeaderChanged { room: entity, leader: status.leader, term: status.term });
         }
+        let known_targets = std::mem::replace(&mut progress.vote_targets, view.votes.keys().copied().collect());
+        for &target in view.votes.keys().filter(|target| !known_targets.contains(target)) {
+            commands.trigger(super::VoteOpened { room: entity, target });
+        }
         advance(&mut state, status);
         if *connection != Connection::Ended {
             connection.set_if_neq(view.connection.clone());

@@ -59,6 +59,8 @@ pub(crate) struct BeforeExit;
 
 impl Plugin for QuorumPlugin {
     fn build(&self, app: &mut App) {
+        #[cfg(target_arch = "wasm32")]
+        app.add_systems(BeforeExit, super::failed_exit::show);
         app.init_resource::<ApplyBudget>()
             .init_resource::<StateRegistry>()
             .init_resource::<CommandEvents>()

@@ -38,6 +38,8 @@ pub struct CaughtUp {
 pub(super) struct Progress {
     /// The version of the last mirrored view.
     pub view: u64,
+    /// The players with votes against them in that view.
+    pub vote_targets: Vec<crate::raft::NodeId>,
     /// Whether the app shows everything that was committed before this node joined or restarted.
     pub has_history: bool,
     /// Whether it also shows this node's arrival, or expects none because it has no game.

@@ -5,8 +5,8 @@ use super::{
     systems::{
         self, BLOBS_BYTES_MAX, Background, Blobs, Branches, Bridge, Bypass, Clock, Comparison, ConsensusNode, Contact,
         EarlyMarks, Effects, Expiry, ExtraSnapshots, FETCH_BYTES_MIN, History, Members, Messages, Notices, Patches,
-        References, Replacement, Reporter, RoomRules, Seats, Sessions, Shutdown, Store, ViewState, WITNESS_BYTES_MAX,
-        Whispers, withdraw_stored,
+        References, Replacement, Reporter, RoomRules, Seats, Sessions, Shutdown, Store, Strangers, ViewState,
+        WITNESS_BYTES_MAX, Whispers, withdraw_stored,
     },
 };
 use crate::{
@@ -122,7 +122,8 @@ impl ConsensusWorld {
         world.insert_resource(Clock { now, next: now, waker: bypass.waker() });
         let core = (ConsensusNode(node), Store::new(storage), Sessions::new(sessions), blobs, Effects::default());
         let app = (Bridge(bridge), ViewState::default(), history, Background::new(options.runner), Expiry::default());
-        let members = (Members::default(), Seats::default(), rules, branches, reporter);
+        let members =
+            (Members::default(), Seats::default(), Strangers::new(branches.shelf.bans()), rules, branches, reporter);
         let run = public_seed("bevy_quorum 2026-12 run of a room's messages", seed);
         let direct = (Whispers::default(), Messages::new(run), Notices::default(), bypass);
         let checks =

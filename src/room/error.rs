@@ -269,6 +269,12 @@ pub enum MemberError {
     /// The room failed or was left. Its [`RoomState`](crate::replicate::RoomState) says why.
     #[error("the room is closed")]
     Closed,
+    /// The room isn't [public](crate::replicate::Room::is_public).
+    #[error("players can vote only in a room that is open to strangers")]
+    NotPublic,
+    /// The target of a vote is this player, or doesn't play.
+    #[error("you can vote only against another player")]
+    NotAnotherPlayer,
 }
 
 /// Why a read failed. It can be retried.

@@ -53,7 +53,7 @@ pub(crate) use systems::{
     ABSENCE_MIN, BlobReply, BlobRequest, Capture, MISSED_MAX, OutgoingMessage, Patch, ReferenceReader, Runner, Summary,
     WantedRule,
 };
-pub use systems::{LEAVE_TIMEOUT, RoomCopy, RoomSystems};
+pub use systems::{LEAVE_TIMEOUT, OpenVote, RoomCopy, RoomSystems};
 #[cfg(feature = "webrtc")]
 pub(crate) use systems::{SavingOptions, SavingRequest};
 pub(crate) use time::*;

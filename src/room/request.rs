@@ -27,6 +27,13 @@ pub(crate) enum Request {
         ticket: Ticket,
     },
     ChangeMember(MemberChange),
+    /// Casts or withdraws a vote against a player.
+    Vote {
+        target: NodeId,
+        is_cast: bool,
+    },
+    #[cfg_attr(not(feature = "webrtc"), allow(dead_code))]
+    Listed(bool),
     /// Gives the room the rule to go on, whatever builds its members have.
     ShutOutOlderBuilds,
     /// This many players share the apps of others.

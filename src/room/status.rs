@@ -126,6 +126,8 @@ pub(crate) struct RoomView {
     pub connection: Connection,
     pub only_owners_remove: bool,
     pub goes_on: bool,
+    pub is_public: bool,
+    pub votes: BTreeMap<NodeId, super::OpenVote>,
     /// The peers that are certain to be on this node's branch: its leader, or its followers. Empty without that rule.
     pub fellows: Vec<NodeId>,
     /// The number of players that this node sees, and the room's maximum.

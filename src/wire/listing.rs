@@ -28,9 +28,11 @@ pub struct Listing {
 }
 
 impl Listing {
-    /// Creates a listing without data.
+    /// Creates a listing without data. A name that is too long is shortened, and loses its control characters.
     pub fn new(game: impl Into<String>, name: impl Into<String>) -> Self {
-        Self { game: game.into(), name: name.into(), data: Vec::new() }
+        let mut name = name.into().replace(char::is_control, " ");
+        name.truncate(name.floor_char_boundary(NAME_BYTES_MAX));
+        Self { game: game.into(), name, data: Vec::new() }
     }
 
     /// Replaces the data.

@@ -38,7 +38,7 @@ pub use invitation::{INVITATION_BYTES_MAX, INVITATION_CHARS_MAX, Invitation};
 pub(crate) use invitation::{read_link, this_page, write_link};
 pub(crate) use meeting::{Ask, Rank, Stance, Welcome, Where};
 pub use notice::MESSAGE_BYTES_MAX;
-pub(crate) use notice::{Branch, Notice, NumberedMessage};
+pub(crate) use notice::{Ban, Branch, Moderation, Notice, NumberedMessage};
 #[cfg(feature = "webrtc")]
 pub(crate) use online::is_default_relay;
 pub(crate) use online::{NO_SERVER, nostr_address, nostr_relay};

@@ -71,6 +71,28 @@ pub(crate) enum Notice {
         digest: Digest,
         list: Option<BlobKey>,
     },
+    Moderation(Moderation),
+}
+
+/// Whom a member of a public room wants out, and who is out already.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Moderation {
+    pub is_public: bool,
+    pub votes: Vec<NodeId>,
+    pub bans: Vec<Ban>,
+}
+
+impl Moderation {
+    /// With these, the notice fits into a whisper.
+    pub const VOTES_MAX: usize = 8;
+    pub const BANS_MAX: usize = 64;
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Ban {
+    /// Later bans have higher numbers.
+    pub number: u32,
+    pub node: NodeId,
 }
 
 /// A reliable message from one member's app to another's.
@@ -117,6 +139,14 @@ impl Notice {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn all_votes_and_bans_fit_into_a_whisper() {
+        let node = NodeId(u64::MAX);
+        let bans = vec![Ban { number: u32::MAX, node }; Moderation::BANS_MAX];
+        let notice = Notice::Moderation(Moderation { is_public: true, votes: vec![node; Moderation::VOTES_MAX], bans });
+        assert!(encode(&notice).is_ok_and(|bytes| bytes.len() <= WHISPER_BYTES_MAX));
+    }
 
     #[test]
     fn the_largest_message_fits_into_a_whisper() {

@@ -1,7 +1,8 @@
 //! The lobby and the scores.
 
 use crate::{
-    game::{POINTS_TO_WIN, Phase, Points, Start},
+    game::{POINTS_TO_WIN, Phase, Points, Start, with_rules},
+    strangers,
     view::color_of,
 };
 use bevy::prelude::*;
@@ -30,20 +31,37 @@ fn choose_style(mut contexts: EguiContexts) -> Result {
     Ok(())
 }
 
-fn show_scores(mut contexts: EguiContexts, players: Query<(&Player, &Points, Has<Mine>), Without<Away>>) -> Result {
-    egui::Area::new("scores".into()).fixed_pos([12.0, 12.0]).interactable(false).show(contexts.ctx_mut()?, |ui| {
-        for (player, Points(points), is_mine) in players.iter().sort_by_key::<&Player, _>(|player| player.number) {
-            let [red, green, blue] = color_of(player).to_srgba().to_u8_array_no_alpha();
-            let name = if is_mine { "You".into() } else { format!("Player {}", player.number + 1) };
-            let text = format!("{name}: {points}{}", if *points >= POINTS_TO_WIN { ", the winner" } else { "" });
-            ui.add(egui::Label::new(egui::RichText::new(text).color(Color32::from_rgb(red, green, blue))).extend());
-        }
-    });
+fn show_scores(
+    mut contexts: EguiContexts,
+    room: Single<&Room>,
+    players: Query<(&Player, &Points, Has<Mine>), Without<Away>>,
+) -> Result {
+    egui::Area::new("scores".into()).fixed_pos([12.0, 12.0]).interactable(room.is_public()).show(
+        contexts.ctx_mut()?,
+        |ui| {
+            for (player, Points(points), is_mine) in players.iter().sort_by_key::<&Player, _>(|player| player.number) {
+                let [red, green, blue] = color_of(player).to_srgba().to_u8_array_no_alpha();
+                let name = if is_mine { "You".into() } else { format!("Player {}", player.number + 1) };
+                let text = format!("{name}: {points}{}", if *points >= POINTS_TO_WIN { ", the winner" } else { "" });
+                ui.horizontal(|ui| {
+                    ui.add(
+                        egui::Label::new(egui::RichText::new(text).color(Color32::from_rgb(red, green, blue))).extend(),
+                    );
+                    strangers::show_vote(ui, &room, player.node);
+                });
+            }
+        },
+    );
     Ok(())
 }
 
-fn show_lobby(mut contexts: EguiContexts, room: Single<(&Room, &RoomState, &Connection)>, phase: Res<Phase>) -> Result {
-    let (room, state, connection) = *room;
+fn show_lobby(
+    mut contexts: EguiContexts,
+    room: Single<(Entity, &Room, &RoomState, &Connection)>,
+    phase: Res<Phase>,
+    mut commands: Commands,
+) -> Result {
+    let (entity, room, state, connection) = *room;
     let problem = match state {
         RoomState::Failed(error) => Some(error.to_string()),
         _ => (*connection != Connection::Connected).then(|| connection.to_string()),
@@ -57,6 +75,10 @@ fn show_lobby(mut contexts: EguiContexts, room: Single<(&Room, &RoomState, &Conn
             match problem {
                 Some(problem) => _ = ui.label(problem),
                 None => show_buttons(ui, room),
+            }
+            if ui.button(if room.is_public() { "Play with other people" } else { "Quick match" }).clicked() {
+                room.avoid();
+                commands.entity(entity).insert(with_rules(strangers::quick_match()));
             }
             // Only a field of the page itself opens a phone's keyboard.
             #[cfg(target_arch = "wasm32")]

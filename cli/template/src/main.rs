@@ -2,6 +2,7 @@
 
 mod game;
 mod lobby;
+mod strangers;
 mod view;
 
 use bevy::{

@@ -13,7 +13,7 @@ use bevy_quorum::{
 const GAME: &str = "bevy_quorum arena 1";
 
 pub fn quick_match(place: Place) -> Room {
-    Room::quick_match(Listing::new(GAME, "Open arena"), place)
+    platform::with_profile(Room::quick_match(Listing::new(GAME, "Open arena"), place))
 }
 
 /// Shows this arena's code, and the switch that lists it. Both fail only if the room has closed.
@@ -68,7 +68,7 @@ impl Finder<'_, '_> {
             for room in self.rooms.iter().sort_by_key::<&ListedRoom, _>(|room| room.position) {
                 let text = format!("{} of {}: {}", room.players, room.seats, room.listing.name);
                 if ui.add_enabled(room.players < room.seats, Button::new(text).truncate()).clicked() {
-                    chosen = Some(room.join());
+                    chosen = Some(platform::with_profile(room.join()));
                 }
             }
         });

@@ -3,6 +3,7 @@
 use super::{
     FAINT, color32,
     finder::{self, Finder},
+    votes,
 };
 use crate::{
     game::{self, AddBot, FIGHTERS_MAX, Fighter, Phase, RemoveBot, Start},
@@ -32,6 +33,7 @@ pub fn show(
     mut contexts: EguiContexts,
     room: Single<(Entity, &Room, &RoomState, &Connection), Without<Playback>>,
     fighters: Query<&Fighter, Without<Away>>,
+    players: votes::Players,
     (phase, options): (Res<State<Phase>>, Res<platform::Options>),
     (mut panel, mut finder): (Local<Panel>, Finder),
     mut commands: Commands,
@@ -47,7 +49,11 @@ pub fn show(
     };
     if *phase.get() != Phase::Lobby && problem.is_none() && !finder.is_open() {
         let corner = egui::Area::new("menu".into()).anchor(egui::Align2::RIGHT_TOP, [-8.0, 8.0]);
-        corner.show(context, |ui| ui.toggle_value(&mut panel.is_open, "Invite"));
+        corner.show(context, |ui| {
+            ui.style_mut().wrap_mode = Some(egui::TextWrapMode::Extend);
+            ui.toggle_value(&mut panel.is_open, if room.is_public() { "Players" } else { "Invite" });
+            votes::show(ui, room, &players, true);
+        });
         if !panel.is_open {
             return Ok(());
         }
@@ -67,6 +73,15 @@ pub fn show(
                 ui.label(problem);
                 chosen = ui.button("Open a new arena").clicked().then(|| options.new_room());
             }
+        }
+        if room.is_public() && problem.is_none() && !finder.is_open() {
+            ui.horizontal_wrapped(|ui| {
+                votes::show(ui, room, &players, false);
+                if ui.button("Play with other people").clicked() {
+                    room.avoid();
+                    chosen = Some(finder::quick_match(options.place()));
+                }
+            });
         }
         if let Some(next) = finder.show(ui).or(chosen) {
             commands.entity(entity).insert(game::with_rules(next));

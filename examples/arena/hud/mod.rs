@@ -2,6 +2,7 @@
 
 mod finder;
 mod lobby;
+mod votes;
 
 #[cfg(not(target_arch = "wasm32"))]
 pub use finder::quick_match;

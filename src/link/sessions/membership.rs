@@ -6,7 +6,7 @@ use crate::{
     raft::{Membership, Moment, NodeId, Permission},
     wire::{FrameBody, Invitation, SessionTag},
 };
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 /// The end of every nonce from a build that can go on without a majority. Older builds accept no other field in a hello.
 pub(super) const KNOWS_BRANCHES: &[u8] = b"wkqb\x01";
@@ -24,6 +24,14 @@ impl PeerSessions {
     pub fn set_membership(&mut self, membership: &Membership) {
         let has_new_keys = self.authority.adopt_membership(membership);
         self.review(has_new_keys);
+    }
+
+    /// Closes the connections of these nodes on every route, and refuses new ones.
+    pub(crate) fn set_banned(&mut self, banned: &BTreeSet<NodeId>) {
+        if self.authority.banned != *banned {
+            self.authority.banned.clone_from(banned);
+            self.review(false);
+        }
     }
 
     /// Replaces this node's own invitation, and proves the new one to all peers.

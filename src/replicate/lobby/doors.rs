@@ -11,7 +11,7 @@ use crate::{
     mutex::lock,
     raft::{MEMBERS_MAX, NodeId, Permission},
     replicate::{AppWaker, Received, Room, RoomState},
-    room::{Connection, Shared},
+    room::{Connection, Request, Shared},
     state::Portable,
     wire::{Invitation, listing::Post},
 };
@@ -39,6 +39,7 @@ pub struct Doors {
     posted: Arc<Mutex<Option<Listing>>>,
     /// Whether this app may be seen on the local network.
     pub may_announce: bool,
+    pub(super) is_avoided: bool,
 }
 
 pub(super) struct Door<Value, Key, Report> {
@@ -164,7 +165,11 @@ impl Editor<'_> {
         if let Some(Err(error)) = door.task.as_ref().and_then(|(.., task)| task.take()) {
             tracing::warn!("the room isn't listed: {error}");
         }
-        lock(posted).clone_from(door.register.get(self.invitation.epoch).unwrap_or(&None));
+        let listing = door.register.get(self.invitation.epoch).unwrap_or(&None);
+        if listing.is_some() != lock(posted).is_some() {
+            self.room.request(Request::Listed(listing.is_some()));
+        }
+        lock(posted).clone_from(listing);
         self.keep(
             door,
             News::Listing,

@@ -22,7 +22,7 @@ pub(super) fn plugin(app: &mut App) {
         !lists.is_empty() || rooms.iter().any(|room| room.searching.is_some() || lock(&room.doors).are_used())
     };
     let systems = (search::follow, doors::review, room_list::follow).chain_ignore_deferred().run_if(is_used);
-    app.init_resource::<search::Deserted>()
+    app.init_resource::<search::Skipped>()
         .add_observer(search::note_leaving)
         .add_observer(doors::receive)
         .add_systems(PreUpdate, systems.in_set(QuorumSystems::Apply).after(apply::queue_updates));

@@ -6,7 +6,7 @@ use crate::{
     mutex::lock,
     raft::MEMBERS_MAX,
     replicate::{Room, RoomState, start, start_options::Entry},
-    room::{OpenMode, RoomError, StoreLocation, Transport},
+    room::{OpenMode, RoomError, StateError, StoreLocation, Transport},
     wire::{ClusterId, listing::RESERVED_SECONDS},
 };
 use bevy_ecs::prelude::*;
@@ -14,6 +14,8 @@ use std::time::Duration;
 
 /// The number of further rooms that a quick match tries.
 const RETRIES_MAX: usize = 3;
+/// The number of rooms that an app remembers to avoid.
+const AVOIDED_MAX: usize = 32;
 
 #[derive(Clone)]
 pub enum Search {
@@ -29,9 +31,14 @@ pub struct Searching {
     spare: Option<Entry>,
 }
 
-/// The last room that this app has left empty. It may still be listed when the player asks for another match.
+/// The rooms that this app's quick matches skip.
 #[derive(Resource, Default)]
-pub(super) struct Deserted(Option<ClusterId>);
+pub(super) struct Skipped {
+    /// The last one that it has left empty. It may still be listed when the player asks for another match.
+    deserted: Option<ClusterId>,
+    /// Those that have removed the player, or that the player avoids. The latest comes first.
+    avoided: Vec<ClusterId>,
+}
 
 /// Ways to enter a room without its link. The room is [`Opening`](RoomState::Opening) during the search, and fails with
 /// [`RoomError::Lobby`] if that finds nothing.
@@ -68,14 +75,25 @@ impl Room {
         Self::after(Search::Match(listing, place, Vec::new())).only_owners_remove().timeout(timeout)
     }
 
+    /// Keeps this app's later [quick matches](Self::quick_match) away from this room. Offer it where too few play for a
+    /// [vote](Self::vote_out). A room that has removed this player is avoided in any case.
+    pub fn avoid(&self) {
+        lock(&self.doors).is_avoided = true;
+    }
+
     fn after(search: Search) -> Self {
         Self::open("").with_entry(|entry| entry.search = Some(search))
     }
 }
 
-pub(super) fn note_leaving(left: OnDiscard<Room>, rooms: Query<&Room>, mut deserted: ResMut<Deserted>) {
-    let room = rooms.get(left.entity).ok().filter(|room| room.status().peers.is_empty());
-    deserted.0 = room.and_then(Room::invitation).map(|invitation| invitation.cluster);
+pub(super) fn note_leaving(left: OnDiscard<Room>, rooms: Query<(&Room, &RoomState)>, mut skipped: ResMut<Skipped>) {
+    let Ok((room, state)) = rooms.get(left.entity) else { return };
+    let cluster = room.invitation().map(|invitation| invitation.cluster);
+    skipped.deserted = cluster.filter(|_| room.status().peers.is_empty());
+    if lock(&room.doors).is_avoided || matches!(state, RoomState::Failed(RoomError::Uninvited)) {
+        skipped.avoided.splice(..0, cluster);
+        skipped.avoided.truncate(AVOIDED_MAX);
+    }
 }
 
 /// Starts the search, and gives the entry back to its room until that is over.
@@ -92,7 +110,8 @@ pub(in crate::replicate) fn begin_search(world: &mut World, entity: Entity, mut 
             Task::start(app, async move |to| code.redeem(place).await.map(|it| to.report(Ok(OpenMode::Join(it)))))
         }
         Search::Match(listing, place, mut failed) => {
-            failed.extend(world.resource::<Deserted>().0);
+            let skipped = world.resource::<Skipped>();
+            failed.extend(skipped.avoided.iter().chain(&skipped.deserted));
             Task::with_farewell(app, async move |to| lists::find_match((listing, seats, failed), place, to).await)
         }
     };
@@ -117,7 +136,12 @@ pub(super) fn follow(mut rooms: Query<(Entity, &mut Room, &RoomState)>, mut comm
             commands.queue(move |world: &mut World| start::start(world, entity));
         } else if matches!(
             state,
-            RoomState::Failed(RoomError::Full { .. } | RoomError::TimedOut { .. } | RoomError::Uninvited)
+            RoomState::Failed(
+                RoomError::Full { .. }
+                    | RoomError::TimedOut { .. }
+                    | RoomError::Uninvited
+                    | RoomError::State(StateError::Outdated { .. })
+            )
         ) && let Some(Searching {
             search: Search::Match(listing, place, mut failed), spare: Some(spare), ..
         }) = room.searching.take().map(|it| *it)

@@ -3,7 +3,7 @@
 use super::{Entrance, Machine};
 use crate::{
     raft::{NodeId, Permission},
-    room::{Request, Summary},
+    room::{Request, StateError, Summary},
     state::{ForgetBuilds, seal},
 };
 use std::collections::BTreeSet;
@@ -23,6 +23,21 @@ impl Machine {
         let others = store.current_builds().filter(|(member, _)| Some(*member) != self.horizon.node);
         let too_new = others.flat_map(|(_, other)| self.state.registry().build().newer_than(&other.build)).collect();
         Summary { applied: self.applied, tally: store.work.tally.clone(), too_new }
+    }
+
+    /// Keeps this newcomer out of a public room if it would disable a command that all players there have.
+    pub(super) fn check_build_for_strangers(&self) -> Result<(), StateError> {
+        let store = self.state.store();
+        let is_public = self.handle.as_ref().is_some_and(|handle| handle.shared().view(|view| view.is_public));
+        if !is_public || self.has_moved || self.horizon.node.is_none_or(|own| store.builds.contains_key(&own)) {
+            return Ok(());
+        }
+        let present = || store.present.iter().filter_map(|player| store.builds.get(player)).map(|member| &member.build);
+        let mut lacking = present().take(1).flat_map(|other| other.newer_than(self.state.registry().build()));
+        match lacking.find(|(command, versions)| present().all(|other| other.understands(command, *versions.end()))) {
+            Some((command, _)) => Err(StateError::Outdated { command }),
+            None => Ok(()),
+        }
     }
 
     /// An absent member's build counts for ten minutes of log time, which stands still while the room is closed. So this

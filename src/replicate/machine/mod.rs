@@ -223,7 +223,7 @@ impl Machine {
             self.begin_comparing();
             return Ok(Step::Worked);
         }
-        let Some(update) = update else { return Ok(if self.follow_entrance() { Step::Noted } else { Step::Idle }) };
+        let Some(update) = update else { return Ok(if self.follow_entrance()? { Step::Noted } else { Step::Idle }) };
         if self.can_skip() && index.is_some_and(|index| index <= self.horizon.catch_up) {
             self.queue.skip(|| self.state.store().clone(), LogIndex(0));
         }
@@ -231,7 +231,7 @@ impl Machine {
         self.process(update, app)?;
         self.resume_at(self.applied, false)?;
         self.publish_time();
-        self.follow_entrance();
+        self.follow_entrance()?;
         Ok(step)
     }
 
@@ -414,21 +414,22 @@ impl Machine {
 
     /// Reports when the history has been carried out, and when this node has joined after that. Returns whether either has
     /// just happened.
-    fn follow_entrance(&mut self) -> bool {
+    fn follow_entrance(&mut self) -> Result<bool, StateError> {
         let (Horizon { node, history, is_known, .. }, store) = (self.horizon, self.state.store());
         let has_joined = |node| store.builds.get(&node).is_some_and(|build| build.since > history);
         let report;
         (self.entrance, report) = match self.entrance {
             Entrance::CatchingUp if is_known && self.applied >= history => {
+                self.check_build_for_strangers()?;
                 self.request(Request::CaughtUp);
                 node.into_iter().for_each(|node| self.record(|| Event::CaughtUp(node)));
                 (Entrance::Joining, Report::CaughtUp)
             }
             Entrance::Joining if node.is_some_and(has_joined) => (Entrance::Inside, Report::Joined),
-            _ => return false,
+            _ => return Ok(false),
         };
         self.queue.push(report);
-        true
+        Ok(true)
     }
 
     /// The driver still takes these requests after the app has left.

@@ -26,6 +26,7 @@ mod seats;
 mod send;
 mod snapshots;
 mod step;
+mod strangers;
 mod whispers;
 
 use crate::raft::Moment;
@@ -61,6 +62,8 @@ pub(super) use report::Reporter;
 pub(super) use rules::RoomRules;
 pub(super) use seats::Seats;
 pub(super) use snapshots::FETCH_BYTES_MIN;
+pub use strangers::OpenVote;
+pub(super) use strangers::Strangers;
 pub(super) use whispers::Whispers;
 #[cfg(feature = "webrtc")]
 pub(super) use {blobs::RoomBlobs, branches::saving::Saver, broadcast::Broadcast};
@@ -91,6 +94,7 @@ pub(super) fn add_to(schedule: &mut Schedule, is_witness: bool) {
             expiry::withdraw,
             step::check_timers,
             seats::review,
+            strangers::review,
             comparison::compare,
             early_marks::request,
             snapshots::exchange,
@@ -98,9 +102,11 @@ pub(super) fn add_to(schedule: &mut Schedule, is_witness: bool) {
             members::follow,
             report::report,
             extra_snapshots::request,
+            strangers::pace::<false>,
             step::collect_effects,
             branches::carry,
             patches::save,
+            strangers::pace::<true>,
         )
             .chain()
             .in_set(Step),

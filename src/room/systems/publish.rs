@@ -1,6 +1,8 @@
 //! Publishes committed commands and the room's status to the main world.
 
-use super::{branches::Branches, components::*, connection::Contact, rules::RoomRules, seats::Seats};
+use super::{
+    branches::Branches, components::*, connection::Contact, rules::RoomRules, seats::Seats, strangers::Strangers,
+};
 use crate::{
     link::{LinkStats, PeerSessions},
     raft::{Moment, Node, NodeId, Permission},
@@ -42,10 +44,20 @@ pub fn deliver_updates(mut nodes: Query<(&ConsensusNode, &mut Effects, &Bridge)>
 
 pub fn publish_view(
     clock: Res<Clock>,
-    mut nodes: Query<(&ConsensusNode, &Sessions, &Bridge, &Contact, &RoomRules, &Branches, &Seats, &mut ViewState)>,
+    mut nodes: Query<(
+        &ConsensusNode,
+        &Sessions,
+        &Bridge,
+        &Contact,
+        &RoomRules,
+        &Branches,
+        &Seats,
+        &Strangers,
+        &mut ViewState,
+    )>,
     mut remotes: Query<&mut RemoteNode>,
 ) {
-    for (node, sessions, bridge, contact, rules, branches, seats, mut state) in &mut nodes {
+    for (node, sessions, bridge, contact, rules, branches, seats, strangers, mut state) in &mut nodes {
         let earliest = state.published.map_or(clock.now, |published| published + VIEW_INTERVAL);
         if clock.now < earliest {
             state.due = Some(earliest);
@@ -85,6 +97,8 @@ pub fn publish_view(
             connection,
             only_owners_remove,
             obstacle,
+            is_public: strangers.is_public,
+            votes: strangers.votes.open(),
             ..view
         });
         wake_app(clock.now, &bridge.0.shared, &mut state);
@@ -173,7 +187,8 @@ pub fn shut_down(clock: Res<Clock>, mut nodes: Query<(&ConsensusNode, &Sessions,
             continue;
         }
         sessions.lock().leave();
-        bridge.0.shared.notify(shutdown.failure.take().map_or(Update::Closed, Update::Failed));
+        let failure = shutdown.failure.take().or_else(|| shutdown.reason_to_leave.take());
+        bridge.0.shared.notify(failure.map_or(Update::Closed, Update::Failed));
         shutdown.done = true;
     }
 }

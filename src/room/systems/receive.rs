@@ -13,6 +13,7 @@ use super::{
     report::Reporter,
     rules::{self, RoomRules},
     seats::Seats,
+    strangers::Strangers,
     whispers::Whispers,
 };
 use crate::{
@@ -44,6 +45,7 @@ pub struct Requested {
     members: &'static mut Members,
     branches: &'static mut Branches,
     seats: &'static mut Seats,
+    strangers: &'static mut Strangers,
     patches: &'static mut Patches,
     reporter: &'static mut Reporter,
     whispers: &'static mut Whispers,
@@ -123,9 +125,13 @@ impl RequestedItem<'_, '_> {
             Request::Announce(body) => _ = self.branches.propose(now, node, body),
             Request::AnnounceWithin(lifetime, body) => _ = self.propose_within(now, &body, lifetime),
             Request::ChangeMember(change) => {
-                self.branches.remember(node, change);
-                self.members.request(change);
+                if !self.strangers.ban_instead(node, change) {
+                    self.branches.remember(node, change);
+                    self.members.request(change);
+                }
             }
+            Request::Vote { target, is_cast } => self.strangers.votes.set(now, target, is_cast),
+            Request::Listed(is_listed) => self.strangers.set_listed(is_listed),
             Request::Mark => node.request_mark(),
             Request::ShutOutOlderBuilds => {
                 self.branches.wanted.iter_mut().for_each(|it| it.spares_older_builds = false)
@@ -210,6 +216,7 @@ pub struct Receiving {
     bridge: &'static Bridge,
     blobs: &'static Blobs,
     rules: &'static RoomRules,
+    strangers: &'static Strangers,
     view: &'static mut ViewState,
     history: &'static mut History,
     seats: &'static mut Seats,
@@ -294,6 +301,7 @@ impl ReceivingItem<'_, '_> {
         if let MessageBody::Forward { commands, .. } = &mut message.body {
             for (_, command) in commands {
                 rules::void_unless_allowed(node.membership(), from, command);
+                self.strangers.void_if_forged(node, from, command);
             }
         }
         node.handle(now, Input::Receive { from, permission, message });

@@ -48,11 +48,14 @@ impl Seats {
         self.editors.contains_key(&peer)
     }
 
+    /// Returns the linked editors that aren't witnesses.
+    pub fn other_players(&self) -> impl Iterator<Item = NodeId> {
+        self.editors.keys().copied().filter(|editor| !self.witnesses.contains(editor))
+    }
+
     /// Returns the number of players, including this node.
     pub fn players(&self, node: &Node) -> usize {
-        self.editors.keys().filter(|it| !self.witnesses.contains(it)).count()
-            + usize::from(!node.config().witness)
-            + self.on_couches
+        self.other_players().count() + usize::from(!node.config().witness) + self.on_couches
     }
 
     /// Tells `node` about a link, unless the other end has to wait for a seat.

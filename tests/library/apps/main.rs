@@ -78,6 +78,7 @@ mod snapshots;
 #[path = "../../../cli/template/src/game.rs"]
 mod starter;
 #[cfg(feature = "transform")]
+mod strangers;
 mod streams;
 #[cfg(feature = "transform")]
 mod syncing;

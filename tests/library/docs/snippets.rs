@@ -40,6 +40,11 @@ fn testing(game: fn(&mut App)) -> Result {
     Ok(())
 }
 
+fn voting(room: &Room, player: &bevy_quorum::realtime::Player) -> Result {
+room.vote_out(player.node)?;
+Ok(())
+}
+
 fn prediction(app: &mut App) {
     app.add_command(take_coin).predict::<TakeCoin>();
 }

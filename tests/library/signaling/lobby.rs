@@ -80,7 +80,7 @@ fn a_code_grants_its_permission_and_outlives_its_opener_but_no_renewal() {
 
     games[0].room().renew_invitation().unwrap();
     until(games, |games| games.iter().all(|game| game.room().code(Permission::Editor).is_none()));
-    assert!(enter(games, Room::join_by_code(edit.to_string(), place)).unwrap_err().contains("has expired"));
+    assert_eq!(enter(games, Room::join_by_code(edit.to_string(), place)), Err(LobbyError::UnknownCode.to_string()));
 }
 
 #[test]
@@ -260,4 +260,39 @@ fn a_quick_match_goes_on_if_its_room_never_opens() {
     shows(games, &[("new", 1)]);
     enter(games, quick()).unwrap();
     assert_eq!(games[1].room().status().permission, Some(Permission::Owner));
+}
+
+#[test]
+fn a_player_who_was_voted_out_is_matched_elsewhere_after_a_restart() {
+    let (_server, place) = server();
+    let profiles = tempfile::tempdir().unwrap();
+    let quick = |name: &str| {
+        Room::quick_match(Listing::new("chess", name), place.clone()).max_players(4).profile(profiles.path().join(name))
+    };
+    let games = &mut Vec::new();
+    let names = ["ada", "bob", "cleo", "dan"];
+    for name in ["opener"].iter().chain(&names[..3]) {
+        enter(games, quick(name)).unwrap();
+    }
+    until(games, |games| games.iter().all(|game| game.room().status().voters.len() == 4));
+    games.remove(0).exit();
+    let room = games[0].room().invitation().unwrap().clone();
+    enter(games, Room::join(room.to_string()).profile(profiles.path().join(names[3]))).unwrap();
+    let arrival = Instant::now();
+    for seconds in 1..=30 {
+        until(games, |_| arrival.elapsed().as_secs() >= seconds);
+    }
+
+    let leader = games.iter().position(|game| game.room().status().leader == game.room().status().node).unwrap();
+    let target = games[leader].room().status().node.unwrap();
+    assert_eq!(games.iter().filter(|game| game.room().vote_out(target).is_ok()).count(), 3);
+    until(games, |games| matches!(games[leader].state(), RoomState::Failed(RoomError::Uninvited)));
+    games.remove(leader).exit();
+    games[0].app.world_mut().spawn(RoomList::new("chess", place.clone()));
+    let listed = shows(games, &[("opener", 3)]).remove(0);
+
+    games.push(Game::start(quick(names[leader]).without_webrtc()));
+    until(games, |games| games[3].room().invitation().is_some_and(|other| other.cluster != room.cluster));
+    enter(games, listed.join()).unwrap();
+    until(games, |games| games[4].room().status().voters.len() == 4);
 }

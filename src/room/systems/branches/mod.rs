@@ -136,7 +136,7 @@ impl Branches {
                 Item::Former(former) => formers.load(number, Arc::new(FormerWorld::of_log(former))),
                 Item::World(world) => formers.load(number, world),
                 Item::Patch(patch) => _ = patches.insert(number, patch),
-                Item::Record(_) | Item::Notes(_) | Item::Saving(_) => {}
+                Item::Record(_) | Item::Notes(_) | Item::Saving(_) | Item::Bans(_) => {}
             }
         }
         formers.new_copies.extend(&shelf.notes().unreported);

@@ -5,6 +5,7 @@ use crate::{
     raft::{KeptId, KeptIds, MemberChange, Rule, Serial},
     room::Patch,
     storage::{self, Storage},
+    wire::Ban,
 };
 use bincode::{config::standard, serde as codec};
 use bytes::Bytes;
@@ -19,6 +20,7 @@ const RECORD: u32 = 0;
 const NOTES: u32 = u32::MAX;
 #[cfg(feature = "webrtc")]
 const SAVING: u32 = NOTES - 1;
+const BANS: u32 = NOTES - 2;
 /// The largest item: a branch with a full snapshot and a full log.
 const ITEM_BYTES_MAX: usize = 512 * 1024 * 1024;
 
@@ -34,6 +36,7 @@ pub enum Item {
     Patch(Patch),
     /// What a saved room notes about its host.
     Saving(Bytes),
+    Bans(Vec<Ban>),
 }
 
 /// What the [`Record`] of release 4 has no fields for.
@@ -84,6 +87,7 @@ pub struct Shelf {
     notes: Notes,
     #[cfg_attr(not(feature = "webrtc"), allow(dead_code))]
     saving: Option<Bytes>,
+    bans: Vec<Ban>,
     /// Whether the store has notes, unlike those of earlier releases.
     is_adopted: bool,
     last: u32,
@@ -102,6 +106,7 @@ impl Shelf {
                     shelf.is_adopted = true;
                 }
                 Item::Saving(notes) => shelf.saving = Some(notes),
+                Item::Bans(bans) => shelf.bans = bans,
                 item => {
                     shelf.last = number;
                     items.push((number, item));
@@ -139,6 +144,15 @@ impl Shelf {
     pub fn set_saving(&mut self, notes: Bytes) {
         self.saving = Some(notes.clone());
         self.set(SAVING, &Item::Saving(notes));
+    }
+
+    pub fn bans(&self) -> &[Ban] {
+        &self.bans
+    }
+
+    pub fn set_bans(&mut self, bans: &[Ban]) {
+        self.bans = bans.to_vec();
+        self.set(BANS, &Item::Bans(bans.to_vec()));
     }
 
     pub fn is_adopted(&self) -> bool {
