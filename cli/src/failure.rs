@@ -30,6 +30,8 @@ pub enum Failure {
     NoMoment(String),
     #[error("the tester hadn't entered a room by then, or its recording hasn't arrived, so there is nothing to replay")]
     NotRecorded,
+    #[error("this playtest no longer has its program; add --rebuild to use today's sources")]
+    NoBuild,
     #[error("{}: {}", .0.display(), .1)]
     Replay(PathBuf, ReplayError),
     #[error("the game has failed ({0}); its output is above")]

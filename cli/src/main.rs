@@ -4,6 +4,7 @@ mod collector;
 mod failure;
 mod folder;
 mod new;
+mod page_loads;
 mod playtest;
 mod reach;
 mod replay;
@@ -66,7 +67,7 @@ fn run(task: Task) -> Result<(), Failure> {
         Task::Web { game, profile, out } => {
             let game = Game::find(&game)?;
             let out = out.unwrap_or_else(|| game.output.join("page"));
-            PageBuilder::new(&game)?.build(profile, Audience::Players, &out)?;
+            PageBuilder::new(&game, profile)?.build(Audience::Players, &out)?;
             println!("The page is in {}", out.display());
             if !out.join("config.json").exists() {
                 println!(r#"For a static site, put a config.json with {{ "online": true }} beside Cargo.toml."#);

@@ -3,19 +3,21 @@
 use crate::{
     Failure, collector,
     folder::Folder,
+    page_loads,
     reach::{self, Reach},
     reports,
 };
-use bevy_quorum::inspect::playtest_token;
+use bevy_quorum::{inspect::playtest_token, wire::PUBLIC_STUN_SERVERS};
 use bevy_quorum_host::{Args, Failure as HostFailure, Host, Settings};
 use bevy_quorum_pages::{
     OrFail,
-    web::{Audience, Choice, Game, PageBuilder, Profile},
+    web::{Audience, Choice, Game, PageBuilder, Profile, Program},
 };
 use std::{
     ffi::OsString,
-    io,
+    fs, io,
     net::{SocketAddr, TcpListener},
+    path::Path,
 };
 use tokio::{process::Command, runtime::Runtime, task::spawn_blocking};
 
@@ -35,35 +37,69 @@ pub struct Arguments {
     /// For friends elsewhere: the address of a tunnel or a forwarded port that leads to --listen.
     #[arg(long, value_name = "URL", value_parser = reach::origin)]
     public_url: Option<String>,
+    /// A STUN server, `stun:host:port`, with which friends connect directly. Default with --public-url: public ones.
+    #[arg(long, value_name = "URL")]
+    stun: Vec<String>,
     /// Arguments for your own window.
     #[arg(last = true)]
     arguments: Vec<OsString>,
 }
 
+impl Arguments {
+    /// A tunnel carries no UDP, so friends can't reach the host's own STUN server.
+    fn uses_public_stun(&self) -> bool {
+        self.public_url.is_some() && self.stun.is_empty()
+    }
+
+    fn for_host(&self) -> Args {
+        let public_stun = PUBLIC_STUN_SERVERS.iter().filter(|_| self.uses_public_stun()).map(ToString::to_string);
+        // Behind a tunnel, all testers would share one address's limits. At a forwarded port, they could forge the header.
+        let is_tunnel = |url: &String| url.starts_with("https:") || self.listen.ip().is_loopback();
+        Args {
+            origin: Vec::from_iter(self.public_url.clone()),
+            stun: public_stun.chain(self.stun.clone()).collect(),
+            behind_proxy: self.public_url.as_ref().map(is_tunnel),
+            ..Args::default()
+        }
+    }
+}
+
 pub fn run(arguments: &Arguments) -> Result<(), Failure> {
     let game = Game::find(&arguments.game)?;
-    let builder = PageBuilder::new(&game)?;
+    let mut builder = PageBuilder::new(&game, arguments.profile)?;
+    builder.checks_overflow = !arguments.release;
     builder.dependencies().find(|name| name.starts_with("bevy_quorum_devtools")).ok_or(Failure::NoDevtools)?;
     // Nobody should wait for the build to learn that the port is taken.
     let refused = |error| HostFailure::Listen { address: arguments.listen, error, flag: "--listen" };
     let reserved = TcpListener::bind(arguments.listen).map_err(refused)?;
     let listen = reserved.local_addr().map_err(refused)?;
 
-    let (page, program) = (game.output.join("playtest"), game.build_program(arguments.release)?);
-    builder.build(arguments.profile, Audience::Testers, &page)?;
     let reach = Reach::new(listen, arguments.public_url.clone())?;
+    let page = game.output.join("playtest");
+    fs::create_dir_all(&page).or_fail(&page)?;
+    let settings =
+        Settings::from_args(Args { listen: Some(listen), pages: Some(page.clone()), ..arguments.for_host() })?;
+
+    let program = game.build_program(arguments.release)?;
+    builder.build(Audience::Testers, &page)?;
     let (folder, store) =
         (Folder::create(&program, &game.root)?, tempfile::tempdir_in(&game.output).or_fail(&game.output)?);
-    let mut window = folder.command(&folder.program());
+    let mut window = folder.command(&at_fixed_path(&folder, &game.output));
     window.args(&arguments.arguments).env("QUORUM_JOIN", reach.local_link()).env("QUORUM_OPEN_IN", store.path());
 
     drop(reserved);
-    let origin = Vec::from_iter(arguments.public_url.clone());
-    let settings = Settings::from_args(Args { listen: Some(listen), pages: Some(page), origin, ..Args::default() })?;
+
     let runtime = Runtime::new().map_err(HostFailure::Runtime)?;
     let result = runtime.block_on(async {
-        let host =
-            Host::start_with(settings, collector::routes(folder.clone(), &playtest_token(&reach.invitation))).await?;
+        let routes = collector::routes(folder.clone(), &playtest_token(&reach.invitation))
+            .merge(page_loads::routes(folder.clone()));
+        let host = Host::start_with(settings, routes).await?;
+        if arguments.uses_public_stun() {
+            println!(
+                "\nPlayers learn their addresses from {}. --stun names other servers.",
+                PUBLIC_STUN_SERVERS.join(" and ")
+            );
+        }
         println!("\n{reach}\nF2 takes a note. Reports go to {}. Ctrl+C ends the playtest.\n", folder.0.display());
         let result = tokio::select! {
             biased;
@@ -78,11 +114,20 @@ pub fn run(arguments: &Arguments) -> Result<(), Failure> {
     result.and_then(|()| reports::summary(&folder)).map(|summary| print!("\n{summary}"))
 }
 
+/// Links the playtest's program to a path that never changes, if it can. Firewalls ask again about each new path.
+fn at_fixed_path(folder: &Folder, output: &Path) -> Program {
+    let fixed = output.join(folder.program().file_name().unwrap_or_default());
+    let _ = fs::remove_file(&fixed);
+    let executable = fs::hard_link(folder.program(), &fixed).map_or(folder.program(), |()| fixed);
+    Program { executable, libraries: Vec::new() }
+}
+
 /// Starts the developer's window, and again on request. Returns only with an error.
 async fn keep_open(mut command: Command) -> io::Result<()> {
     loop {
-        command.kill_on_drop(true).status().await?;
-        println!("Your window has closed. Enter opens it again, and Ctrl+C ends the playtest.");
+        let status = command.kill_on_drop(true).status().await?;
+        let ending = if status.success() { "closed".to_owned() } else { format!("crashed ({status})") };
+        println!("Your window has {ending}. Enter opens it again, and Ctrl+C ends the playtest.");
         if !matches!(spawn_blocking(|| io::stdin().lines().next()).await?, Some(Ok(_))) {
             std::future::pending::<()>().await;
         }

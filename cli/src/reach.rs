@@ -4,11 +4,16 @@ use crate::Failure;
 use axum::http::Uri;
 use bevy_quorum::{raft::Permission, signaling::reachable_ip, wire::Invitation};
 use qrcode::{EcLevel, QrCode, render::unicode::Dense1x2};
-use std::{fmt, net::SocketAddr};
+use std::{
+    fmt,
+    net::{IpAddr, SocketAddr},
+};
 
 pub struct Reach {
     /// The host's address on this network.
     local: SocketAddr,
+    /// Its other addresses, if it listens on all.
+    others: Vec<IpAddr>,
     public: Option<String>,
     pub invitation: Invitation,
 }
@@ -17,7 +22,11 @@ impl Reach {
     pub fn new(listening: SocketAddr, public: Option<String>) -> Result<Self, Failure> {
         let local = SocketAddr::new(reachable_ip(listening.ip()), listening.port());
         let servers = public.iter().map(|url| url.replacen("http", "ws", 1)).chain([format!("ws://{local}")]);
-        Ok(Self { invitation: Invitation::new(servers, Permission::Editor)?, local, public })
+        let all = if_addrs::get_if_addrs().unwrap_or_default().into_iter().map(|interface| interface.ip());
+        let is_other =
+            |ip: &IpAddr| listening.ip().is_unspecified() && ip.is_ipv4() && !ip.is_loopback() && *ip != local.ip();
+        let others = all.filter(is_other).collect();
+        Ok(Self { invitation: Invitation::new(servers, Permission::Editor)?, local, others, public })
     }
 
     pub fn local_link(&self) -> String {
@@ -49,6 +58,10 @@ impl fmt::Display for Reach {
         // Cameras expect black on white, whatever the terminal's colours are.
         code.render::<Dense1x2>().build().lines().try_for_each(|line| writeln!(f, "\x1b[30;107m{line}\x1b[0m"))?;
         writeln!(f, "\nLink: {link}\n\n{}\n", self.audience())?;
+        if self.public.is_none() && !self.others.is_empty() {
+            let options = Vec::from_iter(self.others.iter().map(|ip| format!("--listen {ip}:{}", self.local.port())));
+            writeln!(f, "If phones can't open it, for example because of a VPN, try {}.\n", options.join(" or "))?;
+        }
         writeln!(f, "Instead of the link, people can open {site} and type the code.")?;
         write!(f, "That appears here once `PlaytestPlugin` has opened the room in your window.")
     }

@@ -4,7 +4,7 @@ use crate::{Failure, folder::Folder, reports::Reports};
 use bevy_quorum::replay::{Recording, ReplayError};
 use bevy_quorum_pages::{
     OrFail,
-    web::{Choice, Game},
+    web::{Choice, Game, Program},
 };
 use std::{
     fs::File,
@@ -30,10 +30,15 @@ pub struct Arguments {
 pub fn run(arguments: Arguments) -> Result<(), Failure> {
     let folder = Folder::open(arguments.folder)?;
     let (recording, position) = find(&folder, &arguments.moment)?;
-    let program = if arguments.rebuild { Game::find(&arguments.game)?.build_program(false)? } else { folder.program() };
+    let program = match folder.program() {
+        _ if arguments.rebuild => Game::find(&arguments.game)?.build_program(false)?,
+        executable if executable.exists() => Program { executable, libraries: Vec::new() },
+        _ => return Err(Failure::NoBuild),
+    };
     let mut command = folder.command(&program);
     command.env("QUORUM_REPLAY", recording).envs(position.map(|it| ("QUORUM_MOMENT", it.as_secs_f64().to_string())));
-    let status = command.status().map_err(|error| bevy_quorum_pages::Failure::Start { program, error })?;
+    let status =
+        command.status().map_err(|error| bevy_quorum_pages::Failure::Start { program: program.executable, error })?;
     if status.success() { Ok(()) } else { Err(Failure::Game(status)) }
 }
 

@@ -41,6 +41,8 @@ enum Kind {
     Note,
     Panic,
     Failure,
+    /// A line of a page's log.
+    Error,
 }
 
 /// When something happened.
@@ -124,6 +126,7 @@ pub fn summary(folder: &Folder) -> Result<String, Failure> {
             text.extend(size.map(|size| format!("  {tester}/{file}  Recording, {size} kB\n")));
         }
         text.extend(reports.moments().map(|(moment, report)| format!("  {moment}  {report}\n")));
+        text.extend(reports.of(Kind::Error).map(|report| format!("       {report}\n")));
         let earlier = reports.of(Kind::Connection).count().saturating_sub(CONNECTIONS_SHOWN);
         text.extend(reports.of(Kind::Connection).skip(earlier).map(|report| format!("       {report}\n")));
         text.extend(reports.of(Kind::Connection).next_back().map(Report::details));
@@ -134,6 +137,7 @@ pub fn summary(folder: &Folder) -> Result<String, Failure> {
         }
         example = example.or(reports.moments().next().map(|(moment, _)| moment));
     }
+    text += &crate::page_loads::summary(folder);
     Ok(match example {
         Some(moment) => format!("{text}\nTo see a moment: cargo quorum replay {moment}\n"),
         None => text + "\nThere are no notes and no panics.\n",

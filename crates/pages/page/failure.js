@@ -2,6 +2,8 @@
 
 /** The number of stack trace lines to show. */
 const TRACE_LINES = 30;
+/** The number of the app's logged errors to show. */
+const LOGGED_MAX = 4;
 
 const page = document.body.dataset;
 const element = (id) => document.getElementById(id);
@@ -9,6 +11,7 @@ const element = (id) => document.getElementById(id);
 let failed = false;
 let savedText = "";
 let panic = "";
+let logged = [];
 
 /** Shows the app's panics and uncaught errors from now on. */
 export function watch() {
@@ -21,9 +24,28 @@ export function watch() {
         panic ||= text;
         setTimeout(() => crash(text));
     };
+    const print = console.log.bind(console);
+    console.log = (...values) => {
+        print(...values);
+        if (typeof values[0] === "string" && values[0].startsWith("%cERROR%c")) noteError(values[0].replaceAll("%c", " ").trim());
+    };
     addEventListener("error", ({ error }) => isOfTheApp(error) && crash(error));
     addEventListener("unhandledrejection", ({ reason }) => reason instanceof WebAssembly.RuntimeError && crash(reason));
     element("stage").addEventListener("webglcontextlost", blank, { capture: true });
+}
+
+/** After a graphics error, Bevy runs no further frame, so only its log says that the app has ended. */
+function noteError(text) {
+    logged = [...logged, text].slice(-LOGGED_MAX);
+    dispatchEvent(new CustomEvent("quorum-logged", { detail: text }));
+    if (!/Quitting the application due to \w+ RenderError/.test(text)) return;
+    show({
+        reason: "graphics-error",
+        title: `${page.title} can't draw on this device`,
+        text: "It has asked for something that the graphics here can't do, or their memory is full.",
+        advice: ["Close other tabs, then reload the page.", "Try another device, and send the details to the developer."],
+        error: "a graphics error has ended the app",
+    });
 }
 
 /** Ignores errors from browser extensions. An error that passes through the module leaves it unusable. */
@@ -93,7 +115,7 @@ export function show({ reason, title, text, advice = [], error = "", action = RE
     element("notice").hidden = true;
     element("failure").hidden = false;
     element("reload").focus();
-    dispatchEvent(new CustomEvent("quorum-failure", { detail: { isPanic: panic !== "", text: details(error) } }));
+    dispatchEvent(new CustomEvent("quorum-failure", { detail: { reason, isPanic: panic !== "", text: details(error) } }));
 }
 
 function showSaved() {
@@ -112,6 +134,7 @@ function details(error) {
     const trace = panic || (error instanceof Error ? `${error}\n${error.stack ?? ""}` : String(error));
     return [
         trace.split("\n").slice(0, TRACE_LINES).join("\n").trim(),
+        ...logged,
         `${page.title} ${page.version}, ${location.origin}${location.pathname}`,
         navigator.userAgent,
     ].join("\n\n");
@@ -120,6 +143,7 @@ function details(error) {
 async function copy() {
     const text = element("failure-detail");
     try {
+        if (!isSecureContext) throw new Error("no clipboard");
         await navigator.clipboard.writeText(text.textContent);
     } catch (_) {
         // Pages on plain http have no clipboard API, but they can copy a selection.

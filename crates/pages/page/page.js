@@ -18,8 +18,11 @@ neverZoom();
 load();
 
 async function load() {
+    // A playtest's script also has to hear of a page that can't start.
+    const prelude = page.prelude ? import(`./${page.prelude}`) : Promise.resolve();
+    const listening = prelude.catch(() => {});
     const missing = lacking(page.title);
-    if (missing) return show(missing);
+    if (missing) return listening.then(() => show(missing));
     reconcilePixelSizes();
     limitCanvas(document.getElementById("board"));
     if (!canConnect()) {
@@ -38,11 +41,12 @@ async function load() {
         // Count only a copy, so the browser can compile the original response as it arrives and cache the result.
         received = count(response.clone(), size);
         const app = await script;
-        if (page.prelude) await import(`./${page.prelude}`);
+        await prelude;
         await app.default({ module_or_path: response });
         started();
     } catch (error) {
         if (leavesToTheBrowser(error)) return started();
+        await listening;
         explain(error, (await received) < size);
     }
 }

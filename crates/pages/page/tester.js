@@ -6,6 +6,8 @@ const CONSENT = "Its developer would get a recording of the match, its errors, a
     "connection, including your address. Press F2 or Note to say what happened. You can play either way, and other " +
     "players' recordings show your moves.";
 
+const LOGGED_ERRORS_MAX = 20;
+
 const uploads = new Uploads((status) => {
     const reason = status === 413 ? "this playtest has reached a limit" : "this link is for another playtest";
     if (button.isConnected) Reflect.get(window, "quorumPage").notice(`Some reports can't be sent: ${reason}.`);
@@ -13,6 +15,8 @@ const uploads = new Uploads((status) => {
 });
 const button = create("button", { id: "note", textContent: "Note", onclick: takeNote });
 let storageKey = "";
+/** @type {Set<string>} */
+const loggedErrors = new Set();
 
 Reflect.set(window, "quorumTester", {
     begin,
@@ -21,10 +25,28 @@ Reflect.set(window, "quorumTester", {
     report: uploads.report.bind(uploads),
 });
 addEventListener("quorum-failure", (event) => {
-    const { isPanic, text } = /** @type {CustomEvent} */ (event).detail;
+    const { reason, isPanic, text } = /** @type {CustomEvent} */ (event).detail;
     uploads.report(isPanic ? "panic" : "failure", text);
+    // Until the game runs, the page may be unable to ask for consent.
+    if (document.body.dataset.stage !== "running") count(reason);
 });
+addEventListener("quorum-logged", (event) => {
+    const text = /** @type {CustomEvent<string>} */ (event).detail;
+    if (loggedErrors.has(text) || loggedErrors.size >= LOGGED_ERRORS_MAX) return;
+    loggedErrors.add(text);
+    uploads.report("error", text);
+});
+addEventListener("quorum-started", () => count("started"));
+count("opened");
 addEventListener("keydown", ({ key }) => key === "F2" && takeNote(), { capture: true });
+
+/**
+ * Tells the playtest how far the page has come. That is one fixed word, and nothing about the tester.
+ * @param {string} stage
+ */
+function count(stage) {
+    fetch(`playtest/pages/${stage}`, { cache: "no-store" }).catch(() => {});
+}
 
 /** @param {string} [token] Missing until the page has a link. */
 async function begin(token) {

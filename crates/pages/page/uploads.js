@@ -8,10 +8,12 @@ const WAITING_BYTES_MAX = 96 * 1024 * 1024;
 export const TEXT_CHARS_MAX = 2_000;
 /** The number of reports of each kind. */
 const REPORTS_MAX = 200;
-const INTERVAL_MS = 500;
+/** Tunnels count requests, so only these reports are sent at once. */
+const URGENT = ["note", "panic", "failure"];
+const INTERVAL_MS = 10_000;
 const TIMEOUT_MS = 60_000;
 
-/** @typedef {{ sent: number, length: number, waiting: Uint8Array<ArrayBuffer>[], isBusy?: boolean, isOver?: boolean }} File */
+/** @typedef {{ sent: number, due: number, length: number, waiting: Uint8Array<ArrayBuffer>[], isBusy?: boolean, isOver?: boolean }} File */
 
 export class Uploads {
     /** @type {File[]} */
@@ -34,7 +36,10 @@ export class Uploads {
      */
     start(token) {
         this.#url = `playtest/${token}/${crypto.getRandomValues(new BigUint64Array(1))[0]}`;
-        setInterval(() => this.#files.forEach((file) => this.#send(file)), INTERVAL_MS);
+        this.#flush();
+        setInterval(() => this.#flush(), INTERVAL_MS);
+        // A phone may end a hidden page without another event.
+        document.addEventListener("visibilitychange", () => this.#flush());
         addEventListener("pagehide", () => this.#files.forEach((file) => this.#post(file, true)));
     }
 
@@ -44,7 +49,7 @@ export class Uploads {
     }
 
     addFile() {
-        return this.#files.push({ sent: 0, length: 0, waiting: [], isOver: this.#isStopped }) - 1;
+        return this.#files.push({ sent: 0, due: 0, length: 0, waiting: [], isOver: this.#isStopped }) - 1;
     }
 
     /**
@@ -76,6 +81,16 @@ export class Uploads {
         // Half of an emoji would make the line unreadable.
         const text = whole.slice(0, TEXT_CHARS_MAX).replace(/\p{Surrogate}/gu, "");
         this.append(0, new TextEncoder().encode(`${JSON.stringify({ kind, text, at })}\n`));
+        if (URGENT.includes(kind)) this.#flush();
+    }
+
+    /** Sends all that has been written so far. */
+    #flush() {
+        if (!this.#url) return;
+        for (const file of this.#files) {
+            file.due = file.length;
+            this.#send(file);
+        }
     }
 
     /** @param {File} file */
@@ -87,7 +102,7 @@ export class Uploads {
         if (status === 204) {
             file.waiting.splice(0, chunks);
             file.sent += bytes;
-            if (file.length - file.sent > LAST_PART_BYTES) this.#send(file);
+            if (file.sent < file.due) this.#send(file);
         } else if ([403, 409, 413].includes(status)) {
             end(file);
             this.#onRefusal(status);

@@ -45,6 +45,13 @@ pub enum Failure {
     /// The game lacks something that its page needs.
     #[error("a page needs Bevy's feature `{0}`. Add it to `bevy` in Cargo.toml")]
     Feature(&'static str),
+    /// The game has a feature that its page can't have.
+    #[error(
+        "Bevy's feature `{0}` doesn't compile for pages. In Cargo.toml, remove it from `bevy`, and add:\n\
+         \x20 [features]\n\
+         \x20 default = [\"bevy/{0}\"]"
+    )]
+    NativeFeature(&'static str),
     /// The page would replace files that belong to somebody else.
     #[error("the page would replace {}; choose an empty folder with --out", .0.display())]
     Occupied(PathBuf),

@@ -3,6 +3,8 @@
 //! `docs/design/realtime.md` describes the uploads.
 
 #[cfg(not(target_arch = "wasm32"))]
+mod endings;
+#[cfg(not(target_arch = "wasm32"))]
 mod native;
 #[cfg(all(feature = "window", not(target_arch = "wasm32")))]
 mod note;

@@ -46,20 +46,37 @@ pub fn start(app: &mut App, link: &str, store: Option<PathBuf>) -> Result<(), St
     });
     #[cfg(feature = "window")]
     app.add_plugins(super::note::NotePlugin);
+    app.add_plugins(super::endings::plugin);
     Tester(uploads).add_to(app);
     Ok(())
 }
 
 /// Returns the tester's name if they agree.
 fn ask_for_consent(site: &str) -> Option<String> {
-    println!(
+    let question = format!(
         "May this game report to its developer at {site}? It would send a recording of the match, its errors, details of\n\
-         your connection including your address, and the notes that you write with F2. Type yes or no:"
+         your connection including your address, and the notes that you write with F2."
     );
+    println!("{question} Type yes or no:");
     let read = || io::stdin().lines().next()?.ok();
-    read().filter(|answer| ["y", "yes"].contains(&&*answer.trim().to_lowercase()))?;
+    let Some(answer) = read() else { return agrees_without_terminal(&question).then(String::new) };
+    if !["y", "yes"].contains(&&*answer.trim().to_lowercase()) {
+        return None;
+    }
     println!("Your name, if you like:");
     Some(read().unwrap_or_default())
+}
+
+/// Games for Windows are usually built without a terminal.
+#[cfg(windows)]
+fn agrees_without_terminal(question: &str) -> bool {
+    let dialog = rfd::MessageDialog::new().set_title("Playtest").set_description(question.replace('\n', " "));
+    dialog.set_buttons(rfd::MessageButtons::YesNo).show() == rfd::MessageDialogResult::Yes
+}
+
+#[cfg(not(windows))]
+fn agrees_without_terminal(_: &str) -> bool {
+    false
 }
 
 /// Keeps one code alive. A code that has been guessed at isn't replaced, because that would allow more guesses.

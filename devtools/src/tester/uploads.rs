@@ -20,7 +20,10 @@ const WAITING_BYTES_MAX: usize = 96 * 1024 * 1024;
 pub const TEXT_CHARS_MAX: usize = 2_000;
 /// The number of reports of each kind.
 const REPORTS_MAX: usize = 200;
-const INTERVAL: Duration = Duration::from_millis(500);
+/// Tunnels count requests, so only these reports are sent at once.
+const URGENT: [&str; 4] = ["device", "note", "panic", "failure"];
+const INTERVAL: Duration = Duration::from_secs(10);
+const FLUSH_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// How long a game that ends waits for its last bytes to arrive.
 const FAREWELL: Duration = Duration::from_secs(3);
 
@@ -29,6 +32,8 @@ pub struct Uploads {
     counts: Mutex<BTreeMap<&'static str, usize>>,
     started_at: Instant,
     is_stopped: AtomicBool,
+    /// How many bytes had been sent when a flush last waited in vain.
+    stuck_at: Mutex<Option<usize>>,
     sender: thread::Thread,
 }
 
@@ -53,7 +58,14 @@ impl Uploads {
         let (url, files) = (format!("{url}/{visit}"), Arc::new(Mutex::new(vec![File::default()])));
         let while_used = Arc::downgrade(&files);
         let sender = thread::Builder::new().spawn(move || send(Uploader::new(url), &while_used))?.thread().clone();
-        Ok(Self { files, counts: Mutex::default(), started_at: Instant::now(), is_stopped: false.into(), sender })
+        Ok(Self {
+            files,
+            counts: Mutex::default(),
+            started_at: Instant::now(),
+            is_stopped: false.into(),
+            stuck_at: Mutex::default(),
+            sender,
+        })
     }
 
     /// Sends nothing more, not even what is waiting.
@@ -96,19 +108,27 @@ impl Uploads {
         if *lock(&self.counts).entry(kind).and_modify(|count| *count += 1).or_default() < REPORTS_MAX {
             let text = String::from_iter(text.chars().take(TEXT_CHARS_MAX));
             self.append(0, format!("{}\n", serde_json::json!({ "kind": kind, "text": text, "at": at })).as_bytes());
+            if URGENT.contains(&kind) {
+                self.sender.unpark();
+            }
         }
     }
 
-    /// Waits a moment for what has been written so far to arrive.
+    /// Waits a moment for what has been written so far to arrive, unless nothing has since the last such wait.
     pub fn flush(&self) {
+        let sent = || Some(lock(&self.files).iter().map(|file| file.sent).sum());
+        if *lock(&self.stuck_at) == sent() {
+            return;
+        }
         let ends = Vec::from_iter(lock(&self.files).iter().map(|file| file.sent + file.waiting.len()));
         let has_arrived =
             || lock(&self.files).iter().zip(&ends).all(|(file, end)| file.is_refused || file.sent >= *end);
         let start = Instant::now();
         while !has_arrived() && start.elapsed() < FAREWELL {
             self.sender.unpark();
-            thread::sleep(INTERVAL / 10);
+            thread::sleep(FLUSH_CHECK_INTERVAL);
         }
+        *lock(&self.stuck_at) = sent().filter(|_| !has_arrived());
     }
 }
 

@@ -148,12 +148,12 @@ test("a tester who declines plays, and sends nothing", async () => {
 
 test("the summary lists the moments, and their replays show them with the blobs", async (context) => {
     xdotool("key", "F9");
-    await printed(playtest, /Your window has closed/);
+    await printed(playtest, /Your window has crashed/);
     await playtest.kill("SIGINT");
     const summary = String(run("cargo", ["quorum", "summary"]));
     context.diagnostic(summary);
     assert.match(summary, /1\.2 .*F9 was pressed[^]*Chrome.*390 × 780[^]*2\.1 .*Note[^]*2\.2 .*Panic[^]*peers: 1/);
-    assert.deepEqual(readdirSync(summary.match(/in (.*)/)[1]), [".gitignore", "build", "tester-1", "tester-2"]);
+    assert.deepEqual(readdirSync(summary.match(/in (.*)/)[1]), [".gitignore", "build", "pages.json", "tester-1", "tester-2"]);
     for (const [moment, ...options] of [["2.1"], ["2.2", "--rebuild"]]) {
         const replay = quorum("replay", moment, ...options);
         await printed(replay, /This is the moment/);
@@ -168,7 +168,7 @@ test("the summary lists the moments, and their replays show them with the blobs"
 test("a friend's program plays and reports through a forwarded port", async () => {
     const router = createServer((socket) => pipeline(socket, connect(8080, "127.0.0.1"), socket, () => {}));
     router.listen(9000, "10.77.0.2").unref();
-    playtest = quorum("playtest", "--listen", "127.0.0.1:8080", "--public-url", "http://10.77.0.2:9000");
+    playtest = quorum("playtest", "--listen", "127.0.0.1:8080", "--public-url", "http://10.77.0.2:9000", "--stun", "stun:10.77.0.2:3478");
     [, link] = await printed(playtest, /^Link: (http:\/\/10\.77\.0\.2:9000\/#.*)/);
     const [, folder] = await printed(playtest, /Reports go to (.*)\. Ctrl/);
     await printed(playtest, /^Code: /);

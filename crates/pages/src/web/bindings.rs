@@ -1,6 +1,6 @@
 //! Runs wasm-bindgen, which turns a compiled module into one that a browser can load and a script that loads it.
 
-use super::Profile;
+use super::{Game, Profile};
 use crate::failure::Failure;
 use std::{path::Path, process::Command};
 use wasm_bindgen_cli_support::Bindgen;
@@ -14,10 +14,19 @@ pub fn own_version() -> String {
 }
 
 /// Returns a generator for modules that were built with this version of wasm-bindgen.
-pub fn generator_for(version: &str) -> Result<Generator, Failure> {
-    if version == own_version() {
-        return Ok(generate);
-    }
+pub fn generator_for(version: &str, game: &Game) -> Result<Generator, Failure> {
+    let is_understood =
+        version == own_version() || game.source_of("wasm-bindgen-shared")?.is_some_and(|it| has_own_schema(&it));
+    if is_understood { Ok(generate) } else { installed_generator(version) }
+}
+
+/// Versions of wasm-bindgen work together if they describe bindings in the same way.
+fn has_own_schema(shared_crate: &Path) -> bool {
+    let declaration = format!("const SCHEMA_VERSION: &str = {:?};", wasm_bindgen_shared::SCHEMA_VERSION);
+    std::fs::read_to_string(shared_crate.join("src/lib.rs")).is_ok_and(|source| source.contains(&declaration))
+}
+
+fn installed_generator(version: &str) -> Result<Generator, Failure> {
     let printed = Command::new("wasm-bindgen").arg("--version").output().map(|it| it.stdout).unwrap_or_default();
     let fits = String::from_utf8_lossy(&printed).split_whitespace().nth(1) == Some(version);
     if fits { Ok(run_installed) } else { Err(Failure::NoGenerator(version.into())) }
@@ -54,4 +63,25 @@ pub fn module(name: &str) -> String {
 /// Returns the file name of the script that [`generate`] writes.
 pub fn script(name: &str) -> String {
     format!("{name}.js")
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use std::fs;
+
+    #[test]
+    fn only_another_schema_needs_another_generator() {
+        let folder = tempfile::tempdir().unwrap();
+        fs::create_dir(folder.path().join("src")).unwrap();
+        let fits = |schema: &str| {
+            fs::write(folder.path().join("src/lib.rs"), format!("pub const SCHEMA_VERSION: &str = \"{schema}\";"))
+                .unwrap();
+            has_own_schema(folder.path())
+        };
+        assert!(fits(wasm_bindgen_shared::SCHEMA_VERSION) && !fits("0.2.1"));
+        let message = installed_generator("0.2.1").unwrap_err().to_string();
+        assert!(message.ends_with("cargo install wasm-bindgen-cli --locked --version 0.2.1"), "{message}");
+    }
 }

@@ -227,7 +227,7 @@ fn has_source_and_linker() -> bool {
 }
 
 /// Returns the path that a command prints.
-fn printed_path(command: &mut Command) -> Option<PathBuf> {
+pub fn printed_path(command: &mut Command) -> Option<PathBuf> {
     let output = command.stderr(Stdio::null()).output().ok().filter(|output| output.status.success())?;
     Some(PathBuf::from(String::from_utf8(output.stdout).ok()?.trim()))
 }

@@ -1,6 +1,10 @@
 //! Finds the game in the current folder, and compiles it.
 
-use super::compiler::{cargo, output};
+use super::{
+    Program, TARGET,
+    compiler::{cargo, output},
+    features::Features,
+};
 use crate::failure::Failure;
 use serde_json::Value;
 use std::{
@@ -30,7 +34,7 @@ pub struct Choice {
 }
 
 /// A program of any package.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Game {
     pub(super) name: String,
     /// What `cargo metadata` says about its package.
@@ -42,8 +46,7 @@ pub struct Game {
     pub output: PathBuf,
     /// `bin` or `example`.
     kind: &'static str,
-    /// Cargo's options for the package and its features.
-    options: Vec<String>,
+    pub(super) features: Features,
 }
 
 /// A crate that the page is built from.
@@ -75,11 +78,8 @@ impl Game {
             let known = programs.map(|[package, kind, name]| format!("-p {package} --{kind} {name}")).collect();
             return Err(Failure::WhichProgram { known });
         };
-        let mut options = vec![format!("--package={}", text(&package["id"]))];
-        options.extend(
-            choice.features.iter().map(|features| format!("--features={}", features.replace(char::is_whitespace, ","))),
-        );
-        options.extend(choice.no_default_features.then(|| "--no-default-features".into()));
+        let named = choice.features.iter().flat_map(|list| list.split(',')).flat_map(str::split_whitespace);
+        let features = Features { has_defaults: !choice.no_default_features, named: named.map(String::from).collect() };
         Ok(Self {
             name: text(&target["name"]).into(),
             package: package.clone(),
@@ -87,7 +87,7 @@ impl Game {
             workspace_root: text(&metadata["workspace_root"]).into(),
             output: Path::new(text(&metadata["target_directory"])).join("quorum"),
             kind,
-            options,
+            features,
         })
     }
 
@@ -101,7 +101,7 @@ impl Game {
         let (mut command, edges) = (cargo(), if self.kind == "bin" { "normal" } else { "normal,dev" });
         command.args(["tree", "--edges", edges, "--prefix", "none", "--format", "{f} {p}"]);
         command.args(target.map(|target| format!("--target={target}")));
-        let printed = output(command.args(&self.options))?;
+        let printed = output(command.args(self.package_options()))?;
         let read = |line: &str| {
             let mut words = line.split(' ');
             let (features, name) = (words.next()?.split(',').map(String::from).collect(), words.next()?);
@@ -110,29 +110,41 @@ impl Game {
         Ok(String::from_utf8_lossy(&printed).lines().filter_map(read).collect())
     }
 
-    /// Builds the game for this machine, and returns its executable.
-    pub fn build_program(&self, is_release: bool) -> Result<PathBuf, Failure> {
+    /// Returns the folder with the sources of one of the page's crates.
+    pub(super) fn source_of(&self, name: &str) -> Result<Option<PathBuf>, Failure> {
+        let printed =
+            output(cargo().args(["metadata", "--format-version", "1", "--all-features", "--filter-platform", TARGET]))?;
+        let metadata: Value = serde_json::from_slice(&printed)?;
+        let package = list(&metadata["packages"]).find(|package| package["name"] == name);
+        Ok(package.map(|package| Path::new(text(&package["manifest_path"])).with_file_name("")))
+    }
+
+    fn package_options(&self) -> Vec<String> {
+        [vec![format!("--package={}", text(&self.package["id"]))], self.features.options()].concat()
+    }
+
+    /// Builds the game for this machine.
+    pub fn build_program(&self, is_release: bool) -> Result<Program, Failure> {
         self.compile(cargo().arg("build").args(is_release.then_some("--release")))
     }
 
     /// Returns the options with which cargo chooses this program and its features. None of them contains a space.
     pub fn cargo_options(&self) -> Vec<String> {
-        let mut options = self.options.clone();
+        let mut options = self.package_options();
         options.push(format!("--{}={}", self.kind, self.name));
         options
     }
 
-    /// Completes and runs a `cargo build`, and returns the file that it has made.
-    pub(super) fn compile(&self, build: &mut Command) -> Result<PathBuf, Failure> {
+    /// Completes and runs a `cargo build`.
+    pub(super) fn compile(&self, build: &mut Command) -> Result<Program, Failure> {
         build.args(self.cargo_options());
         let printed = output(build.arg("--message-format=json-render-diagnostics"))?;
-        let messages = printed.rsplit(|byte| *byte == b'\n').flat_map(serde_json::from_slice::<Value>);
-        let mut files = messages.filter_map(|message| message["executable"].as_str().map(PathBuf::from));
-        files.next().ok_or(Failure::WhichProgram { known: Vec::new() })
+        let messages: Vec<Value> = printed.split(|byte| *byte == b'\n').flat_map(serde_json::from_slice).collect();
+        Program::of(&messages).ok_or(Failure::WhichProgram { known: Vec::new() })
     }
 }
 
-fn list(value: &Value) -> impl Iterator<Item = &Value> {
+pub(super) fn list(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().into_iter().flatten()
 }
 

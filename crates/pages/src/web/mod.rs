@@ -15,19 +15,24 @@ mod assets;
 mod bindings;
 mod compact;
 mod compiler;
+mod features;
 mod game;
 mod game_page;
 mod manifest;
 mod order;
 mod pages;
+mod program;
 mod serve;
 mod shrink;
+mod site;
 mod sizes;
 
 pub use bindings::own_version as bindings_version;
 pub use compiler::cargo;
 pub use game::{Choice, Game};
-pub use game_page::{Audience, PageBuilder, copy_folder};
+pub use game_page::{Audience, PageBuilder};
+pub use program::Program;
+pub use site::copy_folder;
 
 use crate::failure::Failure;
 use std::{net::SocketAddr, path::PathBuf};

@@ -25,8 +25,8 @@ pub fn write_example(
 ) -> Result<(), Failure> {
     let files = files.map(|files| format!("../assets/{}", files.name)).unwrap_or_default();
     let values = [("title", &*example.title), ("about", &example.about), ("version", version)];
-    let others = [("settings", "../config.json"), ("files", &files), ("prelude", "")];
-    let text = render(&example.name, "../assets", shell, folder, &[values, others].concat())?;
+    let others = [("settings", "../config.json"), ("files", &files), ("prelude", ""), ("canvas", "")];
+    let text = render(&example.name, "../assets", shell, folder, &[&values[..], &others].concat())?;
     write(&out.join(&example.name), &text, profile)
 }
 

@@ -84,7 +84,7 @@ impl fmt::Display for Table {
 }
 
 /// Formats a size in decimal units, as is conventional for downloads.
-fn size(bytes: u64) -> String {
+pub fn size(bytes: u64) -> String {
     match bytes {
         0..1_000 => format!("{bytes} B"),
         1_000..1_000_000 => format!("{:.1} kB", bytes as f64 / 1e3),

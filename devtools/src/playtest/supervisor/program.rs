@@ -9,19 +9,40 @@ use std::{
     time::SystemTime,
 };
 
+/// The number of names for builds that are set aside. Windows frees one when its processes have ended.
+const ASIDE_MAX: usize = 16;
+
 /// One build of the game.
 pub struct Program {
     pub path: PathBuf,
     file: File,
+    /// Where this build is once it has made way for the next.
+    aside: Option<PathBuf>,
 }
 
 impl Program {
     pub fn open(path: PathBuf) -> io::Result<Self> {
-        Ok(Self { file: File::open(&path)?, path })
+        Ok(Self { file: File::open(&path)?, path, aside: None })
+    }
+
+    /// Renames this build, and leaves a copy for the compiler to replace. Windows lets nobody replace a running program.
+    pub fn set_aside(&mut self) -> io::Result<()> {
+        if self.aside.is_some() {
+            return Ok(());
+        }
+        let mut names =
+            (1..=ASIDE_MAX).map(|number| self.path.with_extension(format!("old{number}{}", env::consts::EXE_SUFFIX)));
+        let free =
+            names.find(|name| !name.exists() || fs::remove_file(name).is_ok()).ok_or(io::ErrorKind::ResourceBusy)?;
+        fs::rename(&self.path, &free)?;
+        fs::copy(self.aside.insert(free), &self.path).map(drop)
     }
 
     /// Returns a command that starts the program. On Linux, that works even after another build has replaced it.
     pub fn command(&self) -> Command {
+        if let Some(aside) = &self.aside {
+            return Command::new(aside);
+        }
         let modified = |file: io::Result<fs::Metadata>| file.and_then(|it| it.modified()).ok();
         match modified(self.file.metadata()) == modified(fs::metadata(&self.path)) {
             #[cfg(target_os = "linux")]
@@ -73,6 +94,20 @@ fn sources(rule: &str) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_build_that_was_set_aside_outlasts_the_next_ones() -> io::Result<()> {
+        let folder = tempfile::tempdir()?;
+        let path = folder.path().join("game");
+        fs::write(&path, "first")?;
+        let mut program = Program::open(path.clone())?;
+        for next in ["refused", "refused again"] {
+            program.set_aside()?;
+            fs::write(&path, next)?;
+            assert_eq!(fs::read_to_string(program.command().get_program())?, "first");
+        }
+        Ok(())
+    }
 
     #[test]
     fn the_command_and_the_sources_follow_from_what_cargo_has_written() {

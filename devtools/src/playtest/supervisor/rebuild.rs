@@ -92,6 +92,11 @@ impl Rebuild {
     }
 
     pub fn begin(&mut self, players: &mut Players) {
+        if !cfg!(target_os = "linux")
+            && let Err(error) = players.program.set_aside()
+        {
+            return self.give_up(players, &format!("The running program can't be renamed ({error})"));
+        }
         let mut command = players.program.build_command(self.command.as_deref());
         self.tell("The game is being built.".into());
         match command.spawn() {
