@@ -175,7 +175,9 @@ mod tests {
 
     fn room(name: &str, players: u16, round_trip_ms: u16) -> Post {
         let invitation = Invitation::new(["ws://a"], Permission::Editor).unwrap();
-        Post { listing: Listing::new("chess", name), invitation, players, seats: 4, round_trip_ms }
+        // The constructor would mend a bad name.
+        let listing = Listing { name: name.into(), ..Listing::new("chess", "") };
+        Post { listing, invitation, players, seats: 4, round_trip_ms }
     }
 
     /// Returns the names and the players in the answer. Rooms have no members from the 50th second on.
