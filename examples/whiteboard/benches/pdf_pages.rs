@@ -8,6 +8,7 @@ use bevy_quorum_pdf_pages::{
 };
 use std::{
     error::Error,
+    io,
     process::{Command, Stdio},
     time::Instant,
 };
@@ -20,9 +21,21 @@ fn main() -> Result<(), Box<dyn Error>> {
     std::env::args().skip(1).filter(|argument| !argument.starts_with("--")).try_for_each(|path| measure(&path))
 }
 
+/// Returns a function that asks a reader through pipes, as the whiteboard does.
+fn start_reader() -> io::Result<impl Fn(Request) -> Option<Answer>> {
+    let (requests, to_reader) = io::pipe()?;
+    let (from_reader, answers) = io::pipe()?;
+    std::thread::spawn(move || {
+        let mut reader = Reader::default();
+        while let Some(request) = messages::receive(&requests) {
+            messages::send(&answers, &reader.answer(request));
+        }
+    });
+    Ok(move |request| messages::send(&to_reader, &request).and_then(|()| messages::receive(&from_reader)))
+}
+
 fn measure(path: &str) -> Result<(), Box<dyn Error>> {
-    let mut reader = Reader::default();
-    let mut ask = |request| messages::decode::<Answer>(&reader.answer(request));
+    let ask = start_reader()?;
     let start = Instant::now();
     let Some(Answer::Sizes(sizes)) = ask(Request::Open(std::fs::read(path)?.into())) else {
         return Err(format!("{path} doesn't open").into());

@@ -132,6 +132,9 @@ pub struct Arguments {
     /// Moves the view by itself, prints how long the frames took, and exits. For `benches/board`
     #[arg(long, hide = true, conflicts_with_all = ["headless", "screenshot"])]
     pub measure: bool,
+    /// Goes through the pages of a document, prints the times and the memory, and exits
+    #[arg(long, hide = true, requires = "open", conflicts_with_all = ["headless", "screenshot", "measure"])]
+    pub measure_pages: bool,
     /// Prints where the controls are. For tests
     #[arg(long, hide = true, conflicts_with_all = ["headless", "board_only"])]
     pub controls: bool,

@@ -44,6 +44,7 @@ pub fn main() -> std::process::ExitCode {
 }
 
 fn run() -> Result<AppExit, errors::Failure> {
+    let started = std::time::Instant::now();
     let args = cli::Arguments::read()?.redeem_code()?;
     if let Some(link) = &args.check_connection {
         return check_connection::run(link, &args);
@@ -69,6 +70,9 @@ fn run() -> Result<AppExit, errors::Failure> {
     }
     if args.measure {
         app.add_plugins(measure::MeasurePlugin);
+    }
+    if args.measure_pages {
+        measure::pages::add_to(&mut app, started);
     }
     app.insert_resource(board::Myself::called(args.name.as_deref()))
         .insert_resource(opened)

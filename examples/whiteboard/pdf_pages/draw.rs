@@ -6,6 +6,7 @@ use crate::{
     open::Refusal,
     text,
 };
+use bytes::Bytes;
 use hayro::{
     RenderCache, RenderSettings,
     hayro_interpret::{InterpreterSettings, InterpreterWarning, TransformExt, font::FontData},
@@ -27,6 +28,14 @@ const PNG_BYTES_MAX: usize = 500_000;
 const JPEG_QUALITY: u8 = 80;
 /// How much lighter than its paper black print is in the dark theme.
 const DARK_CONTRAST: u16 = 200;
+
+struct Pixels(Pixmap);
+
+impl AsRef<[u8]> for Pixels {
+    fn as_ref(&self) -> &[u8] {
+        self.0.data_as_u8_slice()
+    }
+}
 
 pub fn draw(page: &Page, drawing: &Drawing) -> Result<Answer, Refusal> {
     let lacks_fonts = Arc::new(AtomicBool::new(false));
@@ -57,11 +66,11 @@ pub fn draw(page: &Page, drawing: &Drawing) -> Result<Answer, Refusal> {
         darken(&mut picture);
     }
     let bytes = if drawing.is_packed {
-        pack(&picture).ok_or(Refusal::damaged_page(drawing.page))?
+        pack(&picture).ok_or(Refusal::damaged_page(drawing.page))?.into()
     } else {
-        picture.data_as_u8_slice().to_vec()
+        Bytes::from_owner(Pixels(picture))
     };
-    Ok(Answer::Picture { bytes: bytes.into(), gaps })
+    Ok(Answer::Picture { bytes, gaps })
 }
 
 fn render(page: &Page, drawing: &Drawing, settings: &InterpreterSettings) -> Pixmap {

@@ -26,10 +26,9 @@ pub struct Reader {
 }
 
 impl Reader {
-    /// Returns the encoded answer to a request.
-    pub fn answer(&mut self, request: Request) -> Vec<u8> {
-        let answer = self.try_answer(request).unwrap_or_else(|reason| Answer::Refused(reason.to_string()));
-        messages::encode(&answer)
+    /// Carries out a request, or says why it can't.
+    pub fn answer(&mut self, request: Request) -> Answer {
+        self.try_answer(request).unwrap_or_else(|reason| Answer::Refused(reason.to_string()))
     }
 
     fn try_answer(&mut self, request: Request) -> Result<Answer, Refusal> {

@@ -93,11 +93,28 @@ pub struct TextLine {
     pub area: [f32; 4],
 }
 
+#[cfg(target_arch = "wasm32")]
 pub fn encode(message: &impl Serialize) -> Vec<u8> {
     bincode::serde::encode_to_vec(message, bincode::config::standard()).expect("messages have only plain values")
 }
 
+#[cfg(target_arch = "wasm32")]
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
     let format = bincode::config::standard().with_limit::<MESSAGE_BYTES_MAX>();
     bincode::serde::decode_from_slice(bytes, format).ok().map(|(message, _)| message)
+}
+
+/// Writes a message without copying its pixels or its file first.
+#[cfg(not(target_arch = "wasm32"))]
+pub fn send(pipe: impl std::io::Write, message: &impl Serialize) -> Option<()> {
+    let mut buffered = std::io::BufWriter::new(pipe);
+    bincode::serde::encode_into_std_write(message, &mut buffered, bincode::config::standard()).ok()?;
+    std::io::Write::flush(&mut buffered).ok()
+}
+
+/// Requests and answers take turns, so the buffer can't swallow a part of the next message.
+#[cfg(not(target_arch = "wasm32"))]
+pub fn receive<T: DeserializeOwned>(pipe: impl std::io::Read) -> Option<T> {
+    let format = bincode::config::standard().with_limit::<MESSAGE_BYTES_MAX>();
+    bincode::serde::decode_from_std_read(&mut std::io::BufReader::new(pipe), format).ok()
 }

@@ -13,5 +13,5 @@ pub fn answer(request: &[u8]) -> Option<Vec<u8>> {
         static READER: RefCell<Reader> = RefCell::default();
     }
     let request = messages::decode(request)?;
-    Some(READER.with_borrow_mut(|reader| reader.answer(request)))
+    Some(READER.with_borrow_mut(|reader| messages::encode(&reader.answer(request))))
 }

@@ -74,6 +74,12 @@ impl Sheets {
         !self.job.is_idle()
     }
 
+    /// Returns whether a part of this sheet has been drawn.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub fn shows(&self, sheet: ElementId) -> bool {
+        self.drawn.iter().any(|(tile, _)| tile.sheet == sheet)
+    }
+
     pub fn warning(&self, page: SourcePage) -> Option<&str> {
         self.warnings.get(&page).map(String::as_str)
     }

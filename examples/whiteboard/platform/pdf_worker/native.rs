@@ -1,12 +1,12 @@
-//! The reader as a child process of the same program. Each message follows its length.
+//! The reader as a child process of the same program.
 
 use super::{
     PdfError,
-    messages::{self, Answer, MESSAGE_BYTES_MAX, Request},
+    messages::{self, Answer, Request},
 };
 use bevy_quorum_pdf_pages::Reader;
 use std::{
-    io::{self, Read, Write},
+    io,
     process::{Child, Command, ExitCode, Stdio},
     sync::mpsc::{RecvTimeoutError, channel},
 };
@@ -32,8 +32,7 @@ impl Worker {
     /// Blocks its thread until the reader has answered or ended.
     pub async fn ask(&mut self, request: &Request) -> Result<Answer, PdfError> {
         let (input, output) = self.0.stdin.as_mut().zip(self.0.stdout.as_mut()).expect("both are pipes");
-        let answer = send(input, &messages::encode(request)).and_then(|()| receive(output));
-        answer.ok().and_then(|bytes| messages::decode(&bytes)).ok_or(PdfError::Stopped)
+        messages::send(input, request).and_then(|()| messages::receive(output)).ok_or(PdfError::Stopped)
     }
 }
 
@@ -53,7 +52,7 @@ pub fn serve() -> ExitCode {
         let _ = rlimit::Resource::DATA.set(MEMORY_BYTES_MAX, MEMORY_BYTES_MAX);
     }
     let mut reader = Reader::default();
-    while let Some(request) = receive(&mut io::stdin()).ok().and_then(|bytes| messages::decode::<Request>(&bytes)) {
+    while let Some(request) = messages::receive::<Request>(io::stdin()) {
         let time_max = request.time_max();
         let (working, watchdog) = channel::<()>();
         std::thread::spawn(move || {
@@ -63,24 +62,9 @@ pub fn serve() -> ExitCode {
         });
         let answer = reader.answer(request);
         drop(working);
-        if send(&mut io::stdout(), &answer).is_err() {
+        if messages::send(io::stdout(), &answer).is_none() {
             return ExitCode::FAILURE;
         }
     }
     ExitCode::SUCCESS
-}
-
-fn send(pipe: &mut impl Write, message: &[u8]) -> io::Result<()> {
-    pipe.write_all(&(message.len() as u64).to_le_bytes())?;
-    pipe.write_all(message)?;
-    pipe.flush()
-}
-
-fn receive(pipe: &mut impl Read) -> io::Result<Vec<u8>> {
-    let mut length = [0; 8];
-    pipe.read_exact(&mut length)?;
-    let length = usize::try_from(u64::from_le_bytes(length)).ok().filter(|length| *length <= MESSAGE_BYTES_MAX);
-    let mut message = vec![0; length.ok_or(io::ErrorKind::FileTooLarge)?];
-    pipe.read_exact(&mut message)?;
-    Ok(message)
 }

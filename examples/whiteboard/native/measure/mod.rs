@@ -1,6 +1,8 @@
 //! Measures how quickly the window draws a board, for `benches/board`: moves the view by itself, prints the figures as
 //! JSON lines, and exits.
 
+pub mod pages;
+
 use super::output::Output;
 use crate::{board::Board, canvas::footprint::Footprint, editor::View};
 use bevy::{
@@ -30,12 +32,16 @@ pub struct MeasurePlugin;
 impl Plugin for MeasurePlugin {
     fn build(&self, app: &mut App) {
         app.insert_resource(Measurement::new()).add_systems(First, (last_frame.pipe(measure), move_view).chain());
-        // All of the app's work is done by the main thread, so that its time can be told from that of the renderer.
-        let schedules: [InternedScheduleLabel; 5] =
-            [First.intern(), PreUpdate.intern(), Update.intern(), PostUpdate.intern(), Last.intern()];
-        for schedule in schedules {
-            app.edit_schedule(schedule, |schedule| _ = schedule.set_executor(SingleThreadedExecutor::new()));
-        }
+        work_on_main_thread(app);
+    }
+}
+
+/// Lets the main thread do all of the app's work, so that its time can be told from that of the renderer.
+fn work_on_main_thread(app: &mut App) {
+    let schedules: [InternedScheduleLabel; 5] =
+        [First.intern(), PreUpdate.intern(), Update.intern(), PostUpdate.intern(), Last.intern()];
+    for schedule in schedules {
+        app.edit_schedule(schedule, |schedule| _ = schedule.set_executor(SingleThreadedExecutor::new()));
     }
 }
 
@@ -159,12 +165,7 @@ impl Measurement {
     }
 
     fn report(&self) -> String {
-        let percentiles = |time: fn(&Frame) -> Duration| {
-            let mut times: Vec<_> = self.frames.iter().map(time).collect();
-            times.sort_unstable();
-            let ms = |percent: usize| times[times.len() * percent / 100].as_micros() as f64 / 1e3;
-            json!({ "p50": ms(50), "p95": ms(95) })
-        };
+        let percentiles = |time: fn(&Frame) -> Duration| percentiles_ms(self.frames.iter().map(time).collect());
         json!({
             "movement": self.movement.map(|movement| MOVEMENTS[movement].0),
             "main_thread_ms": percentiles(|frame| frame.main_thread),
@@ -178,6 +179,12 @@ impl Measurement {
     }
 }
 
+fn percentiles_ms(mut times: Vec<Duration>) -> serde_json::Value {
+    times.sort_unstable();
+    let ms = |index: usize| times[index].as_micros() as f64 / 1e3;
+    json!({ "p50": ms(times.len() / 2), "p95": ms(times.len() * 95 / 100), "max": ms(times.len() - 1) })
+}
+
 /// Returns how long this thread has been running on a processor. Other programs don't disturb this figure. Only Linux
 /// tells.
 fn time_worked() -> Duration {
@@ -188,7 +195,11 @@ fn time_worked() -> Duration {
 
 /// Returns how much memory this process uses. Only Linux tells.
 fn memory_mb() -> Option<u64> {
-    let status = fs::read_to_string("/proc/self/status").ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
+    megabytes_in_status("self", "VmRSS:")
+}
+
+fn megabytes_in_status(process: &str, label: &str) -> Option<u64> {
+    let status = fs::read_to_string(format!("/proc/{process}/status")).ok()?;
+    let line = status.lines().find_map(|line| line.strip_prefix(label))?;
     Some(line.split_whitespace().next()?.parse::<u64>().ok()? / 1024)
 }
