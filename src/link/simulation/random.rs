@@ -118,3 +118,10 @@ fn in_random_networks_every_possible_pair_gets_a_route_that_does_not_flap() {
     let has_failed = |seed: &u64| std::panic::catch_unwind(|| println!("seed {seed} took {} s", play(*seed))).is_err();
     assert_eq!(seeds("LINK_SEEDS", 25).filter(has_failed).collect::<Vec<_>>(), [0; 0]);
 }
+
+/// A node behind a strict router can reach only two of nine peers here. In a fixed order, it would call three others
+/// for minutes.
+#[test]
+fn an_online_node_tries_other_peers_before_it_repeats_a_failed_call() {
+    assert!(play(185) < SECONDS_MAX);
+}

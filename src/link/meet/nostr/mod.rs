@@ -29,6 +29,7 @@ use matchbox_socket::PeerId;
 use outbox::Outbox;
 use relays::{RelayOutput, Relays};
 use std::{
+    cmp::Reverse,
     collections::{BTreeMap, VecDeque},
     time::Duration,
 };
@@ -39,6 +40,8 @@ const ANNOUNCEMENT_GAPS: [Duration; 2] = [Duration::from_secs(5), Duration::from
 const HEAL_INTERVAL: Duration = Duration::from_secs(300);
 /// How long a node is called through the relays after it has answered.
 const PATH_LIFETIME: Duration = Duration::from_secs(50);
+/// The number of failed calls that are remembered.
+const FAILURES_MAX: usize = 256;
 
 /// What the router has to do.
 #[derive(Debug, PartialEq)]
@@ -66,6 +69,8 @@ pub struct Nostr {
     answered: BTreeMap<PeerId, Moment>,
     /// Until when a peer that answered but couldn't be reached is assumed to be there.
     unreached_until: Moment,
+    /// The peers that were last called in vain, once for each time. The paths forget a peer together with its failures.
+    failures: VecDeque<PeerId>,
     is_alone: bool,
     has_met: bool,
     announce_at: Moment,
@@ -100,6 +105,7 @@ impl Nostr {
             turn_at: Moment::ZERO,
             answered: BTreeMap::new(),
             unreached_until: Moment::ZERO,
+            failures: VecDeque::new(),
             is_alone: true,
             has_met: false,
             announce_at: Moment::ZERO + HEAL_INTERVAL,
@@ -160,6 +166,8 @@ impl Nostr {
         for (peer, _) in self.answered.extract_if(.., |id, end| *end <= now || gives_up(*id)) {
             if peer_at(paths, peer).is_some_and(|it| !it.webrtc.has_connection() && it.webrtc.state != State::Closed) {
                 self.unreached_until = now + HEAL_INTERVAL;
+                self.failures.push_front(peer);
+                self.failures.truncate(FAILURES_MAX);
             }
             self.outputs.push_back(Output::Left(peer));
         }
@@ -183,10 +191,7 @@ impl Nostr {
             now < it.due || (now < it.due + HEAL_INTERVAL && needs_answer(now, paths, &it.announcement))
         });
         let due = self.answers.iter().filter(|(_, answer)| answer.due.max(self.next_turn()) <= now);
-        // Each node has its own order, so that they don't all answer the same peer.
-        let next = due
-            .max_by_key(|(peer, it)| (it.is_greeting, peer.0.as_u128() ^ self.relays.events.own.0.as_u128()))
-            .map(|it| *it.0);
+        let next = due.max_by_key(|(peer, answer)| self.priority(**peer, answer)).map(|(peer, _)| *peer);
         let Some((peer, answer)) = next.and_then(|peer| self.answers.remove_entry(&peer)) else { return };
         self.turn_at = now + if self.answers.is_empty() { Duration::ZERO } else { CALL_TURN };
         if answer.is_greeting {
@@ -194,6 +199,14 @@ impl Nostr {
         } else {
             self.outbox.push(now, Some(peer), self.greeting.clone());
         }
+    }
+
+    /// Behind a strict router, only a few peers can be reached, so each gets a try before another gets a second one.
+    fn priority(&self, peer: PeerId, answer: &Answer) -> impl Ord + use<> {
+        let failures = self.failures.iter().filter(|failed| **failed == peer).count();
+        // Each node has its own order, so that they don't all answer the same peer.
+        let own_order = peer.0.as_u128() ^ self.relays.events.own.0.as_u128();
+        (Reverse(failures), answer.is_greeting, own_order)
     }
 
     fn next_turn(&self) -> Moment {
