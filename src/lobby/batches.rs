@@ -62,11 +62,13 @@ impl Batches {
             self.due = now + if self.budget.available_at(PLENTY) <= now { GATHERING } else { BUSY_GATHERING };
         }
         match self.waiting.iter_mut().find(|(other, _)| *other == guest) {
+            // A guest knocks until it has its verdict, which the next offer mustn't replace.
+            Some((_, earlier)) if is_offer(&letter) && !is_offer(earlier) => {}
             Some((_, earlier)) => *earlier = letter,
             None => self.waiting.push((guest, letter)),
         }
         // Exchanges that have begun come first, so knocking can't hold them up.
-        self.waiting.sort_by_key(|(_, letter)| matches!(letter, Letter::Offer(..)));
+        self.waiting.sort_by_key(|(_, letter)| is_offer(letter));
         self.waiting.truncate(WAITING_MAX);
     }
 
@@ -90,9 +92,24 @@ impl Batches {
     }
 }
 
+fn is_offer(letter: &Letter) -> bool {
+    matches!(letter, Letter::Offer(..))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn another_knock_does_not_replace_a_waiting_verdict() {
+        let guest = PeerId(uuid::Uuid::nil());
+        let mut batches = Batches::new();
+        for letter in [Letter::Offer(1, Vec::new()), Letter::Wrong, Letter::Offer(1, Vec::new())] {
+            batches.push(Moment::ZERO, guest, letter);
+        }
+        let event = batches.pop(&mut Clock::new(Moment::ZERO + GATHERING));
+        assert_eq!(event.as_ref().map(read), Some(vec![(Some(guest), Letter::Wrong)]));
+    }
 
     #[test]
     fn guests_share_an_event_unless_they_have_release_4() {

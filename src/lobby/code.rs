@@ -58,6 +58,12 @@ impl Code {
         Secret::from_bytes(blake3::derive_key("bevy_quorum 2026-12 meeting place of a code", &material))
     }
 
+    /// Returns where the guests with this code meet its keeper.
+    pub(super) fn meeting(self) -> Topic {
+        let secret = self.topic();
+        Topic::new(&secret, format!("/code-{}", blake3::hash(secret.bytes())))
+    }
+
     /// Returns another code with the same meeting place.
     #[cfg(test)]
     pub(super) fn guessed(mut self) -> Self {
@@ -108,14 +114,6 @@ impl TryFrom<String> for Code {
 impl From<Code> for String {
     fn from(code: Code) -> Self {
         code.to_string()
-    }
-}
-
-impl Code {
-    /// Returns where the guests with this code meet its keeper.
-    pub(super) fn meeting(self) -> Topic {
-        let secret = self.topic();
-        Topic::new(&secret, format!("/code-{}", blake3::hash(secret.bytes())))
     }
 }
 

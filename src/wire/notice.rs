@@ -74,7 +74,7 @@ pub(crate) enum Notice {
     Moderation(Moderation),
 }
 
-/// Whom a member of a public room wants out, and who is out already.
+/// A member's votes, and the bans that it knows of.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Moderation {
     pub is_public: bool,

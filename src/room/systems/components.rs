@@ -130,7 +130,7 @@ pub struct Shutdown {
     pub is_uploading: bool,
     /// When the node began to leave.
     pub leaving_since: Option<Moment>,
-    /// What the app is told once the node has left, if it hasn't asked for that.
+    /// The error that the app gets once a banned node has left.
     pub reason_to_leave: Option<RoomError>,
     /// The error that stopped the node.
     pub failure: Option<RoomError>,

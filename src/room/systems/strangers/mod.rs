@@ -107,8 +107,11 @@ impl Strangers {
 
     /// Sends this node's votes and bans: at once if they or its peers have changed, and then less and less often.
     fn tell(&mut self, clock: &mut Clock, sessions: &mut PeerSessions) {
-        let notice = Moderation { is_public: self.is_public, votes: self.votes.own(), bans: self.bans.list().to_vec() };
-        if notice != self.told.notice || !sessions.linked().eq(self.told.peers.iter().copied()) {
+        let votes = self.votes.own();
+        let last = &self.told.notice;
+        let is_new = last.is_public != self.is_public || last.votes != votes || last.bans != self.bans.list();
+        if is_new || !sessions.linked().eq(self.told.peers.iter().copied()) {
+            let notice = Moderation { is_public: self.is_public, votes, bans: self.bans.list().to_vec() };
             self.told = Told { notice, peers: sessions.linked().collect(), ..Told::default() };
             self.informed.retain(|peer| self.told.peers.contains(peer));
         }
