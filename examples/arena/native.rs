@@ -4,11 +4,7 @@ use bevy::prelude::*;
 use bevy_quorum::{lobby::Place, prelude::*};
 use bevy_quorum_devtools::Playtest;
 use clap::Parser;
-use std::{
-    fs::File,
-    path::PathBuf,
-    sync::{LazyLock, Mutex},
-};
+use std::sync::Mutex;
 
 /// A fight for two to eight players, without a server.
 #[derive(Parser, Resource)]
@@ -64,21 +60,9 @@ pub fn plugin(app: &mut App) {
     app.add_plugins(crate::report::plugin).add_observer(print_link);
 }
 
-/// Keeps this player's key, so that a restart doesn't undo a vote. Each running program takes the first profile that is free.
+/// Keeps this player's key, so that a restart doesn't undo a vote.
 pub fn with_profile(room: Room) -> Room {
-    static PROFILE: LazyLock<Option<(PathBuf, File)>> = LazyLock::new(|| {
-        let parent = std::env::current_exe().ok()?.with_file_name("arena-profiles");
-        std::fs::create_dir_all(&parent).ok()?;
-        (1..=64).find_map(|number| {
-            let lock = File::create(parent.join(format!("{number}.lock"))).ok()?;
-            lock.try_lock().ok()?;
-            Some((parent.join(number.to_string()), lock))
-        })
-    });
-    match &*PROFILE {
-        Some((folder, _)) => room.profile(folder),
-        None => room,
-    }
+    room.match_profile(std::env::current_exe().unwrap_or_default().with_file_name("arena-profiles"))
 }
 
 pub fn window() -> Window {

@@ -149,6 +149,18 @@ impl Room {
         self.with_entry(|entry| entry.options.store.location = StoreLocation::Profile(folder.into()))
     }
 
+    /// Uses a [profile](Self::profile) for short matches, such as those with strangers. Programs that run at the same time
+    /// get different ones inside `folder`. **When a program first calls this, all but its 16 latest rooms are deleted.**
+    ///
+    /// In a browser, this is the same as `profile`.
+    #[must_use]
+    pub fn match_profile(self, folder: impl AsRef<std::path::Path>) -> Self {
+        let folder = folder.as_ref();
+        #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
+        let folder = crate::storage::match_profile(folder);
+        self.profile(folder)
+    }
+
     /// Replaces all of a [resumed](Self::resume) room's addresses with this one.
     #[must_use]
     pub fn rendezvous(self, address: impl Into<String>) -> Self {

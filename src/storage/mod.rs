@@ -30,7 +30,7 @@ pub use browser::{BrowserPlace, BrowserStorage};
 #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
 pub use disk::DiskStorage;
 #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
-pub(crate) use disk::Profile;
+pub(crate) use disk::{Profile, match_profile};
 pub use error::{Damage, StorageError};
 pub use identity::Identity;
 pub use memory::{MemoryDisk, MemoryStorage};

@@ -59,6 +59,7 @@ fn show_lobby(
     mut contexts: EguiContexts,
     room: Single<(Entity, &Room, &RoomState, &Connection)>,
     phase: Res<Phase>,
+    can_match: Option<Res<strangers::CanMatch>>,
     mut commands: Commands,
 ) -> Result {
     let (entity, room, state, connection) = *room;
@@ -76,7 +77,8 @@ fn show_lobby(
                 Some(problem) => _ = ui.label(problem),
                 None => show_buttons(ui, room),
             }
-            if ui.button(if room.is_public() { "Play with other people" } else { "Quick match" }).clicked() {
+            let label = if room.is_public() { "Play with other people" } else { "Quick match" };
+            if can_match.is_some() && ui.button(label).clicked() {
                 room.avoid();
                 commands.entity(entity).insert(with_rules(strangers::quick_match()));
             }

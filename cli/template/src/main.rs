@@ -20,7 +20,7 @@ fn main() -> AppExit {
     let engine = DefaultPlugins.set(log).set(WindowPlugin { primary_window: Some(window), ..default() });
     App::new()
         .add_plugins((PlaytestPlugin, headless_in_scripts(engine), EguiPlugin::default(), QuorumPlugins))
-        .add_plugins((game::plugin, lobby::plugin, view::plugin))
+        .add_plugins((game::plugin, lobby::plugin, strangers::plugin, view::plugin))
         .add_systems(Startup, enter)
         .add_systems(Update, try_a_panic.run_if(resource_exists::<Tester>).run_if(input_just_pressed(KeyCode::F9)))
         .run()

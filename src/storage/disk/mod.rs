@@ -14,6 +14,7 @@ mod check;
 mod copy_on_write;
 mod file;
 mod lock;
+mod match_profile;
 mod private;
 mod profile;
 mod tables;
@@ -31,6 +32,7 @@ use crate::{
 use bytes::Bytes;
 use ed25519_dalek::SigningKey;
 use lock::Lock;
+pub(crate) use match_profile::match_profile;
 pub(crate) use profile::Profile;
 use std::{
     path::Path,

@@ -78,6 +78,19 @@ impl Profile<'_> {
         self.write(LAST_ROOM, room.to_string().as_bytes())
     }
 
+    /// Deletes the stores of all but the rooms that were entered last. What can't be deleted stays for the next time.
+    pub fn keep_latest_rooms(&self, count: usize) {
+        let stores = fs::read_dir(self.0.join("rooms")).into_iter().flatten().flatten();
+        let mut by_time = Vec::from_iter(stores.filter_map(|store| {
+            let mark = self.0.join("entered").join(store.file_name());
+            Some((mark.metadata().ok()?.modified().ok()?, store.path()))
+        }));
+        by_time.sort();
+        for (_, store) in by_time.iter().rev().skip(count) {
+            let _ = fs::remove_dir_all(store);
+        }
+    }
+
     fn read(&self, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>, StorageError> {
         let (path, mut bytes) = (self.0.join(name), Zeroizing::new(Vec::with_capacity(2 * FILE_BYTES_MAX as usize)));
         match File::open(&path).and_then(|file| file.take(FILE_BYTES_MAX).read_to_end(&mut bytes)) {

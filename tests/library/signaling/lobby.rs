@@ -1,6 +1,7 @@
 //! Codes, lists and quick matches, with whole apps and a real server.
 
 use super::{LOCAL, client::TIMEOUT, game::Game};
+use bevy_ecs::prelude::{Entity, With};
 use bevy_quorum::{
     lobby::{Code, Listing, LobbyError, Place},
     prelude::*,
@@ -260,6 +261,24 @@ fn a_quick_match_goes_on_if_its_room_never_opens() {
     shows(games, &[("new", 1)]);
     enter(games, quick()).unwrap();
     assert_eq!(games[1].room().status().permission, Some(Permission::Owner));
+}
+
+#[test]
+fn a_player_who_avoids_a_room_is_matched_elsewhere() {
+    let (_server, place) = server();
+    let quick = || Room::quick_match(Listing::new("chess", "new"), place.clone()).max_players(4).without_webrtc();
+    let games = &mut Vec::new();
+    enter(games, quick()).unwrap();
+    enter(games, quick()).unwrap();
+    let cluster = |game: &Game| game.room().invitation().map(|invitation| invitation.cluster);
+    assert_eq!(cluster(&games[0]), cluster(&games[1]));
+
+    games[1].room().avoid();
+    let world = games[1].app.world_mut();
+    let room = world.query_filtered::<Entity, With<Room>>().single(world).unwrap();
+    world.entity_mut(room).insert(quick());
+    until(games, |games| cluster(&games[1]).is_some());
+    assert_ne!(cluster(&games[0]), cluster(&games[1]));
 }
 
 #[test]
