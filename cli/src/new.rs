@@ -2,6 +2,7 @@
 
 use crate::Failure;
 use bevy_quorum_pages::OrFail;
+use rustc_version::Version;
 use std::{
     env, fs,
     path::{self, Path, PathBuf},
@@ -12,6 +13,7 @@ const MANIFEST: &str = include_str!("../template/Cargo.toml.in");
 /// The versions that the library is tested with. A game's first build drops the crates that it doesn't need.
 const LOCK_FILE: &str = include_str!("../../Cargo.lock");
 const LOCK_FILE_FOR_BEVY_0_20: &str = include_str!("../../bevy_0_20/Cargo.lock");
+const RUST_FOR_BEVY_0_20: Version = Version::new(1, 97, 1);
 const FILES: [(&str, &str); 8] = [
     (".gitignore", "/target\n/playtests\n/profile\n"),
     ("README.md", include_str!("../template/README.md")),
@@ -50,7 +52,11 @@ pub fn run(Arguments { name: folder, bevy, library }: &Arguments) -> Result<(), 
     if folder.exists() && !fs::read_dir(folder).is_ok_and(|mut files| files.next().is_none()) {
         return Err(Failure::Exists(folder.clone()));
     }
+
     let is_newer = bevy == "0.20";
+    if is_newer && bevy != newest_bevy(rustc_version::version().ok()) {
+        eprintln!("warning: Bevy 0.20 needs Rust {RUST_FOR_BEVY_0_20}; update your compiler before you build the game");
+    }
     let values = [
         ("{{name}}", name),
         ("{{bevy}}", bevy.clone()),
@@ -65,8 +71,13 @@ pub fn run(Arguments { name: folder, bevy, library }: &Arguments) -> Result<(), 
     for (file, text) in FILES.into_iter().chain([("Cargo.toml", &*manifest), ("Cargo.lock", lock_file)]) {
         fs::write(folder.join(file), text).or_fail(&folder.join(file))?;
     }
-    println!("The game is in {}. Go there, and run `cargo quorum run` or `cargo quorum playtest`.", folder.display());
+    println!("The game is in {}, and uses Bevy {bevy}.", folder.display());
+    println!("Go there, and run `cargo quorum run` or `cargo quorum playtest`.");
     Ok(())
+}
+
+fn newest_bevy(rust: Option<Version>) -> &'static str {
+    if rust.is_some_and(|rust| rust >= RUST_FOR_BEVY_0_20) { "0.20" } else { "0.19" }
 }
 
 fn package_name(folder: &Path) -> Result<String, Failure> {
@@ -136,6 +147,15 @@ mod tests {
         }
         for name in ["2048", "my game", "a\"b", "Zoë", "test"] {
             assert!(new(name, "0.19").is_err() && !root.path().join(name).exists(), "{name}");
+        }
+    }
+
+    #[test]
+    fn the_compiler_limits_the_version_of_bevy() {
+        for (rust, bevy) in
+            [("1.95.0", "0.19"), ("1.97.0", "0.19"), ("1.97.1", "0.20"), ("1.100.0-nightly", "0.20"), ("", "0.19")]
+        {
+            assert_eq!(newest_bevy(rust.parse().ok()), bevy, "{rust}");
         }
     }
 

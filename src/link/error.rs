@@ -48,8 +48,8 @@ pub enum LinkError {
         /// The server's explanation.
         reason: String,
     },
-    /// WebRTC stopped. This happens on machines without a default route.
-    #[error("WebRTC stopped: {reason}; check that this machine has a default route, which WebRTC needs even locally")]
+    /// WebRTC stopped. This happens under Wine, and when the program has too many open files.
+    #[error("WebRTC stopped: {reason}; only a server's relay can connect this machine")]
     NoWebRtc {
         /// The WebRTC error.
         reason: String,

@@ -18,8 +18,7 @@ use std::fmt;
 /// assert_eq!(plain.username, None);
 /// ```
 ///
-/// Browsers support all of these servers. Native programs use relays only over UDP and ignore `turns:` and
-/// `?transport=tcp`.
+/// Browsers support all of these servers. Native programs ignore `turns:`.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IceServer {
     /// Its addresses: `stun:host:port`, `turn:host:port` or `turns:host:port`. The address of a relay may end in
@@ -59,7 +58,7 @@ pub enum IceServerError {
     #[error("only relays may be used, but no relay is configured; add a turn: server or allow direct connections")]
     NoRelay,
     /// Only relays may be used, but a native program can't use any of them.
-    #[error("only relays may be used, but native programs can't use turns: or TCP; add a turn: server for UDP")]
+    #[error("only relays may be used, but native programs can't use turns:; add a turn: server for UDP or TCP")]
     NoUdpRelay,
 }
 
@@ -77,8 +76,7 @@ impl IceServer {
     /// Returns whether this program can use any of its relays.
     #[cfg(feature = "webrtc")]
     pub(crate) fn relays_here(&self) -> bool {
-        let is_udp = |url: &str| url.starts_with("turn:") && !url.ends_with("=tcp");
-        self.urls.iter().any(|url| is_udp(url) || (cfg!(target_arch = "wasm32") && is_relay(url)))
+        self.urls.iter().any(|url| url.starts_with("turn:") || (cfg!(target_arch = "wasm32") && is_relay(url)))
     }
 
     /// Merges servers into one, because matchbox accepts only one. STUN servers ignore the user name and password, so

@@ -33,14 +33,13 @@ pub fn catch<T>(work: impl FnOnce() -> T) -> Result<T, String> {
     })
 }
 
-/// Does what WebRTC does first: it joins the group for mDNS, which takes a file descriptor and a route for IPv4. It also sets
-/// options that Wine lacks.
+/// Does what WebRTC does first: it opens a socket, which takes a file descriptor, and sets options that Wine lacks.
 #[cfg(not(target_arch = "wasm32"))]
 pub fn probe() -> Result<(), LinkError> {
     use std::net::{Ipv4Addr, UdpSocket};
     UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))
-        .and_then(|socket| quinn_udp::UdpSocketState::new((&socket).into()).map(|_| socket))
-        .and_then(|socket| socket.join_multicast_v4(&Ipv4Addr::new(224, 0, 0, 251), &Ipv4Addr::UNSPECIFIED))
+        .and_then(|socket| webrtc::runtime::UdpSocketState::new((&socket).into()))
+        .map(drop)
         .map_err(|error| LinkError::NoWebRtc { reason: error.to_string() })
 }
 

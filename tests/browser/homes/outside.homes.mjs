@@ -18,7 +18,7 @@ async function start(machine, wrapper, ...args) {
 }
 
 for (const [what, address] of [["no network", "127.0.0.1"], ["only IPv6", "[fd00::2]"]]) {
-    test(`a machine with ${what} joins without a panic, and its log says why it stays on the relay`, async () => {
+    test(`a machine with ${what} connects directly, without a panic`, async () => {
         const machine = new Machine();
         if (what === "only IPv6") {
             machine.ip("link add cable type veth peer name end", "link set cable up", "link set end up");
@@ -30,7 +30,7 @@ for (const [what, address] of [["no network", "127.0.0.1"], ["only IPv6", "[fd00
         const bob = await start(machine, logging, await ada.link());
         const log = () => ada.errors + bob.errors;
         await agreed(3, ada, bob);
-        await until("three calls", () => log().match(/WebRTC: Connecting -> Failed: .*default route/g)?.length >= 3, log);
+        await hasRoutes(bob, "direct");
         assert.match(log(), /route: relay: a connection was proven/);
         assert.doesNotMatch(log(), /panicked/);
     });

@@ -166,9 +166,9 @@ fn a_room_runs_on_websockets_alone_and_the_relay_reads_nothing() {
 
 #[test]
 fn a_room_that_may_use_only_relays_fails_if_it_cannot_have_one() {
-    let over_tcp = IceServer::relay("turn:127.0.0.1:9?transport=tcp", "a", "b");
+    let over_tls = IceServer::relay("turns:127.0.0.1:9?transport=tcp", "a", "b");
     for (room, reason) in [
-        (Room::open("ws://127.0.0.1:9").ice_servers([over_tcp]), "add a turn: server for UDP"),
+        (Room::open("ws://127.0.0.1:9").ice_servers([over_tls]), "add a turn: server for UDP"),
         (Room::open_online_at(["ws://127.0.0.1:9"]), "no relay is configured"),
     ] {
         Game::start(room.relay_only()).until(reason, |world, room| {

@@ -54,10 +54,11 @@ impl Features {
             if !leads_to_native(&feature) {
                 self.named.insert(feature);
             } else if dropped.insert(feature.clone()) {
-                // Cargo's command line can't name an optional dependency, which only that feature's code uses anyway.
-                wanted.extend(parts(&feature).filter(|part| !part.starts_with("dep:")).map(String::from));
+                wanted.extend(parts(&feature).map(String::from));
             }
         }
+        // Cargo's command line can't name an optional dependency, which only a dropped feature's code uses anyway.
+        self.named.retain(|feature| !feature.starts_with("dep:"));
         dropped
     }
 }
@@ -74,7 +75,7 @@ mod tests {
     #[test]
     fn a_page_keeps_every_feature_that_it_can_and_obeys_the_settings_for_bevys_tool() {
         let features = json!({
-        "default": ["dev_native", "music"],
+        "default": ["dev_native", "music", "dep:console"],
         "dev_native": ["dev", "bevy/file_watcher", "bevy/trace", "dep:editor"],
         "dev": ["bevy/dynamic_linking"],
         "music": [],
