@@ -453,3 +453,6 @@ export async function agreed(count, ...boards) {
         return same ? first : undefined;
     }, async () => JSON.stringify(await Promise.all(boards.map((board) => board.status()))));
 }
+
+/** Waits until a program has printed a line with this pattern. Returns the match. */
+export const printed = (program, pattern) => program.until(pattern, (line) => line.match(pattern) ?? undefined);

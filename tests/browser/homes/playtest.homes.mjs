@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { afterEach, test } from "node:test";
-import { cleanUp, folder, onCleanUp, until } from "../lab.mjs";
+import { cleanUp, folder, onCleanUp, printed, until } from "../lab.mjs";
 import { failure } from "../messages.mjs";
 import { Internet } from "./network.mjs";
 
@@ -36,8 +36,6 @@ const GAME = {
 };
 
 afterEach(cleanUp);
-
-const printed = (program, pattern) => program.until(pattern, (line) => line.match(pattern) ?? undefined);
 
 /** Starts a playtest that only nginx leads to. That also serves the page as a site that answers unknown paths with it. */
 async function playtestBehindTunnel(internet) {

@@ -1,57 +1,17 @@
 // A playtest of the game that `cargo quorum new` has written. `.ci/install tool` runs this on a network of its own.
 
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { after, before, test } from "node:test";
 import { stripVTControlCharacters } from "node:util";
-import { Program, TIMEOUT_MS, chromium, cleanUp, display, onCleanUp, until } from "../lab.mjs";
+import { PICTURES, run, xdotool } from "../desktop.mjs";
+import { Program, TIMEOUT_MS, chromium, cleanUp, display, printed, until } from "../lab.mjs";
+import { COIN, DEVELOPER, GUEST, focusWindow, near, quorum, sees } from "./game.mjs";
 
-const PICTURES = process.env.QUORUM_PICTURES ?? join(tmpdir(), "quorum-pictures");
 const PHONE = { width: 390, height: 780, isMobile: true, hasTouch: true };
-/** A replay's slider is below the field. */
-const WINDOW = { width: 480, height: 600 };
-const [DEVELOPER, GUEST, COIN] = [[85, 219, 246], [246, 85, 179], [255, 204, 51]];
-
-const run = (program, args, input) => execFileSync(program, args, { input, maxBuffer: 1e8, timeout: TIMEOUT_MS });
-const xdotool = (...args) => String(run("xdotool", args.map(String))).trim();
-const printed = (program, pattern) => program.until(pattern, (line) => line.match(pattern) ?? undefined);
-
-function quorum(...args) {
-    const program = new Program("cargo", ["quorum", ...args]);
-    onCleanUp(() => program.kill("SIGINT"));
-    return program;
-}
-
-/** Returns the newest window of the game, at a size that is quick to draw. */
-function focusWindow(title) {
-    const id = xdotool("search", "--sync", "--onlyvisible", "--name", title).split("\n").at(-1);
-    xdotool("windowsize", id, WINDOW.width, WINDOW.height, "windowraise", id, "windowfocus", id);
-    return id;
-}
-
-/** Waits until a page or a window shows a square of this colour at a place in the field that `matches`. Returns that. */
-function sees(view, what, color, matches = () => true) {
-    return until(what, async () => {
-        await new Promise((resolve) => setTimeout(resolve, 200));
-        const png = Buffer.from(view.screenshot ? await view.screenshot() : run("import", ["-window", view, "png:-"]));
-        writeFileSync(join(PICTURES, `${what}.png`), png);
-        const [width, height] = [png.readUInt32BE(16), png.readUInt32BE(20)];
-        const [pixels, found] = [run("convert", ["png:-", "-depth", "8", "rgb:-"], png), []];
-        for (let at = 0; at < width * height; at++) {
-            if (color.every((value, channel) => Math.abs(value - pixels[3 * at + channel]) < 6)) found.push(at);
-        }
-        const median = (values) => (values.sort((a, b) => a - b)[values.length >> 1] * 630) / Math.min(width, height);
-        const place = [median(found.map((at) => (at % width) - width / 2)), median(found.map((at) => height / 2 - at / width))];
-        return found.length > 100 && matches(place) && place;
-    });
-}
-
-const near = ([x, y]) => (place) => Math.hypot(place[0] - x, place[1] - y) < 15;
 
 async function openPhone(address) {
     const page = await browser.newPage();
@@ -83,7 +43,6 @@ before(async () => {
     process.env.DISPLAY = await display();
     // The software renderer leaves a core for the browser.
     process.env.LP_NUM_THREADS = "0";
-    mkdirSync(PICTURES, { recursive: true });
     mkdirSync("assets/maps", { recursive: true });
     writeFileSync("assets/maps/first level.txt", "walls");
     [playtest, browser] = [quorum("playtest"), await chromium()];
