@@ -107,6 +107,8 @@ impl Plugin for WindowPlugin {
                 .add_systems(Update, follow_window_theme.before(CanvasSystems::Draw))
                 .add_systems(Update, (settle, transfer::request.after(CanvasSystems::Draw), transfer::download))
                 .add_systems(Update, (keep_library.after(DroppedFilesSystems), show_title, fill_screen));
+            #[cfg(target_arch = "wasm32")]
+            app.add_systems(PreUpdate, pass_on_escape);
         }
         if let Some(picture) = &self.picture {
             app.add_plugins(PicturePlugin { picture: picture.clone(), board_only: self.board_only });
@@ -155,6 +157,20 @@ fn fill_screen(show: Res<Slideshow>, mut window: Single<&mut Window, With<Primar
         *is_full = show.0.is_some();
         set_full_screen(&mut window, *is_full);
     }
+}
+
+/// Browsers use the Escape key to leave the full screen, and don't pass it on.
+#[cfg(target_arch = "wasm32")]
+fn pass_on_escape(
+    show: Res<Slideshow>,
+    mut commands: MessageWriter<crate::editor::Command>,
+    mut was_full: Local<bool>,
+) {
+    let is_full = crate::platform::is_full_screen();
+    if *was_full && !is_full {
+        commands.write(crate::editor::Command::Close);
+    }
+    *was_full = is_full && show.0.is_some();
 }
 
 fn idle() -> UpdateMode {

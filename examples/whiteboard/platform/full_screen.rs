@@ -10,6 +10,12 @@ pub fn set_full_screen(window: &mut Window, is_on: bool) {
         if is_on { WindowMode::BorderlessFullscreen(MonitorSelection::Current) } else { WindowMode::Windowed };
 }
 
+/// Returns whether the browser has granted the whole screen, and not taken it back.
+#[cfg(target_arch = "wasm32")]
+pub fn is_full_screen() -> bool {
+    super::browser::document::document().is_some_and(|page| page.fullscreen_element().is_some())
+}
+
 /// The window's own mode would enlarge only the canvas, and hide the page's text fields.
 #[cfg(target_arch = "wasm32")]
 pub fn set_full_screen(_: &mut Window, is_on: bool) {

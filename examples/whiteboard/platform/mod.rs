@@ -14,6 +14,8 @@ mod waker;
 
 pub use clipboard::{Clip, Clipboard};
 
+#[cfg(target_arch = "wasm32")]
+pub use full_screen::is_full_screen;
 pub use full_screen::set_full_screen;
 pub use open_link::open_link;
 pub use waker::waker;

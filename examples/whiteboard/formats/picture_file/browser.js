@@ -4,7 +4,7 @@
 export async function run(bytes, output, sideMax, quality) {
     // The bytes are a view of the module's memory, so they must be copied before the first `await`.
     const request = { file: new Blob([bytes]), isJpeg: bytes[0] === 0xff, output, sideMax, quality };
-    const { error, picture } = await inWorker(request).catch(() => answer(request));
+    const { error, picture } = await inWorker(answer, request).catch(() => answer(request));
     if (error) throw error;
     return picture;
 }
@@ -29,17 +29,28 @@ export async function drawSvg(bytes, output, width, height) {
  * @returns {Promise<ImageBitmap[]>}
  */
 export async function mipmaps(bitmap) {
-    const size = { resizeWidth: bitmap.width >> 1, resizeHeight: bitmap.height >> 1 };
-    if (!size.resizeWidth || !size.resizeHeight) return [];
-    const half = await createImageBitmap(bitmap, { ...size, premultiplyAlpha: "none" }).catch(() => null);
-    return half?.width === size.resizeWidth ? [half, ...(await mipmaps(half))] : [];
+    const { picture } = await inWorker(halves, bitmap).catch(() => halves(bitmap));
+    return picture;
+}
+
+/** @param {ImageBitmap} bitmap */
+async function halves(bitmap) {
+    const levels = [];
+    for (let last = bitmap; last.width > 1 && last.height > 1; ) {
+        const size = { resizeWidth: last.width >> 1, resizeHeight: last.height >> 1 };
+        const half = await createImageBitmap(last, { ...size, premultiplyAlpha: "none" }).catch(() => null);
+        if (half?.width !== size.resizeWidth) break;
+        levels.push(half);
+        last = half;
+    }
+    return { picture: levels };
 }
 
 /** Fails if the page may not start workers. The script isn't fetched, because the page's server may be gone. */
-async function inWorker(request) {
+async function inWorker(work, request) {
     const script = `onmessage = async ({ data }) => {
-        const reply = await (${answer})(data);
-        postMessage(reply, reply.picture ? [reply.picture.bytes ?? reply.picture] : []);
+        const reply = await (${work})(data);
+        postMessage(reply, reply.picture ? [reply.picture.bytes ?? reply.picture].flat() : []);
     };
     onunhandledrejection = ({ reason }) => reportError(reason);`;
     const address = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
