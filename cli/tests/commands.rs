@@ -51,7 +51,7 @@ fn locked_crates(file: &Path) -> BTreeSet<String> {
 #[test]
 fn a_new_game_gets_only_tested_versions() {
     let folder = tempfile::tempdir().unwrap();
-    assert!(quorum(folder.path(), &["new", "coins", "--bevy", "0.19"]).status.success());
+    assert!(quorum(folder.path(), &["new", "coins"]).status.success());
     let game = folder.path().join("coins");
     let tested = locked_crates(Path::new("../Cargo.lock"));
     assert_eq!(locked_crates(&game.join("Cargo.lock")), tested);
