@@ -31,9 +31,9 @@ const TAKEN_NAMES: &str = "build deps examples incremental alloc core std test b
 pub struct Arguments {
     /// The game's folder, which also names its package.
     name: PathBuf,
-    /// The version of Bevy.
-    #[arg(long, default_value = "0.19", value_parser = ["0.19", "0.20"])]
-    bevy: String,
+    /// The version of Bevy. Default: the newest that your compiler can build.
+    #[arg(long, value_parser = ["0.19", "0.20"])]
+    bevy: Option<String>,
     /// A checkout or a git URL of bevy_quorum. Default: the one that this tool was installed from.
     #[arg(long, value_name = "DIR|URL")]
     library: Option<String>,
@@ -53,13 +53,15 @@ pub fn run(Arguments { name: folder, bevy, library }: &Arguments) -> Result<(), 
         return Err(Failure::Exists(folder.clone()));
     }
 
+    let newest = newest_bevy(rustc_version::version().ok());
+    let bevy = bevy.as_deref().unwrap_or(newest);
     let is_newer = bevy == "0.20";
-    if is_newer && bevy != newest_bevy(rustc_version::version().ok()) {
+    if is_newer && bevy != newest {
         eprintln!("warning: Bevy 0.20 needs Rust {RUST_FOR_BEVY_0_20}; update your compiler before you build the game");
     }
     let values = [
         ("{{name}}", name),
-        ("{{bevy}}", bevy.clone()),
+        ("{{bevy}}", bevy.to_owned()),
         ("{{bevy_egui}}", if is_newer { "0.43" } else { "0.42" }.into()),
         ("{{wasm_bindgen}}", bevy_quorum_pages::web::bindings_version()),
         ("{{library}}", library.dependency("bevy_quorum", None, is_newer)),
@@ -134,8 +136,9 @@ mod tests {
     #[test]
     fn a_new_game_depends_on_the_packages_for_its_bevy_and_replaces_nothing() {
         let root = tempfile::tempdir().unwrap();
-        let new =
-            |name: &str, bevy: &str| run(&Arguments { name: root.path().join(name), bevy: bevy.into(), library: None });
+        let new = |name: &str, bevy: &str| {
+            run(&Arguments { name: root.path().join(name), bevy: Some(bevy.into()), library: None })
+        };
         let read =
             |folder: &Path| fs::read_to_string(folder.join("Cargo.toml")).unwrap().parse::<toml::Table>().unwrap();
         for (name, bevy) in [("old-game", "0.19"), ("new_game", "0.20")] {

@@ -49,9 +49,25 @@ fn locked_crates(file: &Path) -> BTreeSet<String> {
 }
 
 #[test]
+#[cfg(unix)]
+fn a_new_game_gets_the_newest_bevy_that_the_compiler_can_build() {
+    for (rust, bevy) in [("1.95.0", "0.19"), ("1.97.1", "0.20")] {
+        let folder = tempfile::tempdir().unwrap();
+        let compiler = folder.path().join("rustc");
+        fs::write(&compiler, format!("printf 'rustc {rust}\\nhost: any\\nrelease: {rust}\\n'")).unwrap();
+        let mut new = Command::new(env!("CARGO_BIN_EXE_cargo-quorum"));
+        new.args(["quorum", "new", "coins"]).current_dir(&folder).env("RUSTC_WRAPPER", "sh").env("RUSTC", compiler);
+        assert_eq!(errors(&new.output().unwrap()), "");
+        let manifest: toml::Table =
+            fs::read_to_string(folder.path().join("coins/Cargo.toml")).unwrap().parse().unwrap();
+        assert_eq!(manifest["dependencies"]["bevy"]["version"].as_str(), Some(bevy));
+    }
+}
+
+#[test]
 fn a_new_game_gets_only_tested_versions() {
     let folder = tempfile::tempdir().unwrap();
-    assert!(quorum(folder.path(), &["new", "coins"]).status.success());
+    assert!(quorum(folder.path(), &["new", "coins", "--bevy", "0.19"]).status.success());
     let game = folder.path().join("coins");
     let tested = locked_crates(Path::new("../Cargo.lock"));
     assert_eq!(locked_crates(&game.join("Cargo.lock")), tested);
@@ -119,4 +135,22 @@ fn run_names_a_mistake_before_it_builds_anything() {
         assert!(!output.status.success() && errors(&output).contains(cause), "{line}: {}", errors(&output));
     }
     assert!(!game.path().join("target/debug").exists());
+}
+
+#[test]
+fn web_names_a_feature_that_pages_cannot_have_before_it_builds_anything() {
+    let game = tempfile::tempdir().unwrap();
+    write_probe(game.path());
+    let manifest = r#"
+        workspace = {}
+        package = { name = "probe", edition = "2024" }
+        dependencies.bevy_asset = { path = "tools", features = ["file_watcher"] }"#;
+    let assets = r#"
+        package = { name = "bevy_asset", edition = "2024" }
+        features = { file_watcher = [] }"#;
+    fs::write(game.path().join("Cargo.toml"), manifest).unwrap();
+    fs::write(game.path().join("tools/Cargo.toml"), assets).unwrap();
+    let output = quorum(game.path(), &["web"]);
+    assert!(errors(&output).contains(r#"default = ["bevy/file_watcher"]"#), "{}", errors(&output));
+    assert!(!output.status.success() && !errors(&output).contains("Compiling"));
 }

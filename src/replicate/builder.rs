@@ -151,13 +151,17 @@ impl Room {
 
     /// Uses a [profile](Self::profile) for short matches, such as those with strangers. Programs that run at the same time
     /// get different ones inside `folder`. **When a program first calls this, all but its 16 latest rooms are deleted.**
+    /// If the folder can't be written, this only logs a warning.
     ///
     /// In a browser, this is the same as `profile`.
     #[must_use]
     pub fn match_profile(self, folder: impl AsRef<std::path::Path>) -> Self {
         let folder = folder.as_ref();
         #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
-        let folder = crate::storage::match_profile(folder);
+        let Some(folder) = crate::storage::match_profile(folder) else {
+            tracing::warn!("no profile in {} is free and writable, so this match isn't stored", folder.display());
+            return self;
+        };
         self.profile(folder)
     }
 

@@ -2,11 +2,9 @@
 
 import { execFileSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { Program, TIMEOUT_MS } from "./lab.mjs";
+import { Program, QUORUM_PICTURES, TIMEOUT_MS } from "./lab.mjs";
 
-export const PICTURES = process.env.QUORUM_PICTURES ?? join(tmpdir(), "quorum-pictures");
+export const PICTURES = QUORUM_PICTURES;
 mkdirSync(PICTURES, { recursive: true });
 
 export const run = (program, args, input) => execFileSync(program, args, { input, maxBuffer: 1e8, timeout: TIMEOUT_MS });

@@ -19,7 +19,8 @@ export const TIMEOUT_MS = 120_000;
 /** How long a browser may take to close before it is killed, in milliseconds. */
 const CLOSE_TIMEOUT_MS = 10_000;
 
-const { QUORUM_PAGES, QUORUM_HOST, QUORUM_WHITEBOARD, QUORUM_PICTURES = join(tmpdir(), "quorum-pictures") } = process.env;
+const { QUORUM_PAGES, QUORUM_HOST, QUORUM_WHITEBOARD } = process.env;
+export const QUORUM_PICTURES = process.env.QUORUM_PICTURES ?? join(tmpdir(), "quorum-pictures");
 
 for (const [name, value] of Object.entries({ QUORUM_PAGES, QUORUM_HOST, QUORUM_WHITEBOARD })) {
     if (!value) throw new Error(`${name} is not set; start these tests with .ci/browsers`);

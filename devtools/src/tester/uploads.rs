@@ -175,7 +175,25 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+    use crate::tester::{Tester, endings};
+    use bevy::app::{App, AppExit};
     use std::net::TcpListener;
+
+    #[test]
+    fn a_failed_exit_is_reported_and_a_silent_collector_is_waited_for_once() {
+        let server = TcpListener::bind("127.0.0.1:0").unwrap();
+        let uploads = Arc::new(Uploads::start(&format!("http://{}", server.local_addr().unwrap())).unwrap());
+        let mut app = App::new();
+        app.insert_resource(Tester(uploads.clone())).add_plugins(endings::plugin);
+        app.world_mut().write_message(AppExit::from_code(7));
+        app.update();
+        let reports = String::from_utf8(lock(&uploads.files)[0].waiting.clone().into()).unwrap();
+        assert!(reports.contains("ended with error 7"), "{reports}");
+
+        let start = Instant::now();
+        uploads.flush();
+        assert!(start.elapsed() < FAREWELL);
+    }
 
     #[test]
     fn a_tester_who_has_stopped_sends_nothing() {

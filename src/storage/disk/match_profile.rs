@@ -19,19 +19,19 @@ struct Claim {
     _lock: File,
 }
 
-/// Returns this program's profile in `parent`. If it can't get one, opening the store will report the reason.
-pub(crate) fn match_profile(parent: &Path) -> PathBuf {
+/// Returns this program's profile in `parent`, unless that can't be written or all profiles are in use.
+pub(crate) fn match_profile(parent: &Path) -> Option<PathBuf> {
     static CLAIMS: Mutex<BTreeMap<PathBuf, Option<Claim>>> = Mutex::new(BTreeMap::new());
     let mut claims = lock(&CLAIMS);
     let claim = claims.entry(parent.to_owned()).or_insert_with(|| claim(parent));
-    claim.as_ref().map_or_else(|| parent.join("1"), |claim| claim.folder.clone())
+    claim.as_ref().map(|claim| claim.folder.clone())
 }
 
 fn claim(parent: &Path) -> Option<Claim> {
     private::create_folder(parent).ok()?;
     (1..=PROGRAMS_MAX).find_map(|number| {
         let folder = parent.join(number.to_string());
-        let file = File::create(folder.with_extension("lock")).ok()?;
+        let file = private::open_or_create(&folder.with_extension("lock")).ok()?;
         file.try_lock().ok()?;
         Profile(&folder).keep_latest_rooms(ROOMS_KEPT);
         Some(Claim { folder, _lock: file })
@@ -48,9 +48,26 @@ mod tests {
     #[test]
     fn a_program_keeps_its_profile_and_the_next_one_gets_another() {
         let parent = tempfile::tempdir().unwrap();
-        assert_eq!(match_profile(parent.path()), parent.path().join("1"));
+        assert_eq!(match_profile(parent.path()).unwrap(), parent.path().join("1"));
         assert_eq!(claim(parent.path()).unwrap().folder, parent.path().join("2"));
-        assert_eq!(match_profile(parent.path()), parent.path().join("1"));
+        assert_eq!(match_profile(parent.path()).unwrap(), parent.path().join("1"));
+    }
+
+    #[test]
+    fn there_is_no_profile_where_no_folder_can_be_made() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        assert_eq!(match_profile(&file.path().join("profiles")), None);
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn a_lock_that_is_a_symbolic_link_is_left_alone() {
+        let parent = tempfile::tempdir().unwrap();
+        let letter = parent.path().join("letter");
+        std::fs::write(&letter, "Dear Ada").unwrap();
+        std::os::unix::fs::symlink(&letter, parent.path().join("1.lock")).unwrap();
+        assert_eq!(match_profile(parent.path()).unwrap(), parent.path().join("2"));
+        assert_eq!(std::fs::read_to_string(letter).unwrap(), "Dear Ada");
     }
 
     #[test]

@@ -2,14 +2,13 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { setTimeout } from "node:timers/promises";
+import { PICTURES } from "../desktop.mjs";
 import { Program, cleanUp, display, onCleanUp, until } from "../lab.mjs";
 
-const PICTURES = process.env.QUORUM_PICTURES ?? join(tmpdir(), "quorum-pictures");
 /** The colours of the first three players. */
 const COLORS = [[85, 219, 246], [246, 85, 179], [139, 246, 85]];
 
@@ -39,7 +38,6 @@ test("three windows play together, move to a new build when a file is saved, and
     process.env.DISPLAY = await display();
     // The software renderer leaves some time for the compiler.
     process.env.LP_NUM_THREADS = "0";
-    mkdirSync(PICTURES, { recursive: true });
     const [program, ...words] = process.env.QUORUM_RUN.trim().split(" ");
     const tool = new Program(program, words);
     await seesThreePlayersIn("coins");
