@@ -54,7 +54,8 @@ fn a_new_game_gets_the_newest_bevy_that_the_compiler_can_build() {
     for (rust, bevy) in [("1.95.0", "0.19"), ("1.97.1", "0.20")] {
         let folder = tempfile::tempdir().unwrap();
         let compiler = folder.path().join("rustc");
-        fs::write(&compiler, format!("printf 'rustc {rust}\\nhost: any\\nrelease: {rust}\\n'")).unwrap();
+        let answer = format!("rustc\nhost: any\ncommit-hash: unknown\ncommit-date: unknown\nrelease: {rust}");
+        fs::write(&compiler, format!("echo '{answer}'")).unwrap();
         let mut new = Command::new(env!("CARGO_BIN_EXE_cargo-quorum"));
         new.args(["quorum", "new", "coins"]).current_dir(&folder).env("RUSTC_WRAPPER", "sh").env("RUSTC", compiler);
         assert_eq!(errors(&new.output().unwrap()), "");

@@ -45,7 +45,7 @@ impl Room {
     ///
     /// # Errors
     /// Returns an error unless the room is open and [public](Self::is_public), and this app and the target are two of its
-    /// players.
+    /// editors. A vote against a witness has no effect.
     pub fn vote_out(&self, target: NodeId) -> Result<(), MemberError> {
         let shared = self.shared().ok_or(self.unavailable(MemberError::NotReady, MemberError::Closed))?;
         if !shared.status().permission.ok_or(MemberError::NotReady)?.may_edit() {

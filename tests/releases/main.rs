@@ -13,5 +13,6 @@ mod new_game;
 mod programs;
 mod realtime_game;
 mod unchanged;
+mod votes;
 
 use bevy_quorum_test_support::{console, program, stores};

@@ -97,7 +97,7 @@ fn show_buttons(ui: &mut egui::Ui, room: &Room) {
     ui.label(format!("Catch {POINTS_TO_WIN} coins. Move with the arrow keys, the mouse or a finger."));
     match room.code(Permission::Editor) {
         Some(code) => _ = ui.label(format!("Code: {code}")),
-        None if ui.button("Invite friends").clicked() => _ = room.open_code(Permission::Editor),
+        None if ui.button("Invite friends").clicked() => invite(room),
         None => {}
     }
     if ui.button("Start").clicked()
@@ -105,4 +105,15 @@ fn show_buttons(ui: &mut egui::Ui, room: &Room) {
     {
         _ = room.propose(&Start);
     }
+}
+
+/// Opens a code, and shows the link in the address bar or the terminal.
+fn invite(room: &Room) {
+    _ = room.open_code(Permission::Editor);
+    // With a public room's link in the address, reloading the page would undo a vote.
+    let Some(link) = room.invitation().filter(|_| !room.is_public()) else { return };
+    #[cfg(target_arch = "wasm32")]
+    bevy_quorum::page::show_link(link);
+    #[cfg(not(target_arch = "wasm32"))]
+    println!("Friends can also start the game with the argument '{link}'");
 }

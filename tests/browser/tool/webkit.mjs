@@ -1,40 +1,61 @@
-// The new game's page in Safari's engine. `.ci/install tool` runs this on a network of its own.
+// The new game's page at a host, also in Safari's engine. `.ci/install tool` runs this on a network of its own.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { after, test } from "node:test";
+import { after, before, test } from "node:test";
 import { WebKit, xdotool } from "../desktop.mjs";
 import { Program, chromium, cleanUp, display, folder, printed } from "../lab.mjs";
 import { COIN, DEVELOPER, GUEST, near, sees } from "./game.mjs";
 
-/** Where the lobby's button is, from the page's middle. */
+/** Where the lobby's buttons are, from the page's middle. */
 const QUICK_MATCH_BELOW_PX = 60;
+const INVITE_ABOVE_PX = 33;
+const NOTICE_BUTTON = [611, 108];
 
+let site;
+
+before(async () => {
+    process.env.DISPLAY = await display();
+    const pages = join(process.env.QUORUM_GAME, "site");
+    const host = new Program(process.env.QUORUM_HOST, ["--pages", pages, "--listen", "127.0.0.1:0"]);
+    [site] = await printed(host, /http:\/\/[^\s/]+/);
+});
 after(cleanUp);
 
-async function matchInWebKit(site, home) {
+async function matchInWebKit(home) {
     const browser = new WebKit(site, home);
     await sees(browser, "WebKit's lobby", DEVELOPER);
-    xdotool("sleep", 3, "mousemove", "--window", browser.window, 400, 340 + QUICK_MATCH_BELOW_PX, "sleep", 1, "click", 1);
+    const click = (x, y) => xdotool("mousemove", "--window", browser.window, x, y, "sleep", 2, "click", 1, "sleep", 1);
+    // The notice about WebRTC covers the top of the field.
+    click(...NOTICE_BUTTON);
+    click(400, 340 + QUICK_MATCH_BELOW_PX);
     await sees(browser, "WebKit has found the match", GUEST);
     return browser;
 }
 
+async function openInChromium(address, color) {
+    const page = await (await chromium()).newPage();
+    await page.setViewport({ width: 480, height: 480 });
+    await page.goto(address);
+    await sees(page, "Chromium's lobby", color);
+    return page;
+}
+
+test("a friend joins with the address that a page has after its player has invited", async () => {
+    const opener = await openInChromium(site, DEVELOPER);
+    await opener.mouse.click(240, 240 - INVITE_ABOVE_PX, { delay: 300 });
+    await opener.waitForFunction(() => location.hash);
+    const friend = await openInChromium(opener.url(), GUEST);
+    await Promise.all([opener.close(), friend.close()]);
+});
+
 test("WebKit finds a quick match, plays, and is the same player after a restart", async () => {
-    process.env.DISPLAY = await display();
-    const pages = join(process.env.QUORUM_GAME, "site");
-    const host = new Program(process.env.QUORUM_HOST, ["--pages", pages, "--listen", "127.0.0.1:0"]);
-    const [site] = await printed(host, /http:\/\/[^\s/]+/);
-    const opener = await (await chromium()).newPage();
-    await opener.setViewport({ width: 480, height: 480 });
-    await opener.goto(site);
-    await sees(opener, "the opener's lobby", DEVELOPER);
-    const ownRoom = opener.url();
+    const opener = await openInChromium(site, DEVELOPER);
     await opener.mouse.click(240, 240 + QUICK_MATCH_BELOW_PX, { delay: 300 });
-    await opener.waitForFunction((former) => location.href !== former, {}, ownRoom);
+    await opener.waitForFunction(async () => (await indexedDB.databases()).length > 0);
 
     const home = await folder();
-    const first = await matchInWebKit(site, home);
+    const first = await matchInWebKit(home);
     await opener.keyboard.press("Space");
     await sees(first, "the match in WebKit", COIN);
     xdotool("keydown", "Up");
@@ -43,7 +64,7 @@ test("WebKit finds a quick match, plays, and is the same player after a restart"
     await first.kill("SIGTERM");
 
     // A new player would get the third colour.
-    const second = await matchInWebKit(site, home);
+    const second = await matchInWebKit(home);
     xdotool("keydown", "Right");
     await sees(opener, "the opener sees WebKit again", GUEST, near([278, 278]));
     await sees(second, "WebKit after its restart", GUEST, near([278, 278]));

@@ -139,12 +139,13 @@ fn a_class_a_viewer_and_one_of_two_vote_nobody_out() {
 }
 
 #[test]
-fn a_witness_is_not_needed_for_a_vote_and_keeps_the_ban() {
+fn a_witness_takes_no_part_in_votes_but_keeps_the_ban() {
     let mut party = party(7, KINDS[0]);
     let [ada, bob, cleo, dan] = gather_in_public(&mut party);
     let witness = party.join_as_witness();
     party.run_for(secs(35));
-    assert_eq!(party.room(bob).vote_out(node(&party, witness)), Err(MemberError::NotAnotherPlayer));
+    vote(&party, &[ada, bob, cleo, dan], witness);
+    assert!(!is_out(&mut party, witness) && !party.room(witness).is_public());
     vote(&party, &[bob, cleo], ada);
     assert!(is_out(&mut party, ada));
     [bob, cleo, dan].into_iter().for_each(|guest| party.kill(guest));

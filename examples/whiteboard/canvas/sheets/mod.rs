@@ -80,6 +80,12 @@ impl Sheets {
         self.drawn.iter().any(|(tile, _)| tile.sheet == sheet)
     }
 
+    /// Returns the warning of a page that the reader has failed to draw.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub fn failure(&self) -> Option<&str> {
+        self.failed.keys().find_map(|page| self.warning(*page))
+    }
+
     pub fn warning(&self, page: SourcePage) -> Option<&str> {
         self.warnings.get(&page).map(String::as_str)
     }

@@ -28,8 +28,15 @@ struct Tour {
 /// `started` is a moment before the document was read.
 pub fn add_to(app: &mut App, started: Instant) {
     app.insert_resource(Tour { started, pages: Vec::new(), visited: 0, frames: Vec::new() });
-    app.add_systems(First, (begin, turn_page).chain());
+    app.add_systems(First, (end_at_failure, begin, turn_page).chain());
     work_on_main_thread(app);
+}
+
+fn end_at_failure(sheets: Res<Sheets>, mut exit: MessageWriter<AppExit>) {
+    if let Some(failure) = sheets.failure() {
+        error!("the measurement has ended: {failure}");
+        exit.write(AppExit::error());
+    }
 }
 
 fn begin(mut tour: ResMut<Tour>, board: Res<Board>, sheets: Res<Sheets>, room: Single<&Room>, output: Res<Output>) {

@@ -87,11 +87,9 @@ impl Strangers {
         self.informed.insert(from);
         self.bans.merge(&notice.bans);
         self.votes.hear(from, &notice.votes);
+        self.is_public |= notice.is_public;
         if node.config().witness {
-            // A witness doesn't count as a player. It outlasts them, so it mustn't keep the room public either.
             let _ = sessions.send(from, Notice::Witness.payload());
-        } else {
-            self.is_public |= notice.is_public;
         }
     }
 
@@ -162,6 +160,8 @@ pub fn review(
                 strangers.hear(node, *from, notice, &mut sessions);
             }
         }
+        // A witness doesn't count as a player. It outlasts them, so it mustn't keep the room public either.
+        strangers.is_public &= !node.config().witness;
         if strangers.is_public {
             strangers.count_votes(clock.now, node, seats);
         } else if strangers.bans.list().is_empty() {
