@@ -6,6 +6,7 @@ use super::{
     Profile,
     bindings::{self, Generator},
     compact::compact,
+    names::shorten_names,
     shrink::Optimiser,
 };
 use crate::failure::{Failure, OrFail};
@@ -118,10 +119,12 @@ impl Assets {
                     println!("optimising {name}, which takes a few minutes");
                     optimiser.shrink(module)?;
                 }
-                if self.profile == Profile::Web {
-                    let smaller = compact(fs::read(module).or_fail(module)?).map_err(io::Error::other);
-                    smaller.and_then(|bytes| fs::write(module, bytes)).or_fail(module)?;
-                }
+                let bytes = fs::read(module).or_fail(module)?;
+                let smaller = match self.profile {
+                    Profile::Web => compact(bytes).map_err(io::Error::other),
+                    Profile::WebTest => shorten_names(&bytes).map_err(io::Error::other),
+                };
+                smaller.and_then(|bytes| fs::write(module, bytes)).or_fail(module)?;
             }
             println!("compressing {name}");
             for file in files(draft)? {
@@ -139,7 +142,7 @@ impl Assets {
         let optimiser = self.optimiser.as_ref().map(Optimiser::to_string).unwrap_or_default();
         hasher.update(format!("{} {optimiser}\0", self.profile.name()).as_bytes());
         if has_module {
-            hasher.update(include_bytes!("bindings.rs"));
+            hasher.update(include_bytes!("bindings.rs")).update(include_bytes!("names.rs"));
             hasher.update(include_bytes!("compact.rs")).update(include_bytes!("order.rs"));
         }
         for path in files(folder)? {

@@ -19,6 +19,7 @@ mod features;
 mod game;
 mod game_page;
 mod manifest;
+mod names;
 mod order;
 mod pages;
 mod program;
