@@ -45,7 +45,7 @@ impl Room {
     ///
     /// # Errors
     /// Returns an error unless the room is open and [public](Self::is_public), and this app and the target are two of its
-    /// editors. A vote against a witness has no effect.
+    /// players.
     pub fn vote_out(&self, target: NodeId) -> Result<(), MemberError> {
         let shared = self.shared().ok_or(self.unavailable(MemberError::NotReady, MemberError::Closed))?;
         if !shared.status().permission.ok_or(MemberError::NotReady)?.may_edit() {
@@ -54,7 +54,9 @@ impl Room {
         if !self.is_public() {
             return Err(MemberError::NotPublic);
         }
-        if self.status().node == Some(target) || !shared.permission_of(target).is_some_and(Permission::may_edit) {
+        let is_editor = shared.permission_of(target).is_some_and(Permission::may_edit);
+        let is_witness = shared.view(|view| view.witnesses.contains(&target));
+        if self.status().node == Some(target) || !is_editor || is_witness {
             return Err(MemberError::NotAnotherPlayer);
         }
         self.request(Request::Vote { target, is_cast: true }).then_some(()).ok_or(MemberError::Closed)

@@ -6,7 +6,10 @@ use crate::{
     raft::{Blocked, LogIndex, Member, NodeId, Permission, Role, Standing, Term, Trouble},
 };
 use bevy_reflect::Reflect;
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 /// The status of a room, as its consensus last saw it.
 ///
@@ -128,6 +131,8 @@ pub(crate) struct RoomView {
     pub goes_on: bool,
     pub is_public: bool,
     pub votes: BTreeMap<NodeId, super::OpenVote>,
+    /// Complete only in a public room, or one with a maximum of players.
+    pub witnesses: BTreeSet<NodeId>,
     /// The peers that are certain to be on this node's branch: its leader, or its followers. Empty without that rule.
     pub fellows: Vec<NodeId>,
     /// The number of players that this node sees, and the room's maximum.

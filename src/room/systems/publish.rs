@@ -86,6 +86,7 @@ pub fn publish_view(
         let (connection, only_owners_remove) = (contact.connection.clone(), rules.current.only_owners_remove);
         let obstacle = view.network.as_ref().filter(|_| contact.is_cut_off).map(|report| report.obstacle());
         let (goes_on, spared) = (branches.has_rule(&node.0), branches.spared(&node.0));
+        let witnesses = seats.witnesses().clone();
         let seats = (seats.players(&node.0), rules.current.players_max);
         let is_fellow = |peer: &NodeId| goes_on && (node.0.leader() == Some(*peer) || node.0.is_proven(*peer));
         let fellows = view.status.peers.iter().copied().filter(is_fellow).collect();
@@ -99,6 +100,7 @@ pub fn publish_view(
             obstacle,
             is_public: strangers.is_public,
             votes: strangers.votes.open(),
+            witnesses,
             ..view
         });
         wake_app(clock.now, &bridge.0.shared, &mut state);

@@ -53,6 +53,11 @@ impl Seats {
         self.editors.keys().copied().filter(|editor| !self.witnesses.contains(editor))
     }
 
+    /// Returns the nodes that have said that they are witnesses.
+    pub fn witnesses(&self) -> &BTreeSet<NodeId> {
+        &self.witnesses
+    }
+
     /// Returns the number of players, including this node.
     pub fn players(&self, node: &Node) -> usize {
         self.other_players().count() + usize::from(!node.config().witness) + self.on_couches

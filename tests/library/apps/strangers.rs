@@ -144,7 +144,9 @@ fn a_witness_takes_no_part_in_votes_but_keeps_the_ban() {
     let [ada, bob, cleo, dan] = gather_in_public(&mut party);
     let witness = party.join_as_witness();
     party.run_for(secs(35));
-    vote(&party, &[ada, bob, cleo, dan], witness);
+    for voter in [ada, bob, cleo, dan] {
+        assert_eq!(party.room(voter).vote_out(node(&party, witness)), Err(MemberError::NotAnotherPlayer));
+    }
     assert!(!is_out(&mut party, witness) && !party.room(witness).is_public());
     vote(&party, &[bob, cleo], ada);
     assert!(is_out(&mut party, ada));
