@@ -8,7 +8,8 @@ use std::time::Duration;
 const PATIENCE: Duration = Duration::from_secs(2);
 
 /// A start-up system that joins the room whose link is the program's first argument, or opens one for the local network and
-/// prints its link. A page reads and shows the link in its address instead.
+/// prints its link. A page reads and shows the link in its address instead. The room ends with its last player; to open
+/// another one, load the page without the part from `#` on.
 ///
 /// The room suits a match: the remaining players [go on](Room::go_on), and what a smaller group does apart is dropped. For other
 /// rules, spawn a [`Room`] yourself.

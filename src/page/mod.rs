@@ -47,10 +47,15 @@ pub fn show_link(invitation: &Invitation) {
     show_fragment(&invitation.link_at(""));
 }
 
+/// Removes the invitation from the address bar, so that reloading the page doesn't return to a room that was left.
+pub fn hide_link() {
+    show_fragment("#");
+}
+
 fn show_fragment(fragment: &str) {
     let history = web_sys::window().and_then(|window| window.history().ok());
     let shown = history.map(|history| history.replace_state_with_url(&JsValue::NULL, "", Some(fragment)));
     if !matches!(shown, Some(Ok(()))) {
-        tracing::warn!("the link can't be shown in the address bar");
+        tracing::warn!("the link in the address bar can't be changed");
     }
 }

@@ -77,10 +77,14 @@ fn show_lobby(
                 Some(problem) => _ = ui.label(problem),
                 None => show_buttons(ui, room),
             }
+            let is_over = matches!(connection, Connection::NobodyThere | Connection::Ended);
+            if is_over && ui.button("Open a new lobby").clicked() {
+                move_to(commands.entity(entity), new_room());
+            }
             let label = if room.is_public() { "Play with other people" } else { "Quick match" };
             if can_match.is_some() && ui.button(label).clicked() {
                 room.avoid();
-                commands.entity(entity).insert(with_rules(strangers::quick_match()));
+                move_to(commands.entity(entity), strangers::quick_match());
             }
             // Only a field of the page itself opens a phone's keyboard.
             #[cfg(target_arch = "wasm32")]
@@ -90,6 +94,19 @@ fn show_lobby(
         });
     });
     Ok(())
+}
+
+fn new_room() -> Room {
+    #[cfg(target_arch = "wasm32")]
+    return Room::open_for_page();
+    #[cfg(not(target_arch = "wasm32"))]
+    Room::open_here()
+}
+
+fn move_to(mut entity: EntityCommands, room: Room) {
+    #[cfg(target_arch = "wasm32")]
+    bevy_quorum::page::hide_link();
+    entity.insert(with_rules(room));
 }
 
 /// These do nothing for somebody who only watches.

@@ -5,12 +5,12 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { setTimeout } from "node:timers/promises";
 import { PICTURES } from "../desktop.mjs";
 import { Program, cleanUp, display, onCleanUp, until } from "../lab.mjs";
+import { DEVELOPER, GUEST, sees } from "./game.mjs";
 
 /** The colours of the first three players. */
-const COLORS = [[85, 219, 246], [246, 85, 179], [139, 246, 85]];
+const COLORS = [DEVELOPER, GUEST, [139, 246, 85]];
 
 after(cleanUp);
 
@@ -19,17 +19,11 @@ function windowsNamed(title) {
     return found.stdout.split("\n").filter(Boolean);
 }
 
-function showsAllPlayers(window) {
-    const pixels = spawnSync("import", ["-silent", "-window", window, "-depth", "8", "rgb:-"], { maxBuffer: 1e8 }).stdout;
-    const isAt = (color, at) => color.every((value, channel) => Math.abs(value - pixels[at + channel]) < 6);
-    return COLORS.every((color) => pixels.some((_, at) => at % 3 === 0 && isAt(color, at)));
-}
-
 async function seesThreePlayersIn(title) {
-    await until(`three windows named ${title} with all players`, async () => {
-        await setTimeout(1_000);
-        return windowsNamed(title).filter(showsAllPlayers).length === 3;
-    });
+    await until(`three windows named ${title}`, () => windowsNamed(title).length === 3);
+    for (const window of windowsNamed(title)) {
+        for (const color of COLORS) await sees(window, `all players in ${title}`, color);
+    }
     execFileSync("import", ["-window", "root", join(PICTURES, `three windows of ${title}.png`)]);
 }
 
