@@ -80,6 +80,11 @@ impl Paths {
             + strangers.filter(|it| it.has_tunnel || Mutant::CountsStrangers.is_on()).count()
     }
 
+    /// Returns whether `node` is unknown so far, and it would be up to this node to call it.
+    pub fn would_call_first(&self, node: NodeId) -> bool {
+        node < self.own && !self.peers.contains_key(&node)
+    }
+
     /// Returns whether several tunnels wait for their first answer. One or two peers may just be frozen.
     pub fn is_dialling(&self) -> bool {
         let tunnels = self.peers.values().flat_map(|peer| peer.addresses.values());

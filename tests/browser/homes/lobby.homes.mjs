@@ -60,8 +60,7 @@ for (const kind of ["nostrRelay", "strictNostrRelay"]) {
         const code = await ada.until("a code", (line) => line.match(/^code: (.*)/)?.[1]);
         const friends = await Promise.all(devices.map((device) => device.whiteboard(...online, code)));
         await timed(context, "from the code to the links", () => Promise.all(friends.map((friend) => becomes(friend, "a room", Boolean))));
-        // The strict relay pauses the calls that follow, for minutes.
-        if (kind === "nostrRelay") await timed(context, "from there to the board", () => agreed(3, ada, ...friends));
+        await timed(context, "from there to the board", () => agreed(3, ada, ...friends));
     });
 }
 

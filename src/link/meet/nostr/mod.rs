@@ -4,8 +4,8 @@
 //! every five minutes, which heals splits. Members answer after a random delay, and wait longer if another one was
 //! first. Only the first connection is made this way. Mesh repair makes the others.
 //!
-//! Strangers can repeat any event. So an announcement changes nothing but is answered, and everything else is addressed
-//! to a key that its receiver has only for this run.
+//! Strangers can repeat any event. So an announcement changes nothing about a node that is known, and an old one only gets
+//! a greeting. Everything else is addressed to a key that its receiver has only for this run.
 
 pub mod event;
 mod outbox;
@@ -90,6 +90,8 @@ struct Answer {
     is_postponed: bool,
     /// Whether the peer has greeted this node, and so is worth a call.
     is_greeting: bool,
+    /// Until when its announcement is worth a call too. That saves two greetings.
+    fresh_until: Moment,
 }
 
 impl Nostr {
@@ -193,8 +195,10 @@ impl Nostr {
         let due = self.answers.iter().filter(|(_, answer)| answer.due.max(self.next_turn()) <= now);
         let next = due.max_by_key(|(peer, answer)| self.priority(**peer, answer)).map(|(peer, _)| *peer);
         let Some((peer, answer)) = next.and_then(|peer| self.answers.remove_entry(&peer)) else { return };
-        self.turn_at = now + if self.answers.is_empty() { Duration::ZERO } else { CALL_TURN };
-        if answer.is_greeting {
+        self.turn_at = now + CALL_TURN;
+        let is_fresh = now < answer.fresh_until && paths.would_call_first(answer.announcement.node);
+        // After a failure, the peer chooses on whom it spends its events.
+        if answer.is_greeting || (is_fresh && !self.failures.contains(&peer)) {
             self.deliver(now, peer, vec![answer.announcement]);
         } else {
             self.outbox.push(now, Some(peer), self.greeting.clone());

@@ -1,7 +1,7 @@
 //! How a node handles the messages of Nostr relays.
 
 use super::{
-    Answer, Nostr, Output, Seen,
+    ANNOUNCEMENT_GAPS, Answer, Nostr, Output, Seen,
     event::{Envelope, Opened},
     heal_interval, needs_answer,
     relays::{AGE_MAX_SECONDS, Received},
@@ -26,6 +26,8 @@ const STAGGER_MAX: Duration = Duration::from_secs(4);
 /// How long a member waits after another one has answered, in case that one can't connect. It waits up to twice as
 /// long.
 const POSTPONEMENT: Duration = Duration::from_secs(6);
+/// How long an announcement shows that its node is there.
+const FRESHNESS: Duration = Duration::from_secs(20);
 
 impl Nostr {
     /// Handles a relay's message.
@@ -47,8 +49,19 @@ impl Nostr {
         if !self.is_news(unix_time, (from, number), first.node, created_at) {
             return;
         }
+        // Others are there, so the next events are needed for calls.
+        if self.is_alone && self.announcements == 1 {
+            self.announce_at = now + ANNOUNCEMENT_GAPS[1];
+            self.announcements = 2;
+        }
         match to {
-            None => self.receive_announcement(now, from, first.clone(), paths),
+            None => {
+                let age = Duration::from_secs(unix_time.abs_diff(created_at));
+                if age < FRESHNESS && paths.would_call_first(first.node) {
+                    self.outputs.push_back(Output::Stun(stun));
+                }
+                self.receive_announcement(now, from, first.clone(), age, paths);
+            }
             Some(to) if to != self.relays.events.own => {
                 if let Some(answer) = self.answers.get_mut(&to).filter(|answer| !answer.is_postponed) {
                     (answer.due, answer.is_postponed) = (now + self.dice.between(POSTPONEMENT, POSTPONEMENT * 2), true);
@@ -61,7 +74,13 @@ impl Nostr {
                 if is_new && !self.answered.contains_key(&from) && self.answers.len() < PEERS_MAX {
                     self.answers.insert(
                         from,
-                        Answer { announcement: first.clone(), due: now, is_postponed: true, is_greeting: true },
+                        Answer {
+                            announcement: first.clone(),
+                            due: now,
+                            is_postponed: true,
+                            is_greeting: true,
+                            fresh_until: now,
+                        },
                     );
                 } else {
                     self.deliver(now, from, signals);
@@ -85,7 +104,7 @@ impl Nostr {
         is_news
     }
 
-    fn receive_announcement(&mut self, now: Moment, from: PeerId, announcement: Signal, paths: &Paths) {
+    fn receive_announcement(&mut self, now: Moment, from: PeerId, announcement: Signal, age: Duration, paths: &Paths) {
         let connected = paths.peers().values().filter(|peer| peer.is_connected()).count();
         if !self.is_alone && !needs_answer(now, paths, &announcement) {
             // It speaks for the room.
@@ -93,7 +112,9 @@ impl Nostr {
         }
         if self.answers.len() < PEERS_MAX {
             let due = now + self.dice.between(Duration::ZERO, (STAGGER * connected as u32).min(STAGGER_MAX));
-            self.answers.entry(from).or_insert(Answer { announcement, due, is_postponed: false, is_greeting: false });
+            let fresh_until = now + FRESHNESS.saturating_sub(age);
+            let answer = Answer { announcement, due, is_postponed: false, is_greeting: false, fresh_until };
+            self.answers.entry(from).or_insert(answer);
         }
     }
 }

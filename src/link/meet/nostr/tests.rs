@@ -132,13 +132,13 @@ fn pair() -> Lab {
     lab.join(5);
     assert_eq!(lab.run(60), 3, "a node that is alone announces itself a few times");
     lab.join(1);
-    assert_eq!(lab.run(60), 6, "an announcement, two greetings, an offer, an answer, and a second look");
+    assert_eq!(lab.run(60), 4, "an announcement, an offer, an answer, and a second look");
     assert!(lab.is_connected(0) && lab.is_connected(1));
     lab
 }
 
 #[test]
-fn a_join_takes_six_events_and_an_idle_room_twelve_an_hour() {
+fn a_join_takes_four_events_and_an_idle_room_twelve_an_hour() {
     let idle = pair().run(3_600);
     assert!((9..=13).contains(&idle), "{idle}");
 }
@@ -171,7 +171,7 @@ fn repeated_and_old_events_change_nothing() {
     let mut lab = pair();
     for wait in [0, AGE_MAX_SECONDS] {
         lab.run(wait);
-        let old = lab.events[..8].to_vec();
+        let old = lab.events[..6].to_vec();
         lab.nodes.iter_mut().for_each(|node| node.outputs.clear());
         for (node, event) in (0..2).flat_map(|node| old.iter().map(move |event| (node, event))) {
             lab.tell(node, &json!(["EVENT", "room", event]));
@@ -199,6 +199,18 @@ fn a_restarted_node_takes_no_signal_that_was_meant_for_its_earlier_run() {
     lab.run(60);
     assert_eq!(lab.nodes[0].outputs, [Output::Relay(0, RelayOutput::Usable)]);
     assert!(lab.nodes[0].paths.peers().is_empty());
+}
+
+#[test]
+fn a_fresh_announcement_of_a_known_nodes_other_run_ends_no_connection() {
+    let mut lab = pair();
+    let mut elsewhere = Lab { now: lab.now, ..Lab::default() };
+    elsewhere.join(1);
+    assert_eq!(elsewhere.run(1), 1);
+    lab.nodes[0].outputs.clear();
+    lab.tell(0, &json!(["EVENT", "room", elsewhere.events[0]]));
+    assert_eq!(lab.run(15), 1, "a greeting");
+    assert!(lab.nodes[0].outputs.is_empty() && lab.is_connected(0));
 }
 
 #[test]
