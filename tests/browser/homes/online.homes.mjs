@@ -47,7 +47,8 @@ test("a page and a native peer draw together, the first one leaves, and a third 
     assert.equal(await cleo.link(), link);
     const events = relay.events().slice(before);
     context.diagnostic(`${events.length} events for the join, of at most ${Math.max(...events.map(([, , bytes]) => bytes))} bytes`);
-    assert.ok(events.length >= 4 && events.length <= 12 && events.every(([, , bytes]) => bytes < 4_096), `${events}`);
+    // The shortest join is an announcement, an offer and an answer.
+    assert.ok(events.length >= 3 && events.length <= 12 && events.every(([, , bytes]) => bytes < 4_096), `${events}`);
 });
 
 test("a page in a frame opens a board online, and another joins it by pasting the link", async () => {

@@ -1,9 +1,10 @@
-// Earlier releases play with this build over each route.
+// Earlier releases exchange strokes and a picture with this build over each route. Today's whiteboard has other types, so it
+// stops five seconds later, as `docs/compatibility.md` says.
 
 import { join } from "node:path";
 import { afterEach, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { agreed, cleanUp, folder, strokes } from "../lab.mjs";
+import { agreed, cleanUp, folder, strokes, until } from "../lab.mjs";
 import { Internet, becomes, strokeFile } from "./network.mjs";
 
 afterEach(cleanUp);
@@ -43,10 +44,12 @@ for (const { release, route } of CASES) {
         const [lower, middle, higher] = guests.sort((one, other) => (one.node < other.node ? -1 : 1));
         await middle.board.kill("SIGTERM");
         const updated = await middle.device.whiteboardOf(NEW, ...middle.options, "--paste", PICTURE);
-        await agreed(8, hub, updated, lower.board, higher.board);
+        const { digest } = await agreed(8, hub, lower.board, higher.board);
+        await updated.wait("the same strokes", (status) => status.pending === 0 && status.digest_without_pictures === digest);
         for (const old of [lower, higher]) {
-            await becomes(updated, route, (status) => status.routes[old.node] === route);
-            await becomes(old.board, route, (status) => status.routes[middle.node] === route && status.blobs.held === 1);
+            await updated.wait(route, (status) => status.routes[old.node] === route);
+            await old.board.wait(route, (status) => status.routes[middle.node] === route && status.blobs.held === 1);
         }
+        await until("the reason for stopping", () => updated.errors.includes("has other fields"), () => updated.errors);
     });
 }
