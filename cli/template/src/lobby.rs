@@ -11,6 +11,7 @@ use bevy_egui::{
     egui::{self, Align2, Color32},
 };
 use bevy_quorum::{prelude::*, realtime::*};
+use bevy_quorum_devtools::Tester;
 
 pub fn plugin(app: &mut App) {
     let panels = (show_scores, show_lobby).chain().run_if(not(run_once));
@@ -60,6 +61,7 @@ fn show_lobby(
     room: Single<(Entity, &Room, &RoomState, &Connection)>,
     phase: Res<Phase>,
     can_match: Option<Res<strangers::CanMatch>>,
+    tester: Option<Res<Tester>>,
     mut commands: Commands,
 ) -> Result {
     let (entity, room, state, connection) = *room;
@@ -78,7 +80,8 @@ fn show_lobby(
                 None => show_buttons(ui, room),
             }
             let is_over = matches!(connection, Connection::NobodyThere | Connection::Ended);
-            if is_over && ui.button("Open a new lobby").clicked() {
+            // Testers wait for the next build.
+            if is_over && tester.is_none() && ui.button("Open a new lobby").clicked() {
                 move_to(commands.entity(entity), new_room());
             }
             let label = if room.is_public() { "Play with other people" } else { "Quick match" };

@@ -3,13 +3,14 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { WebKit, xdotool } from "../desktop.mjs";
-import { Program, chromium, cleanUp, display, folder, printed } from "../lab.mjs";
+import { PICTURES, WebKit, xdotool } from "../desktop.mjs";
+import { Program, chromium, cleanUp, display, folder, printed, until } from "../lab.mjs";
 import { COIN, DEVELOPER, GUEST, near, sees } from "./game.mjs";
 
 /** Where the lobby's buttons are, from the page's middle. */
 const QUICK_MATCH_BELOW_PX = 60;
 const INVITE_ABOVE_PX = 33;
+const NEW_LOBBY_ABOVE_PX = 21;
 const NOTICE_BUTTON = [611, 108];
 
 let site;
@@ -41,12 +42,22 @@ async function openInChromium(address, color) {
     return page;
 }
 
-test("a friend joins with the address that a page has after its player has invited", async () => {
+test("a friend joins with the address that a page has after its player has invited, and can leave an empty room", async () => {
     const opener = await openInChromium(site, DEVELOPER);
     await opener.mouse.click(240, 240 - INVITE_ABOVE_PX, { delay: 300 });
     await opener.waitForFunction(() => location.hash);
     const friend = await openInChromium(opener.url(), GUEST);
-    await Promise.all([opener.close(), friend.close()]);
+    await opener.close();
+
+    const logs = [];
+    await friend.reload();
+    friend.on("console", (message) => logs.push(message.text()));
+    await until("an empty room", () => logs.some((line) => line.includes("nobody is in the room")), () => logs.join("\n"));
+    await friend.screenshot({ path: join(PICTURES, "an empty room.png") });
+    await friend.mouse.click(240, 240 - NEW_LOBBY_ABOVE_PX, { delay: 300 });
+    await friend.waitForFunction(() => !location.hash);
+    await sees(friend, "a new lobby", DEVELOPER);
+    await friend.close();
 });
 
 test("WebKit finds a quick match, plays, and is the same player after a restart", async () => {
