@@ -11,7 +11,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 /// How long after the last fault every possible pair has a route, in seconds. Nostr heals a split room only now and then.
 const SECONDS_MAX: u64 = 60;
-const ONLINE_SECONDS_MAX: u64 = 900;
+const ONLINE_SECONDS_MAX: u64 = 420;
 
 impl World {
     fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
