@@ -16,6 +16,7 @@ pub(crate) fn connector() -> TlsConnector {
     let config = CONFIG.get_or_init(|| {
         let mut roots = RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+        #[allow(deprecated, reason = "later versions of rustls prefer a provider with post-quantum algorithms")]
         let builder = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()));
         let builder = builder.with_safe_default_protocol_versions().expect("ring supports the default versions");
         Arc::new(builder.with_root_certificates(roots).with_no_client_auth())
