@@ -12,6 +12,8 @@ let failed = false;
 let savedText = "";
 let panic = "";
 let logged = [];
+/** @type {string | undefined} Later errors usually follow from it. */
+let firstGraphicsError;
 
 /** Shows the app's panics and uncaught errors from now on. */
 export function watch() {
@@ -37,6 +39,7 @@ export function watch() {
 /** After a graphics error, Bevy runs no further frame, so only its log says that the app has ended. */
 function noteError(text) {
     logged = [...logged, text].slice(-LOGGED_MAX);
+    firstGraphicsError ??= text.split("Caught rendering error: ")[1]?.replace(/\s+/g, " ");
     dispatchEvent(new CustomEvent("quorum-logged", { detail: text }));
     if (!/Quitting the application due to \w+ RenderError/.test(text)) return;
     show({
@@ -44,7 +47,7 @@ function noteError(text) {
         title: `${page.title} can't draw on this device`,
         text: "It has asked for something that the graphics here can't do, or their memory is full.",
         advice: ["Close other tabs, then reload the page.", "Try another device, and send the details to the developer."],
-        error: "a graphics error has ended the app",
+        error: `a graphics error has ended the app: ${firstGraphicsError ?? "its cause wasn't logged"}`,
     });
 }
 

@@ -33,15 +33,15 @@ async function load() {
     draw(0);
     let received = Promise.resolve(0);
     try {
-        // Load the script and the module in parallel.
-        const script = import(new URL(page.script, document.baseURI));
+        // The script and the module download in parallel. The script keeps the `AudioContext` that it finds, so the prelude
+        // has to replace that first.
+        const script = prelude.then(() => import(new URL(page.script, document.baseURI)));
         script.catch(() => {});
         const response = await fetch(page.module);
         if (!response.ok) throw new Error(`${response.status} for ${response.url}`);
         // Count only a copy, so the browser can compile the original response as it arrives and cache the result.
         received = count(response.clone(), size);
         const app = await script;
-        await prelude;
         await app.default({ module_or_path: response });
         started();
     } catch (error) {

@@ -26,7 +26,9 @@ fn watch_graphics(mut handler: If<ResMut<RenderErrorHandler>>, mut commands: Com
 
     let reporting = RenderErrorHandler(|error, main_world, render_world| {
         let uploads = &main_world.resource::<Tester>().0;
-        uploads.report("failure", &format!("a graphics error ({:?}): {}", error.ty, error.description));
+        // The tool prints only a failure's first paragraph at once.
+        let cause = error.description.split_whitespace().collect::<Vec<_>>().join(" ");
+        uploads.report("failure", &format!("a graphics error ({:?}): {cause}", error.ty));
         let GamesHandler(RenderErrorHandler(handle)) = *main_world.resource();
         handle(error, main_world, render_world)
     });

@@ -97,7 +97,7 @@ test("a playtest's page suits ordinary games and sites, and its failures reach t
         console.log("%cERROR%c error_handler.rs:79%c Quitting the application due to Validation RenderError");
     });
     assert.equal((await failure({ page, logs: [] })).reason, "graphics-error");
-    assert.match(await page.$eval("#failure-detail", (details) => details.textContent), /texture is too large/);
+    assert.match(await page.$eval("#failure-detail", (details) => details.textContent), /ended the app: the texture is too large/);
 
     await page.evaluateOnNewDocument(() => (HTMLCanvasElement.prototype.getContext = () => null));
     await page.goto(site);
