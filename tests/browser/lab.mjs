@@ -112,7 +112,7 @@ export class Program {
                 if (value !== undefined) return value;
             }
             if (this.closed) throw new Error(`the program exited before ${what}: ${this.errors}`);
-        }, () => this.errors);
+        }, () => `${this.errors}\nits last line: ${this.lines.at(-1)}`);
     }
 }
 

@@ -92,6 +92,8 @@ test("a phone that is held sideways reaches every property, undo and the lasso",
 
     await tap([450, 280]);
     await tap("Menu");
+    await swipe([132, 260], [132, 240], [132, 140], [132, 20]);
+    await board.picture("the menu's end on a phone that is held sideways");
     await tap("Settings");
     await tap("Select with a lasso");
     await swipe([220, 100], [400, 100], [400, 250], [220, 250]);

@@ -26,9 +26,10 @@ function shows({ page, logs }, what, [x, y], matches) {
 }
 
 /** Walks to an edge, where no berry grows by itself, and plants one. */
-async function plantAtEdge(player, key, x) {
+async function plantAtEdge(player, key, x, director = player) {
     await player.page.keyboard.down(key);
-    await shows(player, "the hero at the edge", [x + 12 * Math.sign(x), 0], isSecondHero);
+    // The berry grows where the director sees the hero, which is a little behind.
+    await shows(director, "the hero at the edge", [x + 12 * Math.sign(x), 0], isSecondHero);
     await player.page.keyboard.press("Space", { delay: 100 });
     await player.page.keyboard.up(key);
 }
@@ -41,7 +42,7 @@ test("a friend's berries appear for the director, and after the director has gon
     await shows(bob, "a hero", [0, 0], ([, green]) => green > 150);
     await bob.page.mouse.click(100, 100);
 
-    await plantAtEdge(bob, "ArrowRight", 280);
+    await plantAtEdge(bob, "ArrowRight", 280, ada);
     await shows(ada, "the first berry", [277, 50], isBerry);
     await ada.page.close();
 

@@ -36,7 +36,9 @@ test("WebKit shows a document, draws on it, and is the only one to keep the boar
     await showsDocument(first, "WebKit shows the document");
     const moveTo = (x, y) => ["mousemove", "--window", first.window, x, y, "sleep", 0.5];
     xdotool(...moveTo(350, 400), "mousedown", 1, ...moveTo(400, 450), ...moveTo(480, 380), "mouseup", 1);
-    const together = await tutor.wait("the stroke", (status) => status.strokes === 1 && status.voters.length === 2);
+    // A further command pins that stroke to its page. One beside the page needs none, so it is the last change.
+    xdotool(...moveTo(80, 400), "mousedown", 1, ...moveTo(160, 450), "mouseup", 1);
+    const together = await tutor.wait("the strokes", (status) => status.strokes === 2 && status.voters.length === 2);
     context.diagnostic(`route: ${Object.values(together.routes)}`);
     await tutor.kill();
     await first.kill("SIGTERM");
