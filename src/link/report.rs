@@ -30,6 +30,8 @@ pub struct NetworkReport {
     pub webrtc_failure: Option<LinkError>,
     /// The number of other nodes that have answered through a server, whether or not they are connected.
     pub nodes_found: usize,
+    /// Whether the first of them has only just answered, so that a connection may still be on its way.
+    pub(super) is_first_contact: bool,
     /// The number of other nodes that are in the room now, if the link counts them.
     pub(super) present: Option<usize>,
 }
@@ -97,7 +99,7 @@ pub enum Obstacle {
 impl NetworkReport {
     /// Returns the most likely reason why a node with this report reaches nobody.
     pub fn obstacle(&self) -> Obstacle {
-        if self.nodes_found > 0 {
+        if self.nodes_found > 0 && !self.is_first_contact {
             return self.between_nodes();
         }
         if self.servers.is_empty() && self.present.is_some() {

@@ -59,6 +59,8 @@ pub const GREETINGS: Duration = ms(1_000);
 pub const CATCHING_UP: Duration = ms(8_000);
 /// How long a node finds nobody before it also looks at spare relays.
 pub const LONELY_AFTER: Duration = ms(10_000);
+/// How long a node tries to connect to the first one that it finds, before its report blames the networks.
+pub const FIRST_CONTACT: Duration = ms(5_000);
 /// The timeout for connecting to a server and for writing to it, and the interval between pings to it.
 pub const SERVER_TIMEOUT: Duration = ms(10_000);
 /// How long a server may take to answer a regular ping, and one after a stall.

@@ -20,7 +20,7 @@ use super::{
     meet::{Address, IceChoice, Server, ServerId, Servers, Step, nostr::Nostr},
     net::websocket::Message,
     paths::{Action, Paths, Peer, State, Surroundings},
-    timing::{Clock, is_crowd},
+    timing::{Clock, FIRST_CONTACT, is_crowd},
     tunnel::{TunnelId, Tunnels},
 };
 use crate::{
@@ -127,6 +127,8 @@ pub struct Router {
     public_address: Option<std::net::IpAddr>,
     webrtc_failure: Option<LinkError>,
     rendezvous: Option<Rendezvous>,
+    /// Since when the report has had other nodes without a break.
+    found_since: Option<Moment>,
 }
 
 impl Router {
@@ -152,6 +154,7 @@ impl Router {
             public_address: None,
             webrtc_failure: None,
             rendezvous: None,
+            found_since: None,
             servers,
             config,
             routing,
@@ -210,8 +213,8 @@ impl Router {
             PLANES.into_iter().for_each(|plane| self.review_paths(plane, &mut clock));
             self.review_nostr(&mut clock);
             self.review_servers(&mut clock);
+            self.publish(&mut clock);
             self.review_at = self.review_at.min(clock.next);
-            self.publish();
         }
         self.review_at
     }
@@ -260,7 +263,7 @@ impl Router {
     }
 
     /// Tells the sessions what this node knows. Newcomers need a server, and WebRTC or a relay.
-    fn publish(&mut self) {
+    fn publish(&mut self, clock: &mut Clock) {
         let servers = self.servers.on(Plane::Consensus);
         let failure =
             self.webrtc_failure.clone().filter(|_| self.servers.are_named() && !servers.clone().any(Server::relays));
@@ -275,13 +278,16 @@ impl Router {
             peer.webrtc.state != State::Closed && peer.addresses.keys().any(|it| !matches!(it, Address::Members(_)))
         };
         let has_unreached = self.nostr.as_ref().is_some_and(|nostr| nostr.has_unreached(self.now));
+        let nodes_found = self.paths[0].peers().values().filter(is_found).count().max(has_unreached.into());
+        self.found_since = (nodes_found > 0).then(|| self.found_since.unwrap_or(self.now));
         let report = NetworkReport {
             servers: servers.map(Server::report).collect(),
             ice_servers: self.ice.current(self.servers.is_online()).urls,
             public_address: self.public_address,
             is_webrtc_off: !self.routing.has_webrtc || !self.servers.are_named(),
             webrtc_failure: self.webrtc_failure.clone(),
-            nodes_found: self.paths[0].peers().values().filter(is_found).count().max(has_unreached.into()),
+            nodes_found,
+            is_first_contact: self.found_since.is_some_and(|since| !clock.is_due(since + FIRST_CONTACT)),
             present: Some(self.paths[0].present()),
         };
         if report != *self.report {

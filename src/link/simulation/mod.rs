@@ -9,7 +9,7 @@ mod random;
 mod servers;
 mod world;
 
-use super::{Route, paths::Mutant};
+use super::{Obstacle, Route, paths::Mutant};
 use crate::{
     mutex::lock,
     raft::NodeId,
@@ -54,6 +54,24 @@ fn receive_visitors(count: u64) {
 #[test]
 fn a_room_forgets_its_visitors() {
     receive_visitors(seeds::seeds("LINK_VISITORS", 600).end);
+}
+
+#[test]
+fn somebody_who_waits_blames_the_networks_only_once_connecting_has_had_its_time() {
+    for (address, kind, connects) in [(SERVER, Strict, true), (NOSTR, Ordinary, true), (NOSTR, Strict, false)] {
+        let mut world = World::new(1, address);
+        let early = world.join(kind);
+        world.run(60_000);
+        let late = world.join(kind);
+        let mut is_blamed = false;
+        for _ in 0..400 {
+            world.run(25);
+            let obstacle = world.node(early).sessions.report().unwrap().obstacle();
+            is_blamed |= world.route(early, late).is_none() && obstacle != Obstacle::NobodyAnswers;
+        }
+        assert_eq!(world.route(early, late).is_some(), connects, "{address}");
+        assert_eq!(is_blamed, !connects, "{address}");
+    }
 }
 
 /// In a crowd, newcomers would stay on the relay.
