@@ -37,6 +37,8 @@ struct Lab {
     events: Vec<Value>,
     /// Why the relay refuses events, if it does.
     refusal: Option<&'static str>,
+    /// The STUN servers that the nodes name.
+    stun: Vec<String>,
 }
 
 impl Lab {
@@ -88,7 +90,7 @@ impl Lab {
         }
         nostr.set_alone(now, !paths.peers().values().any(Peer::is_connected));
         if nostr.deadline() <= now {
-            nostr.tick(now, unix_time, paths, &[]);
+            nostr.tick(now, unix_time, paths, &self.stun);
         }
         while let Some(output) = self.nodes[index].nostr.poll() {
             self.carry_out(index, output);
@@ -211,6 +213,18 @@ fn a_fresh_announcement_of_a_known_nodes_other_run_ends_no_connection() {
     lab.tell(0, &json!(["EVENT", "room", elsewhere.events[0]]));
     assert_eq!(lab.run(15), 1, "a greeting");
     assert!(lab.nodes[0].outputs.is_empty() && lab.is_connected(0));
+}
+
+#[test]
+fn a_node_learns_the_stun_servers_of_an_announcement_before_it_calls() {
+    let mut lab = Lab { stun: vec!["stun:192.0.2.1:3478".to_owned()], ..Lab::default() };
+    lab.join(5);
+    lab.run(60);
+    lab.nodes[0].outputs.clear();
+    lab.join(1);
+    lab.run(5);
+    assert_eq!(lab.nodes[0].outputs[0], Output::Stun(lab.stun.clone()));
+    assert!(lab.is_connected(0));
 }
 
 #[test]
