@@ -45,10 +45,11 @@ for (const { release, route } of CASES) {
         await middle.board.kill("SIGTERM");
         const updated = await middle.device.whiteboardOf(NEW, ...middle.options, "--paste", PICTURE);
         const { digest } = await agreed(8, hub, lower.board, higher.board);
-        await updated.wait("the same strokes", (status) => status.pending === 0 && status.digest_without_pictures === digest);
+        const agrees = (status) => status.strokes === 8 && status.pending === 0 && status.digest_without_pictures === digest;
+        await becomes(updated, "the same strokes", agrees);
         for (const old of [lower, higher]) {
-            await updated.wait(route, (status) => status.routes[old.node] === route);
-            await old.board.wait(route, (status) => status.routes[middle.node] === route && status.blobs.held === 1);
+            await becomes(updated, route, (status) => status.routes[old.node] === route);
+            await becomes(old.board, route, (status) => status.routes[middle.node] === route && status.blobs.held === 1);
         }
         await until("the reason for stopping", () => updated.errors.includes("has other fields"), () => updated.errors);
     });
