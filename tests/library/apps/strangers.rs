@@ -155,6 +155,26 @@ fn a_witness_takes_no_part_in_votes_but_keeps_the_ban() {
 }
 
 #[test]
+fn votes_against_a_witness_do_not_count_even_from_players_who_have_never_met_it() {
+    let mut party = party(7, KINDS[0]);
+    let [ada, _] = gather_in_public(&mut party);
+    let witness = party.join_as_witness();
+    party.run_for(secs(10));
+    let target = node(&party, witness);
+    party.kill(witness);
+    let newcomers = [party.join(), party.join(), party.join()];
+    party.run_for(secs(35));
+    for voter in newcomers {
+        party.room(voter).vote_out(target).unwrap();
+    }
+    party.run_for(secs(5));
+    assert_eq!(party.room(ada).vote_against(target), None);
+    party.run_for(secs(60));
+    party.restart(witness);
+    assert!(!is_out(&mut party, witness));
+}
+
+#[test]
 fn an_owners_removal_keeps_the_listing_even_if_the_other_of_two_leads() {
     for kind in KINDS {
         let mut party = party(7, kind);
