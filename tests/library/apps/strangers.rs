@@ -155,7 +155,7 @@ fn a_witness_takes_no_part_in_votes_but_keeps_the_ban() {
 }
 
 #[test]
-fn votes_against_a_witness_do_not_count_even_from_players_who_have_never_met_it() {
+fn votes_against_a_witness_do_not_count_while_it_is_away() {
     let mut party = party(7, KINDS[0]);
     let [ada, _] = gather_in_public(&mut party);
     let witness = party.join_as_witness();
