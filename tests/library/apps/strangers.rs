@@ -155,7 +155,7 @@ fn a_witness_takes_no_part_in_votes_but_keeps_the_ban() {
 }
 
 #[test]
-fn votes_against_a_witness_do_not_count_while_it_is_away() {
+fn players_who_have_never_met_a_witness_cannot_vote_it_out() {
     let mut party = party(7, KINDS[0]);
     let [ada, _] = gather_in_public(&mut party);
     let witness = party.join_as_witness();
@@ -169,7 +169,6 @@ fn votes_against_a_witness_do_not_count_while_it_is_away() {
     }
     party.run_for(secs(5));
     assert_eq!(party.room(ada).vote_against(target), None);
-    party.run_for(secs(60));
     party.restart(witness);
     assert!(!is_out(&mut party, witness));
 }

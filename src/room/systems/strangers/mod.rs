@@ -95,7 +95,7 @@ impl Strangers {
 
     fn count_votes(&mut self, now: Moment, node: &Node, seats: &Seats) {
         let is_playing = |player: &NodeId| node.membership().may_edit(*player) && !self.bans.contains(*player);
-        self.votes.forget(|player| self.bans.contains(player));
+        self.votes.forget(|player| self.bans.contains(player) || seats.witnesses().contains(&player));
         self.votes.review(now, node.id(), seats.other_players().chain([node.id()]).filter(is_playing));
         if let Some(target) = self.votes.passed(now) {
             tracing::info!("member {target} has been voted out");

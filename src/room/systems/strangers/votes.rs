@@ -11,6 +11,8 @@ use std::{
 
 /// How long a player has to be in the room before its votes count.
 const PROBATION: Duration = Duration::from_secs(30);
+/// How long somebody has to be in the room before a vote can remove them. A witness looks like a player until its notice arrives.
+const INTRODUCTION: Duration = Duration::from_secs(3);
 const VOTE_LIFETIME: Duration = Duration::from_secs(60);
 /// How long an absent player still counts towards the size of the room. A short outage mustn't make a minority a majority.
 const ABSENCE_MAX: Duration = Duration::from_secs(15);
@@ -74,9 +76,9 @@ impl Votes {
         self.hear(me, &self.own());
     }
 
-    /// Ends the votes against somebody who is banned.
-    pub(super) fn forget(&mut self, is_banned: impl Fn(NodeId) -> bool) {
-        self.players.retain(|node, _| !is_banned(*node));
+    /// Ends the votes against somebody who is banned, or who has turned out to be a witness.
+    pub(super) fn forget(&mut self, is_no_player: impl Fn(NodeId) -> bool) {
+        self.players.retain(|node, _| !is_no_player(*node));
     }
 
     /// Returns the votes by their targets.
@@ -94,8 +96,12 @@ impl Votes {
     /// Returns a player against whom enough votes count.
     pub(super) fn passed(&self, now: Moment) -> Option<NodeId> {
         let counts = |voter: &&NodeId| now >= self.players[voter].arrived_at + PROBATION;
-        let (target, _) =
-            self.open().into_iter().find(|(_, vote)| vote.voters.iter().filter(counts).count() >= vote.needed)?;
+        let has_majority = |vote: &OpenVote| vote.voters.iter().filter(counts).count() >= vote.needed;
+        let is_introduced = |player: &Player| player.seen_at >= player.arrived_at + INTRODUCTION;
+        let (target, _) = self
+            .open()
+            .into_iter()
+            .find(|(target, vote)| has_majority(vote) && is_introduced(&self.players[target]))?;
         Some(target)
     }
 }
