@@ -5,7 +5,8 @@
 //! entry can win any more, and the node stays out of elections until it has the entry too.
 
 use super::{
-    Ballot, BranchMutant, LogIndex, LogPosition, Moment, Node, NodeId, Reason, Standing, Term, progress::Progress,
+    Ballot, BranchMutant, LogIndex, LogPosition, Moment, Node, NodeId, Payload, Reason, Standing, Term,
+    progress::Progress,
 };
 
 impl Node {
@@ -64,6 +65,19 @@ impl Node {
     /// Returns the last entry that this log shares with one that has these [ends of terms](Self::ends_of_terms).
     pub(crate) fn last_shared(&self, ends: &[LogPosition]) -> Option<LogPosition> {
         ends.iter().find_map(|end| Some(self.log.agreement(end.index, end.term)).filter(|own| own.term == end.term))
+    }
+
+    /// Returns whether every log that has this one's entries up to `end` agrees with this node's snapshot.
+    ///
+    /// Branches that part between a mark and its agreement each agree on a state of their own. Those can differ after an
+    /// update of the game.
+    pub(crate) fn is_snapshot_agreed_by(&self, end: LogIndex) -> bool {
+        let Some(snapshot) = self.snapshot() else { return true };
+        let index = snapshot.position.index;
+        let mut entries = self.entries().take_while(|entry| entry.index <= end);
+        // A room that is opened from a save begins with a snapshot at its first configuration, not at a mark.
+        snapshot.membership_index == index
+            || entries.any(|entry| matches!(entry.payload, Payload::Agreed { mark, .. } if mark == index))
     }
 
     /// Returns whether this log is known to continue another one that ends at `end`.

@@ -186,6 +186,8 @@ impl Meeting {
                 None => guest.welcome = node.welcome(now, *peer),
                 Some(index) if index <= node.commit() => {
                     let shared = node.last_shared(ends).filter(|shared| shared.index < index);
+                    // Without the agreement, the guest would never compare its own state with the snapshot.
+                    let shared = shared.filter(|_| node.is_snapshot_agreed_by(node.commit()));
                     let welcome = Welcome { ticket, term: node.term(), index, shared };
                     let _ = sessions.send(*peer, Notice::Welcome(welcome).payload());
                     guest.waits_for_answer = false;

@@ -223,6 +223,7 @@ impl BranchingItem<'_, '_> {
     /// Moves to the branch that has welcomed this node. If that continues its committed log, its state stays.
     fn enter(&mut self, now: Moment, Welcome { term, index, shared, .. }: Welcome, rule: Rule, own: &Where) {
         let shared = shared.filter(|it| self.node.0.continues(*it) && self.node.0.outdated_until().is_none());
+        let shared = shared.filter(|it| self.node.0.is_snapshot_agreed_by(it.index));
         if shared.unwrap_or_default() == own.commit && self.history.first_commit() <= own.commit.index {
             tracing::debug!(branch = term.branch(), "moving to a branch that continues this log");
             let rooms_own = self.leave_branch(now, rule, own.commit.index);

@@ -278,7 +278,18 @@ impl Drop for Season {
 
 #[test]
 fn seasons_keep_the_promise() {
-    play_all(seeds("SEASON_SEEDS", 6), |room| room.go_on(GoOn::after(ms(2_000)).even_offline()));
+    play_all(seeds("SEASON_SEEDS", 6), without_host);
+}
+
+/// Two friends stop between a mark and its agreement, and only one has stored what a house cost. After an update, each
+/// takes that snapshot alone before they meet.
+#[test]
+fn branches_with_different_snapshots_of_one_mark_end_equal() {
+    play_all(413..414, without_host);
+}
+
+fn without_host(room: Room) -> Room {
+    room.go_on(GoOn::after(ms(2_000)).even_offline())
 }
 
 /// Groups that are cut off from each other still reach the host.
