@@ -6,7 +6,7 @@ use super::{cli::Arguments, errors::Failure, headless::HeadlessPlugin, setup};
 use crate::board::{BoardPlugin, Myself};
 use bevy::prelude::*;
 use bevy_quorum::{
-    link::{NetworkReport, Route},
+    link::{NetworkReport, Obstacle, Route},
     prelude::*,
     wire::PROTOCOL_VERSION,
 };
@@ -14,6 +14,8 @@ use std::time::{Duration, Instant};
 
 /// How long the check waits for direct connections.
 const PATIENCE: Duration = Duration::from_secs(12);
+/// How long it waits if somebody answers late.
+const PATIENCE_MAX: Duration = Duration::from_secs(20);
 
 #[derive(Resource)]
 struct Check {
@@ -34,6 +36,12 @@ pub fn run(link: &str, args: &Arguments) -> Result<AppExit, Failure> {
     Ok(app.run())
 }
 
+/// Returns whether somebody has answered so recently that the report can't name an obstacle between the two yet.
+fn is_connecting(network: &NetworkReport) -> bool {
+    network.nodes_found > 0
+        && matches!(network.obstacle(), Obstacle::NobodyAnswers | Obstacle::NotOnThisNetwork | Obstacle::NoServer(_))
+}
+
 fn report(
     room: Single<(&Room, &RoomState, Option<&NetworkReport>)>,
     peers: Query<(&Peer, &Route, &LinkStats)>,
@@ -47,7 +55,8 @@ fn report(
     let status = room.status();
     let direct = peers.iter().filter(|(_, route, link)| **route == Route::Direct && link.relayed.is_some()).count();
     let is_complete = matches!(state, RoomState::Open) && direct >= status.voters.len().max(peers.iter().len());
-    if !is_complete && !matches!(state, RoomState::Failed(_)) && elapsed < PATIENCE {
+    let patience = if network.is_some_and(is_connecting) { PATIENCE_MAX } else { PATIENCE };
+    if !is_complete && !matches!(state, RoomState::Failed(_)) && elapsed < patience {
         return;
     }
     println!("whiteboard {} on {}, protocol {PROTOCOL_VERSION}", env!("CARGO_PKG_VERSION"), std::env::consts::OS);
