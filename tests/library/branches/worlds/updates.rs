@@ -188,6 +188,35 @@ fn a_crash_between_any_two_writes_of_a_snapshot_or_an_update_changes_nothing() {
     }
 }
 
+/// At some of these moments, both friends have the mark of a snapshot, but only one has stored what the walls cost.
+#[test]
+fn friends_who_crash_during_a_snapshot_and_update_apart_end_with_the_same_walls() {
+    for moment in (0..200).step_by(20) {
+        for busier in 0..2 {
+            let (party, installed) = updatable(true, first);
+            let mut party = party.frame(ms(20));
+            let friends @ [ada, bob] = party.friends();
+            party.act(ada, Do::Earn(10));
+            for _ in 0..10 {
+                party.room(ada).propose(&WallUp).unwrap();
+            }
+            party.run_for(ms(500));
+            party.room(ada).request_snapshot();
+            party.run_for(ms(moment));
+            friends.into_iter().for_each(|friend| party.kill(friend));
+
+            installed.set(dearer);
+            friends.into_iter().for_each(|friend| party.restart(friend));
+            party.split(&[ada]);
+            party.toil(friends[busier], 20);
+            party.meet();
+            let kept = walls(&mut party, ada);
+            assert_eq!(kept, walls(&mut party, bob), "after {moment} ms, with friend {busier} busier");
+            assert!([2, 10].contains(&kept.len()));
+        }
+    }
+}
+
 #[test]
 fn a_larger_map_keeps_the_place_at_which_a_hero_has_quit() {
     fn map<const EXTENT: u16>(app: &mut App) {
