@@ -174,6 +174,21 @@ fn players_who_have_never_met_a_witness_cannot_vote_it_out() {
 }
 
 #[test]
+fn a_short_visit_is_no_escape_from_a_vote() {
+    let mut party = party(7, KINDS[0]);
+    let [ada, bob, cleo] = gather_in_public(&mut party);
+    party.run_for(secs(35));
+    let visitor = party.join();
+    party.run_for(secs(1));
+    vote(&party, &[ada, bob, cleo], visitor);
+    party.run_for(secs(1));
+    party.kill(visitor);
+    party.run_for(secs(70));
+    party.restart(visitor);
+    assert!(is_out(&mut party, visitor));
+}
+
+#[test]
 fn an_owners_removal_keeps_the_listing_even_if_the_other_of_two_leads() {
     for kind in KINDS {
         let mut party = party(7, kind);

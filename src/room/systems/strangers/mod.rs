@@ -39,6 +39,8 @@ pub struct Strangers {
     grace_ends: Option<Moment>,
     /// The linked peers whose builds know about bans.
     informed: BTreeSet<NodeId>,
+    /// Those of them that have called the room public, which no witness does.
+    introduced: BTreeSet<NodeId>,
     told: Told,
     pace: pace::Pace,
 }
@@ -87,7 +89,10 @@ impl Strangers {
         self.informed.insert(from);
         self.bans.merge(&notice.bans);
         self.votes.hear(from, &notice.votes);
-        self.is_public |= notice.is_public;
+        if notice.is_public {
+            self.is_public = true;
+            self.introduced.insert(from);
+        }
         if node.config().witness {
             let _ = sessions.send(from, Notice::Witness.payload());
         }
@@ -97,6 +102,7 @@ impl Strangers {
         let is_playing = |player: &NodeId| node.membership().may_edit(*player) && !self.bans.contains(*player);
         self.votes.forget(|player| self.bans.contains(player) || seats.witnesses().contains(&player));
         self.votes.review(now, node.id(), seats.other_players().chain([node.id()]).filter(is_playing));
+        self.votes.introduce(|player| self.introduced.contains(&player));
         if let Some(target) = self.votes.passed(now) {
             tracing::info!("member {target} has been voted out");
             self.bans.add(target);
@@ -112,6 +118,7 @@ impl Strangers {
             let notice = Moderation { is_public: self.is_public, votes, bans: self.bans.list().to_vec() };
             self.told = Told { notice, peers: sessions.linked().collect(), ..Told::default() };
             self.informed.retain(|peer| self.told.peers.contains(peer));
+            self.introduced.retain(|peer| self.told.peers.contains(peer));
         }
         if clock.now >= self.told.due {
             let payload = Notice::Moderation(self.told.notice.clone()).payload();

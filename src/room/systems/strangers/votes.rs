@@ -11,8 +11,6 @@ use std::{
 
 /// How long a player has to be in the room before its votes count.
 const PROBATION: Duration = Duration::from_secs(30);
-/// How long somebody has to be in the room before a vote can remove them. A witness looks like a player until its notice arrives.
-const INTRODUCTION: Duration = Duration::from_secs(3);
 const VOTE_LIFETIME: Duration = Duration::from_secs(60);
 /// How long an absent player still counts towards the size of the room. A short outage mustn't make a minority a majority.
 const ABSENCE_MAX: Duration = Duration::from_secs(15);
@@ -39,7 +37,16 @@ pub struct Votes {
 struct Player {
     arrived_at: Moment,
     seen_at: Moment,
+    /// Whether it has said that it plays.
+    is_introduced: bool,
     targets: Vec<NodeId>,
+}
+
+impl Player {
+    /// A witness looks like a player until its notice arrives. Players of release 4 never say what they are.
+    fn is_known_to_play(&self) -> bool {
+        self.is_introduced || self.seen_at >= self.arrived_at + PROBATION
+    }
 }
 
 impl Votes {
@@ -66,7 +73,7 @@ impl Votes {
     pub(super) fn review(&mut self, now: Moment, me: NodeId, present: impl Iterator<Item = NodeId>) {
         self.players.retain(|_, player| now < player.seen_at + ABSENCE_MAX);
         for node in present {
-            let newcomer = Player { arrived_at: now, seen_at: now, targets: Vec::new() };
+            let newcomer = Player { arrived_at: now, seen_at: now, is_introduced: false, targets: Vec::new() };
             self.players.entry(node).or_insert(newcomer).seen_at = now;
         }
         for absent in self.players.values_mut().filter(|player| player.seen_at < now) {
@@ -74,6 +81,13 @@ impl Votes {
         }
         self.own.retain(|(_, end)| now < *end);
         self.hear(me, &self.own());
+    }
+
+    /// Notes who has said that they play.
+    pub(super) fn introduce(&mut self, plays: impl Fn(NodeId) -> bool) {
+        for (node, player) in &mut self.players {
+            player.is_introduced |= plays(*node);
+        }
     }
 
     /// Ends the votes against somebody who is banned, or who has turned out to be a witness.
@@ -97,11 +111,28 @@ impl Votes {
     pub(super) fn passed(&self, now: Moment) -> Option<NodeId> {
         let counts = |voter: &&NodeId| now >= self.players[voter].arrived_at + PROBATION;
         let has_majority = |vote: &OpenVote| vote.voters.iter().filter(counts).count() >= vote.needed;
-        let is_introduced = |player: &Player| player.seen_at >= player.arrived_at + INTRODUCTION;
         let (target, _) = self
             .open()
             .into_iter()
-            .find(|(target, vote)| has_majority(vote) && is_introduced(&self.players[target]))?;
+            .find(|(target, vote)| has_majority(vote) && self.players[target].is_known_to_play())?;
         Some(target)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn somebody_who_says_nothing_has_thirty_seconds_to_turn_out_a_witness() {
+        let everybody @ [me, friend, silent] = [1, 2, 3].map(NodeId);
+        let mut votes = Votes::default();
+        for second in 0..=70 {
+            let now = Moment::default() + Duration::from_secs(second);
+            votes.set(now, silent, true);
+            votes.review(now, me, everybody.into_iter().filter(|node| *node != silent || second >= 40));
+            votes.hear(friend, &[silent]);
+            assert_eq!(votes.passed(now), (second == 70).then_some(silent), "after {second} s");
+        }
     }
 }
