@@ -86,6 +86,9 @@ impl ConsensusWorld {
         let fetch_bytes_min = options.config.fetch_bytes_min.min(FETCH_BYTES_MIN);
         let config = Config { fetch_bytes_min, ..options.config };
         let mut node = Node::new(identity.node(), config, seed, durable, now);
+        if node.membership().members.is_empty() {
+            sessions.start_as_newcomer();
+        }
         #[cfg(feature = "playtest")]
         node.set_branch_mutant(options.mutant);
         let damaged = || StorageError::Damaged { path: "this store".into(), damage: Damage::Value { what: "shelf" } };

@@ -119,7 +119,7 @@ pub struct Hello {
     pub node: NodeId,
     /// The node's Ed25519 public key.
     pub key: [u8; 32],
-    /// A random number, chosen for this connection. Its last three bytes may say what the build supports.
+    /// A random number, chosen for this connection. Its end may say what the build supports, and whether the node is new.
     pub nonce: [u8; 16],
     /// The connection's plane.
     pub plane: Plane,

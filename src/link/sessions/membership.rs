@@ -9,9 +9,11 @@ use crate::{
 use std::{collections::BTreeSet, time::Duration};
 
 /// The end of every nonce from a build that can go on without a majority. Older builds accept no other field in a hello.
-pub(super) const KNOWS_BRANCHES: &[u8] = b"wkqb\x01";
+const KNOWS_BRANCHES: &[u8] = b"wkqb\x01";
 /// The part of it that release 4 sends. That release carries commands without their past.
 const SINCE_RELEASE_4: &[u8] = b"qb\x01";
+/// The byte of a nonce before that end. Its lowest bit is set if the sender is a newcomer.
+const NEWCOMER_BYTE: usize = 15 - KNOWS_BRANCHES.len();
 
 /// How long a node waits for the proof of a peer that has refused its invitation.
 const PROOF_GRACE: Duration = Duration::from_secs(2);
@@ -79,6 +81,28 @@ impl PeerSessions {
     /// Returns whether a connection leads to release 3 or an earlier one.
     pub(super) fn is_to_release(&self, link: LinkId) -> bool {
         self.nonce_lacks(link, SINCE_RELEASE_4)
+    }
+
+    /// Tells peers that this node can't let them in, until it has a configuration.
+    pub(crate) fn start_as_newcomer(&mut self) {
+        self.started_as_newcomer = true;
+    }
+
+    /// Returns a random nonce, whose end says what this build supports and whether this node is a newcomer.
+    pub(super) fn next_nonce(&mut self) -> [u8; 16] {
+        let is_newcomer = self.started_as_newcomer && !self.authority.has_membership();
+        let mut nonce = [0; 16];
+        self.nonces.fill(&mut nonce);
+        nonce[NEWCOMER_BYTE] = (nonce[NEWCOMER_BYTE] & !1) | u8::from(is_newcomer);
+        nonce[NEWCOMER_BYTE + 1..].copy_from_slice(KNOWS_BRANCHES);
+        nonce
+    }
+
+    /// Returns whether a node was a newcomer when it connected. Older builds don't say, and count as members.
+    fn came_as_newcomer(&self, node: NodeId) -> bool {
+        let connection = self.link_to(node, Plane::Consensus).and_then(|link| self.connections.get(&link));
+        let nonce = connection.and_then(|connection| connection.theirs.as_ref()).map(|theirs| theirs.hello.nonce);
+        nonce.is_some_and(|nonce| nonce.ends_with(KNOWS_BRANCHES) && nonce[NEWCOMER_BYTE] & 1 == 1)
     }
 
     fn nonce_lacks(&self, link: LinkId, end: &[u8]) -> bool {
@@ -170,14 +194,18 @@ impl PeerSessions {
         }
     }
 
-    /// A newcomer with an old invitation can't check who may edit. It believes a refusal only if nobody else lets it in
-    /// for a while. Otherwise, a viewer could turn newcomers away.
+    /// A newcomer with an old invitation can't check who may edit. It believes a refusal only if no member accepts it
+    /// for a while. Otherwise, a viewer could turn newcomers away. Other newcomers may have the same old invitation.
     pub(super) fn believe_refusal(&mut self, now: Moment) {
-        if self.refused_at.take_if(|refused_at| now >= *refused_at + REFUSAL_PATIENCE).is_some()
-            && !self.authority.has_membership()
-            && self.linked().next().is_none()
-        {
+        let is_due = self.refused_at.take_if(|refused_at| now >= *refused_at + REFUSAL_PATIENCE).is_some();
+        if !is_due || self.authority.has_membership() {
+            return;
+        }
+        if self.linked().all(|node| self.came_as_newcomer(node)) {
             self.events.push_back(SessionEvent::Uninvited);
+        } else {
+            // The member may have been removed without knowing it yet.
+            self.refused_at = Some(now);
         }
     }
 

@@ -54,7 +54,8 @@ pub struct PeerSessions {
     mesh: Mesh,
     events: VecDeque<SessionEvent>,
     refusals: Refusals,
-    /// When a peer first refused the invitation of this newcomer.
+    started_as_newcomer: bool,
+    /// When a peer first refused the invitation of this newcomer, or when the newcomer last doubted that refusal.
     refused_at: Option<Moment>,
     waker: Option<Waker>,
     /// The time of the first poll.
@@ -84,6 +85,7 @@ impl PeerSessions {
             mesh: Mesh::default(),
             events: VecDeque::new(),
             refusals: Refusals::default(),
+            started_as_newcomer: false,
             refused_at: None,
             waker: None,
             started_at: None,

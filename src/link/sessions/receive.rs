@@ -1,6 +1,6 @@
 //! How sessions handle the events and frames of their link.
 
-use super::{FOREIGN_FRAMES_SHOWN, LINKS_MAX, PeerSessions, UNPROVEN_LINKS_MAX, membership::KNOWS_BRANCHES};
+use super::{FOREIGN_FRAMES_SHOWN, LINKS_MAX, PeerSessions, UNPROVEN_LINKS_MAX};
 use crate::{
     link::{
         ChannelBinding, Lane, LinkEvent, LinkId, Plane, RefusalReason, Route, SessionEvent, UnlinkReason,
@@ -39,9 +39,7 @@ impl PeerSessions {
             return self.link.close(link);
         }
         self.make_room();
-        let mut nonce = [0; 16];
-        self.nonces.fill(&mut nonce);
-        nonce[16 - KNOWS_BRANCHES.len()..].copy_from_slice(KNOWS_BRANCHES);
+        let nonce = self.next_nonce();
         let connection = Connection::new(now, self.credentials.hello(nonce, plane), binding, self.link.route(link));
         self.connections.insert(link, connection);
         if self.connections.len() > LINKS_MAX {

@@ -76,6 +76,37 @@ fn a_removed_player_is_told_and_its_link_stops_working() {
 }
 
 #[test]
+fn newcomers_who_come_together_with_an_old_link_are_all_told() {
+    let (mut party, guests) = party_of(1, 2);
+    let old = invitation(&party, guests[0]);
+    party.room(guests[0]).renew_invitation().unwrap();
+    party.run_for(SECOND * 2);
+    let newcomers = [(); 3].map(|()| party.join_with(&old));
+    for newcomer in newcomers {
+        assert!(is_uninvited(&mut party, newcomer), "{newcomer:?} still waits");
+    }
+}
+
+#[test]
+fn a_newcomer_doubts_a_refusal_while_a_member_accepts_it() {
+    let (mut party, guests) = party_of(2, 3);
+    let absent = guests[2];
+    let old = invitation(&party, absent);
+    party.kill(absent);
+    party.room(guests[0]).renew_invitation().unwrap();
+    party.run_for(SECOND * 2);
+    party.restart(absent);
+    for other in &guests[..2] {
+        party.network().cut(party.address(absent), party.address(*other));
+    }
+    let newcomer = party.join_with(&old);
+    party.run_for(SECOND * 25);
+    assert!(error(&mut party, newcomer).is_none());
+    party.kill(absent);
+    assert!(is_uninvited(&mut party, newcomer));
+}
+
+#[test]
 fn a_player_that_was_removed_while_away_is_told_when_it_returns() {
     let (mut party, guests) = party_of(2, 3);
     let removed = id(&party, guests[2]);
