@@ -219,7 +219,8 @@ export class Native extends Program {
 
 /** Starts a virtual display and returns its name. */
 export async function display() {
-    const server = spawn("Xvfb", ["-displayfd", "3", "-screen", "0", "1600x1000x24", "-nolisten", "tcp"], {
+    // By default, the server resets when its last client leaves, which drops a program that is just connecting.
+    const server = spawn("Xvfb", ["-displayfd", "3", "-screen", "0", "1600x1000x24", "-nolisten", "tcp", "-noreset"], {
         stdio: ["ignore", "ignore", "ignore", "pipe"],
     });
     onCleanUp(async () => server.kill());

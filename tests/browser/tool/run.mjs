@@ -19,8 +19,8 @@ function windowsNamed(title) {
     return found.stdout.split("\n").filter(Boolean);
 }
 
-async function seesThreePlayersIn(title) {
-    await until(`three windows named ${title}`, () => windowsNamed(title).length === 3);
+async function seesThreePlayersIn(title, tool) {
+    await until(`three windows named ${title}`, () => windowsNamed(title).length === 3, () => tool.errors);
     for (const window of windowsNamed(title)) {
         for (const color of COLORS) await sees(window, `all players in ${title}`, color);
     }
@@ -34,12 +34,12 @@ test("three windows play together, move to a new build when a file is saved, and
     process.env.LP_NUM_THREADS = "0";
     const [program, ...words] = process.env.QUORUM_RUN.trim().split(" ");
     const tool = new Program(program, words);
-    await seesThreePlayersIn("coins");
+    await seesThreePlayersIn("coins", tool);
 
     const source = readFileSync("src/main.rs", "utf8");
     onCleanUp(() => writeFileSync("src/main.rs", source));
     writeFileSync("src/main.rs", source.replace('env!("CARGO_PKG_NAME")', '"gems"'));
-    await seesThreePlayersIn("gems");
+    await seesThreePlayersIn("gems", tool);
 
     await tool.kill("SIGINT");
     assert.deepEqual(windowsNamed("gems"), []);
