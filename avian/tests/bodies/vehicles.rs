@@ -93,6 +93,18 @@ fn everybody_sees_a_hero_in_the_same_place_on_a_friends_truck() {
 }
 
 #[test]
+fn a_hero_is_not_swung_around_a_truck_that_tips_over() {
+    let (mut party, [_, bob, cleo]) = trio(game);
+    build(&mut party, &[(bob, Loose, 0.0, 0.0), (cleo, Hero, -1.5, 1.0)]);
+    drive(&mut party, bob);
+    assert!(party.thing(cleo, HERO).contains::<RelativeTo>());
+    let floating = (CollisionLayers::NONE, GravityScale(0.0), LockedAxes::new());
+    party.thing(bob, TRUCK).insert((floating, AngularVelocity(Vec3::Z * 2.0)));
+    party.run_for(ms(400));
+    assert!(!party.thing(cleo, HERO).contains::<RelativeTo>());
+}
+
+#[test]
 fn a_kinematic_hero_stays_kinematic_and_blocks_no_road_while_it_is_away() {
     let (mut party, [_, bob, cleo]) = trio(|app| {
         game(app);

@@ -128,6 +128,12 @@ fn play(seed: u64) -> usize {
     game.hand_overs
 }
 
+/// In this match, a hero jumps off a friend's crate as that topples.
+#[test]
+fn a_tumbling_crate_swings_no_hero_into_the_floor() {
+    play(7);
+}
+
 #[test]
 fn bodies_stay_in_the_level_with_one_owner_and_rest_in_the_same_places() {
     let hand_overs: Vec<_> = seeds::seeds("COOP_SEEDS", 3).map(play).collect();
