@@ -86,9 +86,6 @@ impl ConsensusWorld {
         let fetch_bytes_min = options.config.fetch_bytes_min.min(FETCH_BYTES_MIN);
         let config = Config { fetch_bytes_min, ..options.config };
         let mut node = Node::new(identity.node(), config, seed, durable, now);
-        if node.membership().members.is_empty() {
-            sessions.start_as_newcomer();
-        }
         #[cfg(feature = "playtest")]
         node.set_branch_mutant(options.mutant);
         let damaged = || StorageError::Damaged { path: "this store".into(), damage: Damage::Value { what: "shelf" } };
@@ -111,6 +108,10 @@ impl ConsensusWorld {
         let (stored, outbox) = ((node.commit(), node.last()), branches.start(now, &mut node, options.go_on));
         if branches.has_rule(&node) {
             sessions.expect_branches();
+        }
+        // A member that has crashed during a move may have no log either, but it can go on from its former branch.
+        if node.membership().members.is_empty() && branches.shelf.record().fallback.is_none() {
+            sessions.start_as_newcomer();
         }
         let history = announce_store(&bridge, &identity, stored, outbox, &branches);
         let mut reporter = Reporter::new(options.reports);

@@ -40,6 +40,9 @@ impl PeerSessions {
     pub fn set_invitation(&mut self, invitation: &Invitation) {
         self.credentials.set_invitation(invitation);
         let has_new_keys = self.authority.adopt_keys(invitation.keys());
+        if has_new_keys {
+            self.refused_at = None;
+        }
         for link in self.links() {
             let transcript = self.connections[&link].theirs.as_ref().map(|theirs| &theirs.transcript);
             if let Some(proof) = transcript.map(|transcript| self.credentials.prove(transcript)) {
@@ -88,12 +91,15 @@ impl PeerSessions {
         self.started_as_newcomer = true;
     }
 
+    fn is_newcomer(&self) -> bool {
+        self.started_as_newcomer && !self.authority.has_membership()
+    }
+
     /// Returns a random nonce, whose end says what this build supports and whether this node is a newcomer.
     pub(super) fn next_nonce(&mut self) -> [u8; 16] {
-        let is_newcomer = self.started_as_newcomer && !self.authority.has_membership();
         let mut nonce = [0; 16];
         self.nonces.fill(&mut nonce);
-        nonce[NEWCOMER_BYTE] = (nonce[NEWCOMER_BYTE] & !1) | u8::from(is_newcomer);
+        nonce[NEWCOMER_BYTE] = (nonce[NEWCOMER_BYTE] & !1) | u8::from(self.is_newcomer());
         nonce[NEWCOMER_BYTE + 1..].copy_from_slice(KNOWS_BRANCHES);
         nonce
     }
@@ -191,6 +197,14 @@ impl PeerSessions {
         connection.proof_due = connection.proof_due.min(now + PROOF_GRACE);
         if connection.proven.is_some() {
             self.end_uninvited(link);
+        }
+    }
+
+    /// Counts a peer's newer invitation as a refusal. Nobody refuses a node that has been admitted. But if it has quit
+    /// before the log arrived, it knows no member that it could trust.
+    pub(super) fn note_epoch(&mut self, now: Moment, epoch: u32) {
+        if self.is_newcomer() && epoch > self.authority.keys().epoch {
+            self.refused_at.get_or_insert(now);
         }
     }
 

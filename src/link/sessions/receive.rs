@@ -158,7 +158,7 @@ impl PeerSessions {
             Ok(true) if connection.refused_invitation => self.end_uninvited(link),
             Ok(true) if was_proven => self.announce(link),
             Ok(true) => self.accept(now, link),
-            Ok(false) => {}
+            Ok(false) => self.note_epoch(now, proof.epoch),
             Err(reason) => self.refuse(link, reason),
         }
     }

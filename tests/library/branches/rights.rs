@@ -20,6 +20,21 @@ fn a_viewer_founds_no_branch_and_follows_the_next_one() {
 }
 
 #[test]
+fn a_member_that_has_never_stored_the_log_learns_that_its_link_is_old() {
+    let mut lab = Lab::new(1, board());
+    let [owner] = lab.gather();
+    let newcomer = lab.invite(owner);
+    lab.until(5, |lab| lab.node(owner, |node| node.membership().members.len()) == 2);
+    assert_eq!(lab.node(newcomer, |node| node.last()), LogIndex(0));
+    lab.kill(newcomer);
+    lab.room(owner).renew_invitation().unwrap();
+    lab.wait(1);
+    lab.restart(newcomer);
+    lab.wait(12);
+    lab.assert_knows_it_is_outside(newcomer);
+}
+
+#[test]
 fn only_owners_remove_and_renew_but_an_editor_can_continue_as_a_new_room() {
     let mut lab = Lab::new(2, board());
     let [owner, editor, other] = lab.gather();
