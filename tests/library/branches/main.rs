@@ -6,6 +6,7 @@ mod lab;
 mod referee;
 
 mod carrying;
+mod gaps;
 mod limits;
 mod rights;
 mod schedules;

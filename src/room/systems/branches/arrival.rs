@@ -213,7 +213,8 @@ impl BranchingItem<'_, '_> {
     /// Returns the commands that can't be carried yet.
     fn waiting(&self, summary: &Summary) -> KeptIds {
         let Some(ledger) = self.node.0.ledger() else { return KeptIds::default() };
-        self.branches.formers.waiting(ledger, &self.branches.carrier.journal, summary)
+        let membership = self.node.0.committed_membership().1;
+        self.branches.formers.waiting(ledger, membership, &self.branches.carrier.journal, summary)
     }
 
     /// Returns the former worlds in which work of this player has to wait, unless they are copies already.

@@ -11,6 +11,8 @@ use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, time::Duration};
 
 const ASK_INTERVAL: Duration = Duration::from_millis(500);
+/// How many questions after a snapshot go to the leader, at half that interval. Often, nobody else has the commands.
+const LEADER_ASKS: usize = 3;
 /// How long a download may take, and how long its blob is lent.
 const PATIENCE: Duration = Duration::from_secs(60);
 /// The number of ranges that fit into a notice.
@@ -32,6 +34,7 @@ pub struct Backfill {
     bytes_left: usize,
     /// Chooses the peer and the ranges of the next question.
     asks: usize,
+    leader_asks_left: usize,
     next_ask: Moment,
     download: Option<Download>,
     /// When each lent answer is withdrawn, and when each peer gets its next one.
@@ -81,7 +84,11 @@ impl BranchingItem<'_, '_> {
         backfill.snapshot = Some(snapshot.position);
         backfill.bytes_left = if journaled.is_empty() { NEWCOMER_BYTES_MAX } else { BYTES_MAX };
         let decided = snapshot.ledger().map(Ledger::ids).unwrap_or_default();
-        backfill.wanted = decided.without(journaled).without(&backfill.skipped);
+        let wanted = decided.without(journaled).without(&backfill.skipped);
+        if !wanted.without(&backfill.wanted).is_empty() {
+            backfill.leader_asks_left = LEADER_ASKS;
+        }
+        backfill.wanted = wanted;
     }
 
     fn ask_for_commands(&mut self, now: Moment) {
@@ -95,9 +102,14 @@ impl BranchingItem<'_, '_> {
         let ranges = backfill.wanted.ranges();
         let first = round * RANGES_MAX % ranges.len();
         let ids = ranges.cycle().skip(first).take(RANGES_MAX).collect();
-        let _ = sessions.send(editors[backfill.asks % editors.len()], Notice::AskForJournal(ids).payload());
+        let (peer, interval) = match self.node.0.leader() {
+            Some(leader) if backfill.leader_asks_left > 0 && editors.contains(&leader) => (leader, ASK_INTERVAL / 2),
+            _ => (editors[backfill.asks % editors.len()], ASK_INTERVAL),
+        };
+        let _ = sessions.send(peer, Notice::AskForJournal(ids).payload());
         backfill.asks += 1;
-        backfill.next_ask = now + ASK_INTERVAL;
+        backfill.leader_asks_left = backfill.leader_asks_left.saturating_sub(1);
+        backfill.next_ask = now + interval;
     }
 
     fn lend_commands(&mut self, now: Moment, peer: NodeId, wanted: &KeptIds) {
@@ -108,7 +120,7 @@ impl BranchingItem<'_, '_> {
         if ids.is_empty() || backfill.next_answers.contains_key(&peer) {
             return;
         }
-        backfill.next_answers.insert(peer, now + ASK_INTERVAL / 2);
+        backfill.next_answers.insert(peer, now + ASK_INTERVAL / 4);
         let commands =
             branches.carrier.journal.commands().filter(|kept| ids.contains(kept.id())).map(Kept::seal).collect();
         let bytes = Bytes::from(wire::encode(&Answer { ids, commands }).expect("numbers and bytes always encode"));

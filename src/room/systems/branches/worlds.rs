@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     blobs::BlobKey,
-    raft::{Kept, KeptIds, Ledger},
+    raft::{Kept, KeptIds, Ledger, Membership, NodeId},
     room::{RoomSave, Summary},
     wire::Tally,
 };
@@ -64,6 +64,12 @@ impl FormerWorld {
 
     pub fn accepted(&self) -> KeptIds {
         self.decided.without(&self.rejected)
+    }
+
+    /// Returns whether a room with these members is known to refuse an author's commands from this world.
+    fn is_shut_out(&self, author: NodeId, membership: &Membership) -> bool {
+        let has_old_links = self.log.as_ref().is_some_and(|log| log.invitations.epoch < membership.invitations.epoch);
+        has_old_links && !membership.may_edit(author)
     }
 
     /// Compares this world with one that has this ledger, and these verdicts on all commands in it.
@@ -140,8 +146,9 @@ impl Worlds {
     }
 
     /// Returns the commands that have to wait. A world is carried whole or not at all, because any of its commands may
-    /// build on one that this node doesn't have, or that somebody's build doesn't know.
-    pub fn waiting(&self, ledger: &Ledger, journal: &Journal, summary: &Summary) -> KeptIds {
+    /// build on one that this node doesn't have, or that somebody's build doesn't know. It doesn't wait for commands that
+    /// the room would refuse anyway.
+    pub fn waiting(&self, ledger: &Ledger, membership: &Membership, journal: &Journal, summary: &Summary) -> KeptIds {
         if self.is_empty() {
             return KeptIds::default();
         }
@@ -151,7 +158,8 @@ impl Worlds {
         let mut waiting = KeptIds::default();
         let mut ready = KeptIds::default();
         for world in self.all.values() {
-            let is_whole = world.decided.lasting().without(&world.rejected).without(&available).is_empty();
+            let lacking = world.decided.lasting().without(&world.rejected).without(&available);
+            let is_whole = lacking.ranges().all(|range| world.is_shut_out(range.author, membership));
             if is_whole { &mut ready } else { &mut waiting }.add(&world.decided);
         }
         waiting.without(&ready)
