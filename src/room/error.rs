@@ -205,7 +205,8 @@ pub enum StateError {
     /// This build and that of a player who was here first have the same version of a type, but with other fields.
     #[error(
         "the others play another version of the game: {name:?} has other fields or variants there; \
-         install the version that they have, and raise a type's version whenever it changes"
+         install the version that they have, or ask them to update; \
+         as the developer, raise a type's version whenever it changes"
     )]
     #[non_exhaustive]
     OtherLayout {
