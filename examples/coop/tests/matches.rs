@@ -13,7 +13,7 @@ use bevy_quorum::{
 };
 use bevy_quorum_coop::*;
 use bevy_quorum_test_support::seeds;
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, panic::catch_unwind, time::Duration};
 
 /// A hand-over needs a commit, which may have to wait for an election.
 const HAND_OVER_MAX: Duration = Duration::from_secs(2);
@@ -136,7 +136,15 @@ fn a_tumbling_crate_swings_no_hero_into_the_floor() {
 
 #[test]
 fn bodies_stay_in_the_level_with_one_owner_and_rest_in_the_same_places() {
-    let hand_overs: Vec<_> = seeds::seeds("COOP_SEEDS", 3).map(play).collect();
+    let mut hand_overs = Vec::new();
+    let mut failed = Vec::new();
+    for seed in seeds::seeds("COOP_SEEDS", 3) {
+        match catch_unwind(|| play(seed)) {
+            Ok(count) => hand_overs.push(count),
+            Err(_) => failed.push(seed),
+        }
+    }
+    assert_eq!(failed, [0; 0], "these seeds have failed");
     let quiet = hand_overs.iter().filter(|count| **count == 0).count();
     assert!(quiet <= hand_overs.len().div_ceil(100), "too many matches test no hand-over: {hand_overs:?}");
 }
