@@ -4,7 +4,10 @@ use super::{
     Stream, Streams,
     timeline::{Source, Timeline},
 };
-use crate::{raft::NodeId, replicate::Room};
+use crate::{
+    raft::{LogIndex, NodeId},
+    replicate::Room,
+};
 
 /// The time of a second interval, in which a lost sample's successor arrives, is at most this.
 const SPARE_MAX: f64 = 0.2;
@@ -24,6 +27,8 @@ pub(super) struct Paces {
     pub now: f64,
     pub delta: f64,
     pub own: Option<NodeId>,
+    /// How much of the log this app has applied.
+    pub applied: LogIndex,
     pub is_replay: bool,
     /// Whether the app has caught up with a room that is running.
     pub is_live: bool,
@@ -57,6 +62,7 @@ impl Paces {
         self.is_even = stream.weigh.is_none();
         (self.now, self.delta, self.own) = (streams.now, streams.delta, room.status().node);
         (self.is_replay, self.is_live) = (streams.is_replay, room.is_caught_up() && !streams.is_replay);
+        self.applied = room.status().applied;
         self.ticked = streams.ticks.horizon(streams.now);
         let former = self.senders.len();
         for (&node, line) in streams.lines.iter().filter(|(_, line)| line.may_edit) {

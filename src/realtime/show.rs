@@ -12,7 +12,6 @@ use super::{
     track::{Shown, Streamable, Track},
 };
 use crate::{
-    raft::LogIndex,
     replicate::{Room, SharedEntities, SharedIn, moments::Moments},
     state::{self, SharedChildOf, SharedId},
     wire::streams::{self, Entry, Frame},
@@ -70,18 +69,20 @@ pub(super) fn add_systems<T: Streamable>(app: &mut App, stream: Stream<T>) {
 /// Gives a track to the copies that need one.
 fn attach<T: Streamable>(
     of: StreamOf<T>,
-    new: Query<(Entity, Ref<T>, Option<&Owner>, SharedParent), (With<SharedIn>, Without<Track<T>>, Allow<Disabled>)>,
+    new: Query<(Entity, Ref<T>, Option<&Owner>, SharedParent, &SharedIn), (Without<Track<T>>, Allow<Disabled>)>,
+    rooms: Query<&Room>,
     owned: Query<Entity, (With<T>, With<Owner>, Without<Track<T>>, Allow<Disabled>)>,
     logged: Query<&Logged<T>, (Without<Mine>, Allow<Disabled>)>,
     former: Query<Entity, (With<Track<T>>, Without<T>, Allow<Disabled>)>,
     mut commands: Commands,
 ) {
     former.iter().for_each(|copy| _ = commands.entity(copy).try_remove::<Track<T>>());
-    let attach = |(copy, value, owner, parent): (Entity, Ref<T>, Option<&Owner>, SharedParentItem)| {
+    let attach = |(copy, value, owner, parent, room): (Entity, Ref<T>, Option<&Owner>, SharedParentItem, &SharedIn)| {
         let (stream, _, key) = of.get();
         let tick = of.registry.tick_interval().filter(|_| owner.is_none());
         let interval = tick.map_or(stream.interval, |tick| tick.as_secs_f64());
         let mut track = Track::new(&value, owner, key, interval, parent.get());
+        track.logged_at = rooms.get(room.0).ok().map(|room| room.status().applied);
         if let Some(Logged(logged)) = logged.get(copy).ok().filter(|logged| !stream.packs_alike(&logged.0, &value)) {
             track.committed = logged.clone();
             track.jump_to_committed();
@@ -104,7 +105,7 @@ fn show<T: Streamable>(
     for (entity, room, mut streams, by_id, moments) in &mut rooms {
         let Incoming { mut paces, mut waiting } = std::mem::take(of_stream(&mut streams.incoming, number));
         paces.begin_frame(room, &streams, stream, number);
-        let receiver = Receiver { stream, key, by_id, moments, paces: &paces, applied: room.status().applied };
+        let receiver = Receiver { stream, key, by_id, moments, paces: &paces };
         waiting.retain(|(arrived, inbound, entry)| {
             let entry = Entry { value: &inbound.entries, ..*entry };
             paces.now < arrived + WAIT_MAX
@@ -132,7 +133,7 @@ fn show<T: Streamable>(
                 let (track, copy) = (track.bypass_change_detection(), &mut Shown { value, parent, is_mine });
                 owner.into_iter().for_each(|owner| track.follow_owner(&owner, key, copy));
                 track.show(stream, &mut paces, copy);
-                let is_idle = if is_mine { track.has_sent } else { track.news.is_none() && track.is_settled() };
+                let is_idle = if is_mine { track.has_sent } else { !track.may_be_behind_log() && track.is_settled() };
                 track.idles_as = is_idle.then_some((parent, is_mine));
             }
         });
@@ -153,7 +154,6 @@ struct Receiver<'a, T> {
     by_id: &'a SharedEntities,
     moments: &'a Moments,
     paces: &'a Paces,
-    applied: LogIndex,
 }
 
 impl<T: Streamable> Receiver<'_, T> {
@@ -167,7 +167,7 @@ impl<T: Streamable> Receiver<'_, T> {
     fn pass(&self, inbound: &Inbound, entry: Entry, copies: &mut Copies<T>) -> Passed {
         let Inbound { source, batch, is_checkpoint, .. } = *inbound;
         let applied = if entry.note.is_early { PREDICTED } else { batch.applied };
-        let undecided = if applied > self.applied { Passed::Later } else { Passed::Done };
+        let undecided = if applied > self.paces.applied { Passed::Later } else { Passed::Done };
         let find = |id| self.moments.copy(self.by_id, source.map(|source| source.node), SharedId(id));
         let Some((value, mut track, owner, parent, is_mine, _)) =
             find(entry.id).and_then(|copy| copies.get_mut(copy).ok())
@@ -178,6 +178,9 @@ impl<T: Streamable> Receiver<'_, T> {
         owner.filter(Ref::is_changed).into_iter().for_each(|owner| track.follow_owner(&owner, self.key, copy));
         if !track.accepts(source, applied) {
             return undecided;
+        }
+        if is_checkpoint || track.logged_at <= Some(batch.applied) {
+            track.logged_at = None;
         }
         if is_checkpoint {
             track.news = None;

@@ -14,7 +14,7 @@ use crate::{
 };
 use bevy_ecs::{change_detection::Tick, component::Mutable, prelude::*};
 
-/// After this many seconds without a sample, a copy shows a new committed value.
+/// After this many seconds without a sample, a copy that may be behind the log shows the committed value.
 const QUIET: f64 = 1.5;
 
 /// A component that can be streamed.
@@ -28,6 +28,8 @@ pub(super) struct Track<T: Streamable> {
     /// The value in the log, and what has changed it, if nothing has been done about that yet.
     pub committed: T,
     pub news: Option<Cause>,
+    /// How much of the log this app had applied when the copy got the log's value, until a sample is known to be newer.
+    pub logged_at: Option<LogIndex>,
     /// The committed owner, and how much of the log it must have applied.
     pub owner: Option<NodeId>,
     valid_from: LogIndex,
@@ -81,6 +83,7 @@ impl<T: Streamable> Track<T> {
         Self {
             committed: T::clone(value),
             news: None,
+            logged_at: None,
             owner: owner.filter(|owner| !owner.is_predicted()).map(Owner::node),
             valid_from: owner.map(|owner| owner.valid_from(key)).unwrap_or_default(),
             handed_over: owner.map(Owner::handed_over).unwrap_or_default(),
@@ -292,7 +295,8 @@ impl<T: Streamable> Track<T> {
             self.undo_overwriting(stream, &mut copy.value);
         }
         self.has_sent &= self.owner == paces.own;
-        if self.news.is_some() && !self.was_mine && !self.has_sent && paces.now >= self.heard_at + QUIET {
+        if self.may_be_behind_log() && !self.was_mine && !self.has_sent && paces.now >= self.heard_at + QUIET {
+            self.logged_at = Some(paces.applied);
             if paces.is_live && !copy.is_mine {
                 self.fade_to_committed(copy);
             } else {
@@ -329,6 +333,12 @@ impl<T: Streamable> Track<T> {
         }
         self.shown = value;
         true
+    }
+
+    /// Returns whether the log has a value that the copy hasn't shown, or one that may be newer than all of its samples.
+    #[inline]
+    pub fn may_be_behind_log(&self) -> bool {
+        self.news.is_some() || (self.logged_at.is_some() && self.timeline.source().is_some())
     }
 
     /// Returns whether the copy shows the end of its timeline.

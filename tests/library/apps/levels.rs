@@ -107,6 +107,26 @@ fn a_slow_loader_is_awaited_and_keeps_its_things_but_not_for_ever() {
     }
 }
 
+/// The first samples of a predicted take wait for their entity, unlike the later ones and the checkpoint.
+#[test]
+fn a_thing_that_is_pushed_while_a_newcomer_loads_ends_in_the_same_place_for_it() {
+    let (mut party, [_, pusher, _]) = trio(game);
+    let newcomer = party.join();
+    party.world(newcomer).insert_resource(Files(3, u32::MAX));
+    party.run_for(ms(1_500));
+
+    party.propose(pusher, Guess(Do::Take(1)));
+    party.run_for(ms(300));
+    party.thing(pusher, 1).remove::<Glide>();
+    party.run_for(ms(600));
+    party.world(newcomer).insert_resource(Files(3, 0));
+    party.run_for(ms(3_000));
+
+    let end = party.at(pusher, 1);
+    let shown = party.at(newcomer, 1);
+    assert!(end.x > 2.0 && shown.distance(end) < 0.1, "{shown} instead of {end}");
+}
+
 #[test]
 fn a_player_with_another_file_is_told_and_gets_the_rooms_entities() {
     let (mut party, guests @ [ada, bob, _]) = trio(game);
