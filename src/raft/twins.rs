@@ -49,7 +49,6 @@ impl Node {
     pub(super) fn remind_leader(&mut self, leader: NodeId, commit: LogPosition, sent: Moment) {
         let is_left_out = self.holds_commands()
             && matches!(&self.role, RoleState::Follower(following) if following.acknowledged == LogIndex(0) && following.unanswered.is_none())
-            && self.last() > LogIndex(0)
             && commit.index > self.commit
             && self.incoming.is_none();
         if is_left_out && self.now >= *self.twins.next_reminder.get_or_insert(self.now + REMINDER_INTERVAL) {

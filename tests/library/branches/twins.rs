@@ -116,6 +116,31 @@ fn commands_that_were_waiting_in_a_backup_count_once() {
     }
 }
 
+/// Until they know the room's rule, both number their commands from one.
+#[test]
+fn a_backup_from_before_the_first_contact_loses_no_command_to_its_original() {
+    for mut lab in every_kind_of_room() {
+        let [ada, _] = lab.gather();
+        let newcomer = lab.invite(ada);
+        lab.cut(&[newcomer]);
+        lab.wait(1);
+        let backup = lab.disk(newcomer).backup();
+        lab.write(newcomer, 1..=3);
+        lab.meet();
+
+        let restored = lab.resume(backup);
+        lab.cut(&[newcomer]);
+        lab.write(restored, 4..=8);
+        for number in 9..=20 {
+            lab.step();
+            lab.write(restored, [number]);
+        }
+        lab.until(10, |lab| lab.numbers(restored).len() == 20);
+        assert_eq!(lab.meet(), Vec::from_iter(1..=20));
+        assert_eq!(lab.told(restored).outcomes.len(), 17);
+    }
+}
+
 #[test]
 fn without_the_rule_a_copy_of_a_sole_voter_says_so_and_keeps_what_it_has() {
     let mut lab = Lab::with(2, Config::default(), |room| room);

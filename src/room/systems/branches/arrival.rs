@@ -169,6 +169,7 @@ impl BranchingItem<'_, '_> {
                 branches.carrier.journal.add_stretch(stretch, LogIndex(0), node.commit(), &mut branches.shelf);
             }
         }
+        branches.carrier.keep_taken_along(node, &mut branches.shelf);
         branches.carrier.follow(node, &mut self.effects.updates, &mut branches.shelf);
         if branches.arrival.has_arrived {
             self.report_carried();

@@ -36,6 +36,9 @@ pub struct Carrier {
     backlog: Option<VecDeque<Kept>>,
     /// The commands that wait for earlier ones, or for their authors' permission.
     stuck: Vec<Kept>,
+    /// The commands that a twin takes along to its new id. They enter the journal only after the store has got the new key,
+    /// because a crash could otherwise leave them under both ids.
+    taken_along: Vec<Kept>,
     /// The commands whose outcomes the app waits for.
     awaited: BTreeSet<KeptId>,
     /// Those that it has got back since the last move.
@@ -58,6 +61,7 @@ impl Carrier {
             sent: VecDeque::new(),
             backlog,
             stuck: Vec::new(),
+            taken_along: Vec::new(),
             awaited: BTreeSet::new(),
             repeated: KeptIds::default(),
             ending: None,
@@ -181,9 +185,40 @@ impl Carrier {
         ids.ranges().filter(|range| self.is_own(range.author) && is_in_sequence(range.first)).collect()
     }
 
+    /// Sets aside the unsent commands from before this node knew the rule, and all that follow them. They aren't in a random
+    /// run, so its twin may have used their serials.
+    pub fn take_along(&mut self, last_sent: Serial) {
+        for (serial, kept) in std::mem::take(&mut self.sent) {
+            let is_unsent = serial > last_sent && !kept.is_carried;
+            if is_unsent && (kept.serial.run() == 0 || !self.taken_along.is_empty()) {
+                self.taken_along.push(kept);
+            } else {
+                self.sent.push_back((serial, kept));
+            }
+        }
+    }
+
+    /// Gives this node's next commands another author, and also those that it [takes along](Self::take_along).
     pub fn change_author(&mut self, author: NodeId) {
+        let taken: BTreeSet<KeptId> = self.taken_along.iter().map(Kept::id).collect();
+        let rename = |id: KeptId| if taken.contains(&id) { (author, id.1) } else { id };
+        for kept in &mut self.taken_along {
+            kept.author = author;
+            kept.after = kept.after.map(rename);
+        }
+        self.awaited = self.awaited.iter().copied().map(rename).collect();
+        self.last = self.last.map(rename);
         self.selves.push(author);
         self.end_run();
+    }
+
+    /// Journals the commands that this node has taken along, once it runs under its new id.
+    pub fn keep_taken_along(&mut self, node: &Node, shelf: &mut Shelf) {
+        if node.has_twin() || self.taken_along.is_empty() {
+            return;
+        }
+        self.journal.add(std::mem::take(&mut self.taken_along), shelf);
+        self.backlog = None;
     }
 
     /// Puts the outbox's kept commands into the journal, because the node leaves its branch. Returns the

@@ -58,6 +58,7 @@ impl BranchingItem<'_, '_> {
         let (key, doubtful) = (SigningKey::from_bytes(&random_bytes()), self.node.0.last_sent());
         let durable = if has_rule {
             let rule = self.branches.rule().unwrap_or_default();
+            self.branches.carrier.take_along(doubtful);
             let Some(last_serial) = self.give_up_log(now, rule) else { return };
             Durable { last_serial, ..Durable::default() }
         } else {
@@ -67,12 +68,12 @@ impl BranchingItem<'_, '_> {
         let branches = &mut *self.branches;
         let former = std::mem::replace(&mut branches.key, key.clone());
         tracing::warn!("this store is a copy or a backup of member {}'s; going on as {}", id_of(&former), id_of(&key));
+        branches.carrier.change_author(id_of(&key));
         branches.shelf.update(|record| {
             record.keys.insert(0, former.to_bytes());
             record.keys.truncate(KEYS_MAX);
             (record.doubtful, record.predecessor) = (doubtful, branches.carrier.last);
         });
-        branches.carrier.change_author(id_of(&key));
         branches.replacement = Some(Replacement { durable, key: Some(key), rejoin: None });
     }
 
