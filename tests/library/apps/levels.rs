@@ -128,6 +128,29 @@ fn a_thing_that_is_pushed_while_a_newcomer_loads_ends_in_the_same_place_for_it()
 }
 
 #[test]
+fn a_sample_of_that_push_that_arrives_seconds_late_leaves_the_thing_in_its_place() {
+    let (mut party, [_, pusher, _]) = trio(game);
+    let newcomer = party.join();
+    party.world(newcomer).insert_resource(Files(3, u32::MAX));
+    party.run_for(ms(1_500));
+
+    party.propose(pusher, Guess(Do::Take(1)));
+    party.run_for(ms(150));
+    party.set_conditions_between(pusher, newcomer, Conditions::round_trip(ms(6_000)));
+    party.run_for(ms(60));
+    party.set_conditions_between(pusher, newcomer, Conditions::default());
+    party.run_for(ms(90));
+    party.thing(pusher, 1).remove::<Glide>();
+    party.run_for(ms(600));
+    party.world(newcomer).insert_resource(Files(3, 0));
+    party.run_for(ms(5_000));
+
+    let end = party.at(pusher, 1);
+    let shown = party.at(newcomer, 1);
+    assert!(end.x > 2.0 && shown.distance(end) < 0.1, "{shown} instead of {end}");
+}
+
+#[test]
 fn a_player_with_another_file_is_told_and_gets_the_rooms_entities() {
     let (mut party, guests @ [ada, bob, _]) = trio(game);
     party.world(bob).insert_resource(Files(2, 30));
