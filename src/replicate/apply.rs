@@ -221,6 +221,7 @@ fn apply_update(world: &mut World, room: Entity, update: Update) {
         Update::Accepted { ticket, serial } => {
             with_pending(world, room, |pending| pending.accept(Proposal(ticket), serial));
         }
+        Update::Renumbered(changes) => _ = with_pending(world, room, |pending| pending.renumber(&changes)),
         Update::NotAccepted { ticket, reason } => settle(world, room, Proposal(ticket), Outcome::NotAccepted(reason)),
         Update::ReadNotAccepted { ticket, reason } => finish_read(world, room, Read(ticket), Err(reason.into())),
         Update::BlobLoaded { blob, bytes } => world.trigger(BlobLoaded { room, blob, bytes }),

@@ -1,7 +1,7 @@
 //! This process's unfinished proposals and reads.
 
 use super::{Proposal, Read, withheld::Withheld};
-use crate::raft::Serial;
+use crate::{raft::Serial, room::Renumbering};
 use bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -113,6 +113,14 @@ impl Pending {
     /// Records that the proposal is in the outbox, under this serial.
     pub fn accept(&mut self, proposal: Proposal, serial: Serial) {
         self.by_serial.insert(serial, proposal);
+    }
+
+    pub fn renumber(&mut self, changes: &[Renumbering]) {
+        for change in changes {
+            if let Some(proposal) = self.by_serial.remove(&change.former) {
+                self.accept(proposal, change.serial);
+            }
+        }
     }
 
     pub fn serial_of(&self, proposal: Proposal) -> Option<Serial> {

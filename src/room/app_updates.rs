@@ -57,6 +57,8 @@ pub(crate) enum Update {
         ticket: Ticket,
         serial: Serial,
     },
+    /// Accepted proposals have got other serials, because the room has turned out to go on.
+    Renumbered(Vec<Renumbering>),
     /// A proposal never entered the outbox.
     NotAccepted {
         ticket: Ticket,
@@ -92,6 +94,12 @@ pub(crate) enum Update {
     Snapshotted(Option<StateError>),
     Failed(RoomError),
     Closed,
+}
+
+/// A proposal's new serial, and the one under which it was accepted.
+pub(crate) struct Renumbering {
+    pub former: Serial,
+    pub serial: Serial,
 }
 
 /// Something that the state machine processes in log order.

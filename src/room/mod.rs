@@ -31,7 +31,7 @@ mod transport;
 #[cfg(feature = "webrtc")]
 pub(crate) mod watcher;
 
-pub(crate) use app_updates::{Horizon, LogUpdate, Rejoin, Ticket, Update};
+pub(crate) use app_updates::{Horizon, LogUpdate, Rejoin, Renumbering, Ticket, Update};
 pub(crate) use bridge::*;
 pub use connection::Connection;
 pub use consensus_world::ConsensusWorld;

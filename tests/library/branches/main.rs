@@ -6,6 +6,7 @@ mod lab;
 mod referee;
 
 mod carrying;
+mod early_backups;
 mod gaps;
 mod limits;
 mod rights;

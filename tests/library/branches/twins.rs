@@ -116,7 +116,7 @@ fn commands_that_were_waiting_in_a_backup_count_once() {
     }
 }
 
-/// Until they know the room's rule, both number their commands from one.
+/// Both outboxes number their commands from one.
 #[test]
 fn a_backup_from_before_the_first_contact_loses_no_command_to_its_original() {
     for mut lab in every_kind_of_room() {

@@ -4,7 +4,7 @@ use crate::lab::*;
 use std::{cell::Cell, rc::Rc};
 
 /// Returns a lab whose apps start with the rule that is in the cell.
-fn strict(seed: u64, config: Config) -> (Lab, Rc<Cell<Option<GoOn>>>) {
+pub fn strict(seed: u64, config: Config) -> (Lab, Rc<Cell<Option<GoOn>>>) {
     let rule = Rc::new(Cell::new(None));
     let read = rule.clone();
     (Lab::with(seed, config, move |room| read.get().into_iter().fold(room, Room::go_on)), rule)

@@ -62,6 +62,9 @@ pub fn carry(clock: Res<Clock>, mut rooms: Query<Branching>) {
             clock.waker.wake_by_ref();
         }
         let branches = &mut *room.branches;
+        if !branches.carrier.renumbered.is_empty() {
+            room.bridge.0.shared.notify(Update::Renumbered(std::mem::take(&mut branches.carrier.renumbered)));
+        }
         if std::mem::take(&mut branches.formers.has_news) {
             room.blobs.lock().transfers.pinned = branches.formers.blobs();
             room.bridge.0.shared.notify(Update::Copies(branches.formers.copies(&branches.shelf)));
@@ -169,7 +172,6 @@ impl BranchingItem<'_, '_> {
                 branches.carrier.journal.add_stretch(stretch, LogIndex(0), node.commit(), &mut branches.shelf);
             }
         }
-        branches.carrier.keep_taken_along(node, &mut branches.shelf);
         branches.carrier.follow(node, &mut self.effects.updates, &mut branches.shelf);
         if branches.arrival.has_arrived {
             self.report_carried();
@@ -234,7 +236,8 @@ impl BranchingItem<'_, '_> {
     fn plan(&mut self, rule: Rule, summary: &Summary, waiting: &KeptIds) {
         let (node, branches, updates) = (&self.node.0, &mut *self.branches, &mut self.effects.updates);
         let Some(ledger) = node.ledger() else { return };
-        let Plan { ledger, repeated, carried } = branches.carrier.plan(node, ledger, rule, waiting, updates);
+        let reserved = &branches.shelf.reserved_ids;
+        let Plan { ledger, repeated, carried } = branches.carrier.plan(node, ledger, rule, waiting, reserved, updates);
         let Some((world, former)) = branches.formers.fallback(&branches.shelf) else {
             return updates.extend((!repeated.is_empty()).then_some(LogUpdate::Repeated(repeated)));
         };

@@ -5,11 +5,12 @@
 
 use super::{
     journal::{Journal, kept_in},
+    reserved::ReservedIds,
     shelf::Shelf,
 };
 use crate::{
     raft::{Dice, Kept, KeptId, KeptIds, Ledger, Moment, Node, NodeId, NotAccepted, Rule, Serial, Verdict},
-    room::LogUpdate,
+    room::{LogUpdate, Renumbering},
     wire::{Expiring, Merged, Worth, is_kept},
 };
 use bytes::Bytes;
@@ -36,13 +37,12 @@ pub struct Carrier {
     backlog: Option<VecDeque<Kept>>,
     /// The commands that wait for earlier ones, or for their authors' permission.
     stuck: Vec<Kept>,
-    /// The commands that a twin takes along to its new id. They enter the journal only after the store has got the new key,
-    /// because a crash could otherwise leave them under both ids.
-    taken_along: Vec<Kept>,
     /// The commands whose outcomes the app waits for.
     awaited: BTreeSet<KeptId>,
     /// Those that it has got back since the last move.
     repeated: KeptIds,
+    /// The commands that have got their reserved ids, until the app has been told.
+    pub renumbered: Vec<Renumbering>,
     /// What follows the backlog.
     pub ending: Option<Merged>,
 }
@@ -61,15 +61,15 @@ impl Carrier {
             sent: VecDeque::new(),
             backlog,
             stuck: Vec::new(),
-            taken_along: Vec::new(),
             awaited: BTreeSet::new(),
             repeated: KeptIds::default(),
+            renumbered: Vec::new(),
             ending: None,
         }
     }
 
     /// Finds this node's last kept command in its store, which its next one follows.
-    pub fn resume(&mut self, node: &mut Node) {
+    pub fn resume(&mut self, node: &mut Node, reserved: &ReservedIds) {
         let logged = kept_in(node.entries(), node.commit(), 0);
         let is_own = |kept: &&Kept| kept.author == node.id() && is_in_sequence(kept.serial);
         let own: Vec<_> = self.journal.commands().chain(&logged).filter(is_own).collect();
@@ -77,16 +77,16 @@ impl Carrier {
         let before = |kept: &&Kept| kept.after.unwrap_or((kept.author, Serial(kept.serial.0.wrapping_sub(1))));
         let followed: BTreeSet<_> = own.iter().map(before).collect();
         self.last = own.iter().map(|kept| kept.id()).rfind(|id| !followed.contains(id)).or(self.last);
-        self.adopt_outbox(node, &followed);
+        self.adopt_outbox(node, &followed, reserved);
     }
 
     /// Looks after the kept commands in the outbox. Those from before the rule get their headers here.
-    fn adopt_outbox(&mut self, node: &mut Node, followed: &BTreeSet<KeptId>) {
+    fn adopt_outbox(&mut self, node: &mut Node, followed: &BTreeSet<KeptId>, reserved: &ReservedIds) {
         let waiting: Vec<_> = node.waiting_commands().1.map(|(serial, body)| (serial, body.clone())).collect();
         for (serial, body) in waiting {
-            match Kept::open(&body) {
+            match Kept::open(&body).or_else(|| self.give_reserved_id(node, serial, &body, reserved)) {
                 Some(kept) => {
-                    if kept.author == node.id()
+                    if self.is_own(kept.author)
                         && is_in_sequence(kept.serial)
                         && !kept.is_carried
                         && !followed.contains(&kept.id())
@@ -102,6 +102,31 @@ impl Carrier {
         }
     }
 
+    /// Adds the header to a command in the outbox. Returns `None` if no id is reserved for it.
+    fn give_reserved_id(
+        &mut self,
+        node: &mut Node,
+        in_outbox: Serial,
+        body: &Bytes,
+        reserved: &ReservedIds,
+    ) -> Option<Kept> {
+        let (author, serial) = reserved.id_of(in_outbox)?;
+        let mut kept = self.new_command(author, serial, body.clone());
+        if serial.is_lasting() && serial.number() == 0 {
+            // After a restart, `last` may be a later command.
+            let before_rule = self.last.filter(|(_, last)| last.run() == 0 && *last < in_outbox);
+            kept.after = reserved.work_before(in_outbox).or(before_rule);
+        }
+        node.withdraw(in_outbox, kept.seal());
+        self.renumbered.push(Renumbering { former: in_outbox, serial });
+        Some(kept)
+    }
+
+    fn new_command(&self, author: NodeId, serial: Serial, body: Bytes) -> Kept {
+        let invitations = self.invitations;
+        Kept { author, serial, after: None, invitations, origin: None, past: None, is_carried: false, body }
+    }
+
     fn adopt(&mut self, node: &mut Node, serial: Serial, body: Bytes) {
         let kept = self.own(node, serial, body);
         node.withdraw(serial, kept.seal());
@@ -110,9 +135,7 @@ impl Carrier {
 
     fn own(&mut self, node: &Node, serial: Serial, body: Bytes) -> Kept {
         let is_first = serial.run() == 0 || serial.number() == 0;
-        let (author, invitations) = (node.id(), self.invitations);
-        let mut kept =
-            Kept { author, serial, after: None, invitations, origin: None, past: None, is_carried: false, body };
+        let mut kept = self.new_command(node.id(), serial, body);
         if is_in_sequence(kept.serial) {
             kept.after = self.last.replace(kept.id()).filter(|last| is_first && (last.1 < serial || serial.run() > 0));
         }
@@ -134,10 +157,8 @@ impl Carrier {
         body: Bytes,
         shelf: &mut Shelf,
     ) -> Result<Serial, NotAccepted> {
-        let Some(rule) = shelf.record().rule else {
-            // A newcomer learns the rule from the log.
-            return node.propose(now, body.clone()).inspect(|serial| self.adopt(node, *serial, body));
-        };
+        // A newcomer learns the rule from the log. Until then, it assumes that the room carries work.
+        let rule = shelf.record().rule.unwrap_or_default();
         node.check_proposal(&body)?;
         if self.awaited.len() >= node.config().outbox_commands_max {
             return Err(NotAccepted::OutboxFull { waiting: self.awaited.len(), blocked: node.blocked() });
@@ -179,46 +200,15 @@ impl Carrier {
         self.selves.contains(&author)
     }
 
-    /// Returns those of these commands that have a place in the order of this player's work. That includes what a newcomer
-    /// proposed before it knew the room's rule.
+    /// Returns those of these commands that have a place in the order of this player's work. That includes what it
+    /// proposed before the room had the rule.
     pub fn own_work_among(&self, ids: &KeptIds) -> KeptIds {
         ids.ranges().filter(|range| self.is_own(range.author) && is_in_sequence(range.first)).collect()
     }
 
-    /// Sets aside the unsent commands from before this node knew the rule, and all that follow them. They aren't in a random
-    /// run, so its twin may have used their serials.
-    pub fn take_along(&mut self, last_sent: Serial) {
-        for (serial, kept) in std::mem::take(&mut self.sent) {
-            let is_unsent = serial > last_sent && !kept.is_carried;
-            if is_unsent && (kept.serial.run() == 0 || !self.taken_along.is_empty()) {
-                self.taken_along.push(kept);
-            } else {
-                self.sent.push_back((serial, kept));
-            }
-        }
-    }
-
-    /// Gives this node's next commands another author, and also those that it [takes along](Self::take_along).
     pub fn change_author(&mut self, author: NodeId) {
-        let taken: BTreeSet<KeptId> = self.taken_along.iter().map(Kept::id).collect();
-        let rename = |id: KeptId| if taken.contains(&id) { (author, id.1) } else { id };
-        for kept in &mut self.taken_along {
-            kept.author = author;
-            kept.after = kept.after.map(rename);
-        }
-        self.awaited = self.awaited.iter().copied().map(rename).collect();
-        self.last = self.last.map(rename);
         self.selves.push(author);
         self.end_run();
-    }
-
-    /// Journals the commands that this node has taken along, once it runs under its new id.
-    pub fn keep_taken_along(&mut self, node: &Node, shelf: &mut Shelf) {
-        if node.has_twin() || self.taken_along.is_empty() {
-            return;
-        }
-        self.journal.add(std::mem::take(&mut self.taken_along), shelf);
-        self.backlog = None;
     }
 
     /// Puts the outbox's kept commands into the journal, because the node leaves its branch. Returns the
@@ -304,6 +294,7 @@ impl Carrier {
         ledger: &Ledger,
         rule: Rule,
         waiting: &KeptIds,
+        reserved: &ReservedIds,
         updates: &mut Vec<LogUpdate>,
     ) -> Plan {
         let (mut ledger, membership) = (ledger.clone(), node.committed_membership().1);
@@ -311,6 +302,7 @@ impl Carrier {
             let lacking = self.journal.commands().filter(|kept| !ledger.covers(kept));
             self.stuck = lacking.map(|kept| Kept { is_carried: true, ..kept.clone() }).collect();
             self.stuck.sort_by_key(|kept| (kept.past.is_none(), kept.past.map(|past| past.order())));
+            self.withdraw_doubtful(&ledger, reserved, updates);
         }
         let backlog = self.backlog.get_or_insert_default();
         self.sent.iter().map(|(_, kept)| kept).chain(&*backlog).for_each(|kept| _ = ledger.decide(kept, membership));
@@ -347,6 +339,16 @@ impl Carrier {
             (self.last, self.next) = (None, None);
         }
         Plan { ledger, repeated, carried }
+    }
+
+    /// Withdraws the commands that a twin may have sent before the room had the rule, because they would count twice.
+    fn withdraw_doubtful(&mut self, ledger: &Ledger, reserved: &ReservedIds, updates: &mut Vec<LogUpdate>) {
+        for kept in &mut self.stuck {
+            if kept.past.is_none() && reserved.may_precede_rule(kept.id(), ledger) {
+                kept.body = Expiring::expired();
+                updates.extend(self.awaited.take(&kept.id()).map(LogUpdate::unknown));
+            }
+        }
     }
 
     /// Tells the app about those of its lost commands that another node has carried.

@@ -54,7 +54,7 @@ impl Journal {
         commands.retain(|kept| new.contains(&kept.id()));
         // The new pages are stored first, so that a crash loses nothing.
         self.add_new(&commands, shelf);
-        self.edit(|page| page.extract_if(.., |kept| is_replaced(kept)).count() > 0, shelf);
+        self.remove(is_replaced, shelf);
     }
 
     /// Adds the commands that count in a part of the log, after `shared`.
@@ -88,6 +88,10 @@ impl Journal {
             true
         };
         self.edit(add_past, shelf);
+    }
+
+    pub fn remove(&mut self, is_removed: impl Fn(&Kept) -> bool, shelf: &mut Shelf) {
+        self.edit(|page| page.extract_if(.., |kept| is_removed(kept)).count() > 0, shelf);
     }
 
     /// Drops the oldest commands beyond the limit, or all of them. None of them may be needed on this branch.

@@ -10,6 +10,7 @@ mod meeting;
 mod moves;
 mod neighbours;
 mod pair;
+mod reserved;
 mod rulings;
 #[cfg(feature = "webrtc")]
 pub(super) mod saving;
@@ -136,7 +137,7 @@ impl Branches {
                 Item::Former(former) => formers.load(number, Arc::new(FormerWorld::of_log(former))),
                 Item::World(world) => formers.load(number, world),
                 Item::Patch(patch) => _ = patches.insert(number, patch),
-                Item::Record(_) | Item::Notes(_) | Item::Saving(_) | Item::Bans(_) => {}
+                Item::Record(_) | Item::Notes(_) | Item::Saving(_) | Item::Bans(_) | Item::ReservedIds(_) => {}
             }
         }
         formers.new_copies.extend(&shelf.notes().unreported);
@@ -179,11 +180,13 @@ impl Branches {
         if self.has_rule(node) && !self.shelf.notes().has_pasts {
             self.migrate(node);
         }
-        if node.term().is_branching() {
-            self.carrier.resume(node);
-        } else if node.term() > Term(0) && self.rule().is_some() {
+        self.resume_reserved_ids(node);
+        if is_before_rule(node) && self.rule().is_some() {
             // The process has ended before the first write on a branch with the rule.
             self.shelf.update(|record| (record.rule, record.fallback) = (None, None));
+        }
+        if self.has_rule(node) {
+            self.carrier.resume(node, &self.shelf.reserved_ids);
         }
         if !self.waits_for_host {
             self.found_if_sole_voter(now, node);
@@ -256,7 +259,8 @@ impl Branches {
     /// Call this before the node enters a branching term. From then on, older builds don't open its store.
     fn adopt_rule(&mut self, node: &mut Node, rule: Option<Rule>) {
         if !self.has_rule(node) {
-            self.carrier.resume(node);
+            self.confirm_reserved_ids(node);
+            self.carrier.resume(node, &self.shelf.reserved_ids);
             self.shelf.note(|notes| notes.has_pasts = true);
         }
         self.shelf.update(|record| record.rule = rule.or(record.rule));
@@ -283,6 +287,9 @@ impl Branches {
         let carries = self.rule().is_some_and(|rule| !rule.drops_commands);
         if self.has_rule(node) && Worth::of(&body) != Worth::Local && (carries || is_kept(&body)) {
             return self.carrier.propose(now, node, body, &mut self.shelf);
+        }
+        if !self.has_rule(node) && node.holds_commands() && is_kept(&body) {
+            return self.propose_with_reserved_id(now, node, body);
         }
         node.propose(now, body)
     }
@@ -376,6 +383,11 @@ impl Branches {
     pub fn deadline(&self) -> Moment {
         if self.review.1 { self.review.0 } else { Moment::NEVER }
     }
+}
+
+/// Returns whether the node knows its room, but only from a time without the rule.
+fn is_before_rule(node: &Node) -> bool {
+    node.term() > Term(0) && !node.term().is_branching()
 }
 
 fn id_of(key: &SigningKey) -> NodeId {

@@ -1,6 +1,6 @@
 //! What a node stores beside its log: two records, the pages of its journal, its former worlds, and the patches of its state.
 
-use super::{former::Former, rulings::OwnRuling, worlds::FormerWorld};
+use super::{former::Former, reserved::ReservedIds, rulings::OwnRuling, worlds::FormerWorld};
 use crate::{
     raft::{KeptId, KeptIds, MemberChange, Rule, Serial},
     room::Patch,
@@ -21,6 +21,7 @@ const NOTES: u32 = u32::MAX;
 #[cfg(feature = "webrtc")]
 const SAVING: u32 = NOTES - 1;
 const BANS: u32 = NOTES - 2;
+const RESERVED_IDS: u32 = NOTES - 3;
 /// The largest item: a branch with a full snapshot and a full log.
 const ITEM_BYTES_MAX: usize = 512 * 1024 * 1024;
 
@@ -37,6 +38,7 @@ pub enum Item {
     /// What a saved room notes about its host.
     Saving(Bytes),
     Bans(Vec<Ban>),
+    ReservedIds(ReservedIds),
 }
 
 /// What the [`Record`] of release 4 has no fields for.
@@ -88,6 +90,8 @@ pub struct Shelf {
     #[cfg_attr(not(feature = "webrtc"), allow(dead_code))]
     saving: Option<Bytes>,
     bans: Vec<Ban>,
+    /// Changes stay in memory until [`store_reserved_ids`](Self::store_reserved_ids) is called.
+    pub(super) reserved_ids: ReservedIds,
     /// Whether the store has notes, unlike those of earlier releases.
     is_adopted: bool,
     last: u32,
@@ -107,6 +111,7 @@ impl Shelf {
                 }
                 Item::Saving(notes) => shelf.saving = Some(notes),
                 Item::Bans(bans) => shelf.bans = bans,
+                Item::ReservedIds(ids) => shelf.reserved_ids = ids,
                 item => {
                     shelf.last = number;
                     items.push((number, item));
@@ -153,6 +158,12 @@ impl Shelf {
     pub fn set_bans(&mut self, bans: &[Ban]) {
         self.bans = bans.to_vec();
         self.set(BANS, &Item::Bans(bans.to_vec()));
+    }
+
+    pub(super) fn store_reserved_ids(&mut self) {
+        // Many proposals in one step need only one change.
+        self.changes.pop_if(|(number, _)| *number == RESERVED_IDS);
+        self.set(RESERVED_IDS, &Item::ReservedIds(self.reserved_ids.clone()));
     }
 
     pub fn is_adopted(&self) -> bool {

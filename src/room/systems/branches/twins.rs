@@ -2,7 +2,7 @@
 
 use super::{BranchingItem, Replacement, id_of};
 use crate::{
-    raft::{Ballot, Decision, Durable, Message, MessageBody, Moment, Node, NodeId, Payload, Permission, Role},
+    raft::{Ballot, Decision, Durable, Kept, Message, MessageBody, Moment, Node, NodeId, Payload, Permission, Role},
     room::{LogUpdate, RoomError, systems::expiry::can_expire},
     wire::{ClusterId, Expiring, Notice, Rules, random_bytes},
 };
@@ -58,7 +58,6 @@ impl BranchingItem<'_, '_> {
         let (key, doubtful) = (SigningKey::from_bytes(&random_bytes()), self.node.0.last_sent());
         let durable = if has_rule {
             let rule = self.branches.rule().unwrap_or_default();
-            self.branches.carrier.take_along(doubtful);
             let Some(last_serial) = self.give_up_log(now, rule) else { return };
             Durable { last_serial, ..Durable::default() }
         } else {
@@ -68,12 +67,12 @@ impl BranchingItem<'_, '_> {
         let branches = &mut *self.branches;
         let former = std::mem::replace(&mut branches.key, key.clone());
         tracing::warn!("this store is a copy or a backup of member {}'s; going on as {}", id_of(&former), id_of(&key));
-        branches.carrier.change_author(id_of(&key));
         branches.shelf.update(|record| {
             record.keys.insert(0, former.to_bytes());
             record.keys.truncate(KEYS_MAX);
             (record.doubtful, record.predecessor) = (doubtful, branches.carrier.last);
         });
+        branches.carrier.change_author(id_of(&key));
         branches.replacement = Some(Replacement { durable, key: Some(key), rejoin: None });
     }
 
@@ -140,6 +139,8 @@ impl BranchingItem<'_, '_> {
         });
         let (logged, last) = (BTreeMap::from_iter(logged), node.session_of(author).and_then(|(_, last)| last));
         let waiting = node.waiting_commands().1.take_while(|(serial, _)| *serial <= doubtful);
+        // The ledger lets a command of a random run count only once, whoever sends it.
+        let waiting = waiting.filter(|(_, body)| Kept::header(body).is_none_or(|(kept, _)| kept.serial.run() == 0));
         let decided = waiting.filter_map(|(serial, body)| match logged.get(&serial) {
             Some(&(index, other)) => (other == body).then_some((serial, Some(Decision { index, rejection: None }))),
             None => (Some(serial) <= last).then_some((serial, None)),
