@@ -7,6 +7,7 @@ import { Program, onCleanUp, until } from "../lab.mjs";
 
 /** A replay's slider is below the field. */
 const WINDOW = { width: 480, height: 600 };
+const BUTTON_GRAY = 60;
 export const [DEVELOPER, GUEST, COIN] = [[85, 219, 246], [246, 85, 179], [255, 204, 51]];
 
 export function quorum(...args) {
@@ -36,6 +37,22 @@ export function sees(view, what, color, matches = () => true) {
         const median = (values) => (values.sort((a, b) => a - b)[values.length >> 1] * 630) / Math.min(width, height);
         const place = [median(found.map((at) => (at % width) - width / 2)), median(found.map((at) => height / 2 - at / width))];
         return found.length > 100 && matches(place) && place;
+    });
+}
+
+/** Waits until a page shows this many of egui's buttons below each other. */
+export function seesButtons(page, what, count) {
+    return until(what, async () => {
+        const png = Buffer.from(await page.screenshot({ path: join(PICTURES, `${what}.png`) }));
+        const width = png.readUInt32BE(16);
+        const pixels = run("convert", ["png:-", "-depth", "8", "gray:-"], png);
+        let rows = "";
+        for (let start = 0; start < pixels.length; start += width) {
+            const gray = pixels.subarray(start, start + width).filter((value) => Math.abs(value - BUTTON_GRAY) < 2);
+            rows += gray.length > 20 ? "#" : " ";
+        }
+        // A window's border has the same colour, but is thinner.
+        return rows.match(/#{20,}/g)?.length === count;
     });
 }
 

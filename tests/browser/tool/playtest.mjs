@@ -9,7 +9,7 @@ import { after, before, test } from "node:test";
 import { stripVTControlCharacters } from "node:util";
 import { PICTURES, run, xdotool } from "../desktop.mjs";
 import { Program, TIMEOUT_MS, chromium, cleanUp, display, printed, until } from "../lab.mjs";
-import { COIN, DEVELOPER, GUEST, focusWindow, near, quorum, sees } from "./game.mjs";
+import { COIN, DEVELOPER, GUEST, focusWindow, near, quorum, sees, seesButtons } from "./game.mjs";
 
 const PHONE = { width: 390, height: 780, isMobile: true, hasTouch: true };
 
@@ -139,4 +139,19 @@ test("a friend's program plays and reports through a forwarded port", async () =
     await sees(focusWindow("."), "the friend plays", GUEST);
     xdotool("key", "F9");
     await printed(playtest, /^2\.1 .*Ada.*Panic/);
+});
+
+test("a tester in an empty room can type another code, but can't open a lobby or look for a match", async () => {
+    process.kill(Number(xdotool("getwindowpid", developer)), "SIGKILL");
+    await printed(playtest, /Your window has crashed/);
+    const page = await openPhone(link);
+    const logs = [];
+    page.on("console", (message) => logs.push(message.text()));
+    await answer(page, "a late tester", "Cleo", "Just play");
+    await until("an empty room", () => logs.some((line) => line.includes("nobody is in the room")), () => logs.join("\n"));
+    // While it connects, the lobby has one button too.
+    await page.evaluate(async () => {
+        for (let frame = 0; frame < 10; frame++) await new Promise(requestAnimationFrame);
+    });
+    await seesButtons(page, "a tester's empty room", 1);
 });

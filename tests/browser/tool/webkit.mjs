@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { PICTURES, WebKit, xdotool } from "../desktop.mjs";
+import { WebKit, xdotool } from "../desktop.mjs";
 import { Program, chromium, cleanUp, display, folder, printed, until } from "../lab.mjs";
-import { COIN, DEVELOPER, GUEST, near, sees } from "./game.mjs";
+import { COIN, DEVELOPER, GUEST, near, sees, seesButtons } from "./game.mjs";
 
 /** Where the lobby's buttons are, from the page's middle. */
 const QUICK_MATCH_BELOW_PX = 60;
@@ -53,7 +53,7 @@ test("a friend joins with the address that a page has after its player has invit
     await friend.reload();
     friend.on("console", (message) => logs.push(message.text()));
     await until("an empty room", () => logs.some((line) => line.includes("nobody is in the room")), () => logs.join("\n"));
-    await friend.screenshot({ path: join(PICTURES, "an empty room.png") });
+    await seesButtons(friend, "an empty room", 3);
     await friend.mouse.click(240, 240 - NEW_LOBBY_ABOVE_PX, { delay: 300 });
     await friend.waitForFunction(() => !location.hash);
     await sees(friend, "a new lobby", DEVELOPER);
