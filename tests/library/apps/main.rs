@@ -77,8 +77,8 @@ mod snapshots;
 #[allow(dead_code, reason = "its window uses the rest")]
 #[path = "../../../cli/template/src/game.rs"]
 mod starter;
-#[cfg(feature = "transform")]
 mod strangers;
+#[cfg(feature = "transform")]
 mod streams;
 #[cfg(feature = "transform")]
 mod syncing;
