@@ -107,47 +107,41 @@ fn a_slow_loader_is_awaited_and_keeps_its_things_but_not_for_ever() {
     }
 }
 
-/// The first samples of a predicted take wait for their entity, unlike the later ones and the checkpoint.
-#[test]
-fn a_thing_that_is_pushed_while_a_newcomer_loads_ends_in_the_same_place_for_it() {
+/// A player pushes a thing while a newcomer loads. `push` gets both, and lets the time of the push pass. Checks that they
+/// see the thing in the same place, `settling_ms` after the newcomer has loaded.
+fn check_push_while_loading(settling_ms: u64, push: impl FnOnce(&mut Party, Guest, Guest)) {
     let (mut party, [_, pusher, _]) = trio(game);
     let newcomer = party.join();
     party.world(newcomer).insert_resource(Files(3, u32::MAX));
     party.run_for(ms(1_500));
 
     party.propose(pusher, Guess(Do::Take(1)));
-    party.run_for(ms(300));
+    push(&mut party, pusher, newcomer);
     party.thing(pusher, 1).remove::<Glide>();
     party.run_for(ms(600));
     party.world(newcomer).insert_resource(Files(3, 0));
-    party.run_for(ms(3_000));
+    party.run_for(ms(settling_ms));
 
     let end = party.at(pusher, 1);
     let shown = party.at(newcomer, 1);
     assert!(end.x > 2.0 && shown.distance(end) < 0.1, "{shown} instead of {end}");
 }
 
+/// The first samples of a predicted take wait for their entity, unlike the later ones and the checkpoint.
 #[test]
-fn a_sample_of_that_push_that_arrives_seconds_late_leaves_the_thing_in_its_place() {
-    let (mut party, [_, pusher, _]) = trio(game);
-    let newcomer = party.join();
-    party.world(newcomer).insert_resource(Files(3, u32::MAX));
-    party.run_for(ms(1_500));
+fn a_thing_that_is_pushed_while_a_newcomer_loads_ends_in_the_same_place_for_it() {
+    check_push_while_loading(3_000, |party, _, _| party.run_for(ms(300)));
+}
 
-    party.propose(pusher, Guess(Do::Take(1)));
-    party.run_for(ms(150));
-    party.set_conditions_between(pusher, newcomer, Conditions::round_trip(ms(6_000)));
-    party.run_for(ms(60));
-    party.set_conditions_between(pusher, newcomer, Conditions::default());
-    party.run_for(ms(90));
-    party.thing(pusher, 1).remove::<Glide>();
-    party.run_for(ms(600));
-    party.world(newcomer).insert_resource(Files(3, 0));
-    party.run_for(ms(5_000));
-
-    let end = party.at(pusher, 1);
-    let shown = party.at(newcomer, 1);
-    assert!(end.x > 2.0 && shown.distance(end) < 0.1, "{shown} instead of {end}");
+#[test]
+fn a_sample_of_a_push_that_arrives_seconds_late_leaves_the_thing_in_its_place() {
+    check_push_while_loading(5_000, |party, pusher, newcomer| {
+        party.run_for(ms(150));
+        party.set_conditions_between(pusher, newcomer, Conditions::round_trip(ms(6_000)));
+        party.run_for(ms(60));
+        party.set_conditions_between(pusher, newcomer, Conditions::default());
+        party.run_for(ms(90));
+    });
 }
 
 #[test]
