@@ -1,7 +1,8 @@
 //! Pings connections, and chooses the one to send on.
 //!
 //! Of a node's connections with the same route, only the newest counts. The older ones close once they fall silent, so
-//! that nothing is lost while both sides switch over. Among the others, the best route wins unless it has stalled.
+//! that nothing is lost while both sides switch over. One that outlives the newer ones counts again.
+//! Among those that count, the best route wins unless it has stalled.
 //! Worse routes stand by without any traffic. A stalled one is pinged until it answers or is abandoned.
 
 use super::{PeerSessions, mesh_repair::Linked};
@@ -123,7 +124,9 @@ impl PeerSessions {
             connection.unanswered_since = None;
         }
         if !is_preferred {
-            self.choose_route(node, plane, false, "WebRTC has had time to recover");
+            let has_stalled = self.link_to(node, plane).is_some_and(|it| self.connections[&it].is_stalled);
+            let reason = if has_stalled { "an older connection still works" } else { "WebRTC has had time to recover" };
+            self.choose_route(node, plane, has_stalled, reason);
         }
         Some(())
     }
@@ -163,11 +166,13 @@ impl PeerSessions {
         self.choose_route(node, plane, is_stalled, &reason)
     }
 
-    /// Returns whether the peer has proven a newer connection with the same route.
+    /// Returns whether the peer has proven a newer connection with the same route, which this one hasn't outlived. The newer
+    /// one may lead to a twin that has crashed.
     fn is_superseded(&self, link: LinkId) -> bool {
         let connection = &self.connections[&link];
         let Some(peer) = connection.claimed_node().and_then(|node| self.peers.get(&node)) else { return false };
-        let mut newer = peer.links_of(connection.plane).iter().rev().take_while(|other| **other != link);
-        newer.any(|other| self.connections[other].route == connection.route)
+        let newer = peer.links_of(connection.plane).iter().rev().take_while(|other| **other != link);
+        let is_outlived = |other: &Connection| other.is_stalled && connection.heard_at >= other.heard_at + SILENCE_MAX;
+        newer.map(|other| &self.connections[other]).any(|other| other.route == connection.route && !is_outlived(other))
     }
 }

@@ -433,6 +433,25 @@ fn a_returning_peer_replaces_its_old_connection() {
 }
 
 #[test]
+fn a_peer_is_reached_again_after_its_twin_has_crashed() {
+    let mut meeting = Meeting::of(&[1, 2]);
+    let twin = meeting.join(credentials(2));
+    meeting.advance(SHORTLY);
+    meeting.whisper(0, 1, "on the newest connection");
+    meeting.advance(SHORTLY);
+    assert_eq!(meeting.received(twin), ["on the newest connection"]);
+
+    meeting.members[0].events.clear();
+    meeting.network.kill(meeting.members[twin].address);
+    meeting.advance(2 * SILENCE_MAX);
+    meeting.whisper(0, 1, "on the older one");
+    meeting.advance(SHORTLY);
+    assert_eq!(meeting.received(1), ["on the older one"]);
+    // That makes the room repeat what it has sent in vain.
+    assert!(meeting.members[0].events.iter().any(|event| matches!(event, SessionEvent::Linked { .. })));
+}
+
+#[test]
 fn a_node_that_left_accepts_no_new_links() {
     let mut meeting = Meeting::of(&[1, 2]);
     meeting.members[0].sessions.leave();
