@@ -2,7 +2,6 @@
 
 use crate::{lab::*, upgrades::strict};
 use bevy_quorum::{
-    link::in_process::VANISHED,
     raft::{Entry, Node, Payload},
     storage::MemoryDisk,
 };
@@ -78,9 +77,6 @@ fn a_newcomers_backup_keeps_its_work_in_order_through_a_crash_at_any_write() {
             let was_writing = crash_while_joining(&mut lab, restored, writes);
             lab.write(restored, [14]);
             lab.until(10, |lab| lab.numbers(restored).contains(&14));
-            // The others send on their newest connection with that key, until they notice that its process has gone.
-            lab.network().heal();
-            lab.run_for(VANISHED);
             assert_eq!(lab.meet(), Vec::from_iter(1..=14), "after {writes} writes");
             assert_eq!(lab.room(restored).status().pending, 0);
             if !was_writing {
@@ -156,6 +152,35 @@ fn a_backup_from_before_the_room_had_the_rule_adds_its_work_once() {
 
         let restored = restore_offline(&mut lab, backup);
         assert_eq!(lab.meet(), Vec::from_iter(1..=13), "has met the room: {has_met_room}");
+        assert_eq!(lab.room(restored).status().pending, 0);
+    }
+}
+
+#[test]
+fn commands_that_waited_in_a_members_store_and_in_its_backup_count_once() {
+    for config in [Config::default(), compacting()] {
+        let (mut lab, rule) = strict(1, config);
+        let [owner, guest] = lab.gather();
+        lab.kill(guest);
+        lab.kill(owner);
+        rule.set(Some(board()));
+        lab.restart(owner);
+        lab.until(10, |lab| lab.room(owner).goes_on());
+
+        lab.restart(guest);
+        lab.cut(&[guest]);
+        lab.write(guest, 1..=2);
+        lab.wait(1);
+        let backup = lab.disk(guest).backup();
+        lab.write(guest, 3..=10);
+        lab.meet();
+        lab.kill(guest);
+
+        let restored = restore_offline(&mut lab, backup);
+        lab.kill(restored);
+        lab.restart(restored);
+        lab.write(restored, [14]);
+        assert_eq!(lab.meet(), Vec::from_iter(1..=14));
         assert_eq!(lab.room(restored).status().pending, 0);
     }
 }

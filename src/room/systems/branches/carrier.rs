@@ -341,10 +341,11 @@ impl Carrier {
         Plan { ledger, repeated, carried }
     }
 
-    /// Withdraws the commands that a twin may have sent before the room had the rule, because they would count twice.
+    /// Withdraws the commands that a twin may have sent under other ids, because they would count twice.
     fn withdraw_doubtful(&mut self, ledger: &Ledger, reserved: &ReservedIds, updates: &mut Vec<LogUpdate>) {
         for kept in &mut self.stuck {
-            if kept.past.is_none() && reserved.may_precede_rule(kept.id(), ledger) {
+            let is_own_and_open = kept.past.is_none() && self.selves.contains(&kept.author);
+            if is_own_and_open && reserved.id_in_duplicate(kept.id()).is_some_and(|id| ledger.has(id)) {
                 kept.body = Expiring::expired();
                 updates.extend(self.awaited.take(&kept.id()).map(LogUpdate::unknown));
             }

@@ -5,7 +5,7 @@
 
 use super::{Branches, is_before_rule};
 use crate::{
-    raft::{Dice, KeptId, Ledger, Moment, Node, NodeId, NotAccepted, Serial},
+    raft::{Dice, KeptId, Moment, Node, NodeId, NotAccepted, Serial},
     wire::Worth,
 };
 use bytes::Bytes;
@@ -23,17 +23,30 @@ struct Reservation {
     first_in_run: Serial,
     /// At least one.
     count: u64,
-    /// Whether a duplicate of the store may have sent these commands before the room had the rule.
-    is_doubtful: bool,
+    usage: Usage,
+}
+
+/// Which ids the commands of a reservation get here, and which they may have in a duplicate of the store.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+enum Usage {
+    /// They get the reserved ids.
+    Certain,
+    /// They get the reserved ids, but a duplicate may have sent them before the room had the rule.
+    Doubtful,
+    /// They keep their serials from the outbox, because they may have been sent. A duplicate may use the reserved ids.
+    Abandoned,
 }
 
 impl Branches {
-    /// Forgets the stored ids that no longer hold after a restart.
+    /// Gives up the stored ids that no longer hold after a restart.
     pub(super) fn resume_reserved_ids(&mut self, node: &Node) {
         if is_before_rule(node) && !self.shelf.reserved_ids.is_empty() {
             // The commands may get sent without their ids. After a crash during a move, the journal has them too.
-            let forgotten = std::mem::take(&mut self.shelf.reserved_ids);
-            self.carrier.journal.remove(|kept| forgotten.contains(kept.id()), &mut self.shelf);
+            let stored = self.shelf.reserved_ids.clone();
+            self.carrier.journal.remove(|kept| stored.contains(kept.id()), &mut self.shelf);
+            let (last_settled, _) = node.waiting_commands();
+            self.shelf.reserved_ids.forget_up_to(last_settled);
+            self.shelf.reserved_ids.mark_up_to(node.last_sent(), Usage::Abandoned);
             self.shelf.store_reserved_ids();
         }
         // An id is stored before its command, which a crash may have lost.
@@ -52,8 +65,8 @@ impl Branches {
         let is_lasting = Worth::of(&body) == Worth::Work;
         let serial = node.propose(now, body)?;
         self.shelf.reserved_ids.reserve(node, serial, is_lasting, &mut self.dice);
-        // After a restart, only a node that has never met its room knows that it hasn't sent the command.
-        if !is_before_rule(node) {
+        // A member that doesn't expect the rule saves itself the write.
+        if !is_before_rule(node) || self.wanted.is_some() {
             self.shelf.store_reserved_ids();
         }
         Ok(serial)
@@ -64,11 +77,9 @@ impl Branches {
         if self.shelf.reserved_ids.is_empty() {
             return;
         }
-        if is_before_rule(node) {
-            self.shelf.reserved_ids.forget_up_to(node.last_sent());
-        } else {
-            self.shelf.reserved_ids.doubt_up_to(node.last_sent());
-        }
+        // Only a node that has never met its room knows that it hasn't sent the commands of an earlier process.
+        let usage = if is_before_rule(node) { Usage::Abandoned } else { Usage::Doubtful };
+        self.shelf.reserved_ids.mark_up_to(node.last_sent(), usage);
         self.shelf.store_reserved_ids();
     }
 }
@@ -88,7 +99,7 @@ impl ReservedIds {
             None => Serial::first_of_run(dice.roll(), is_lasting),
         };
         let author = node.id();
-        self.0.push(Reservation { author, first_in_outbox: in_outbox, first_in_run, count: 1, is_doubtful: false });
+        self.0.push(Reservation { author, first_in_outbox: in_outbox, first_in_run, count: 1, usage: Usage::Certain });
     }
 
     fn is_empty(&self) -> bool {
@@ -97,14 +108,21 @@ impl ReservedIds {
 
     /// Returns the id of the command with this serial in the outbox.
     pub fn id_of(&self, in_outbox: Serial) -> Option<KeptId> {
+        let (id, usage) = self.find(in_outbox)?;
+        (usage != Usage::Abandoned).then_some(id)
+    }
+
+    fn find(&self, in_outbox: Serial) -> Option<(KeptId, Usage)> {
         let reservation = self.0.get(self.0.partition_point(|it| it.last_in_outbox() < in_outbox))?;
         let offset = in_outbox.0.checked_sub(reservation.first_in_outbox.0)?;
-        Some((reservation.author, Serial(reservation.first_in_run.0 + offset)))
+        let id = (reservation.author, Serial(reservation.first_in_run.0 + offset));
+        Some((id, reservation.usage))
     }
 
     /// Returns the id of the player's last work before a command that begins a run.
     pub fn work_before(&self, in_outbox: Serial) -> Option<KeptId> {
-        let previous = self.0.iter().rfind(|it| it.last_in_outbox() < in_outbox && it.first_in_run.is_lasting())?;
+        let mut used = self.0.iter().filter(|it| it.usage != Usage::Abandoned);
+        let previous = used.rfind(|it| it.last_in_outbox() < in_outbox && it.first_in_run.is_lasting())?;
         Some((previous.author, previous.last_in_run()))
     }
 
@@ -112,23 +130,27 @@ impl ReservedIds {
         self.0.iter().any(|it| it.serial_in_outbox(id).is_some())
     }
 
-    /// Returns whether the room may have decided a command under its serial in the outbox.
-    pub fn may_precede_rule(&self, id: KeptId, ledger: &Ledger) -> bool {
-        let (author, _) = id;
-        let in_outbox = self.0.iter().filter(|it| it.is_doubtful).find_map(|it| it.serial_in_outbox(id));
-        in_outbox.is_some_and(|serial| ledger.has((author, serial)))
+    /// Returns the other id under which a duplicate of the store may have sent one of this node's commands.
+    pub fn id_in_duplicate(&self, id: KeptId) -> Option<KeptId> {
+        let (author, serial) = id;
+        if serial.run() == 0 {
+            let (reserved, usage) = self.find(serial)?;
+            return (usage == Usage::Abandoned).then_some(reserved);
+        }
+        let mut doubtful = self.0.iter().filter(|it| it.usage == Usage::Doubtful);
+        Some((author, doubtful.find_map(|it| it.serial_in_outbox(id))?))
     }
 
-    /// Notes that a duplicate of the store may have the commands up to `last`.
-    fn doubt_up_to(&mut self, last: Serial) {
-        for reservation in &mut self.0 {
-            reservation.is_doubtful = reservation.first_in_outbox <= last;
+    /// Sets the usage for the commands up to the [last sent](Node::last_sent) one. No run goes on after that one.
+    fn mark_up_to(&mut self, last_sent: Serial, usage: Usage) {
+        for reservation in self.0.iter_mut().take_while(|it| it.first_in_outbox <= last_sent) {
+            reservation.usage = usage;
         }
     }
 
-    /// Forgets the ids of the commands up to the [last sent](Node::last_sent) one. No run goes on after that one.
-    fn forget_up_to(&mut self, last_sent: Serial) {
-        self.0.retain(|it| it.first_in_outbox > last_sent);
+    /// Forgets the reservations that have no command after `last`.
+    fn forget_up_to(&mut self, last: Serial) {
+        self.0.retain(|it| it.last_in_outbox() > last);
     }
 
     /// Forgets the ids of the commands after `last`. Returns whether there were any.
