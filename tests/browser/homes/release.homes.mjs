@@ -42,7 +42,14 @@ for (const { release, route } of CASES) {
 
         // The node with the greater id calls, so the one in the middle calls one old build and is called by the other.
         const [lower, middle, higher] = guests.sort((one, other) => (one.node < other.node ? -1 : 1));
+        for (const old of [lower, higher]) {
+            await becomes(old.board, "the first route", (status) => status.routes[middle.node] === route);
+        }
         await middle.board.kill("SIGTERM");
+        // A goodbye can get lost on a forwarded route. The old builds would then call only after the new one has stopped.
+        for (const old of [lower, higher]) {
+            await becomes(old.board, "the end of that route", (status) => status.routes[middle.node] === undefined);
+        }
         const updated = await middle.device.whiteboardOf(NEW, ...middle.options, "--paste", PICTURE);
         const { digest } = await agreed(8, hub, lower.board, higher.board);
         const agrees = (status) => status.strokes === 8 && status.pending === 0 && status.digest_without_pictures === digest;
