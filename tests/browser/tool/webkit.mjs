@@ -65,13 +65,20 @@ test("WebKit finds a quick match, plays, and is the same player after a restart"
     await opener.mouse.click(240, 240 + QUICK_MATCH_BELOW_PX, { delay: 300 });
     await opener.waitForFunction(async () => (await indexedDB.databases()).length > 0);
 
+    const walk = async (key, place) => {
+        xdotool("keydown", key);
+        await sees(opener, `the opener sees WebKit after ${key}`, GUEST, near(place));
+        xdotool("keyup", key);
+    };
+
     const home = await folder();
     const first = await matchInWebKit(home);
     await opener.keyboard.press("Space");
     await sees(first, "the match in WebKit", COIN);
-    xdotool("keydown", "Up");
-    await sees(opener, "the opener sees WebKit", GUEST, near([-175, 278]));
-    xdotool("keyup", "Up");
+    await walk("Up", [-175, 278]);
+    // A restarted player begins at its last checkpoint, which is about a second old. So it stays at the top for longer.
+    await walk("Right", [278, 278]);
+    await walk("Left", [-278, 278]);
     await first.kill("SIGTERM");
 
     // A new player would get the third colour.
