@@ -43,7 +43,7 @@ pub struct RelayLimits {
     /// How much one IPv4 address or one IPv6 /64 network may send in a day. After that, it gets only signaling. The
     /// default is 4 GiB.
     pub bytes_per_day: u64,
-    /// Whether only clients on this machine or with a private address may use the relay. The default is `false`.
+    /// Whether only clients with a loopback or private address may use the relay. The default is `false`.
     pub is_local_only: bool,
 }
 
