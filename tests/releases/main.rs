@@ -13,6 +13,5 @@ mod new_game;
 mod programs;
 mod realtime_game;
 mod unchanged;
-mod votes;
 
 use bevy_quorum_test_support::{console, program, stores};

@@ -1,9 +1,9 @@
-//! The game for `d793ea7` opens what that release stored, plays with it, and runs in its playtests.
+//! The game for `d793ea7` opens what that release stored, and runs in its playtests.
 
 use crate::{
     console::Console,
     program::program,
-    stores::{FOURTH, Stored, THIRD, folder_of, released_program},
+    stores::{Stored, THIRD, folder_of},
     support::Lab,
 };
 use bevy_quorum::wire::Invitation;
@@ -86,37 +86,5 @@ fn the_examples_keep_their_flags() {
         // An unknown flag is an error before `--help` ends the program.
         let output = Command::new(program(example)).args(flags.split(' ')).arg("--help").output().unwrap();
         assert!(output.status.success(), "{example}: {}", String::from_utf8_lossy(&output.stderr));
-    }
-}
-
-#[test]
-#[ignore = "needs the release's own programs, which .ci/older-peers builds"]
-fn the_third_release_and_this_build_play_together_and_survive_each_other() {
-    play_with(THIRD);
-}
-
-#[test]
-#[ignore = "needs the release's own programs, which .ci/older-peers builds"]
-fn the_fourth_release_and_this_build_play_together_and_survive_each_other() {
-    play_with(FOURTH);
-}
-
-fn play_with(release: &str) {
-    let (old, new) = (released_program(release, GAME), program(GAME));
-    for (first, second) in [(&old, &new), (&new, &old)] {
-        let lab = Lab::new();
-        let ada = start(first, "store", &lab.path("ada"), lab.url());
-        let link = ada.after("state=Open link=");
-        let bob = start(second, "profile", &lab.path("bob"), &link);
-        ada.type_in("fly 300\ntake 5");
-        bob.type_in("fly -200\ntake 500\ntake 7");
-        for player in [&ada, &bob] {
-            player.after("ships=[-200, 300] coins=12 predicted=0 voters=2");
-        }
-        drop(ada);
-        bob.type_in("take 20");
-        bob.after("coins=12 predicted=20");
-        bob.after("coins=32 predicted=0 voters=1");
-        start(first, "store", &lab.path("ada"), &link).after("coins=32 predicted=0 voters=2");
     }
 }

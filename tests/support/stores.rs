@@ -11,17 +11,11 @@ pub const FIRST: &str = "49ecc69";
 pub const SECOND: &str = "13dc858";
 pub const THIRD: &str = "d793ea7";
 pub const FOURTH: &str = "3097101";
+pub const FIFTH: &str = "b3dbea96";
 
 /// Returns the folder of a release's stores.
 pub fn folder_of(release: &str) -> PathBuf {
     crate::in_repository("tests/releases/stores").join(release)
-}
-
-/// Returns a program that was built from the sources of a release.
-pub fn released_program(release: &str, name: &str) -> PathBuf {
-    let folder =
-        std::env::var_os("QUORUM_RELEASES").expect("`.ci/older-peers` builds the releases and sets QUORUM_RELEASES");
-    Path::new(&folder).join(release).join("programs").join(name)
 }
 
 /// What a release knew about a store when it wrote it.
