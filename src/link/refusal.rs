@@ -1,6 +1,6 @@
 //! Refused frames and connections, and their counts.
 
-use crate::wire::{ByeReason, FrameError, PROTOCOL_VERSION};
+use crate::wire::{ByeReason, FrameError};
 
 /// Why a frame or a whole connection was refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -51,7 +51,8 @@ pub enum RefusalReason {
     /// The peer refused us.
     #[error("the peer ended the link: {0}")]
     ByPeer(ByeReason),
-    /// The room goes on without a majority, which the peer's build doesn't know.
+    /// No longer occurs.
+    #[deprecated(note = "an older build is refused with `FrameError::Version`; call `other_version` to recognise that")]
     #[error("the peer needs an update, because this room goes on without a majority")]
     Outdated,
 }
@@ -77,6 +78,7 @@ pub enum RefusalKind {
 
 impl RefusalReason {
     /// Returns the kind under which this reason is counted.
+    #[expect(deprecated)]
     pub fn kind(self) -> RefusalKind {
         match self {
             Self::Frame(FrameError::Version { .. }) | Self::Outdated => RefusalKind::Version,
@@ -95,7 +97,6 @@ impl RefusalReason {
     pub fn other_version(self) -> Option<u16> {
         match self {
             Self::Frame(FrameError::Version { theirs, .. }) | Self::ByPeer(ByeReason::Version(theirs)) => Some(theirs),
-            Self::Outdated => Some(PROTOCOL_VERSION),
             _ => None,
         }
     }
@@ -104,8 +105,6 @@ impl RefusalReason {
     pub(super) fn bye(self) -> ByeReason {
         match self {
             Self::Frame(FrameError::Version { ours, .. }) => ByeReason::Version(ours),
-            // A later protocol makes such a build ask for an update.
-            Self::Outdated => ByeReason::Version(PROTOCOL_VERSION + 1),
             Self::OtherCluster => ByeReason::Cluster,
             Self::Uninvited => ByeReason::Uninvited,
             Self::ViewOnly => ByeReason::ViewOnly,

@@ -38,7 +38,7 @@ pub fn read(event: &Value) -> Vec<Addressed> {
 /// The letters that wait for an event.
 pub struct Batches {
     waiting: Vec<(PeerId, Letter)>,
-    /// The guests that need an event for each letter.
+    /// The guests of release 4, which need an event for each letter. They have to reach the room to learn that they must update.
     older_guests: VecDeque<PeerId>,
     budget: Budget,
     due: Moment,

@@ -2,10 +2,13 @@
 
 use super::{LobbyError, Place, asking};
 use crate::link::router::topic::Topic;
-use crate::wire::{Invitation, PROTOCOL_VERSION, Secret, random_bytes};
+use crate::wire::{Invitation, Secret, random_bytes};
 use serde::{Deserialize, Serialize};
 use std::{fmt, str::FromStr};
 
+/// Part of the key of a code's meeting place. It stays the same in all builds, so that a guest with another protocol version
+/// finds the room, and learns who has to update.
+const TOPIC_VERSION: u16 = 6;
 /// Its length is prime, so the check digit finds every single mistake and every swap.
 const ALPHABET: &str = "0123456789ACDEFGHJKMNPQRTVWXY";
 /// Letters that are read as others: Latin ones first, then Cyrillic and Greek ones.
@@ -54,7 +57,7 @@ impl Code {
 
     /// Returns the key of the meeting place. Anybody can find it by trying.
     pub(super) fn topic(self) -> Secret {
-        let material = [&PROTOCOL_VERSION.to_le_bytes(), &self.0[..PUBLIC]].concat();
+        let material = [&TOPIC_VERSION.to_le_bytes(), &self.0[..PUBLIC]].concat();
         Secret::from_bytes(blake3::derive_key("bevy_quorum 2026-12 meeting place of a code", &material))
     }
 

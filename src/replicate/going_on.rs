@@ -3,7 +3,7 @@
 use super::Room;
 use crate::{
     raft::{NodeId, Rule},
-    room::{OpenMode, Request, RoomCopy, WantedRule},
+    room::{OpenMode, Request, RoomCopy},
 };
 use bevy_ecs::prelude::*;
 use std::time::Duration;
@@ -16,33 +16,32 @@ const ONLINE_PATIENCE_MIN: Duration = Duration::from_secs(3);
 /// When and how a room [goes on](Room::go_on) without a majority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
-pub struct GoOn(WantedRule);
+pub struct GoOn(Rule);
 
 impl GoOn {
     /// Goes on after this long without a leader: at least three seconds, or one [even offline](Self::even_offline).
     pub fn after(patience: Duration) -> Self {
         let patience_ms = u32::try_from(patience.as_millis()).unwrap_or(u32::MAX);
-        Self(WantedRule { rule: Rule { patience_ms, ..Rule::default() }, spares_older_builds: false })
+        Self(Rule { patience_ms, ..Rule::default() })
     }
 
     /// Also goes on right after a start, and without a connection to the room's servers. That suits documents.
     /// Otherwise, such a player waits, because it is probably the one who is missing.
     pub fn even_offline(mut self) -> Self {
-        self.0.rule.even_offline = true;
+        self.0.even_offline = true;
         self
     }
 
     /// Drops what a losing group has committed, instead of deciding it again. That suits action games, in which an
     /// old shot means nothing. Commands that are still waiting come along.
     pub fn drop_commands(mut self) -> Self {
-        self.0.rule.drops_commands = true;
+        self.0.drops_commands = true;
         self
     }
 
-    /// Gives a stored room the rule only once its owner has seen that every member's build supports it, or has
-    /// [decided](Room::shut_out_older_builds) not to wait for that.
-    pub fn sparing_older_builds(mut self) -> Self {
-        self.0.spares_older_builds = true;
+    /// Does nothing. A stored room gets the rule as soon as an owner opens it.
+    #[deprecated(note = "builds with different protocol versions never share a room; remove this call")]
+    pub fn sparing_older_builds(self) -> Self {
         self
     }
 }
@@ -59,7 +58,7 @@ impl Room {
     ///
     /// For a world that friends play in on different days, call [`lasting`](Self::lasting).
     ///
-    /// An owner can change this rule, but a room never loses it. Builds of this crate without it can't enter the room.
+    /// An owner can change this rule, but a room never loses it.
     ///
     /// ```
     /// use bevy_quorum::{prelude::*, replicate::GoOn};
@@ -69,10 +68,10 @@ impl Room {
     /// let board = Room::open("wss://signal.example").go_on(GoOn::after(Duration::from_secs(2)).even_offline());
     /// ```
     #[must_use]
-    pub fn go_on(self, GoOn(mut wanted): GoOn) -> Self {
-        let shortest = if wanted.rule.even_offline { PATIENCE_MIN } else { ONLINE_PATIENCE_MIN };
-        wanted.rule.patience_ms = wanted.rule.patience_ms.max(shortest.as_millis() as u32);
-        self.with_entry(|entry| entry.options.node.go_on = Some(wanted))
+    pub fn go_on(self, GoOn(mut rule): GoOn) -> Self {
+        let shortest = if rule.even_offline { PATIENCE_MIN } else { ONLINE_PATIENCE_MIN };
+        rule.patience_ms = rule.patience_ms.max(shortest.as_millis() as u32);
+        self.with_entry(|entry| entry.options.node.go_on = Some(rule))
     }
 
     /// Sets the rule for a world that friends share on any evening: whoever opens it can play within two seconds, alone or
@@ -88,17 +87,16 @@ impl Room {
         self.shared().is_some_and(|shared| shared.view(|view| view.goes_on))
     }
 
-    /// Returns the members that an owner is [sparing](GoOn::sparing_older_builds): those with older builds, and those
-    /// that it hasn't met since it entered the room.
+    /// Returns an empty list. [`RoomStatus::other_version`](crate::room::RoomStatus::other_version) says whether somebody has
+    /// to update.
+    #[deprecated(note = "builds with different protocol versions never share a room; read `status().other_version`")]
     pub fn spared_members(&self) -> Vec<NodeId> {
-        self.shared().map(|shared| shared.view(|view| view.spared.clone())).unwrap_or_default()
+        Vec::new()
     }
 
-    /// Stops sparing them. An older build then reports [another version](crate::room::RoomStatus::other_version) and
-    /// keeps its commands, which arrive after its update.
-    pub fn shut_out_older_builds(&self) {
-        self.request(Request::ShutOutOlderBuilds);
-    }
+    /// Does nothing.
+    #[deprecated(note = "builds with different protocol versions never share a room; remove this call")]
+    pub fn shut_out_older_builds(&self) {}
 
     /// Returns the [copies](CopyKept) in this player's store, oldest first.
     pub fn copies(&self) -> &[RoomCopy] {
@@ -123,7 +121,7 @@ impl Room {
             None => Self::enter(OpenMode::Copy { rendezvous: rendezvous.into(), copy: copy.clone() }),
         };
         room.with_entry(|entry| {
-            entry.options.node.go_on = copy.rule.map(|rule| WantedRule { rule, spares_older_builds: false });
+            entry.options.node.go_on = copy.rule;
             entry.copies = self.handle().map(|handle| (handle, copy.clone()));
         })
     }

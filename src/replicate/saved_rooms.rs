@@ -72,7 +72,7 @@ pub(super) fn prepare(room: &mut RoomOptions, has_state: bool) -> Result<bool, R
     saving.has_durable_store = !matches!(room.store.location, StoreLocation::Memory);
     if !has_state {
         Err(RoomError::Unsupported("a saved room needs shared state whose handlers all take `In<Decided<T>>`"))
-    } else if options.go_on.is_none_or(|it| it.rule.drops_commands || !it.rule.even_offline) {
+    } else if options.go_on.is_none_or(|rule| rule.drops_commands || !rule.even_offline) {
         Err(RoomError::Unsupported("a saved room has to go on `even_offline`, and without `drop_commands`"))
     } else {
         Ok(true)

@@ -1,6 +1,6 @@
 //! How a player stands with its room, in one value.
 
-use crate::raft::NodeId;
+use crate::{raft::NodeId, wire::PROTOCOL_VERSION};
 use bevy_ecs::prelude::*;
 use bevy_reflect::prelude::*;
 use std::fmt;
@@ -42,6 +42,9 @@ pub enum Connection {
     NobodyThere,
     /// The room has failed or was left. Its `RoomState` says why.
     Ended,
+    /// The players who are needed have this [protocol version](crate::wire::PROTOCOL_VERSION), which isn't this build's.
+    /// The side with the lower number has to update. Commands that wait in a store arrive after the update.
+    OtherVersion(u16),
 }
 
 impl fmt::Display for Connection {
@@ -54,6 +57,16 @@ impl fmt::Display for Connection {
             Self::WaitingFor(_) => "waiting for other players to come back",
             Self::NobodyThere => "nobody is in the room; the game may have ended",
             Self::Ended => "the room is closed",
+            Self::OtherVersion(version) => who_has_to_update(*version),
         })
+    }
+}
+
+/// Returns a sentence for a player who has met somebody with this protocol version.
+pub(super) fn who_has_to_update(other_version: u16) -> &'static str {
+    if other_version > PROTOCOL_VERSION {
+        "somebody has a newer version of this program; update yours to join them"
+    } else {
+        "somebody has an older version of this program; ask them to update"
     }
 }

@@ -65,11 +65,16 @@ pub enum RoomError {
         players: usize,
     },
     /// Nobody let this node in before its [timeout](crate::replicate::Room::timeout).
-    #[error("nobody let you into the room within {after:?}; the game may have ended, so ask for a new link")]
+    #[error(
+        "nobody let you into the room within {after:?}; {}",
+        .other_version.map_or("the game may have ended, so ask for a new link", super::connection::who_has_to_update)
+    )]
     #[non_exhaustive]
     TimedOut {
         /// The timeout.
         after: Duration,
+        /// The [protocol version](crate::wire::PROTOCOL_VERSION) of somebody who was there, but has another than this build.
+        other_version: Option<u16>,
     },
     /// The store is a copy or a backup, and has decided other things than the room. Only a room that
     /// [goes on](crate::replicate::Room::go_on) can bring both together. The store keeps everything.

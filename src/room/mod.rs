@@ -51,7 +51,6 @@ pub use status::{PeerStatus, RendezvousState, RoomStatus};
 pub(crate) use store::*;
 pub(crate) use systems::{
     ABSENCE_MIN, BlobReply, BlobRequest, Capture, MISSED_MAX, OutgoingMessage, Patch, ReferenceReader, Runner, Summary,
-    WantedRule,
 };
 pub use systems::{LEAVE_TIMEOUT, OpenVote, RoomCopy, RoomSystems};
 #[cfg(feature = "webrtc")]

@@ -1,12 +1,11 @@
 //! Everything that is decided before a room starts.
 
 use super::{
-    OpenMode, ReferenceReader, RoomError, Runner, StateError, Transport, WantedRule, add_or_replace, in_memory,
-    systems::MarkPolicy,
+    OpenMode, ReferenceReader, RoomError, Runner, StateError, Transport, add_or_replace, in_memory, systems::MarkPolicy,
 };
 use crate::{
     link::Link,
-    raft::{Config, NodeId, Stretch, Term},
+    raft::{Config, NodeId, Rule, Stretch, Term},
     storage::Opened,
     wire::{ClusterId, Invitation, PUBLIC_NOSTR_RELAYS, RENDEZVOUS_MAX, Rules, nostr_relay},
 };
@@ -66,7 +65,7 @@ pub(crate) struct NodeOptions {
     pub reports: Reports,
     /// The rules to set if this node owns the room.
     pub rules: Rules,
-    pub go_on: Option<WantedRule>,
+    pub go_on: Option<Rule>,
     #[cfg(feature = "webrtc")]
     pub saving: Option<super::SavingOptions>,
     #[cfg(feature = "playtest")]

@@ -34,8 +34,6 @@ pub(crate) enum Request {
     },
     #[cfg_attr(not(feature = "webrtc"), allow(dead_code))]
     Listed(bool),
-    /// Gives the room the rule to go on, whatever builds its members have.
-    ShutOutOlderBuilds,
     /// This many players share the apps of others.
     CouchSeats(usize),
     DeleteCopy(u32),

@@ -51,8 +51,6 @@ pub struct RoomStatus {
     pub refused_frames: u64,
     /// The protocol version of a node that tried to join in the last few minutes and doesn't speak this program's
     /// [`PROTOCOL_VERSION`](crate::wire::PROTOCOL_VERSION). The older of the two programs must be updated.
-    ///
-    /// It is this node's own version if that peer's build can't [go on](crate::replicate::Room::go_on) as the room does.
     pub other_version: Option<u16>,
     /// The last index that the newest snapshot includes, or zero if there is no snapshot.
     pub snapshot: LogIndex,
@@ -137,8 +135,6 @@ pub(crate) struct RoomView {
     pub fellows: Vec<NodeId>,
     /// The number of players that this node sees, and the room's maximum.
     pub seats: (usize, Option<u16>),
-    /// The members whose builds keep the room from getting that rule.
-    pub spared: Vec<NodeId>,
     pub routes: BTreeMap<NodeId, Route>,
     pub network: Option<Arc<NetworkReport>>,
     pub obstacle: Option<Obstacle>,

@@ -86,7 +86,7 @@ pub enum SavingError {
     /// The state is saved, but neither the host nor the leader has all of its blobs.
     #[error("some files are still only on the device that added them")]
     MissingBlobs,
-    /// The leader's build doesn't save, or the room is [sparing](crate::replicate::GoOn::sparing_older_builds) older builds.
+    /// The leader's build of the game doesn't save.
     #[error("somebody's program is too old for that; everybody has to update")]
     NoSaver,
 }

@@ -1,7 +1,7 @@
 //! Encodes and decodes values, checking every limit before allocating memory.
 //!
 //! The encoding is bincode's, with variable-length, little-endian integers. Enum variants are encoded by their
-//! position, so appending a variant is the only change that keeps the [version](super::PROTOCOL_VERSION). The consensus
+//! position, so appending a variant is the only change after which stored values still decode. The consensus
 //! core imports nothing from here and encodes its part of a [snapshot](crate::raft::Snapshot) itself, in the same way.
 
 use super::{

@@ -52,7 +52,7 @@ pub enum InvitationError {
     /// Part of the link is missing or changed.
     #[error("this invitation is incomplete or mistyped; copy the whole link again")]
     CutOff,
-    /// The link was made by a program with a different protocol version.
+    /// The link was made by a program that writes links in another format.
     #[error(
         "this invitation has version {found}, but this program supports version {expected}; \
          use the same version of the program as the person who sent it, and ask them for their current link"

@@ -10,10 +10,11 @@ use bytes::{BufMut, Bytes, BytesMut};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// The version of everything that peers exchange: frames, commands and invitations.
+/// The version of everything that peers exchange. Two builds can play together only if they have the same number.
 ///
-/// Peers of different versions refuse each other, and both report the two versions.
-pub const PROTOCOL_VERSION: u16 = 6;
+/// Every frame begins with it. Peers of different versions refuse each other, and both report who has to update.
+/// Invitations, codes, stores and a host's routes don't depend on this number, so they stay valid when it is raised.
+pub const PROTOCOL_VERSION: u16 = 7;
 
 /// The largest frame on an unreliable lane, in bytes. It fits in one SCTP packet, so a lost packet loses only one
 /// frame.
@@ -119,7 +120,7 @@ pub struct Hello {
     pub node: NodeId,
     /// The node's Ed25519 public key.
     pub key: [u8; 32],
-    /// A random number, chosen for this connection. Its end may say what the build supports, and whether the node is new.
+    /// A random number, chosen for this connection. Its last bit says whether the node is a newcomer.
     pub nonce: [u8; 16],
     /// The connection's plane.
     pub plane: Plane,

@@ -7,7 +7,7 @@
 //! finds the room again. They prove with the second that they were invited. The room gets a new one whenever somebody
 //! who knows it may no longer use it.
 
-use super::{ClusterId, InvitationError, PROTOCOL_VERSION, Secret, decode_canonical, encode, signaling_address};
+use super::{ClusterId, InvitationError, Secret, decode_canonical, encode, signaling_address};
 use crate::raft::{InvitationKeys, Permission};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use ed25519_dalek::SigningKey;
@@ -19,6 +19,8 @@ pub const INVITATION_CHARS_MAX: usize = 4 * 1024;
 /// The maximum size of an invitation's binary form, in bytes.
 pub const INVITATION_BYTES_MAX: usize = 1_200;
 
+/// The version of the format of links. People keep links, so every later build has to read this one.
+pub(super) const LINK_VERSION: u16 = 6;
 /// The character before the version in a link's fragment.
 const MARK: char = 'q';
 /// Begins a link that has no page to lead to.
@@ -187,7 +189,7 @@ impl Invitation {
     /// ```
     #[must_use]
     pub fn link_at(&self, page: &str) -> String {
-        write_link(page, (MARK, PROTOCOL_VERSION), &self.to_bytes())
+        write_link(page, (MARK, LINK_VERSION), &self.to_bytes())
     }
 
     /// Returns the canonical binary form.
@@ -233,7 +235,7 @@ impl FromStr for Invitation {
 
     /// Parses a whole link or only its fragment. Ignores whitespace, quotes and brackets around it.
     fn from_str(text: &str) -> Result<Self, InvitationError> {
-        let bytes = link_bytes(text, PROTOCOL_VERSION)?;
+        let bytes = link_bytes(text, LINK_VERSION)?;
         decode_canonical(&bytes, INVITATION_BYTES_MAX).map_err(|_| InvitationError::NotAnInvitation)
     }
 }

@@ -1,8 +1,9 @@
-//! Links of protocol version 3, which the first release made.
+//! Links of version 3, which the first release made.
 
 use super::{
-    ClusterId, INVITATION_BYTES_MAX, InvitationError, PROTOCOL_VERSION, Secret, decode_canonical,
-    invitation::link_bytes, signaling_address,
+    ClusterId, INVITATION_BYTES_MAX, InvitationError, Secret, decode_canonical,
+    invitation::{LINK_VERSION, link_bytes},
+    signaling_address,
 };
 use crate::raft::Permission;
 use serde::{Deserialize, Serialize};
@@ -47,7 +48,7 @@ impl OutdatedLink {
 
     /// Returns the error for somebody who has this link, but no store with its room.
     pub fn error(&self) -> InvitationError {
-        InvitationError::OtherVersion { found: VERSION, expected: PROTOCOL_VERSION }
+        InvitationError::OtherVersion { found: VERSION, expected: LINK_VERSION }
     }
 
     /// Returns the id under which the node with this private key continues the room. Each member gets a different one,

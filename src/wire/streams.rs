@@ -4,7 +4,7 @@
 //! time, and then a report (tag 0) or the samples of one stream (its number plus one). Packets travel as whispers of a
 //! reserved kind, and as checkpoints in the log.
 //!
-//! With 64 added to the tag, each sample also has a [`Note`]. Release 3 skips such a section.
+//! With 64 added to the tag, each sample also has a [`Note`].
 
 use super::{Payload, Whisper};
 use crate::raft::LogIndex;

@@ -3,7 +3,7 @@
 use arbtest::{arbitrary, arbtest};
 use bevy_quorum::{
     raft::Permission,
-    wire::{ClusterId, Invitation, InvitationError, PROTOCOL_VERSION, Secret},
+    wire::{ClusterId, Invitation, InvitationError, Secret},
 };
 
 fn invitation() -> Invitation {
@@ -27,13 +27,12 @@ fn parse(text: &str) -> Result<Invitation, InvitationError> {
     text.parse()
 }
 
-// Changing a vector requires a new PROTOCOL_VERSION.
+// People keep their links, so these vectors stay, whatever the protocol version is.
 #[test]
 fn the_link_and_the_keys_derived_from_it_are_stable() {
     let editors = invitation();
     let viewers = editors.clone().with_permission(Permission::Viewer).unwrap();
     let hex = |key: [u8; 32]| key.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
-    assert_eq!(PROTOCOL_VERSION, 6);
     assert_eq!(editors.to_string(), golden("editors"));
     assert_eq!(viewers.to_string(), golden("viewers"));
     assert_eq!(editors.room_name(), golden("room"));

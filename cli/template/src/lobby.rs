@@ -79,7 +79,8 @@ fn show_lobby(
                 Some(problem) => _ = ui.label(problem),
                 None => show_buttons(ui, room),
             }
-            let is_over = matches!(connection, Connection::NobodyThere | Connection::Ended);
+            let is_over =
+                matches!(connection, Connection::NobodyThere | Connection::OtherVersion(_) | Connection::Ended);
             // Testers wait for the next build.
             if is_over && tester.is_none() && ui.button("Open a new lobby").clicked() {
                 move_to(commands.entity(entity), new_room());

@@ -45,7 +45,10 @@ pub fn show(
     }
     let problem = match state {
         RoomState::Failed(error) => Some(error.to_string()),
-        _ => (*connection == Connection::NobodyThere || !room.is_caught_up()).then(|| connection.to_string()),
+        _ if matches!(connection, Connection::NobodyThere | Connection::OtherVersion(_)) => {
+            Some(connection.to_string())
+        }
+        _ => (!room.is_caught_up()).then(|| connection.to_string()),
     };
     if *phase.get() != Phase::Lobby && problem.is_none() && !finder.is_open() {
         let corner = egui::Area::new("menu".into()).anchor(egui::Align2::RIGHT_TOP, [-8.0, 8.0]);

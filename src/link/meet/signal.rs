@@ -53,9 +53,9 @@ pub struct Signal {
 pub enum SignalBody {
     /// The sender announces itself.
     Here,
-    /// The sender asks its caller for a further connection. The releases never get this.
+    /// The sender asks its caller for a further connection.
     Lossy,
-    /// The sender uses these STUN servers in place of the public ones. The releases ignore this.
+    /// The sender uses these STUN servers in place of the public ones.
     Stun(Vec<String>),
     /// A step of one connection attempt.
     Attempt {

@@ -1,6 +1,4 @@
 //! Uses several connections to a peer at once. Each loss halves a WebRTC connection's rate, and some stop it for a second.
-//!
-//! The releases answer on one connection, and close the others.
 
 use super::PeerSessions;
 use crate::{
@@ -15,7 +13,7 @@ impl PeerSessions {
     /// is a tunnel.
     pub(crate) fn bulk_links(&self, node: NodeId) -> impl Iterator<Item = (u64, bool)> {
         let usual = self.link_to(node, Plane::Bulk);
-        let all = usual.filter(|link| !self.is_to_release(*link)).map(|_| self.peers[&node].links_of(Plane::Bulk));
+        let all = usual.map(|_| self.peers[&node].links_of(Plane::Bulk));
         let is_useful =
             |link: &LinkId| !self.connections[link].is_stalled && self.connections[link].route != Route::Forwarded;
         let others = all.into_iter().flatten().copied().filter(move |link| Some(*link) != usual).filter(is_useful);
@@ -24,7 +22,7 @@ impl PeerSessions {
 
     /// Asks the link for a further WebRTC connection to a node. A crowd can't afford that.
     pub(crate) fn add_connection(&mut self, node: NodeId, plane: Plane) {
-        let Some(link) = self.link_to(node, plane).filter(|link| !self.is_crowd && !self.is_to_release(*link)) else {
+        let Some(link) = self.link_to(node, plane).filter(|_| !self.is_crowd) else {
             return;
         };
         let Some(peer) = self.peers.get_mut(&node).filter(|peer| self.now >= peer.adds_at[plane as usize]) else {

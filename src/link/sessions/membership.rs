@@ -8,12 +8,8 @@ use crate::{
 };
 use std::{collections::BTreeSet, time::Duration};
 
-/// The end of every nonce from a build that can go on without a majority. Older builds accept no other field in a hello.
-const KNOWS_BRANCHES: &[u8] = b"wkqb\x01";
-/// The part of it that release 4 sends. That release carries commands without their past.
-const SINCE_RELEASE_4: &[u8] = b"qb\x01";
-/// The byte of a nonce before that end. Its lowest bit is set if the sender is a newcomer.
-const NEWCOMER_BYTE: usize = 15 - KNOWS_BRANCHES.len();
+/// The byte of a hello's nonce whose lowest bit is set if the sender is a newcomer.
+const NEWCOMER_BYTE: usize = 15;
 
 /// How long a node waits for the proof of a peer that has refused its invitation.
 const PROOF_GRACE: Duration = Duration::from_secs(2);
@@ -65,25 +61,9 @@ impl PeerSessions {
         }
     }
 
-    /// Allows for peers whose branch has renewed the invitations in another way, and turns away older builds.
+    /// Allows for peers whose branch has renewed the invitations in another way.
     pub(crate) fn expect_branches(&mut self) {
-        if !std::mem::replace(&mut self.authority.has_branches, true) {
-            self.links().into_iter().for_each(|link| _ = self.refuse_if_outdated(link));
-        }
-    }
-
-    /// Closes a connection to a build that the room has left behind.
-    pub(super) fn refuse_if_outdated(&mut self, link: LinkId) -> bool {
-        let is_outdated = self.authority.has_branches && self.nonce_lacks(link, KNOWS_BRANCHES);
-        if is_outdated {
-            self.refuse(link, RefusalReason::Outdated);
-        }
-        is_outdated
-    }
-
-    /// Returns whether a connection leads to release 3 or an earlier one.
-    pub(super) fn is_to_release(&self, link: LinkId) -> bool {
-        self.nonce_lacks(link, SINCE_RELEASE_4)
+        self.authority.has_branches = true;
     }
 
     /// Tells peers that this node can't let them in, until it has a configuration.
@@ -95,25 +75,19 @@ impl PeerSessions {
         self.started_as_newcomer && !self.authority.has_membership()
     }
 
-    /// Returns a random nonce, whose end says what this build supports and whether this node is a newcomer.
+    /// Returns a random nonce, whose last bit says whether this node is a newcomer.
     pub(super) fn next_nonce(&mut self) -> [u8; 16] {
         let mut nonce = [0; 16];
         self.nonces.fill(&mut nonce);
         nonce[NEWCOMER_BYTE] = (nonce[NEWCOMER_BYTE] & !1) | u8::from(self.is_newcomer());
-        nonce[NEWCOMER_BYTE + 1..].copy_from_slice(KNOWS_BRANCHES);
         nonce
     }
 
-    /// Returns whether a node was a newcomer when it connected. Older builds don't say, and count as members.
+    /// Returns whether a node was a newcomer when it connected.
     fn came_as_newcomer(&self, node: NodeId) -> bool {
         let connection = self.link_to(node, Plane::Consensus).and_then(|link| self.connections.get(&link));
         let nonce = connection.and_then(|connection| connection.theirs.as_ref()).map(|theirs| theirs.hello.nonce);
-        nonce.is_some_and(|nonce| nonce.ends_with(KNOWS_BRANCHES) && nonce[NEWCOMER_BYTE] & 1 == 1)
-    }
-
-    fn nonce_lacks(&self, link: LinkId, end: &[u8]) -> bool {
-        let theirs = self.connections.get(&link).and_then(|connection| connection.theirs.as_ref());
-        theirs.is_some_and(|it| !it.hello.nonce.ends_with(end))
+        nonce.is_some_and(|nonce| nonce[NEWCOMER_BYTE] & 1 == 1)
     }
 
     fn links(&self) -> Vec<LinkId> {

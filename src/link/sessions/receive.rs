@@ -132,7 +132,6 @@ impl PeerSessions {
         let Some(connection) = self.connections.get_mut(&link) else { return };
         let transcript = if replayed { Err(RefusalReason::ReplayedHello) } else { connection.receive_hello(hello) };
         match transcript.map(|transcript| self.credentials.prove(transcript)) {
-            Ok(_) if self.refuse_if_outdated(link) => {}
             Ok(proof) => self.send_frame(link, lane, SessionTag::NONE, FrameBody::Proof(proof)),
             Err(RefusalReason::OwnId) => self.greet_twin(link, nonce),
             Err(reason) => self.refuse(link, reason),

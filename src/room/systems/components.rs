@@ -4,9 +4,9 @@ use crate::{
     link::{LinkStats, PeerSessions},
     mutex::lock,
     raft::{LogIndex, Message, Moment, Node, NodeId, Permission, Write, WriteId},
-    room::{LogUpdate, RendezvousState, RoomError, RoomSide},
+    room::{LogUpdate, RendezvousState, RoomError, RoomSide, connection::who_has_to_update},
     storage::Storage,
-    wire::Notice,
+    wire::{Notice, PROTOCOL_VERSION},
 };
 use bevy_ecs::prelude::*;
 use std::{
@@ -14,6 +14,9 @@ use std::{
     task::Waker,
     time::Duration,
 };
+
+/// How long a version mismatch is shown. A refused node retries within this time, even at its longest interval.
+const OTHER_VERSION_SHOWN: Duration = Duration::from_secs(10 * 60);
 
 /// How long a leaving node may take to hand over leadership and flush its store. Before that, it waits just as long for
 /// others to download its blobs.
@@ -98,7 +101,7 @@ pub struct ViewState {
     #[cfg(feature = "webrtc")]
     pub audience: Option<crate::feed::Audience>,
     /// The protocol version of the last node that was refused because of its version, and when that happened.
-    pub other_version: Option<(u16, Moment)>,
+    refused_version: Option<(u16, Moment)>,
     /// When the last view was published.
     pub published: Option<Moment>,
     /// When the statistics of links are due.
@@ -112,6 +115,21 @@ pub struct ViewState {
 }
 
 impl ViewState {
+    /// Remembers that a peer has another protocol version. Logs that once, although the peer keeps calling.
+    pub fn note_other_version(&mut self, now: Moment, version: u16) {
+        if self.other_version(now) != Some(version) {
+            let advice = who_has_to_update(version);
+            tracing::warn!("{advice} (protocol version {PROTOCOL_VERSION} here, {version} there)");
+        }
+        self.refused_version = Some((version, now));
+    }
+
+    /// Returns the protocol version of a peer that was refused recently because of it.
+    pub fn other_version(&self, now: Moment) -> Option<u16> {
+        let (version, refused_at) = self.refused_version?;
+        (now - refused_at <= OTHER_VERSION_SHOWN).then_some(version)
+    }
+
     pub fn deadline(&self) -> Moment {
         self.due.into_iter().chain(self.wake_app_at).min().unwrap_or(Moment::NEVER)
     }

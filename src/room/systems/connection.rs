@@ -61,9 +61,9 @@ fn is_member(node: &Node) -> bool {
 
 pub fn follow(
     mut clock: ResMut<Clock>,
-    mut nodes: Query<(&ConsensusNode, &Sessions, &Branches, &mut Contact, &mut Shutdown)>,
+    mut nodes: Query<(&ConsensusNode, &Sessions, &Branches, &ViewState, &mut Contact, &mut Shutdown)>,
 ) {
-    for (ConsensusNode(node), sessions, branches, mut contact, mut shutdown) in &mut nodes {
+    for (ConsensusNode(node), sessions, branches, view, mut contact, mut shutdown) in &mut nodes {
         if branches.is_reading || (node.leader().is_some() && is_member(node)) {
             contact.connection = Connection::Connected;
             (contact.lost_since, contact.has_connected, contact.is_cut_off) = (None, true, false);
@@ -74,15 +74,22 @@ pub fn follow(
         // A newcomer doesn't know who may edit.
         let may_help = |peer: &NodeId| node.membership().may_edit(*peer) || !is_member(node);
         let heard = sessions.linked().filter(|peer| may_help(peer) && is_present(&sessions, *peer, clock.now));
-        contact.connection = contact.without_leader(node, lost, &heard.collect::<Vec<_>>());
-        contact.is_cut_off = lost >= NEWCOMER_PATIENCE && sessions.linked().next().is_none();
+        let connection = contact.without_leader(node, lost, &heard.collect::<Vec<_>>());
+        let other_version = view.other_version(clock.now);
+        contact.connection = match (connection, other_version) {
+            // Those who seem to be missing are probably the ones that were refused.
+            (Connection::NobodyThere | Connection::WaitingFor(_), Some(version)) => Connection::OtherVersion(version),
+            (connection, _) => connection,
+        };
+        let hears_nobody = sessions.linked().next().is_none() && other_version.is_none();
+        contact.is_cut_off = lost >= NEWCOMER_PATIENCE && hears_nobody;
         // Later changes come with a frame or a ping.
         let timeout = contact.join_timeout.filter(|_| !contact.has_connected);
         let is_settled = lost > OUTAGE_PATIENCE.max(timeout.unwrap_or_default());
         let due = if is_settled { Moment::NEVER } else { clock.now + CHECK_INTERVAL };
         clock.wake_at(due);
         if let Some(after) = timeout.filter(|timeout| lost >= *timeout) {
-            shutdown.failure.get_or_insert(RoomError::TimedOut { after });
+            shutdown.failure.get_or_insert(RoomError::TimedOut { after, other_version });
         }
     }
 }

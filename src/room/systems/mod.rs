@@ -36,7 +36,6 @@ use bevy_ecs::prelude::*;
 pub(super) use blobs::{BLOBS_BYTES_MAX, Blobs};
 pub(crate) use blobs::{BlobReply, BlobRequest};
 pub use branches::RoomCopy;
-pub(crate) use branches::WantedRule;
 #[cfg(feature = "webrtc")]
 pub(crate) use branches::saving::{SavingOptions, SavingRequest};
 pub(super) use branches::{Branches, Replacement};

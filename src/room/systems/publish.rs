@@ -11,8 +11,6 @@ use crate::{
 use bevy_ecs::prelude::*;
 use std::{collections::BTreeMap, time::Duration};
 
-/// How long a version mismatch is shown. A refused node retries within this time, even at its longest interval.
-const OTHER_VERSION_SHOWN: Duration = Duration::from_secs(10 * 60);
 /// The shortest time between two views. Changes in between are published together.
 const VIEW_INTERVAL: Duration = Duration::from_millis(8);
 /// The same for the counters of links, which change with every frame that they carry.
@@ -85,7 +83,7 @@ pub fn publish_view(
         }
         let (connection, only_owners_remove) = (contact.connection.clone(), rules.current.only_owners_remove);
         let obstacle = view.network.as_ref().filter(|_| contact.is_cut_off).map(|report| report.obstacle());
-        let (goes_on, spared) = (branches.has_rule(&node.0), branches.spared(&node.0));
+        let goes_on = branches.has_rule(&node.0);
         let witnesses = seats.witnesses().clone();
         let seats = (seats.players(&node.0), rules.current.players_max);
         let is_fellow = |peer: &NodeId| goes_on && (node.0.leader() == Some(*peer) || node.0.is_proven(*peer));
@@ -94,7 +92,6 @@ pub fn publish_view(
             goes_on,
             fellows,
             seats,
-            spared,
             connection,
             only_owners_remove,
             obstacle,
@@ -159,10 +156,7 @@ fn view(
         relayed: nodes_where(&|node, peer| present(node, peer) && relayed(peer)),
         rendezvous: state.rendezvous.clone(),
         refused_frames: sessions.refusals().total(),
-        other_version: state
-            .other_version
-            .filter(|(_, refused)| now - *refused <= OTHER_VERSION_SHOWN)
-            .map(|(version, _)| version),
+        other_version: state.other_version(now),
         snapshot: status.snapshot,
         log_bytes: status.log_bytes,
         trouble: status.trouble,

@@ -133,9 +133,6 @@ impl RequestedItem<'_, '_> {
             Request::Vote { target, is_cast } => self.strangers.votes.set(now, target, is_cast),
             Request::Listed(is_listed) => self.strangers.set_listed(is_listed),
             Request::Mark => node.request_mark(),
-            Request::ShutOutOlderBuilds => {
-                self.branches.wanted.iter_mut().for_each(|it| it.spares_older_builds = false)
-            }
             Request::CouchSeats(count) => self.seats.on_couches = count,
             Request::DeleteCopy(number) => self.branches.delete_copy(number),
             Request::CopyReported(number) => self.branches.shelf.note(|notes| _ = notes.unreported.remove(&number)),
@@ -276,12 +273,10 @@ impl ReceivingItem<'_, '_> {
                 self.shutdown.failure.get_or_insert(RoomError::Uninvited);
             }
             SessionEvent::Rendezvous(rendezvous) => self.view.rendezvous = rendezvous.into(),
-            SessionEvent::Refused { link, node, reason } => {
-                if let Some(version) = reason.other_version() {
-                    self.view.other_version = Some((version, now));
-                }
-                tracing::warn!(?link, ?node, "refused a frame or a connection: {reason}");
-            }
+            SessionEvent::Refused { link, node, reason } => match reason.other_version() {
+                Some(version) => self.view.note_other_version(now, version),
+                None => tracing::warn!(?link, ?node, "refused a frame or a connection: {reason}"),
+            },
         }
     }
 

@@ -49,7 +49,7 @@ pub(super) async fn follow(
         // Whispers are unreliable.
         let _ = whispers.try_send(std::mem::take(&mut watcher.reader.head.whispers));
         if let Some(after) = timeout.filter(|after| !watcher.horizon.is_known && app.now() >= Moment::ZERO + *after) {
-            return RoomError::TimedOut { after };
+            return RoomError::TimedOut { after, other_version: None };
         }
     }
 }

@@ -4,6 +4,8 @@
 //! values. Builds compare the hashes of their layouts to notice that.
 
 mod probe;
+#[cfg(test)]
+mod protocol;
 
 use super::catch_decoding;
 use crate::wire::{self, DECODE_BYTES_MAX};

@@ -3,7 +3,13 @@
 use crate::{coins::*, log::Log};
 use bevy_app::{App, Update};
 use bevy_ecs::prelude::*;
-use bevy_quorum::{playtest::Party, prelude::*, replicate::Connection};
+use bevy_quorum::{
+    link::{Lane, Link, LinkEvent},
+    playtest::Party,
+    prelude::*,
+    replicate::Connection,
+    wire::PROTOCOL_VERSION,
+};
 
 fn game(app: &mut App) {
     coins(app);
@@ -78,4 +84,62 @@ fn a_timeout_ends_joining_but_not_playing() {
     party.run_for(ms(500));
     assert!(matches!(failure(&mut party, late), Some(RoomError::TimedOut { .. })));
     assert_eq!(connection(&mut party, late), Connection::Ended);
+}
+
+/// The versions next to this build's, each with what its player is told.
+const OTHER_VERSIONS: [(u16, &str); 2] = [
+    (PROTOCOL_VERSION + 1, "somebody has a newer version of this program; update yours to join them"),
+    (PROTOCOL_VERSION - 1, "somebody has an older version of this program; ask them to update"),
+];
+
+/// Lets a build with this protocol version call everybody once a second.
+fn call_with_version(party: &mut Party, version: u16, seconds: u64) {
+    for _ in 0..seconds {
+        let mut caller = party.network().endpoint();
+        party.run_for(ms(500));
+        while let Some(event) = caller.poll() {
+            if let LinkEvent::Opened { link, plane, .. } = event {
+                caller.send(
+                    link,
+                    Lane::reliable(plane),
+                    [&version.to_le_bytes()[..], b"its handshake"].concat().into(),
+                );
+            }
+        }
+        party.run_for(ms(500));
+    }
+}
+
+#[test]
+fn a_newcomer_who_finds_only_another_version_learns_who_has_to_update() {
+    for (version, advice) in OTHER_VERSIONS {
+        let mut party = Party::new(7, game).rooms(|room| room.timeout(secs(14)));
+        let [ada] = party.gather();
+        let invitation = party.room(ada).invitation().unwrap().clone();
+        party.leave(ada);
+        let late = party.join_with(&invitation);
+        let log = Log::problems(|| call_with_version(&mut party, version, 12));
+        assert_eq!(connection(&mut party, late), Connection::OtherVersion(version));
+        assert_eq!(connection(&mut party, late).to_string(), advice);
+        assert_eq!(log, [format!("WARN {advice} (protocol version {PROTOCOL_VERSION} here, {version} there)")]);
+
+        party.run_for(secs(3));
+        let error = failure(&mut party, late).unwrap();
+        assert_eq!(error.to_string(), format!("nobody let you into the room within 14s; {advice}"));
+    }
+}
+
+#[test]
+fn a_member_whose_partner_has_another_version_learns_that_and_keeps_its_commands() {
+    for (version, _) in OTHER_VERSIONS {
+        let mut party = Party::new(7, game);
+        let [ada, bob] = party.gather();
+        party.kill(ada);
+        mint(&party, bob, 1);
+        call_with_version(&mut party, version, 10);
+        assert_eq!(connection(&mut party, bob), Connection::OtherVersion(version));
+        party.restart(ada);
+        assert_eq!(party.agree(worths), [1]);
+        assert_eq!(connection(&mut party, bob), Connection::Connected);
+    }
 }

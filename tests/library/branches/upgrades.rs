@@ -46,26 +46,22 @@ fn an_editor_cannot_give_a_room_the_rule() {
 }
 
 #[test]
-fn an_owner_spares_members_until_she_has_met_them_or_decides_otherwise() {
-    for is_met in [true, false] {
-        let (mut lab, rule) = strict(2, Config::default());
-        let [owner, guest] = lab.gather();
-        let id = lab.id(guest);
-        [owner, guest].into_iter().for_each(|player| lab.kill(player));
-        rule.set(Some(board().sparing_older_builds()));
-        lab.restart(owner);
-        lab.write(owner, [1]);
-        lab.wait(20);
-        assert_eq!((lab.room(owner).goes_on(), lab.room(owner).spared_members()), (false, vec![id]));
-        rule.set(None);
-        if is_met {
-            lab.restart(guest)
-        } else {
-            lab.room(owner).shut_out_older_builds()
-        }
-        assert_eq!(lab.meet(), [1]);
-        assert_eq!((lab.room(owner).goes_on(), lab.room(owner).spared_members()), (true, vec![]));
-    }
+#[expect(deprecated)]
+fn an_owner_who_asks_to_spare_older_builds_goes_on_without_her_absent_guest() {
+    let (mut lab, rule) = strict(2, Config::default());
+    let [owner, guest] = lab.gather();
+    [owner, guest].into_iter().for_each(|player| lab.kill(player));
+    rule.set(Some(board().sparing_older_builds()));
+    lab.restart(owner);
+    lab.write(owner, [1]);
+    lab.until(5, |lab| lab.numbers(owner) == [1]);
+    assert!(lab.room(owner).goes_on());
+    assert_eq!(lab.room(owner).spared_members(), []);
+
+    lab.room(owner).shut_out_older_builds();
+    rule.set(None);
+    lab.restart(guest);
+    assert_eq!(lab.meet(), [1]);
 }
 
 #[test]

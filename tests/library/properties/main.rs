@@ -68,6 +68,16 @@ fn a_games_state_has_one_encoding() {
     hold("states", states::have_one_encoding);
 }
 
+/// Frames of another protocol version are refused at their first bytes, so they would test nothing.
+#[test]
+fn the_corpus_has_todays_encoding_of_every_kind_of_frame() {
+    for (number, frame) in seeds::frames().into_iter().enumerate() {
+        let file = bevy_quorum_test_support::in_repository(format!("fuzz/corpus/frames/{number:02}"));
+        let stored = std::fs::read(file).unwrap_or_default();
+        assert_eq!(stored, frame, "if the encoding has changed, raise PROTOCOL_VERSION and run `seeds_are_written`");
+    }
+}
+
 #[test]
 #[ignore = "writes the seeds of the fuzzer's corpus"]
 fn seeds_are_written() {

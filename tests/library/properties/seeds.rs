@@ -60,7 +60,7 @@ fn encoded(value: &(impl serde::Serialize + ?Sized)) -> Vec<u8> {
     encode(value).expect("the value can be encoded")
 }
 
-fn frames() -> Vec<Vec<u8>> {
+pub fn frames() -> Vec<Vec<u8>> {
     let frame = |body| {
         let body = FrameBody::Payload(wire::Payload::Consensus(Message { term: Term(7), body }));
         Frame { tag: SessionTag([8; 8]), body }.encode().expect("the message fits a frame").to_vec()

@@ -258,8 +258,8 @@ impl BranchingItem<'_, '_> {
         }
         if !std::mem::replace(&mut self.branches.arrival.has_repeated_changes, true) {
             self.repeat_rulings();
-            if let Some(wanted) = self.branches.wanted.filter(|wanted| wanted.rule != rule) {
-                let _ = self.node.0.propose(now, Founding { rule: wanted.rule, ..Founding::default() }.seal());
+            if let Some(wanted) = self.branches.wanted.filter(|wanted| *wanted != rule) {
+                let _ = self.node.0.propose(now, Founding { rule: wanted, ..Founding::default() }.seal());
             }
         }
         self.record_rulings(now);

@@ -55,14 +55,6 @@ use std::{
 };
 use worlds::{FormerWorld, Missing, Worlds};
 
-/// The rule that the app has asked for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct WantedRule {
-    pub rule: Rule,
-    /// Whether a room without it waits until every member's build is known to support it.
-    pub spares_older_builds: bool,
-}
-
 /// What replaces a node's store. The consensus world takes it after the step.
 pub struct Replacement {
     pub durable: Durable,
@@ -74,7 +66,8 @@ pub struct Replacement {
 /// What this node knows about its own branch and others.
 #[derive(Component)]
 pub struct Branches {
-    pub wanted: Option<WantedRule>,
+    /// The rule that the app has asked for.
+    pub wanted: Option<Rule>,
     pub replacement: Option<Replacement>,
     /// Whether the host may have a better world to go on from than this node's.
     waits_for_host: bool,
@@ -173,7 +166,7 @@ impl Branches {
     }
 
     /// Prepares a node that has just been read from its store. Returns its own unsettled commands.
-    pub fn start(&mut self, now: Moment, node: &mut Node, wanted: Option<WantedRule>) -> Vec<(Serial, Bytes)> {
+    pub fn start(&mut self, now: Moment, node: &mut Node, wanted: Option<Rule>) -> Vec<(Serial, Bytes)> {
         self.wanted = wanted;
         self.meeting.begin(now, self.dice.roll(), false);
         node.watch_for_twins();
@@ -236,15 +229,8 @@ impl Branches {
 
     /// Returns the app's rule if this node may give it to a room without one.
     fn rule_to_introduce(&self, node: &Node) -> Option<Rule> {
-        let is_free = node.membership().is_owner(node.id()) && !self.has_rule(node) && self.spared(node).is_empty();
-        self.wanted.filter(|_| is_free).map(|wanted| wanted.rule)
-    }
-
-    /// Returns the members for whose sake this owner doesn't introduce the rule.
-    pub fn spared(&self, node: &Node) -> Vec<NodeId> {
-        let waits = self.wanted.is_some_and(|it| it.spares_older_builds) && !self.has_rule(node);
-        let waits = waits && node.membership().is_owner(node.id());
-        if waits { self.meeting.neighbours.unknown(node).collect() } else { Vec::new() }
+        let is_free = node.membership().is_owner(node.id()) && !self.has_rule(node);
+        self.wanted.filter(|_| is_free)
     }
 
     /// Founds a branch from the node's own log.
@@ -256,7 +242,7 @@ impl Branches {
         tracing::debug!(branch = term.branch(), takes_over, "founded a branch");
     }
 
-    /// Call this before the node enters a branching term. From then on, older builds don't open its store.
+    /// Call this before the node enters a branching term.
     fn adopt_rule(&mut self, node: &mut Node, rule: Option<Rule>) {
         if !self.has_rule(node) {
             self.confirm_reserved_ids(node);

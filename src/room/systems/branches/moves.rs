@@ -142,12 +142,12 @@ impl BranchingItem<'_, '_> {
 
     fn exchange(&mut self, now: Moment, own: Where) {
         let (node, branches) = (&self.node.0, &mut *self.branches);
-        let (waits_for_builds, meeting) = (!branches.spared(node).is_empty(), &mut branches.meeting);
+        let meeting = &mut branches.meeting;
         let has_rival = meeting.neighbours.rivals(now, node).next().is_some();
         let asks_all = own.is_carrying || own.rule.map_or(has_rival, |rule| meeting.searches(now, node, rule));
-        let asks = |peer, is_known: bool| match own.stance {
+        let asks = |peer| match own.stance {
             _ if asks_all => true,
-            _ if own.rule.is_none() => waits_for_builds && !is_known,
+            _ if own.rule.is_none() => false,
             Stance::Leading => !node.is_proven(peer),
             _ => has_rival && node.leader() == Some(peer),
         };

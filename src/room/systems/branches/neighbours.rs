@@ -47,16 +47,6 @@ impl Neighbours {
         self.editors(now).filter(move |(_, it)| it.rank.branch == own)
     }
 
-    /// Returns the members whose builds aren't known to support the rule.
-    pub fn unknown(&self, node: &Node) -> impl Iterator<Item = NodeId> {
-        let others = node.membership().members.keys().copied().filter(|member| *member != node.id());
-        others.filter(|member| !self.is_known(*member))
-    }
-
-    pub fn is_known(&self, peer: NodeId) -> bool {
-        self.0.get(&peer).is_some_and(|neighbour| neighbour.heard.is_some())
-    }
-
     /// Lets the next notices go out at once.
     pub fn hurry(&mut self) {
         self.0.values_mut().for_each(|neighbour| neighbour.next_notice = Moment::ZERO);
@@ -69,12 +59,12 @@ impl Neighbours {
         node: &Node,
         own: Where,
         sessions: &mut PeerSessions,
-        asks: impl Fn(NodeId, bool) -> bool,
+        asks: impl Fn(NodeId) -> bool,
     ) {
         self.0.retain(|peer, _| node.membership().members.contains_key(peer) || sessions.stats(*peer).is_some());
         for peer in sessions.linked().collect::<Vec<_>>() {
             let neighbour = self.0.entry(peer).or_default();
-            let wants_answer = asks(peer, neighbour.heard.is_some());
+            let wants_answer = asks(peer);
             if now < neighbour.next_notice || !(std::mem::take(&mut neighbour.waits_for_answer) || wants_answer) {
                 continue;
             }

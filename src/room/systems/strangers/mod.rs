@@ -37,9 +37,7 @@ pub struct Strangers {
     /// The banned players whose grace is over, and when that of the others is.
     shut_out: BTreeSet<NodeId>,
     grace_ends: Option<Moment>,
-    /// The linked peers whose builds know about bans.
-    informed: BTreeSet<NodeId>,
-    /// Those of them that have called the room public, which no witness does.
+    /// The linked peers that have called the room public, which no witness does.
     introduced: BTreeSet<NodeId>,
     told: Told,
     pace: pace::Pace,
@@ -69,9 +67,7 @@ impl Strangers {
     /// Turns a removal from a listed room into a ban, because new links would end the listing. Returns whether it has.
     pub fn ban_instead(&mut self, node: &Node, change: MemberChange) -> bool {
         let MemberChange::Remove(member) = change else { return false };
-        // A leader with an older build wouldn't hand over, and its only follower would be stuck.
-        let hands_over = node.leader() != Some(member) || self.informed.contains(&member);
-        let is_banned = self.is_listed && member != node.id() && hands_over;
+        let is_banned = self.is_listed && member != node.id();
         if is_banned {
             self.bans.add(member);
         }
@@ -86,7 +82,6 @@ impl Strangers {
     }
 
     fn hear(&mut self, node: &Node, from: NodeId, notice: &Moderation, sessions: &mut PeerSessions) {
-        self.informed.insert(from);
         self.bans.merge(&notice.bans);
         self.votes.hear(from, &notice.votes);
         if notice.is_public {
@@ -117,7 +112,6 @@ impl Strangers {
         if is_new || !sessions.linked().eq(self.told.peers.iter().copied()) {
             let notice = Moderation { is_public: self.is_public, votes, bans: self.bans.list().to_vec() };
             self.told = Told { notice, peers: sessions.linked().collect(), ..Told::default() };
-            self.informed.retain(|peer| self.told.peers.contains(peer));
             self.introduced.retain(|peer| self.told.peers.contains(peer));
         }
         if clock.now >= self.told.due {

@@ -43,7 +43,7 @@ struct Player {
 }
 
 impl Player {
-    /// A witness looks like a player until its notice arrives. Players of release 4 never say what they are.
+    /// A witness looks like a player until its notice arrives. A changed program mustn't escape votes by saying nothing.
     fn is_known_to_play(&self) -> bool {
         self.is_introduced || self.seen_at >= self.arrived_at + PROBATION
     }
