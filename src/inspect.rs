@@ -11,7 +11,7 @@ pub use upload::{UploadError, Uploader};
 
 pub use crate::{
     replicate::inspect::{Digested, LogTail, LoggedCommand, Redirection, TAIL_MAX},
-    state::shared_types::SharedTypes,
+    state::types::shared_types::SharedTypes,
 };
 
 /// Returns the token for testers' uploads to the playtest of a room. Everybody with a link can compute it, and it reveals

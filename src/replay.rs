@@ -25,8 +25,8 @@
 
 pub use crate::{
     replicate::{
+        persistence::rerun::{Bookmark, Rerun},
         recording::{Playback, RECORDING_BYTES_MAX, RECORDING_EVENTS_MAX, Recording},
-        rerun::{Bookmark, Rerun},
     },
     room::ReplayError,
 };

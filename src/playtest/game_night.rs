@@ -3,7 +3,7 @@
 use super::{Guest, Party};
 use crate::{
     raft::{Dice, Role},
-    replicate::shared_state::{self, SharedState},
+    replicate::app_state::shared_state::{self, SharedState},
 };
 use bevy_ecs::prelude::*;
 use std::{fmt::Debug, time::Duration};

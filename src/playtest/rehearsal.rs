@@ -5,7 +5,7 @@ use crate::{
     raft::{Command, LogIndex, LogTime, NodeId, Serial, Term},
     replicate::{
         Archive, ArchivedCommand, QuorumPlugins, RoomState, Whispers,
-        shared_state::{self, SharedState},
+        app_state::shared_state::{self, SharedState},
         show_executed,
     },
     state::{Blob, CommandInfo, Portable, Presence, Reject, StateRegistry, seal},

@@ -2,7 +2,7 @@
 
 use super::{
     Ballot, ClientSessions, Config, LogIndex, LogPosition, MessageBody, Mutant, Node, NodeId, Serial, Snapshot,
-    Standing, Term, log::Log, quorum::reached_by_majority, role::RoleState,
+    Standing, Term, log_replication::quorum::reached_by_majority, persistence::log::Log, role::RoleState,
 };
 
 impl Config {

@@ -3,23 +3,18 @@
 use super::{
     Ballot, BranchMutant, Config, Durable, Effect, Entry, Input, LogIndex, LogPosition, Membership, Moment, NodeId,
     NotAccepted, Role, Serial, Term,
-    autopilot::Links,
-    compaction::Snapshots,
+    branching::twins::Twins,
+    clients::{forwarding::Forwarding, outbox::Outbox, reads::Reads, sessions::ClientSessions},
     dice::Dice,
-    forwarding::Forwarding,
-    leave::Leaving,
-    log::Log,
-    outbox::Outbox,
-    pending_writes::Durability,
-    priority::{LateTimers, PRIORITY_DEFAULT, TransferBackoff},
-    reads::Reads,
+    leadership::{
+        priority::{LateTimers, PRIORITY_DEFAULT, TransferBackoff},
+        term_limit::TermLimit,
+    },
+    members::{autopilot::Links, leave::Leaving},
+    persistence::{log::Log, pending_writes::Durability},
     role::{Following, RoleState},
-    sessions::ClientSessions,
-    shipment::Incoming,
-    snapshot::SnapshotImage,
-    term_limit::TermLimit,
+    snapshots::{compaction::Snapshots, shipment::Incoming, snapshot::SnapshotImage},
     trace::Trace,
-    twins::Twins,
 };
 use bytes::Bytes;
 use std::{collections::VecDeque, time::Duration};

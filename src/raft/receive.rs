@@ -1,6 +1,8 @@
 //! Receives messages: checks what the sender may do, applies the term rules, and passes each message to its handler.
 
-use super::{Message, MessageBody, Node, NodeId, Permission, Reason, Term, role::Answer, snapshot_transfer::Chunk};
+use super::{
+    Message, MessageBody, Node, NodeId, Permission, Reason, Term, role::Answer, snapshots::snapshot_transfer::Chunk,
+};
 
 impl Node {
     /// Applies the term rules (§3.3) to every message, then handles each kind.

@@ -1,8 +1,10 @@
 //! A node's roles, each with the data specific to it.
 
 use super::{
-    LogIndex, LogPosition, LogTime, MembershipRequest, Moment, NodeId, Role, Serial, Term, inflight::DecayingMax,
-    log::Log, progress::Progress, rounds::Rounds, sessions::Appended,
+    LogIndex, LogPosition, LogTime, MembershipRequest, Moment, NodeId, Role, Serial, Term,
+    clients::{rounds::Rounds, sessions::Appended},
+    log_replication::{inflight::DecayingMax, progress::Progress},
+    persistence::log::Log,
 };
 use bytes::Bytes;
 use std::collections::BTreeMap;

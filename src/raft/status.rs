@@ -1,6 +1,6 @@
 //! What a node reports about itself.
 
-use super::{Blocked, LogIndex, Node, NodeId, Standing, Term, progress::Progress};
+use super::{Blocked, LogIndex, Node, NodeId, Standing, Term, log_replication::progress::Progress};
 use std::collections::BTreeMap;
 
 /// A summary of a node's state, for user interfaces and logs.

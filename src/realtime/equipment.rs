@@ -2,7 +2,7 @@
 
 use super::{Mine, Streams, announce, stream::StreamOf, track::Streamable};
 use crate::{
-    replicate::{Room, SharedIn, moments::Moments},
+    replicate::{Room, SharedIn, app_state::moments::Moments},
     state::{OwnerCommand, SharedId},
     wire,
 };

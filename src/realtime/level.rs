@@ -3,7 +3,7 @@
 use super::{Directing, Owner};
 use crate::{
     raft::NodeId,
-    replicate::placing::PlacedKey,
+    replicate::app_state::placing::PlacedKey,
     state::{Decided, HandlerParam, Portable, Reject, RoomCommands, Shared, SharedChildOf, TypeUse, Value},
 };
 use bevy_ecs::{prelude::*, system::SystemParam};

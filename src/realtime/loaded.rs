@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     raft::COMMAND_BYTES_MAX,
-    replicate::{SharedIn, placing::PlacedKey},
+    replicate::{SharedIn, app_state::placing::PlacedKey},
     state::{self, StateRegistry},
     wire,
 };

@@ -10,8 +10,10 @@ use crate::{
     lifecycle::{OnDiscard, OnInsert},
     replicate::{
         self, QuorumAppExt, QuorumSystems, Room, SharedIn,
-        placing::{self, PlacedKey, Respawned, Unplaced},
-        shared_state,
+        app_state::{
+            placing::{self, PlacedKey, Respawned, Unplaced},
+            shared_state,
+        },
     },
     state::{self, SharedChildOf},
 };

@@ -82,15 +82,15 @@ pub use taking::{Ownership, Takeable};
 
 pub use crate::{
     replicate::{
-        moments::Departing,
-        prediction::{PREDICTIONS_MAX, Predicted, ProvisionalId},
+        app_state::moments::Departing,
+        commands::prediction::{PREDICTIONS_MAX, Predicted, ProvisionalId},
     },
     state::{Held, Mine, Owner},
     wire::streams::{SAMPLE_BYTES_MAX, STREAMS_MAX},
 };
 
 use crate::{
-    replicate::{self, BeforeExit, QuorumAppExt, QuorumSystems, prediction::PredictedCommands},
+    replicate::{self, BeforeExit, QuorumAppExt, QuorumSystems, commands::prediction::PredictedCommands},
     state::{Parked, Portable, SharedValue, StateRegistry, StreamCommand},
 };
 use bevy_app::prelude::*;

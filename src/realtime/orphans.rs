@@ -3,7 +3,7 @@
 use super::{Directed, Director, Focus, Mine, Owner, Streams, announce};
 use crate::{
     raft::{Dice, LogIndex, NodeId},
-    replicate::{Room, SharedIn, moments::Moments},
+    replicate::{Room, SharedIn, app_state::moments::Moments},
     state::{OwnerCommand, SharedId},
 };
 use bevy_ecs::{entity_disabling::Disabled, prelude::*, system::SystemParam};

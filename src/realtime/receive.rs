@@ -4,7 +4,7 @@ use super::{Focus, StreamBudget, Streams, line::Line, streams::Inbound, timeline
 use crate::{
     raft::{MEMBERS_MAX, Moment, NodeId},
     replay::Playback,
-    replicate::{Room, moments::Moments},
+    replicate::{Room, app_state::moments::Moments},
     room::ReceivedPacket,
     state::StateRegistry,
     wire::streams::{self, Section},

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     lifecycle::OnRemove,
-    replicate::{Room, SharedIn, moments::Moments, recording::Recorder},
+    replicate::{Room, SharedIn, app_state::moments::Moments, recording::Recorder},
     state::{SharedChildOf, SharedId},
     wire::streams::{Batch, Frame, Note},
 };

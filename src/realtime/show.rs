@@ -12,7 +12,7 @@ use super::{
     track::{Shown, Streamable, Track},
 };
 use crate::{
-    replicate::{Room, SharedEntities, SharedIn, moments::Moments},
+    replicate::{Room, SharedEntities, SharedIn, app_state::moments::Moments},
     state::{self, SharedChildOf, SharedId},
     wire::streams::{self, Entry, Frame},
 };

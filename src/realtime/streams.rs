@@ -11,7 +11,7 @@ use super::{
 use crate::{
     lifecycle::{OnDiscard, OnInsert, OnRemove},
     raft::{Moment, NodeId},
-    replicate::{Room, moments::Moments},
+    replicate::{Room, app_state::moments::Moments},
     wire::streams::{Batch, StreamHeader},
 };
 use bevy_ecs::prelude::*;

@@ -2,7 +2,10 @@
 
 use super::{Placed, loaded::PlacedEntities};
 use crate::{
-    replicate::{SharedEntities, placing::PlacedKey, shared_state::PrimaryRoom},
+    replicate::{
+        SharedEntities,
+        app_state::{placing::PlacedKey, shared_state::PrimaryRoom},
+    },
     state::{SharedId, ValueRef, ValueType},
     wire::WireError,
 };

@@ -3,7 +3,7 @@
 use super::Placed;
 use crate::{
     lifecycle::{OnAdd, OnRemove},
-    replicate::{SharedEntities, SharedIn, shared_state::PrimaryRoom},
+    replicate::{SharedEntities, SharedIn, app_state::shared_state::PrimaryRoom},
     state::{Portable, SharedChildOf, SharedId, StateRegistry, Synced, ValueType},
     wire::{self, WireError},
 };

@@ -1,8 +1,8 @@
 //! Registers a game's types with its app.
 
 #[cfg(debug_assertions)]
-use super::local_changes;
-use super::{command_handlers::CommandEvents, states, whisper};
+use super::app_state::local_changes;
+use super::{app_state::states, commands::command_handlers::CommandEvents, side_channels::whisper};
 use crate::{
     compat::{HasStart, IntoHandler},
     state::{CommandHandler, HandlerParam, Portable, ReplaceComponent, SharedValue, StateRegistry, Tick, ValueType},
@@ -166,7 +166,7 @@ pub trait QuorumAppExt {
     where
         Self: BorrowMut<App>,
     {
-        super::pause::register(self.borrow_mut());
+        super::commands::pause::register(self.borrow_mut());
         self
     }
 

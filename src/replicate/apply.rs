@@ -2,15 +2,23 @@
 
 use super::{
     BlobLoaded, BlobUnavailable, Carried, Diverged, NewIdentity, Outcome, Proposal, Read, Room, RoomState, Saved,
-    Undelivered, continue_as_new, inspect,
+    Undelivered,
+    app_state::{
+        moments::Moments,
+        reports,
+        shared_state::{self, SharedState},
+    },
+    commands::{
+        outcomes::{finish_read, restore_outbox, settle, settle_rest, with_pending},
+        prediction,
+    },
+    entering::{
+        continue_as_new,
+        progress::{End, Progress, with},
+    },
+    inspect,
     machine::{Report, Step},
-    moments::Moments,
-    outcomes::{finish_read, restore_outbox, settle, settle_rest, with_pending},
-    prediction,
-    progress::{End, Progress, with},
-    reports,
-    shared_state::{self, SharedState},
-    whisper,
+    side_channels::whisper,
 };
 use crate::{
     room::{Connection, RoomError, RoomStatus, Shared, StateError, Update},
@@ -69,7 +77,7 @@ fn apply_updates(world: &mut World, rooms: &mut QueryState<Entity, With<Room>>) 
         whisper::deliver_all(world, room.entity, &room.shared);
         room.apply_updates(world, frame);
         prediction::refresh(world, room.entity);
-        super::revival::revive_changed(world, room.entity);
+        super::app_state::revival::revive_changed(world, room.entity);
         with(world, room.entity, |it: &mut Moments| {
             let machine = room.state.lock();
             it.knows_owner_commands = machine.shown().knows_owner_commands();

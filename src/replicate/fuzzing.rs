@@ -1,6 +1,6 @@
 //! Decoders for fuzz tests.
 
-use super::game_state::GameState;
+use super::persistence::game_state::GameState;
 use crate::{
     state::{self, Envelope, Portable},
     wire::WireError,

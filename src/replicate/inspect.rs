@@ -1,6 +1,6 @@
 //! What tools need from a room: to redirect it, to stand between it and the network, and to see what it decides.
 
-use super::{Room, shared_state::SharedState};
+use super::{Room, app_state::shared_state::SharedState};
 use crate::{
     link::Link,
     raft::{Digest, LogIndex, NodeId, Term},

@@ -1,6 +1,6 @@
 //! Logs problems with rooms, so that a game needs no code of its own to notice them.
 
-use super::{Room, RoomState, SharedEntities, progress::Progress, revival::Despawned};
+use super::{Room, RoomState, SharedEntities, app_state::revival::Despawned, entering::progress::Progress};
 use crate::{
     link::Obstacle,
     raft::{Blocked, Moment},

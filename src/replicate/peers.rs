@@ -1,6 +1,6 @@
 //! Copies consensus's view of each room to the main world, once a frame.
 
-use super::{Room, RoomState, progress::Progress};
+use super::{Room, RoomState, entering::progress::Progress};
 pub use crate::link::LinkStats;
 use crate::{
     link::{NetworkReport, Obstacle, Route},

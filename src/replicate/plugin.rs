@@ -1,21 +1,22 @@
 //! The plugins that a game adds to its app.
 
 #[cfg(debug_assertions)]
-use super::local_changes;
+use super::app_state::local_changes;
 use super::{
     Connection, Leader, Learner, LinkStats, Peer, PeerOf, Peers, Room, RoomState, Voter,
+    app_state::{leftovers, replicas, revival, shared_state::PrimaryRoom},
     apply::{self, ApplyBudget},
-    blobs,
-    command_handlers::CommandEvents,
-    copies, leaving, leftovers, log_problems, outcomes,
+    commands::{command_handlers::CommandEvents, outcomes},
+    entering::{
+        leaving,
+        phase::{self, RoomPhase},
+        progress::Progress,
+        start,
+    },
+    log_problems,
     peers::{self, Permitted},
-    phase::{self, RoomPhase},
-    progress::Progress,
     recording::{self, Playback},
-    revival,
-    shared_state::PrimaryRoom,
-    start,
-    whisper::Whispers,
+    side_channels::{blobs, whisper::Whispers},
 };
 use crate::{
     lifecycle::OnInsert,
@@ -91,7 +92,7 @@ impl Plugin for QuorumPlugin {
             .add_observer(revival::notice_despawn)
             .add_observer(blobs::keep)
             .add_observer(blobs::release)
-            .add_observer(copies::detach_from_parent)
+            .add_observer(replicas::detach_from_parent)
             .configure_sets(PreUpdate, (QuorumSystems::Reflect, QuorumSystems::Apply).chain())
             .add_systems(
                 PreUpdate,

@@ -2,11 +2,10 @@
 
 use super::{
     Parent, Proposal, Read, RoomHandle,
-    private::Hiding,
+    app_state::shared_state::PrimaryRoom,
+    entering::start_options::Entry,
     recording::{Event, Recorder},
-    shared_state::PrimaryRoom,
-    start_options::Entry,
-    whisper,
+    side_channels::{private::Hiding, whisper},
 };
 use crate::{
     raft::{LogIndex, LogTime, NodeId},

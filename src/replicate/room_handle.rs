@@ -2,8 +2,10 @@
 
 use super::{
     Proposal,
-    pending::Pending,
-    withheld::{WITHHELD_MAX, Withheld},
+    commands::{
+        pending::Pending,
+        withheld::{WITHHELD_MAX, Withheld},
+    },
 };
 use crate::{
     mutex::lock,

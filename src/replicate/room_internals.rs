@@ -1,6 +1,9 @@
 //! How the builder and the plugin change a [`Room`].
 
-use super::{Parent, Room, RoomHandle, pending::Pending, private::Hiding, start_options::Entry};
+use super::{
+    Parent, Room, RoomHandle, commands::pending::Pending, entering::start_options::Entry,
+    side_channels::private::Hiding,
+};
 use crate::{
     raft::{LogIndex, NodeId},
     room::{LEAVE_TIMEOUT, NetworkOptions, OpenMode, Request, RoomError, RoomStatus, Shared, StateError, Transport},

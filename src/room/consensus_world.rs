@@ -1,12 +1,14 @@
 //! One node's consensus world, which a driver steps.
 
 use super::{
-    Horizon, NetworkOptions, NodeOptions, RoomError, RoomOptions, RoomSide, Transport, Update, set_invitation,
+    Horizon, NetworkOptions, NodeOptions, RoomError, RoomOptions, RoomSide, Transport, Update,
+    branches::{Branches, Replacement},
+    set_invitation,
     systems::{
-        self, BLOBS_BYTES_MAX, Background, Blobs, Branches, Bridge, Bypass, Clock, Comparison, ConsensusNode, Contact,
+        self, BLOBS_BYTES_MAX, Background, Blobs, Bridge, Bypass, Clock, Comparison, ConsensusNode, Contact,
         EarlyMarks, Effects, Expiry, ExtraSnapshots, FETCH_BYTES_MIN, History, Members, Messages, Notices, Patches,
-        References, Replacement, Reporter, RoomRules, Seats, Sessions, Shutdown, Store, Strangers, ViewState,
-        WITNESS_BYTES_MAX, Whispers, withdraw_stored,
+        References, Reporter, RoomRules, Seats, Sessions, Shutdown, Store, Strangers, ViewState, WITNESS_BYTES_MAX,
+        Whispers, withdraw_stored,
     },
 };
 use crate::{
@@ -103,7 +105,9 @@ impl ConsensusWorld {
         #[cfg(feature = "webrtc")]
         let saver = options
             .saving
-            .map(|it| systems::Saver::open(now, it, &node, &identity.invitation, &mut branches).ok_or_else(damaged))
+            .map(|it| {
+                super::saving::Saver::open(now, it, &node, &identity.invitation, &mut branches).ok_or_else(damaged)
+            })
             .transpose()?;
         let (stored, outbox) = ((node.commit(), node.last()), branches.start(now, &mut node, options.go_on));
         if branches.has_rule(&node) {
@@ -152,7 +156,7 @@ impl ConsensusWorld {
     }
 
     #[cfg(feature = "webrtc")]
-    fn with_saver(mut self, saver: systems::Saver) -> Self {
+    fn with_saver(mut self, saver: super::saving::Saver) -> Self {
         self.world.entity_mut(self.node).insert(saver);
         systems::add_saving_to(&mut self.schedule);
         self
@@ -161,7 +165,7 @@ impl ConsensusWorld {
     /// Returns whether the room's host lacks work of this player.
     #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
     pub(crate) fn has_unsaved_work(&self) -> bool {
-        self.world.get(self.node).is_some_and(systems::Saver::has_unsaved_work)
+        self.world.get(self.node).is_some_and(super::saving::Saver::has_unsaved_work)
     }
 
     /// Does everything that is due at `now`. Returns when the next step is due if nothing happens before then, or

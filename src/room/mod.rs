@@ -9,6 +9,7 @@
 //! a task in a browser, and the test itself in tests, where it also controls the clock.
 
 mod app_updates;
+mod branches;
 mod bridge;
 mod connection;
 mod consensus_world;
@@ -21,6 +22,8 @@ mod packets;
 mod replay_error;
 mod request;
 mod save;
+#[cfg(feature = "webrtc")]
+mod saving;
 #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
 mod site;
 mod status;
@@ -32,6 +35,7 @@ mod transport;
 pub(crate) mod watcher;
 
 pub(crate) use app_updates::{Horizon, LogUpdate, Rejoin, Renumbering, Ticket, Update};
+pub use branches::RoomCopy;
 pub(crate) use bridge::*;
 pub use connection::Connection;
 pub use consensus_world::ConsensusWorld;
@@ -44,6 +48,8 @@ pub(crate) use packets::{PacketQueue, ReceivedPacket};
 pub use replay_error::ReplayError;
 pub(crate) use request::Request;
 pub use save::{RoomSave, SaveError};
+#[cfg(feature = "webrtc")]
+pub(crate) use saving::{SavingOptions, SavingRequest};
 #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
 pub use site::{Site, SiteError};
 pub(crate) use status::RoomView;
@@ -52,9 +58,7 @@ pub(crate) use store::*;
 pub(crate) use systems::{
     ABSENCE_MIN, BlobReply, BlobRequest, Capture, MISSED_MAX, OutgoingMessage, Patch, ReferenceReader, Runner, Summary,
 };
-pub use systems::{LEAVE_TIMEOUT, OpenVote, RoomCopy, RoomSystems};
-#[cfg(feature = "webrtc")]
-pub(crate) use systems::{SavingOptions, SavingRequest};
+pub use systems::{LEAVE_TIMEOUT, OpenVote, RoomSystems};
 pub(crate) use time::*;
 pub(crate) use transport::{NetworkOptions, Transport};
 

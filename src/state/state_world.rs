@@ -2,10 +2,12 @@
 
 use super::{
     Change, SharedChildOf, SharedId, StateRegistry, Store, catch_decoding,
-    lasting_ids::Ages,
-    lookup,
-    recorder::{Entities, EntitiesById, Recorder},
-    registry::Handlers,
+    execution::lasting_ids::Ages,
+    handlers::{
+        lookup,
+        recorder::{Entities, EntitiesById, Recorder},
+    },
+    types::registry::Handlers,
 };
 use crate::room::StateError;
 use bevy_ecs::prelude::*;
@@ -26,7 +28,7 @@ pub(crate) struct StateWorld {
     /// For each type, the other registered types that its components require. Bevy inserts them automatically.
     pub(super) required: Vec<Vec<usize>>,
     /// Set while the time before a carried command passes.
-    pub(super) pause: Option<super::carried::Pause>,
+    pub(super) pause: Option<super::execution::carried::Pause>,
 }
 
 impl Drop for StateWorld {
@@ -42,7 +44,7 @@ impl StateWorld {
     /// Returns an error if a handler uses a type that isn't registered.
     pub fn new(registry: StateRegistry) -> Result<Self, StateError> {
         let mut world = World::new();
-        let required = super::requirements::prepare(&mut world, &registry);
+        let required = super::handlers::requirements::prepare(&mut world, &registry);
         world.init_resource::<Entities>();
         world.init_resource::<Recorder>();
         Ages::follow(&mut world);

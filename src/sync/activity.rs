@@ -6,7 +6,7 @@
 use super::messages::Post;
 use crate::{
     realtime::Player,
-    replicate::{Room, moments::Moments},
+    replicate::{Room, app_state::moments::Moments},
     room::Request,
     state::{self, Change, Portable, StateRegistry, Store},
 };

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     realtime::{Directed, Takeable},
-    replicate::{SharedEntities, SharedIn, copies},
+    replicate::{SharedEntities, SharedIn, app_state::replicas},
     state::{Cause, Change, Owner, Portable, SharedChildOf, SharedId, StateRegistry, Value, ValueType},
 };
 use bevy_ecs::prelude::*;
@@ -29,7 +29,7 @@ impl Tenure {
         for change in &values {
             let of = change.kind().map(|kind| &*types[kind]).filter(|of| !of.is_opaque);
             if let Some(of) = of
-                && let Some(entity) = copies::find(world, self.room, change.id())
+                && let Some(entity) = replicas::find(world, self.room, change.id())
             {
                 self.follow_value(world, entity, of, change, &mut ownerships);
             }
@@ -75,7 +75,7 @@ impl Tenure {
     fn forget_despawns(&self, world: &mut World) -> Vec<Change> {
         let mut despawns = Vec::new();
         for id in std::mem::take(&mut world.resource_mut::<Noticed>().despawned) {
-            let entity = copies::find(world, self.room, id);
+            let entity = replicas::find(world, self.room, id);
             // A handler may have removed the marker, or a system may have put it back.
             if !self.expected.has_any(id, Synced::NAME) || entity.is_some_and(|it| world.get::<Synced>(it).is_some()) {
                 continue;

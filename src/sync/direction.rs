@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     realtime::{Director, Streams},
-    replicate::{Connection, SharedIn, SharedPause, is_settled, shared_state::PrimaryRoom},
+    replicate::{Connection, SharedIn, SharedPause, app_state::shared_state::PrimaryRoom, is_settled},
     state::{Change, Delta, DeltaOutcome, Mine, Owner, Portable, Stamp, StateRegistry},
 };
 use bevy_ecs::{change_detection::Tick, prelude::*};

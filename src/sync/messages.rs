@@ -7,7 +7,7 @@ use super::{Direction, SyncSystems, Synced, SyncedValue, codec};
 use crate::{
     raft::{LogIndex, NodeId, NotAccepted},
     realtime::{Couch, Player},
-    replicate::{Room, RoomState, SharedIn, SharedPause, shared_state::PrimaryRoom},
+    replicate::{Room, RoomState, SharedIn, SharedPause, app_state::shared_state::PrimaryRoom},
     room::ProposeError,
     state::{Decided, DeltaOutcome, EncodedEvent, POST, Portable, Reject, RoomCommands, StateRegistry},
 };

@@ -58,7 +58,7 @@ mod shape;
 mod states;
 mod tenure;
 
-pub use crate::state::synced_types::Synced;
+pub use crate::state::types::synced_types::Synced;
 pub use messages::{FromPlayer, PLAYER_MESSAGE_BYTES_MAX};
 
 use crate::{

@@ -3,7 +3,7 @@
 use super::{SyncedValue, codec, fields, watch};
 use crate::{
     lifecycle::OnInsert,
-    replicate::{Room, shared_state::PrimaryRoom},
+    replicate::{Room, app_state::shared_state::PrimaryRoom},
     state::{Access, StateRegistry, ValueRef},
     wire::WireError,
 };

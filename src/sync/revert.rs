@@ -6,7 +6,11 @@ use super::{
 };
 use crate::{
     lifecycle::OnDiscard,
-    replicate::{SharedEntities, SharedIn, copies, prediction, revival, shared_state::PrimaryRoom},
+    replicate::{
+        SharedEntities, SharedIn,
+        app_state::{replicas, revival, shared_state::PrimaryRoom},
+        commands::prediction,
+    },
     state::{Change, Owner, Portable, SharedChildOf, SharedId, Stamp, StateRegistry, Store},
 };
 use bevy_ecs::{change_detection::Tick, prelude::*};
@@ -47,7 +51,7 @@ pub(super) fn revert(world: &mut World, room: Entity, since: Tick, sent: &[Chang
     }
     // Children get their former parents before their new ones are despawned.
     revert_values(world, room, keys);
-    copies::show(world, room, &Vec::from_iter(unknown(world, room, &ids).into_iter().map(Change::Despawn)));
+    replicas::show(world, room, &Vec::from_iter(unknown(world, room, &ids).into_iter().map(Change::Despawn)));
     discard_spawns(world);
 }
 
@@ -110,7 +114,7 @@ fn unknown(world: &World, room: Entity, ids: &BTreeSet<SharedId>) -> Vec<SharedI
 }
 
 fn bring_back(world: &mut World, room: Entity, ids: &BTreeSet<SharedId>) {
-    let missing = ids.iter().copied().filter(|id| copies::find(world, room, *id).is_none()).collect();
+    let missing = ids.iter().copied().filter(|id| replicas::find(world, room, *id).is_none()).collect();
     revival::revive(world, room, missing);
     // The others have only lost their marker.
     let kind = world.resource::<StateRegistry>().by_name(Synced::NAME).expect("the plugin registers it");
@@ -127,11 +131,11 @@ fn revert_values(world: &mut World, room: Entity, mut keys: Vec<Key>) {
     let corrections =
         |store: &Store| Vec::from_iter(keys.iter().filter_map(|key| correction(world, room, store, *key, &mut bytes)));
     let corrections = prediction::with_shown(world, room, corrections).unwrap_or_default();
-    copies::show(world, room, &corrections);
+    replicas::show(world, room, &corrections);
 
     let child_of = world.resource::<StateRegistry>().by_name(SharedChildOf::NAME);
     for change in corrections.iter().filter(|it| matches!(it, Change::Remove { .. }) && it.kind() == child_of) {
-        if let Some(child) = copies::find(world, room, change.id()) {
+        if let Some(child) = replicas::find(world, room, change.id()) {
             world.entity_mut(child).remove::<ChildOf>();
         }
     }
@@ -153,7 +157,7 @@ fn correction(
         _ if (stored.is_none() && !store.contains(id)) || (of.stream.is_some() && store.has_any(id, Owner::NAME)) => {
             return None;
         }
-        _ => copies::find(world, room, id)?,
+        _ => replicas::find(world, room, id)?,
     };
     bytes.clear();
     // A value that can't be encoded is local.

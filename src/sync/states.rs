@@ -2,7 +2,7 @@
 
 use super::{Direction, SyncAppExt, SyncSystems, SyncedValue, resources::Singleton, watch};
 use crate::{
-    replicate::{Room, shared_state::PrimaryRoom},
+    replicate::{Room, app_state::shared_state::PrimaryRoom},
     state::StateRegistry,
 };
 use bevy_app::prelude::*;

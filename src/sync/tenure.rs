@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     raft::NodeId,
-    replicate::{Room, copies, prediction},
+    replicate::{Room, app_state::replicas, commands::prediction},
     room::Request,
     state::{
         self, Change, Delta, DeltaBody, DeltaHead, DeltaOutcome, EncodedEvent, Owner, Portable, SharedChildOf,
@@ -182,7 +182,7 @@ impl Tenure {
         let of = world.resource::<StateRegistry>().get(kind);
         let entity = match id {
             SharedId::ROOM => Some(self.room),
-            _ => copies::find(world, self.room, id).filter(|_| self.expected.has_any(id, Synced::NAME)),
+            _ => replicas::find(world, self.room, id).filter(|_| self.expected.has_any(id, Synced::NAME)),
         };
         let is_unsent = |entity| {
             let mut bytes = Vec::new();

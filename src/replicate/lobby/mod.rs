@@ -10,7 +10,7 @@ pub(super) use doors::Doors;
 pub use room_list::{ListedRoom, RoomList};
 pub(super) use search::{Search, Searching, begin_search};
 
-use super::{AppWaker, QuorumSystems, Room, apply, whisper};
+use super::{AppWaker, QuorumSystems, Room, apply, side_channels::whisper};
 use crate::mutex::lock;
 use bevy_app::prelude::*;
 use bevy_ecs::prelude::*;

@@ -5,7 +5,10 @@ use crate::{
     lobby::{Code, Listing, LobbyError, Place, lists, task::Task},
     mutex::lock,
     raft::MEMBERS_MAX,
-    replicate::{Room, RoomState, start, start_options::Entry},
+    replicate::{
+        Room, RoomState,
+        entering::{start, start_options::Entry},
+    },
     room::{OpenMode, RoomError, StateError, StoreLocation, Transport},
     wire::{ClusterId, listing::RESERVED_SECONDS},
 };

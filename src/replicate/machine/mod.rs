@@ -16,7 +16,9 @@ mod taps;
 
 #[cfg(feature = "playtest")]
 use super::RecentCommands;
-use super::{Archive, ArchivedCommand, Outcome, Parent, RoomHandle, recording::Event, rejected_commands::Rejections};
+use super::{
+    Archive, ArchivedCommand, Outcome, Parent, RoomHandle, persistence::rejected_commands::Rejections, recording::Event,
+};
 use crate::{
     compat::{self, HandlerKinds},
     raft::{Applied, Decision, LogIndex, LogTime, NodeId, Past, Serial},

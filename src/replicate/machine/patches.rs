@@ -4,7 +4,7 @@
 use super::{Machine, Report, Restoration};
 use crate::{
     raft::LogIndex,
-    replicate::game_state::GameState,
+    replicate::persistence::game_state::GameState,
     room::{Fingerprints, Patch, Request, StateError, Ticket},
     state::{Change, IdMap, SharedId, StateWorld},
     wire,

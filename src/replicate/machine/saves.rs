@@ -4,7 +4,7 @@ use super::{Entrance, Machine, Report};
 use crate::{
     compat::HandlerKinds,
     raft::{KeptIds, Stretch},
-    replicate::game_state::GameState,
+    replicate::persistence::game_state::GameState,
     room::{Request, RoomSave, StateError},
     state::{StateRegistry, Store},
 };

@@ -10,10 +10,12 @@ use crate::{
     raft::{LogIndex, Snapshot},
     replicate::{
         Archive, Parent,
-        game_state::GameState,
+        persistence::{
+            game_state::GameState,
+            rejected_commands::Rejections,
+            upgrade::{Backlog, Upgrade},
+        },
         recording::Event,
-        rejected_commands::Rejections,
-        upgrade::{Backlog, Upgrade},
     },
     room::{BlobRequest, Fingerprints, Request, StateError, Update},
     state::{Archived, Blob, Change, StateRegistry, StateWorld, Store, UPGRADE},

@@ -4,8 +4,8 @@ use super::{Machine, Report};
 use crate::{
     raft::{Applied, Digest},
     replicate::{
-        game_state::GameState,
         inspect::{AskForDigest, LogTail},
+        persistence::game_state::GameState,
         recording::{Event, Recorder},
     },
     state::{CommandInfo, Envelope, Portable, Reject},

@@ -4,7 +4,7 @@ use super::{Event, RECORDING_BYTES_MAX};
 use crate::{
     blobs::BlobKey,
     mutex::lock,
-    replicate::{Room, blobs::References},
+    replicate::{Room, side_channels::blobs::References},
     room::{BlobReply, BlobRequest, Request},
 };
 use bevy_ecs::prelude::*;

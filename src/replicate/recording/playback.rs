@@ -4,7 +4,7 @@ use super::{Event, Recording};
 use crate::{
     mutex::lock,
     raft::{Applied, LogIndex, LogPosition, Moment, Permission, Snapshot, Term},
-    replicate::{AppWaker, Room, RoomHandle, pending::Pending, shared_state::SharedState},
+    replicate::{AppWaker, Room, RoomHandle, app_state::shared_state::SharedState, commands::pending::Pending},
     room::{
         BlobRequest, Connection, Horizon, LogUpdate, OpenMode, ReceivedWhisper, RendezvousState, ReplayError, Request,
         RoomClock, RoomError, RoomSide, RoomStatus, RoomView, bridge,
@@ -223,7 +223,7 @@ pub(in crate::replicate) fn launch(
     let handle = RoomHandle::new(app, Pending::default(), Waker::noop().clone());
     state.lock().connect(handle.clone());
     #[cfg(feature = "assets")]
-    if let Some(rooms) = world.get_resource::<crate::replicate::blob_assets::OpenRooms>() {
+    if let Some(rooms) = world.get_resource::<crate::replicate::side_channels::blob_assets::OpenRooms>() {
         rooms.add(handle.clone());
     }
     world

@@ -1,9 +1,9 @@
 //! Decides how the player stands with its room, and gives up joining if the game has set a timeout.
 
-use super::{branches::Branches, components::*};
+use super::components::*;
 use crate::{
     raft::{Moment, Node, NodeId},
-    room::{Connection, RoomError},
+    room::{Connection, RoomError, branches::Branches},
 };
 use bevy_ecs::prelude::*;
 use std::time::Duration;

@@ -3,9 +3,10 @@
 //! Two clocks watch over each. It carries a deadline in log time, which every peer checks. But log time stands still while
 //! the room has no leader, so its author also withdraws it by its own clock.
 
-use super::{branches::Branches, components::*};
+use super::components::*;
 use crate::{
     raft::{Kept, LogTime, Moment, Node, NotAccepted, Serial},
+    room::branches::Branches,
     wire::Expiring,
 };
 use bevy_ecs::prelude::*;

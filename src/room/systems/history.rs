@@ -1,9 +1,9 @@
 //! Finds out which part of the log the app has missed, so that it shows only the net result.
 
-use super::{branches::Branches, components::*};
+use super::components::*;
 use crate::{
     raft::{LogIndex, MessageBody, Moment, Node, Role},
-    room::Horizon,
+    room::{Horizon, branches::Branches},
 };
 use bevy_ecs::prelude::*;
 use std::time::Duration;

@@ -1,9 +1,9 @@
 //! Applies committed changes of the membership to the sessions, and requests the changes that the app wants.
 
-use super::{branches::Branches, components::*, rules::RoomRules};
+use super::{components::*, rules::RoomRules};
 use crate::{
     raft::{LogIndex, MemberChange, MembershipRequest, Moment, Node, Role},
-    room::Update,
+    room::{Update, branches::Branches},
     wire::Invitation,
 };
 use bevy_ecs::prelude::*;

@@ -1,44 +1,42 @@
 //! The systems of a room. They move data between components and the core, which makes the decisions.
 
-mod background;
-mod blobs;
-mod branches;
+pub(super) mod background;
+pub(super) mod blobs;
 #[cfg(feature = "webrtc")]
 mod broadcast;
 mod bypass;
 mod comparison;
-mod components;
+pub(super) mod components;
 mod connection;
 mod early_marks;
-mod expiry;
+pub(super) mod expiry;
 mod extra_snapshots;
 mod held_writes;
-mod history;
-mod members;
+pub(super) mod history;
+pub(super) mod members;
 mod messages;
-mod patches;
+pub(super) mod patches;
 mod publish;
 mod receive;
 mod references;
-mod report;
-mod rules;
-mod seats;
+pub(super) mod report;
+pub(super) mod rules;
+pub(super) mod seats;
 mod send;
 mod snapshots;
 mod step;
 mod strangers;
 mod whispers;
 
+use super::branches::{self, Branches};
+#[cfg(feature = "webrtc")]
+use super::saving;
 use crate::raft::Moment;
 pub(super) use background::Background;
 pub(crate) use background::{Capture, Runner, Summary};
 use bevy_ecs::prelude::*;
 pub(super) use blobs::{BLOBS_BYTES_MAX, Blobs};
 pub(crate) use blobs::{BlobReply, BlobRequest};
-pub use branches::RoomCopy;
-#[cfg(feature = "webrtc")]
-pub(crate) use branches::saving::{SavingOptions, SavingRequest};
-pub(super) use branches::{Branches, Replacement};
 pub(super) use bypass::Bypass;
 pub(super) use comparison::Comparison;
 pub use components::LEAVE_TIMEOUT;
@@ -65,7 +63,7 @@ pub use strangers::OpenVote;
 pub(super) use strangers::Strangers;
 pub(super) use whispers::Whispers;
 #[cfg(feature = "webrtc")]
-pub(super) use {blobs::RoomBlobs, branches::saving::Saver, broadcast::Broadcast};
+pub(super) use {blobs::RoomBlobs, broadcast::Broadcast};
 
 /// The stages of one step of a room, in order.
 #[derive(SystemSet, Debug, Clone, PartialEq, Eq, Hash)]
@@ -133,8 +131,8 @@ pub(super) fn add_to(schedule: &mut Schedule, is_witness: bool) {
 /// Adds the systems of a room that is saved at its host.
 #[cfg(feature = "webrtc")]
 pub(super) fn add_saving_to(schedule: &mut Schedule) {
-    let report = branches::saving::report.before(history::report);
-    schedule.add_systems((report, branches::saving::work.after(branches::meet)).in_set(RoomSystems::Publish));
+    let report = saving::report.before(history::report);
+    schedule.add_systems((report, saving::work.after(branches::meet)).in_set(RoomSystems::Publish));
 }
 
 /// Returns when the next step is due apart from the sessions' timers, or `None` once the room has ended.

@@ -2,15 +2,13 @@
 //!
 //! `docs/design/snapshots.md` explains how.
 
-use super::{
-    background::Background,
-    branches::{Branches, Item, Shelf},
-    components::*,
-    held_writes::HeldWrites,
-};
+use super::{background::Background, components::*, held_writes::HeldWrites};
 use crate::{
     raft::{LogIndex, LogPosition, Moment, Node},
-    room::{LogUpdate, Ticket},
+    room::{
+        LogUpdate, Ticket,
+        branches::{Branches, Item, Shelf},
+    },
 };
 use bevy_ecs::prelude::*;
 use bytes::Bytes;

@@ -1,12 +1,10 @@
 //! Publishes committed commands and the room's status to the main world.
 
-use super::{
-    branches::Branches, components::*, connection::Contact, rules::RoomRules, seats::Seats, strangers::Strangers,
-};
+use super::{components::*, connection::Contact, rules::RoomRules, seats::Seats, strangers::Strangers};
 use crate::{
     link::{LinkStats, PeerSessions},
     raft::{Moment, Node, NodeId, Permission},
-    room::{PeerStatus, RoomStatus, RoomView, Shared, Update},
+    room::{PeerStatus, RoomStatus, RoomView, Shared, Update, branches::Branches},
 };
 use bevy_ecs::prelude::*;
 use std::{collections::BTreeMap, time::Duration};

@@ -2,7 +2,6 @@
 
 use super::{
     blobs::Blobs,
-    branches::Branches,
     bypass::{self, Bypass},
     components::*,
     expiry::Expiry,
@@ -20,7 +19,7 @@ use crate::{
     link::SessionEvent,
     mutex::lock,
     raft::{Input, Joiner, Message, MessageBody, Moment, NodeId, NotAccepted, Permission, ReadId, Serial},
-    room::{ReceivedPacket, ReceivedWhisper, Request, RoomError, Ticket, Update},
+    room::{ReceivedPacket, ReceivedWhisper, Request, RoomError, Ticket, Update, branches::Branches},
     wire::{Notice, Payload, Whisper, streams},
 };
 use bevy_ecs::{prelude::*, query::QueryData};
@@ -52,7 +51,7 @@ pub struct Requested {
     messages: &'static mut Messages,
     expiry: &'static mut Expiry,
     #[cfg(feature = "webrtc")]
-    saver: Option<&'static mut super::Saver>,
+    saver: Option<&'static mut crate::room::saving::Saver>,
     shutdown: &'static mut Shutdown,
     #[cfg(feature = "webrtc")]
     broadcast: &'static mut super::Broadcast,

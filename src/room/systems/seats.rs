@@ -3,10 +3,10 @@
 //! The leader hides a player without a seat from its node. So that player isn't admitted, gets neither the log nor a
 //! vote, and can't propose anything. Voters and connected players hold seats. Viewers and witnesses need none.
 
-use super::{branches::Branches, components::*, rules::RoomRules};
+use super::{components::*, rules::RoomRules};
 use crate::{
     raft::{Input, Joiner, MEMBERS_MAX, Moment, Node, NodeId, Role},
-    room::RoomError,
+    room::{RoomError, branches::Branches},
     wire::Notice,
 };
 use bevy_ecs::prelude::*;

@@ -1,7 +1,7 @@
 //! Passes writes to the store and messages to the links.
 
-use super::{branches::Branches, components::*, seats::Seats};
-use crate::wire::Payload;
+use super::{components::*, seats::Seats};
+use crate::{room::branches::Branches, wire::Payload};
 use bevy_ecs::prelude::*;
 
 pub fn submit_writes(mut nodes: Query<(&Store, &mut Branches, &mut Effects, &Shutdown)>) {

@@ -4,7 +4,7 @@ use super::{DeltaBody, DeltaOutcome, body::Guard, overtaken};
 use crate::{
     state::{
         Accepted, Age, Change, CommandInfo, OrReject, Owner, Portable, Reject, SharedChildOf, SharedId, StateRegistry,
-        StateWorld, Store, ValueType, lookup::Index, mix_bytes, preview::GENERATIONS_MAX,
+        StateWorld, Store, ValueType, handlers::lookup::Index, mix_bytes, prediction::preview::GENERATIONS_MAX,
     },
     wire::{self, RESERVED},
 };

@@ -9,7 +9,8 @@ mod tests;
 pub(crate) use body::{DeltaBody, EncodedEvent};
 
 use super::{
-    Accepted, Change, CommandInfo, Envelope, OrReject, Portable, Reject, SharedId, StateWorld, store::STATE_BYTES_MAX,
+    Accepted, Change, CommandInfo, Envelope, OrReject, Portable, Reject, SharedId, StateWorld,
+    stored::store::STATE_BYTES_MAX,
 };
 use crate::{raft::NodeId, room::StateError, wire};
 use bevy_ecs::prelude::*;

@@ -9,11 +9,11 @@ mod votes;
 pub use pace::pace;
 pub use votes::OpenVote;
 
-use super::{branches::Branches, components::*, seats::Seats};
+use super::{components::*, seats::Seats};
 use crate::{
     link::{PeerSessions, timing::Backoff},
     raft::{Input, Kept, MemberChange, Moment, Node, NodeId},
-    room::RoomError,
+    room::{RoomError, branches::Branches},
     wire::{Ban, Expiring, Moderation, Notice},
 };
 use bans::Bans;

@@ -1,0 +1,52 @@
+//! Whether the app is in a room, as a Bevy state.
+
+use crate::replicate::{Room, RoomState, app_state::shared_state::PrimaryRoom};
+use bevy_ecs::prelude::*;
+use bevy_state::prelude::*;
+
+/// Whether the app is in a room. With it, systems can run only there, or once when the app enters and leaves.
+///
+/// To use it, add `init_state::<RoomPhase>()` to the app. If the app is in several rooms, the state follows the one
+/// that it entered first. It stays `Inside` while the [`Connection`](crate::replicate::Connection) is lost.
+///
+/// ```
+/// use bevy::{prelude::*, state::app::StatesPlugin};
+/// use bevy_quorum::prelude::*;
+/// # fn show_loading_screen() {}
+/// # fn show_score() {}
+/// # fn move_player() {}
+///
+/// App::new()
+///     .add_plugins((StatesPlugin, QuorumPlugins)) // `DefaultPlugins` includes the first one.
+///     .init_state::<RoomPhase>()
+///     .add_systems(OnEnter(RoomPhase::Entering), show_loading_screen)
+///     .add_systems(OnEnter(RoomPhase::Inside), show_score)
+///     .add_systems(Update, move_player.run_if(in_state(RoomPhase::Inside)));
+/// ```
+#[derive(States, Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum RoomPhase {
+    /// The app isn't in a room, or the room has ended.
+    #[default]
+    Outside,
+    /// The app doesn't have the room's current state yet.
+    Entering,
+    /// The app has [caught up](crate::replicate::CaughtUp) with the room, and a player has [joined](crate::state::Joined) it.
+    Inside,
+}
+
+/// Updates the state, which then changes in the same frame.
+pub(in crate::replicate) fn follow(
+    primary: Res<PrimaryRoom>,
+    rooms: Query<(&Room, &RoomState)>,
+    phase: Res<State<RoomPhase>>,
+    mut next: ResMut<NextState<RoomPhase>>,
+) {
+    let current = match primary.0.and_then(|room| rooms.get(room).ok()) {
+        None | Some((_, RoomState::Failed(_) | RoomState::Closed)) => RoomPhase::Outside,
+        Some((room, _)) if room.is_caught_up() => RoomPhase::Inside,
+        Some(_) => RoomPhase::Entering,
+    };
+    if current != *phase.get() {
+        next.set(current);
+    }
+}

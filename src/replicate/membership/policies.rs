@@ -1,0 +1,77 @@
+//! Builder methods for `Room`: the rules of a lobby, and how long to try joining.
+
+use crate::{replicate::Room, wire::Rules};
+use std::time::Duration;
+
+/// The shortest time after which a survivor goes on alone. Ordinary elections need about this long.
+const ALONE_AFTER_MIN: Duration = Duration::from_secs(2);
+
+/// Policies. All are off unless you set them.
+///
+/// The rules of a room are stored in it, and hold for everybody. They count only on a room's owner, which is at first the
+/// player who opens it, so a game can use the same calls for opening and for joining. An owner that enters again with any
+/// rule replaces all of them.
+impl Room {
+    /// Sets a rule: how many players may be in the room at once, including this one. Viewers and witnesses don't count.
+    ///
+    /// Anybody beyond that [fails](crate::replicate::RoomState::Failed) with [`RoomError::Full`](crate::room::RoomError::Full),
+    /// without getting the room's state or a vote. A seat is free again once its player has left, or has been silent for
+    /// five seconds. To keep it for that player, [renew the invitation](Self::renew_invitation) when the match begins.
+    ///
+    /// ```
+    /// # use bevy_quorum::prelude::*;
+    /// let room = Room::open("wss://signal.example").max_players(4).only_owners_remove();
+    /// ```
+    #[must_use]
+    pub fn max_players(self, players: usize) -> Self {
+        self.with_rules(|rules| rules.players_max = Some(u16::try_from(players.max(1)).unwrap_or(u16::MAX)))
+    }
+
+    /// Sets a rule: only owners may [remove](Self::remove) other members or [change](Self::set_permission) what they may
+    /// do.
+    #[must_use]
+    pub fn only_owners_remove(self) -> Self {
+        self.with_rules(|rules| rules.only_owners_remove = true)
+    }
+
+    /// Sets a rule for two players: if the leader is silent for this long, the other player goes on alone. It keeps its
+    /// entities, its identity and the invitation. The shortest time is two seconds.
+    ///
+    /// Without this, the other player waits, because the leader may only be cut off and go on as well. With it, both may
+    /// go on, and the one that has taken over wins when they meet again. The former leader then gets that player's state
+    /// and a [`Rejoined`](crate::replicate::Rejoined) event, and what it has committed alone is proposed again. So a command that was
+    /// accepted while its author was alone can be rejected later.
+    ///
+    /// A room with three or more voters still needs its majority.
+    ///
+    /// ```
+    /// # use bevy_quorum::prelude::*;
+    /// # use std::time::Duration;
+    /// let duel = Room::open("wss://signal.example").max_players(2).go_on_alone_after(Duration::from_secs(5));
+    /// ```
+    #[must_use]
+    pub fn go_on_alone_after(self, silence: Duration) -> Self {
+        let milliseconds = u32::try_from(silence.max(ALONE_AFTER_MIN).as_millis()).unwrap_or(u32::MAX);
+        self.with_rules(|rules| rules.alone_after_ms = Some(milliseconds))
+    }
+
+    /// Gives up entering the room after this time, with [`RoomError::TimedOut`](crate::room::RoomError::TimedOut).
+    ///
+    /// It no longer applies once this player is [connected](crate::replicate::Connection). Connections between homes can take several
+    /// seconds.
+    ///
+    /// ```
+    /// # use bevy_quorum::prelude::*;
+    /// # use std::time::Duration;
+    /// # let invitation = "";
+    /// let room = Room::join(invitation).timeout(Duration::from_secs(15));
+    /// ```
+    #[must_use]
+    pub fn timeout(self, timeout: Duration) -> Self {
+        self.with_entry(|entry| entry.options.node.join_timeout = Some(timeout))
+    }
+
+    fn with_rules(self, change: impl FnOnce(&mut Rules)) -> Self {
+        self.with_entry(|entry| change(&mut entry.options.node.rules))
+    }
+}

@@ -1,0 +1,163 @@
+//! Goes on from the host's world if nobody is there, or if that world has more to lose than this node's.
+
+use super::{Saving, heads::Loaded};
+use crate::{
+    raft::{Durable, LogIndex, Moment, Permission},
+    room::branches::{Replacement, former::Former},
+    saved::{Head, Rank, Section, Task},
+};
+use std::{sync::Arc, time::Duration};
+
+/// How long a member waits for the host's first answer before it plays in its own world.
+const HOST_PATIENCE: Duration = Duration::from_secs(3);
+/// How long a node looks for a live leader before it takes the host's world, if it finds nobody.
+const SEARCH_ALONE: Duration = Duration::from_secs(1);
+/// The same in company without a leader: for the node with the lowest id, and for the others, who had better follow that one.
+const SEARCH_AS_FIRST: Duration = Duration::from_secs(3);
+const SEARCH_MAX: Duration = Duration::from_secs(10);
+/// How often a node that has no world of its own to go on with looks at the host again.
+const LIST_INTERVAL: Duration = Duration::from_secs(15);
+/// The shortest time between two changes of a leader's world. Two groups that can't reach each other would keep swapping.
+const ADOPTION_INTERVAL: Duration = Duration::from_secs(30);
+
+pub(super) struct Opening {
+    started: Moment,
+    /// When this node last had a leader.
+    led_at: Option<Moment>,
+    next_listing: Moment,
+    next_adoption: Moment,
+}
+
+impl Opening {
+    pub fn new(now: Moment) -> Self {
+        Self { started: now, led_at: None, next_listing: now + LIST_INTERVAL, next_adoption: now }
+    }
+}
+
+impl Saving<'_, '_, '_> {
+    /// Returns whether the node has yet to find its world. One that has only lost its leader goes on as in any room.
+    pub(super) fn is_opening(&self) -> bool {
+        let can_go_on = self.saver.opening.led_at.is_some() && self.node().can_found();
+        let is_moving = self.room.branches.shelf.record().fallback.is_some();
+        self.node().leader().is_none()
+            && (self.is_viewer() || !(can_go_on || is_moving || self.room.may_have_shown_more()))
+    }
+
+    fn is_viewer(&self) -> bool {
+        !self.saver.names.present.keys.invitation.permission().may_edit()
+    }
+
+    /// Of two worlds with the same work, a leader keeps its own, and a node that opens takes the later one.
+    pub(super) fn is_better(&self, head: &Head) -> bool {
+        let Some(world) = head.label.world.filter(|_| self.fate(head).is_none() && !self.continues(head)) else {
+            return false;
+        };
+        let node = self.node();
+        let own = Rank::of(node.committed_membership().1, node.ledger());
+        let time = node.entry(node.last()).map(|it| it.time).or(node.snapshot().map(|it| it.time));
+        world.rank > own || (world.rank == own && !self.leads() && Some(world.time) > time)
+    }
+
+    /// Returns the head that this node should go on from.
+    pub(super) fn better_head(&self) -> Option<Arc<Head>> {
+        let may_change = (self.is_saver() || self.needs_other_heads())
+            && self.now >= self.saver.opening.next_adoption
+            && !self.room.branches.carrier.is_carrying();
+        if !(may_change || self.is_opening()) || self.is_shut_out() || self.room.shutdown.asked_at.is_some() {
+            return None;
+        }
+        let heads = self.saver.names.present.listing.heads.iter();
+        heads.filter(|head| self.is_better(head)).max_by_key(|head| head.label.world).cloned()
+    }
+
+    /// Keeps the node from founding a branch while the host may have a better world. Returns whether that has just ended.
+    pub(super) fn follow_opening(&mut self) -> bool {
+        if self.node().leader().is_some() {
+            self.saver.opening.led_at = Some(self.now);
+        }
+        let has_better = self.better_head().is_some();
+        if !has_better
+            && matches!(self.saver.client.running(), Some(Task::Load { sections, .. }) if *sections == Section::OF_WORLD)
+        {
+            self.saver.client.stop();
+        }
+        let is_waiting = (self.is_opening() && !has_better) || self.lacks_new_link();
+        if is_waiting && self.now >= self.saver.opening.next_listing {
+            self.saver.opening.next_listing = self.now + LIST_INTERVAL;
+            self.saver.names.present.is_stale = true;
+        }
+        let present = &self.saver.names.present;
+        let is_unknown = present.is_stale
+            && self.room.branches.waits_for_host
+            && self.now < self.saver.opening.started + HOST_PATIENCE;
+        let waits = self.is_opening() && self.saver.failure.is_none() && (has_better || is_unknown);
+        let has_saved_world =
+            present.listing.heads.iter().any(|head| head.label.world.is_some()) && self.node().commit() > LogIndex(0);
+        let is_current = !has_better && !self.is_shut_out() && self.has_searched();
+        let is_reading =
+            self.is_viewer() && self.is_opening() && (self.room.branches.is_reading || (has_saved_world && is_current));
+
+        let branches = &mut *self.room.branches;
+        let begins_reading = !std::mem::replace(&mut branches.is_reading, is_reading) && is_reading;
+        let has_waited = std::mem::replace(&mut branches.waits_for_host, waits) && !waits;
+        if has_waited && self.room.node.0.leader().is_none() {
+            branches.found_if_sole_voter(self.now, &mut self.room.node.0);
+        }
+        has_waited || begins_reading
+    }
+
+    /// Returns whether the invitations were renewed, and this node lacks the new one or a world that belongs to it.
+    pub(super) fn lacks_new_link(&self) -> bool {
+        let present = &self.saver.names.present;
+        let has_no_world =
+            self.is_saver() && !self.has_present_members() && !present.is_stale && self.better_head().is_none();
+        self.is_shut_out() || has_no_world
+    }
+
+    /// A live leader comes first.
+    fn has_searched(&self) -> bool {
+        let sessions = self.room.sessions.lock();
+        let is_connecting = sessions.report().is_some_and(|report| report.nodes_found > sessions.linked().count());
+        let has_rival = self.room.branches.meeting.neighbours.rivals(self.now, self.node()).next().is_some();
+        let patience = match sessions.linked().filter(|peer| self.room.seats.is_editor(*peer)).min() {
+            _ if is_connecting || has_rival => SEARCH_MAX,
+            None => SEARCH_ALONE,
+            Some(lowest) if lowest > self.node().id() => SEARCH_AS_FIRST,
+            Some(_) => SEARCH_MAX,
+        };
+        self.now >= self.saver.opening.led_at.unwrap_or(self.saver.opening.started) + patience
+    }
+
+    /// Replaces the node's store. Its own world is set aside and carried, as after any move. Returns `false` if that has to wait.
+    pub(super) fn adopt(&mut self, Loaded { head, world, .. }: &Loaded) -> bool {
+        if !self.leads() && !self.has_searched() {
+            return false;
+        }
+        let end = world.end();
+        let term = world.last().term.branch_off(self.room.branches.dice.roll());
+        let Some((term, rule)) = term.zip(end.ledger().map(|ledger| ledger.rule)) else {
+            self.give_up_on(head, Section::OF_WORLD);
+            return true;
+        };
+        let Some(last_serial) = self.room.give_up_log(self.now, rule) else { return false };
+        tracing::debug!(index = end.index.0, "going on from the world that is saved at the host");
+        let is_viewer = self.is_viewer();
+        let id = self.node().id();
+        let branches = &mut *self.room.branches;
+        let permission = if end.membership.is_owner(id) { Permission::Owner } else { Permission::Editor };
+        let log = Former::of_stretch(&world.stretch, &end, permission);
+        let durable = if is_viewer {
+            branches.shelf.update(|record| record.fallback = None);
+            Durable { last_serial, ..log.contents() }
+        } else {
+            log.founded_by((id, branches.key.verifying_key().to_bytes()), (term, rule), last_serial, None)
+        };
+        self.room.patches.replace(&world.patches, &mut branches.shelf);
+        branches.waits_for_host = false;
+        branches.replacement = Some(Replacement { durable, key: None, rejoin: None });
+        if self.leads() {
+            self.saver.opening.next_adoption = self.now + ADOPTION_INTERVAL;
+        }
+        true
+    }
+}

@@ -1,0 +1,103 @@
+//! Finds shared entities by the value of a component.
+
+use crate::{
+    lifecycle::{OnDiscard, OnInsert},
+    state::{SharedId, execution::lasting_ids::Ages},
+};
+use bevy_ecs::{prelude::*, system::SystemParam};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Finds shared entities by the value of a component, for the handlers of commands.
+///
+/// It is as fast in a large room as in a small one. The component must be immutable, so that its value changes only
+/// when it is inserted again.
+///
+/// ```
+/// use bevy_ecs::prelude::*;
+/// use bevy_quorum::prelude::*;
+/// # use serde::{Deserialize, Serialize};
+/// # #[derive(Serialize, Deserialize)]
+/// # struct Strike { damage: u32 }
+/// # impl Portable for Strike { const NAME: &'static str = "strike"; }
+/// # #[derive(Component, Serialize, Deserialize)]
+/// # struct Health(u32);
+///
+/// #[derive(Component, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+/// #[component(immutable)]
+/// struct Player(NodeId);
+///
+/// fn strike_myself(
+///     strike: In<Decided<Strike>>,
+///     players: Lookup<Player>,
+///     mut healths: Shared<&mut Health>,
+/// ) -> Result<(), Reject> {
+///     let player = players.get(&Player(strike.author)).or_reject("you aren't in the game")?;
+///     healths.get_mut(player).or_reject("you are invincible")?.0 -= strike.damage;
+///     Ok(())
+/// }
+/// ```
+#[derive(SystemParam)]
+pub struct Lookup<'w, K: Component + Ord> {
+    index: Res<'w, Index<K>>,
+    ages: Res<'w, Ages>,
+}
+
+impl<K: Component + Ord> Lookup<'_, K> {
+    /// Returns the entity whose component has this value. If there are several, returns the one that was spawned first.
+    pub fn get(&self, key: &K) -> Option<SharedId> {
+        self.all(key).next()
+    }
+
+    /// Returns all entities whose component has this value, in the order in which they were spawned.
+    pub fn all(&self, key: &K) -> impl Iterator<Item = SharedId> {
+        let (mut by_id, mut by_age) = (self.index.all(key), Vec::new());
+        if !self.ages.is_empty() {
+            by_age.extend(&mut by_id);
+            self.ages.sort(&mut by_age, |id| *id);
+        }
+        by_age.into_iter().chain(by_id)
+    }
+
+    /// Returns the number of different values.
+    pub fn len(&self) -> usize {
+        self.index.0.len()
+    }
+
+    /// Returns whether no entity has this component.
+    pub fn is_empty(&self) -> bool {
+        self.index.0.is_empty()
+    }
+}
+
+/// The entities with each value.
+#[derive(Resource)]
+pub(in crate::state) struct Index<K: Component + Ord>(BTreeMap<K, BTreeSet<SharedId>>);
+
+impl<K: Component + Ord> Index<K> {
+    pub fn all(&self, key: &K) -> impl Iterator<Item = SharedId> {
+        self.0.get(key).into_iter().flatten().copied()
+    }
+}
+
+/// Keeps an index of a component from now on. The world must not have any entities with it yet.
+pub(in crate::state) fn add_index<K: Component + Ord + Clone>(world: &mut World) {
+    if world.contains_resource::<Index<K>>() {
+        return;
+    }
+    world.insert_resource(Index::<K>(BTreeMap::new()));
+    world.add_observer(|added: OnInsert<K>, shared: Query<(&SharedId, &K)>, mut index: ResMut<Index<K>>| {
+        if let Ok((id, key)) = shared.get(added.entity) {
+            index.0.entry(key.clone()).or_default().insert(*id);
+        }
+    });
+    world.add_observer(|removed: OnDiscard<K>, shared: Query<(&SharedId, &K)>, mut index: ResMut<Index<K>>| {
+        if let Ok((id, key)) = shared.get(removed.entity)
+            && let Some(ids) = index.0.get_mut(key)
+        {
+            ids.remove(id);
+            if ids.is_empty() {
+                index.0.remove(key);
+            }
+        }
+    });
+}

@@ -1,0 +1,124 @@
+//! How handlers spawn, change and despawn shared entities.
+
+use super::recorder::{Operation, Recorder};
+use crate::state::{Age, SharedId, Trigger, Value, types::registry::TypeUse};
+use bevy_ecs::{prelude::*, system::SystemParam};
+use std::any::{TypeId, type_name};
+
+/// Spawns and despawns shared entities, and adds and removes their components. Only the handlers of commands can use it.
+///
+/// The changes are made after the handler, and only if it accepts the command. If an entity no longer exists by then,
+/// the command is rejected.
+///
+/// ```
+/// use bevy_ecs::prelude::*;
+/// use bevy_quorum::prelude::*;
+/// # use serde::{Deserialize, Serialize};
+/// # #[derive(Serialize, Deserialize)]
+/// # struct Drop;
+/// # impl Portable for Drop { const NAME: &'static str = "drop"; }
+///
+/// #[derive(Component, Serialize, Deserialize)]
+/// struct Coin { value: u32 }
+///
+/// impl Portable for Coin {
+///     const NAME: &'static str = "coin";
+/// }
+///
+/// fn drop_coin(_: In<Decided<Drop>>, mut room: RoomCommands) -> Result<(), Reject> {
+///     room.spawn(Coin { value: 5 });
+///     Ok(())
+/// }
+/// ```
+#[derive(SystemParam)]
+pub struct RoomCommands<'w> {
+    recorder: Res<'w, Recorder>,
+}
+
+impl RoomCommands<'_> {
+    /// Spawns an entity with these components and returns its id. Every component must be
+    /// [replicated](crate::replicate::QuorumAppExt::replicate).
+    pub fn spawn(&mut self, bundle: impl Bundle) -> SharedId {
+        let mut recording = self.recorder.lock();
+        recording.last_id += 1;
+        let (age, lasting) = (Age(recording.last_id), recording.lasting_id);
+        let id = lasting.unwrap_or(SharedId(age.0));
+        recording.lasting_id = lasting.map(SharedId::next_lasting);
+        recording.operations.push((id, Operation::Spawn));
+        drop(recording);
+        if lasting.is_some() {
+            self.insert(id, age);
+        }
+        self.insert(id, bundle);
+        id
+    }
+
+    /// Spawns one of a level's entities. It gets the same id on every branch that places the same level.
+    pub(crate) fn place(&mut self, level: [u64; 3], number: u32, bundle: impl Bundle) -> SharedId {
+        let mut recording = self.recorder.lock();
+        if recording.carries_work {
+            recording.lasting_id = Some(SharedId::of_placing(level, number));
+        }
+        drop(recording);
+        self.spawn(bundle)
+    }
+
+    pub(crate) fn is_carried(&self) -> bool {
+        self.recorder.lock().is_carried
+    }
+
+    /// Adds components to an entity, or replaces them.
+    pub fn insert<B: Bundle>(&mut self, id: SharedId, bundle: B) {
+        let insert = move |world: &mut World, entity: Entity| {
+            world.entity_mut(entity).insert(bundle);
+            world.register_bundle::<B>().explicit_components().to_vec()
+        };
+        self.recorder.record(id, Operation::Insert(Box::new(insert), type_name::<B>()));
+    }
+
+    /// Removes a component from an entity.
+    pub fn remove<T: Component>(&mut self, id: SharedId) {
+        let component = TypeUse { type_id: TypeId::of::<T>(), type_name: type_name::<T>(), is_resource: false };
+        self.recorder.record(id, Operation::Remove(component));
+    }
+
+    /// Despawns an entity.
+    pub fn despawn(&mut self, id: SharedId) {
+        self.recorder.record(id, Operation::Despawn);
+    }
+
+    /// Triggers an event in every app, once the app shows the command's changes. Use it for sounds and effects.
+    ///
+    /// The event is triggered once, and only if the command is accepted. An app that is catching up skips it, so keep
+    /// everything that matters in the shared state. A [carried](crate::state::Decided::is_carried) command triggers nothing.
+    ///
+    /// ```
+    /// # use bevy_ecs::prelude::*;
+    /// # use bevy_quorum::prelude::*;
+    /// # struct Hit { victim: SharedId }
+    /// #[derive(Event)]
+    /// struct Died { victim: SharedId }
+    ///
+    /// fn hit(hit: In<Decided<Hit>>, mut room: RoomCommands) -> Result<(), Reject> {
+    ///     room.trigger(Died { victim: hit.victim });
+    ///     Ok(())
+    /// }
+    ///
+    /// fn play_sound(died: On<Died>) {
+    ///     println!("{} has died", died.victim);
+    /// }
+    /// ```
+    pub fn trigger<E: for<'a> Event<Trigger<'a>: Default>>(&mut self, event: E) {
+        self.recorder.lock().triggers.push(Trigger { at: None, fire: Box::new(move |world| world.trigger(event)) });
+    }
+
+    /// Like [`trigger`](Self::trigger), but waits until the app has shown this entity's [stream](crate::realtime) up to now, for
+    /// at most half a second. So a grenade explodes where it has landed. The same command may despawn the entity.
+    pub fn trigger_at<E: for<'a> Event<Trigger<'a>: Default>>(&mut self, id: SharedId, event: E) {
+        self.recorder.lock().triggers.push(Trigger { at: Some(id), fire: Box::new(move |world| world.trigger(event)) });
+    }
+
+    pub(crate) fn insert_encoded(&mut self, id: SharedId, key: u32, value: Value) {
+        self.recorder.record(id, Operation::InsertEncoded(key, value));
+    }
+}

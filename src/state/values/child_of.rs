@@ -1,0 +1,47 @@
+//! The parents of shared entities.
+
+use crate::state::{Portable, SharedId};
+use bevy_ecs::prelude::*;
+use serde::{Deserialize, Serialize};
+
+/// The parent of a shared entity, like Bevy's [`ChildOf`].
+///
+/// Register it like any other component. The app's copies of parent and child are then connected through [`ChildOf`],
+/// so that the child moves with its parent. When a command despawns the parent, its children are despawned, too. To
+/// list the children of an entity, use [`Lookup::all`](crate::state::Lookup::all).
+///
+/// ```
+/// # #[cfg(feature = "playtest")] {
+/// use bevy_ecs::prelude::*;
+/// use bevy_quorum::{playtest::Rehearsal, prelude::*};
+/// use serde::{Deserialize, Serialize};
+///
+/// #[derive(Component, Serialize, Deserialize, Portable)]
+/// struct Tank;
+/// #[derive(Component, Serialize, Deserialize, Portable)]
+/// struct Turret;
+/// #[derive(Serialize, Deserialize, Portable)]
+/// struct Build;
+///
+/// fn build(_: In<Decided<Build>>, mut room: RoomCommands) -> Result<(), Reject> {
+///     let tank = room.spawn(Tank);
+///     room.spawn((Turret, SharedChildOf(tank)));
+///     Ok(())
+/// }
+///
+/// let mut rehearsal = Rehearsal::new(|app| {
+///     app.replicate::<Tank>().replicate::<Turret>().replicate::<SharedChildOf>().add_command(build);
+/// });
+/// rehearsal.play(NodeId(1), &Build).expect("the handler accepts it");
+/// let world = rehearsal.app().world_mut();
+/// let (_, child_of) = world.query::<(&Turret, &ChildOf)>().single(world).expect("there is one turret");
+/// assert!(world.get::<Tank>(child_of.parent()).is_some());
+/// # }
+/// ```
+#[derive(Component, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[component(immutable, clone_behavior = Ignore)]
+pub struct SharedChildOf(pub SharedId);
+
+impl Portable for SharedChildOf {
+    const NAME: &'static str = "room:child_of";
+}
