@@ -1,7 +1,6 @@
 //! Whole games with faults: handlers spawn, change, refuse, panic and despawn while players come, crash and go.
 //!
-//! `GAME_SEEDS` and `GAME_SECONDS` set the number of games and their length for a longer run, which starts with the seed
-//! in `GAME_FIRST`.
+//! `GAME_SEEDS` and `GAME_SECONDS` set the seeds of the games and their length for a longer run.
 
 use crate::OnAdd;
 use bevy_app::App;
@@ -235,21 +234,23 @@ fn all_players_see_the_same_game_whatever_happens() {
             default_hook(info);
         }
     }));
-    let (first, seeds, seconds) = (number("GAME_FIRST", 0), number("GAME_SEEDS", 4), number("GAME_SECONDS", 60));
+    let seeds = crate::seeds::seeds("GAME_SEEDS", 4);
+    let seconds = number("GAME_SECONDS", 60);
     let tally = Arc::new(Tally::default());
-    let next = AtomicU64::new(first);
+    let next = AtomicU64::new(seeds.start);
     std::thread::scope(|scope| {
         for _ in 0..std::thread::available_parallelism().map_or(1, usize::from) {
             scope.spawn(|| {
                 while let seed = next.fetch_add(1, Relaxed)
-                    && seed < first + seeds
+                    && seed < seeds.end
                 {
                     play(seed, seconds, &tally);
                 }
             });
         }
     });
-    let played = seeds * seconds;
+    let games = seeds.end - seeds.start;
+    let played = games * seconds;
     let counts = [
         ("spawns", &tally.spawns, played),
         ("refusals", &tally.refusals, played / 40),
@@ -257,7 +258,7 @@ fn all_players_see_the_same_game_whatever_happens() {
         ("commands for entities that were gone", &tally.gone, played / 60),
         ("restored states", &tally.restores, played / 120),
         // A game has space for only two more players, however long it lasts.
-        ("late joins", &tally.late_joins, seeds / 4),
+        ("late joins", &tally.late_joins, games / 4),
         ("crashes", &tally.crashes, played / 200),
     ];
     for (name, count, least) in counts {

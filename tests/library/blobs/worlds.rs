@@ -8,7 +8,7 @@ use super::{
     network::{Character, Line, Network},
 };
 use bevy_quorum::blobs::{BlobProblem, Content};
-use std::{env, panic, time::Duration};
+use std::{panic, time::Duration};
 
 /// The number of worlds in a normal test run.
 const WORLDS: u64 = 10;
@@ -24,15 +24,13 @@ const CRAMPED: usize = 1;
 const PART_BYTES: usize = 1 << 20;
 const SIZES: [usize; 9] = [0, 1, 1_024, 16_384, 16_385, 300_000, 1_048_576, 1_100_000, 3_000_000];
 
-/// Plays [`WORLDS`] worlds. `BLOB_SEEDS` sets another number, and `BLOB_SEED` selects a single world.
+/// Plays [`WORLDS`] worlds, or those of `BLOB_SEEDS`.
 pub fn play() {
-    let number = |variable| env::var(variable).ok().map(|text| text.parse::<u64>().unwrap());
-    let (seed, seeds) = (number("BLOB_SEED"), number("BLOB_SEEDS"));
-    let (first, count) = (seed.unwrap_or_default(), seeds.unwrap_or(if seed.is_some() { 1 } else { WORLDS }));
-    for seed in first..first + count {
+    for seed in bevy_quorum_test_support::seeds::seeds("BLOB_SEEDS", WORLDS) {
         if let Err(panic) = panic::catch_unwind(|| World::new(seed).play()) {
             eprintln!("World {seed} failed. To repeat it:");
-            eprintln!("BLOB_SEED={seed} cargo test --workspace --all-features --test library random_worlds");
+            let end = seed + 1;
+            eprintln!("BLOB_SEEDS={seed}..{end} cargo test --workspace --all-features --test library random_worlds");
             panic::resume_unwind(panic);
         }
     }
