@@ -2,7 +2,7 @@
 //!
 //! The survivor starts a branch of the log, which always wins. A node on an earlier branch empties its log and joins
 //! again with the same identity. Its own commands that the survivor lacks go back into its outbox, in the same write.
-//! Builds without `Room::go_on` take part in this, so pairs have no ledger, and their own notices.
+//! Pairs have no ledger, and their own notices.
 
 use super::{BranchingItem, Replacement};
 use crate::{

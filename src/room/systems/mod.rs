@@ -1,4 +1,4 @@
-//! The systems of a room. They move data between components and the core, which makes the decisions.
+//! The systems of a room. They move data between components and the core, and decide what consensus leaves open.
 
 pub(super) mod background;
 pub(super) mod blobs;
