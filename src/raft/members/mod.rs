@@ -1,4 +1,4 @@
-//! Who belongs to a room, who votes, and how that changes.
+//! The members of a room and their votes, and how both change.
 
 pub(super) mod autopilot;
 pub(super) mod leave;

@@ -1,4 +1,4 @@
-//! Who may be in a room, and how its players decide that.
+//! The permissions, rules and votes that decide which players may be in a room.
 
 pub(super) mod members;
 pub(super) mod policies;

@@ -86,7 +86,7 @@ fn a_timeout_ends_joining_but_not_playing() {
     assert_eq!(connection(&mut party, late), Connection::Ended);
 }
 
-/// The versions next to this build's, each with what its player is told.
+/// The versions next to this build's, each with the sentence that this build's player sees.
 const OTHER_VERSIONS: [(u16, &str); 2] = [
     (PROTOCOL_VERSION + 1, "somebody has a newer version of this program; update yours to join them"),
     (PROTOCOL_VERSION - 1, "somebody has an older version of this program; ask them to update"),
