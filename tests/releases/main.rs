@@ -6,12 +6,15 @@
 #[allow(dead_code)]
 mod support;
 
+mod farm;
 mod frame_handlers;
 mod games;
 mod names;
 mod new_game;
+mod player;
 mod programs;
 mod realtime_game;
+mod synced_world;
 mod unchanged;
 
 use bevy_quorum_test_support::{console, program, stores};

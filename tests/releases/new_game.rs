@@ -1,4 +1,5 @@
 //! The game that `cargo quorum new` wrote in `3097101` opens what it stored, and runs in that release's playtests.
+//! The game of `b3dbea96` has the same rules.
 
 use crate::{
     program::program,
@@ -60,4 +61,13 @@ fn a_playtest_takes_the_variables_and_commands_of_3097101() {
     let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert!(output.status.success(), "{printed}");
     assert!(printed.contains("nothing to build") && printed.contains("3 of 3 players have"), "{printed}");
+}
+
+/// That release added no variable and no command.
+#[test]
+fn the_game_of_b3dbea96_runs_in_a_playtest() {
+    let mut game = Command::new(program("game_b3dbea96"));
+    let output = game.env("QUORUM_PLAYERS", "2").env("QUORUM_SCRIPT", "1s end").output().unwrap();
+    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert!(output.status.success() && printed.contains("2 of 2 players have"), "{printed}");
 }

@@ -27,7 +27,8 @@ impl Stored {
         let stores = folder_of(release);
         fs::create_dir_all(folder).unwrap();
         let mut tar = Command::new("tar");
-        tar.arg("-xzf").arg(stores.join(format!("{name}.tar.gz"))).arg("-C").arg(folder);
+        // With the archive's dates, a host would find its saved rooms expired.
+        tar.arg("-xmzf").arg(stores.join(format!("{name}.tar.gz"))).arg("-C").arg(folder);
         assert!(tar.status().unwrap().success(), "{release}/{name} can't be unpacked");
         Self::expected(release, name)
     }
