@@ -18,11 +18,20 @@ fn errors(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
+/// Checks that the tool understands these command lines.
+fn assert_accepted(lines: &[&str]) {
+    let empty = tempfile::tempdir().unwrap();
+    for line in lines {
+        // Each fails with 1, because `test` is no name for a game, and the folder has none. A refused line fails with 2.
+        let output = quorum(empty.path(), &Vec::from_iter(line.split(' ')));
+        assert_eq!(output.status.code(), Some(1), "{line}: {}", errors(&output));
+    }
+}
+
 /// People's scripts contain these lines. Add to them, but don't change them.
 #[test]
 fn the_command_lines_of_3097101_are_accepted() {
-    let empty = tempfile::tempdir().unwrap();
-    for line in [
+    assert_accepted(&[
         "new test --bevy 0.19 --library ../bevy_quorum",
         "new test --bevy 0.20 --library https://a.example/quorum",
         "web --profile web --out site --package game --bin game --features a,b --no-default-features",
@@ -33,12 +42,19 @@ fn the_command_lines_of_3097101_are_accepted() {
         "summary --folder playtests/1",
         "replay 2.1",
         "replay 2/1 --folder playtests/1 --rebuild --bin game",
-    ] {
-        // Each fails with 1, because `test` is no name for a game, and the folder has none. A refused line fails with 2.
-        let output = quorum(empty.path(), &Vec::from_iter(line.split(' ')));
-        assert_eq!(output.status.code(), Some(1), "{line}: {}", errors(&output));
-    }
-    assert!(quorum(empty.path(), &["--version"]).status.success());
+    ]);
+    assert!(quorum(Path::new("."), &["--version"]).status.success());
+}
+
+/// The same goes for these.
+#[test]
+fn the_command_lines_of_b3dbea96_are_accepted() {
+    assert_accepted(&[
+        "run",
+        "run --players 16 --watch --release --package game --bin game --features a,b --no-default-features -- --fast",
+        "run --players 1 -p game --example demo -F a -F b",
+        "playtest --listen 127.0.0.1:0 --stun stun:127.0.0.1:9 --stun stun:localhost:9",
+    ]);
 }
 
 /// Returns the names and versions of a lock file's crates from the registry.

@@ -8,6 +8,7 @@ mod endpoints;
 mod feeds;
 mod pages;
 mod released_program;
+mod released_requests;
 mod released_settings;
 mod saves;
 mod signaling;

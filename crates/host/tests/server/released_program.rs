@@ -1,6 +1,7 @@
 //! The program keeps the routes, output and environment variables of all releases.
 //!
 //! People's scripts, proxies and dashboards rely on these names. Add to them, but don't change them.
+//! `released_requests.rs` has what the releases' own programs send.
 
 use crate::support::{Peer, TIMEOUT, folder, get};
 use bevy_quorum::{raft::Permission, wire::Invitation};
@@ -15,13 +16,13 @@ use tokio::{
 use tokio_tungstenite::{connect_async, tungstenite::Message};
 
 /// A running host. Dropping it kills the process.
-struct Program {
+pub struct Program {
     child: Child,
     output: Lines<BufReader<ChildStdout>>,
 }
 
 impl Program {
-    fn start(flags: &[&str], variables: &[(&str, &str)]) -> Self {
+    pub fn start(flags: &[&str], variables: &[(&str, &str)]) -> Self {
         let mut command = Command::new(env!("CARGO_BIN_EXE_host"));
         command.args(["--listen", "127.0.0.1:0"]).args(flags).envs(variables.iter().copied());
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true).spawn().unwrap();
@@ -30,7 +31,7 @@ impl Program {
     }
 
     /// Reads the next line, which is `LABEL: http://ADDRESS/`.
-    async fn address(&mut self, label: &str) -> SocketAddr {
+    pub async fn address(&mut self, label: &str) -> SocketAddr {
         let line = timeout(TIMEOUT, self.output.next_line()).await.expect("timed out waiting for an address");
         let line = line.unwrap().expect("the host prints its address");
         let address = line.strip_prefix(&format!("{label}: http://")).and_then(|rest| rest.strip_suffix('/'));
@@ -124,7 +125,6 @@ async fn a_link_in_keep_is_kept_with_a_warning_that_rust_log_can_hide() {
     }
 }
 
-/// `released_boards.rs` of the whiteboard's tests has the release itself use the routes of feeds and of the relay.
 #[tokio::test]
 async fn the_metrics_of_d793ea7_are_there() {
     let mut host = Program::start(&["--feeds", "1"], &[]);
@@ -160,4 +160,14 @@ async fn the_bytes_of_3097101_list_a_room_and_find_it() {
     assert_eq!(ask_list(address, &[FIND, game]).await, NO_ROOMS);
     ask_list(address, &[POST, &room, poster_and_seconds]).await;
     assert_eq!(ask_list(address, &[FIND, game]).await, [ONE_ROOM, &room].concat());
+}
+
+#[tokio::test]
+async fn the_metrics_of_b3dbea96_are_there() {
+    let saves = folder(&[]);
+    let mut host = Program::start(&["--saves", saves.path().to_str().unwrap()], &[]);
+    let metrics = get(host.address("serving").await, "/metrics").await.text();
+    for name in ["saved_rooms", "saved_bytes"] {
+        assert!(metrics.contains(&format!("quorum_host_{name} 0\n")), "{name}: {metrics}");
+    }
 }

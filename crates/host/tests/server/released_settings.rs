@@ -4,7 +4,7 @@
 
 use crate::support::folder;
 use bevy_quorum::{raft::Permission, wire::Invitation};
-use bevy_quorum_host::{Args, Settings, ice::Turn};
+use bevy_quorum_host::{Args, Settings, ice::Turn, saves::SaveArgs};
 use clap::Parser;
 use std::{fs, path::Path, time::Duration};
 
@@ -176,5 +176,35 @@ fn the_relay_the_feeds_and_the_stun_server_of_d793ea7_can_be_set() {
 fn the_proxies_of_3097101_can_be_set() {
     for settings in read("--proxies 2", "proxies = 2", &[]) {
         assert_eq!(settings.trusted_proxies(), 2);
+    }
+}
+
+#[test]
+fn the_saved_rooms_of_b3dbea96_can_be_set() {
+    #[derive(Parser)]
+    struct CommandLine {
+        #[command(flatten)]
+        saves: SaveArgs,
+    }
+
+    let flags = "host --saves s3://bucket/rooms --saves-bytes 1 --saves-room-bytes 2 --saves-bytes-per-day 3 \
+                 --saves-rooms-per-day 4 --saves-days 5 --saves-token-file token";
+    let config = r#"
+        saves = "s3://bucket/rooms"
+        saves_bytes = 1
+        saves_room_bytes = 2
+        saves_bytes_per_day = 3
+        saves_rooms_per_day = 4
+        saves_days = 5
+        saves_token_file = "token""#;
+    let folder = folder(&[("host.toml", config.as_bytes())]);
+    let from_flags = CommandLine::try_parse_from(flags.split_whitespace()).unwrap().saves;
+    let from_config = SaveArgs::default().or_from(Some(&folder.path().join("host.toml"))).unwrap();
+    for saves in [from_flags, from_config] {
+        assert_eq!(saves.saves, Some("s3://bucket/rooms".into()));
+        let limits = [saves.saves_bytes, saves.saves_room_bytes, saves.saves_bytes_per_day, saves.saves_days];
+        assert_eq!(limits.map(|limit| limit.unwrap().get()), [1, 2, 3, 5]);
+        assert_eq!(saves.saves_rooms_per_day, Some(4));
+        assert_eq!(saves.saves_token_file, Some("token".into()));
     }
 }

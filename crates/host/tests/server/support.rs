@@ -69,9 +69,14 @@ pub async fn get_with(address: SocketAddr, path: &str, headers: &str) -> HttpRes
     request(TcpStream::connect(address).await.unwrap(), path, headers).await
 }
 
-pub async fn request(mut stream: impl AsyncRead + AsyncWrite + Unpin, path: &str, headers: &str) -> HttpResponse {
+pub async fn request(stream: impl AsyncRead + AsyncWrite + Unpin, path: &str, headers: &str) -> HttpResponse {
     let request = format!("GET {path} HTTP/1.1\r\nHost: test\r\nConnection: close\r\n{headers}\r\n");
-    stream.write_all(request.as_bytes()).await.unwrap();
+    send(stream, request.as_bytes()).await
+}
+
+/// Sends the bytes of a request that closes its connection.
+pub async fn send(mut stream: impl AsyncRead + AsyncWrite + Unpin, request: &[u8]) -> HttpResponse {
+    stream.write_all(request).await.unwrap();
     let mut bytes = Vec::new();
     timeout(TIMEOUT, stream.read_to_end(&mut bytes)).await.expect("timed out waiting for the response").unwrap();
     let end = bytes.windows(4).position(|four| four == b"\r\n\r\n").expect("no blank line after the headers");
