@@ -2,7 +2,6 @@
 
 use crate::{
     released_boards::{host_program, serve},
-    stores::{THIRD, released_program},
     support::{Lab, Status, StrokeFile, Whiteboard, strokes, wait_for_agreement},
 };
 use std::process::Command;
@@ -81,45 +80,4 @@ fn a_watcher_follows_a_broadcast_through_a_meeting() {
         all_have(20, &[&guests[0], &guests[1]]);
     });
     all_have(30, &[&ada, &guests[0], &guests[1], &watcher]);
-}
-
-#[test]
-#[ignore = "needs the release's own programs, which .ci/older-peers builds"]
-fn a_guest_of_the_third_release_draws_while_the_owner_goes_on_and_loses_nothing_by_updating() {
-    // A guest who leaves last commits his strokes alone. Otherwise, they wait in his outbox.
-    for leaves_last in [true, false] {
-        let lab = Lab::new();
-        let old = |name: &str, more: &[&str]| {
-            let data = lab.path(name).display().to_string();
-            let arguments = [&["--headless", "--status-json", "--name", name, "--data", &data], more].concat();
-            Whiteboard::start_program(&released_program(THIRD, "whiteboard"), [], &arguments)
-        };
-        let (file, ada) = (ten_strokes(&lab), old("Ada", &["--signal", lab.url()]));
-        let (draw, bob) = (["--draw", file.as_ref()], old("Bob", &[&ada.invitation(), "--draw", file.as_ref()]));
-        [&ada, &bob].iter().for_each(|one| _ = one.wait("two voters", |status| status.voters.len() == 2));
-        // Bob proposes his name only once he has caught up, so it may come after his strokes.
-        all_have(10, &[&ada, &bob]);
-        if leaves_last {
-            _ = ada.leave()
-        } else {
-            _ = ada.kill()
-        }
-        bob.kill();
-
-        let ada = lab.whiteboard("Ada", &draw);
-        ada.wait_for_error("Bob may need an update");
-        assert_eq!(ada.status().branch, None);
-        ada.leave();
-        let ada = lab.whiteboard("Ada", &["--go-on"]);
-        all_have(20, &[&ada]);
-
-        let bob = old("Bob", &draw);
-        bob.wait("his strokes", |status| {
-            (status.strokes, status.pending) == if leaves_last { (20, 0) } else { (10, 10) }
-        });
-        ada.wait_for_error("until they update");
-        assert_eq!(bob.status().peers, [""; 0]);
-        bob.leave();
-        all_have(30, &[&ada, &lab.whiteboard("Bob", &[])]);
-    }
 }

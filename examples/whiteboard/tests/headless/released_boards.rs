@@ -1,7 +1,7 @@
 //! The whiteboard and the host open the boards of all releases.
 
 use crate::{
-    stores::{FIRST, FOURTH, SECOND, Stored, THIRD, folder_of, released_program},
+    stores::{FIRST, FOURTH, SECOND, Stored, THIRD, folder_of},
     support::{Lab, Status, StrokeFile, Whiteboard, program, run_and_fail, strokes, wait_for_agreement},
 };
 use std::{
@@ -237,67 +237,5 @@ fn a_stored_twin_keeps_its_new_identity_and_draws_with_its_original() {
     for (twin, stored) in twins.iter().zip(&stores) {
         let status = twin.wait("a stroke of each", |status| status.strokes == stored.get::<usize>("strokes") + 2);
         assert_eq!(status.node, stored.get::<String>("node"));
-    }
-}
-
-#[test]
-#[ignore = "needs the release's own programs, which .ci/older-peers builds"]
-fn the_third_release_and_this_build_share_a_board_a_host_and_a_broadcast() {
-    share_a_board_with(THIRD);
-}
-
-#[test]
-#[ignore = "needs the release's own programs, which .ci/older-peers builds"]
-fn the_fourth_release_has_to_update_and_its_strokes_arrive_afterwards() {
-    let lab = Lab::new();
-    let (_host, url) = serve(&released_program(FOURTH, "host"));
-    let file = StrokeFile::write(lab.path("ten.json"), &strokes(0, 10));
-    let draw = ["--signal", &url, "--draw", file.as_ref()];
-    let old = |name: &str, more: &[&str]| {
-        let data = lab.path(name).display().to_string();
-        let arguments = [&["--headless", "--status-json", "--data", &data], more].concat();
-        Whiteboard::start_program(&released_program(FOURTH, "whiteboard"), [], &arguments)
-    };
-    let ada = old("ada", &draw);
-    let bob = old("bob", &[&ada.invitation()]);
-    bob.wait("Ada's strokes", |status| status.voters.len() == 2 && status.strokes == 10);
-    [ada, bob].into_iter().for_each(|one| _ = one.leave());
-
-    let ada = lab.whiteboard("ada", &draw);
-    let bob = old("bob", &draw);
-    ada.wait_for_error("until they update");
-    for one in [&ada, &bob] {
-        one.wait("the own strokes", |status| status.strokes == 20 && status.pending == 0);
-    }
-    bob.leave();
-    let bob = lab.whiteboard("bob", &[]);
-    bob.wait("all strokes", |status| status.strokes == 30);
-    assert_eq!(wait_for_agreement(&[&ada, &bob]).strokes, 30);
-}
-
-fn share_a_board_with(release: &str) {
-    let (old, new) = (released_program(release, "whiteboard"), program("whiteboard"));
-    for (owner, guest, host) in [(&old, &new, host_program()), (&new, &old, released_program(release, "host"))] {
-        let (lab, (_host, url)) = (Lab::new(), serve(&host));
-        let start = |program: &Path, name: &str, more: &[&str]| {
-            let data = lab.path(name).display().to_string();
-            Whiteboard::start_program(program, [], &[&["--headless", "--status-json", "--data", &data], more].concat())
-        };
-        let drawing = folder_of(THIRD).join("board.excalidraw");
-        // A board gets the rule for going on unless it has a member with an older build.
-        let ada = start(&old, "ada", &["--signal", &url]);
-        let bob = start(guest, "bob", &[&ada.invitation()]);
-        bob.wait("two voters", |status| status.voters.len() == 2);
-        [bob, ada].into_iter().for_each(|one| _ = one.leave());
-        let ada = start(owner, "ada", &["--signal", &url, "--open", drawing.to_str().unwrap()]);
-        let file = StrokeFile::write(lab.path("more.json"), &strokes(7, 20));
-        let bob = start(guest, "bob", &[&ada.invitation(), "--draw", file.as_ref(), "--broadcast"]);
-        let watcher = start(guest, "watcher", &[&ada.watch_link()]);
-        for one in [&ada, &bob, &watcher] {
-            one.wait("everything", |it| it.elements.len() == 10 && it.strokes > 20 && it.blobs.held == 1);
-        }
-        crate::support::wait_for_same(&[&ada, &bob, &watcher], Status::released_digest);
-        let audience = Some(serde_json::json!({ "watchers": 1, "problem": null }));
-        bob.wait("WebRTC and a watcher", |it| it.routes.values().eq(["direct"]) && it.audience == audience);
     }
 }

@@ -72,15 +72,10 @@ impl Lab {
 
 /// Waits until no whiteboard has pending changes and all show the same board.
 pub fn wait_for_agreement(party: &[&Whiteboard]) -> Status {
-    wait_for_same(party, |status| &status.digest)
-}
-
-/// The same with another digest, for parties with earlier releases.
-pub fn wait_for_same(party: &[&Whiteboard], digest: fn(&Status) -> &str) -> Status {
     let deadline = Instant::now() + TIMEOUT;
     loop {
         let mut all: Vec<Status> = party.iter().map(|one| one.status()).collect();
-        let same = all.iter().all(|status| status.pending == 0 && digest(status) == digest(&all[0]));
+        let same = all.iter().all(|status| status.pending == 0 && status.digest == all[0].digest);
         if same {
             return all.swap_remove(0);
         }

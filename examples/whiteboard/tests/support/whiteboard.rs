@@ -108,18 +108,9 @@ impl Whiteboard {
 
     /// Starts a whiteboard with these environment variables. Without a display, it has no window.
     pub fn start_in<'a>(environment: impl IntoIterator<Item = (&'a str, &'a str)>, arguments: &[&str]) -> Self {
-        Self::start_program(&program("whiteboard"), environment, arguments)
-    }
-
-    /// The same with any build of the whiteboard.
-    pub fn start_program<'a>(
-        program: &Path,
-        environment: impl IntoIterator<Item = (&'a str, &'a str)>,
-        arguments: &[&str],
-    ) -> Self {
         let data = arguments.iter().skip_while(|argument| **argument != "--data").nth(1);
         let name = data.and_then(|data| Path::new(data).file_name()).map(|name| name.to_string_lossy().into_owned());
-        let mut command = Command::new(program);
+        let mut command = Command::new(program("whiteboard"));
         command.env_remove("WAYLAND_DISPLAY").envs(environment);
         let mut child =
             command.args(arguments).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
