@@ -1,6 +1,4 @@
 //! What keeps people's work when they draw apart. Their commands are then decided again, on a board that has changed.
-//!
-//! Only boards with the [`rule`] use these commands, because older builds don't know them.
 
 use super::{
     AddShape, Append, Area, Content, ElementId, Look, ShapeKind, append,
@@ -16,16 +14,16 @@ use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, time::Duration};
 
 /// How long people wait for those who are missing.
-pub const PATIENCE: Duration = Duration::from_secs(2);
+const PATIENCE: Duration = Duration::from_secs(2);
 const SEEN_BYTES_MAX: usize = 500;
 /// The space between two versions.
 const GAP: i32 = 12 * super::STEPS_PER_PX as i32;
 /// The size of the note for another version of a line's label or a frame's name.
 const NOTE: i32 = 160 * super::STEPS_PER_PX as i32;
 
-/// Returns the rule with which whoever is there goes on.
+/// Returns the rule with which whoever is there goes on. A board of release 2 or 3 gets it when its owner opens it.
 pub fn rule() -> GoOn {
-    GoOn::after(PATIENCE).even_offline().sparing_older_builds()
+    GoOn::after(PATIENCE).even_offline()
 }
 
 /// Undoes or redoes one of the author's steps. If the board has rejected that step, no other one is taken back instead.

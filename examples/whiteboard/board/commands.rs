@@ -63,15 +63,16 @@ impl AddShape {
     }
 }
 
-/// Undoes the author's latest action that can be undone.
+/// Undoes the author's latest action that can be undone. Stored logs and outboxes have this; people send
+/// [`TakeBack`](super::apart::TakeBack).
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Portable)]
 pub struct Revert;
 
-/// Redoes the author's latest undone action.
+/// The redo that belongs to [`Revert`].
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Portable)]
 pub struct Reapply;
 
-/// The undo in the logs of stored boards. It also erases elements that others have changed.
+/// The undo in the logs of still older boards. It also erases elements that others have changed.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Portable)]
 pub struct Undo;
 

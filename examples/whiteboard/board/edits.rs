@@ -144,7 +144,7 @@ impl Edit for Assign {
     }
 }
 
-/// Gives an arrow another way between two shapes, unless somebody has bound it elsewhere. Older builds don't know this.
+/// Gives an arrow another way between two shapes, unless somebody has bound it elsewhere.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
 pub struct Reroute {
     pub between: [Option<ElementId>; 2],

@@ -1,6 +1,4 @@
 //! The links and crops that people give to elements. They replace those that an element's file has given it.
-//!
-//! Older builds don't know them, so only boards that [go on](super::apart::rule) have them.
 
 use super::element::{Aspect, Property};
 use bevy::prelude::*;

@@ -87,8 +87,8 @@ pub enum Typeface {
 }
 
 impl Typeface {
-    /// Returns the nearest one that older builds know.
-    pub fn for_older_builds(self) -> Self {
+    /// Returns which of the first three this resembles: handwriting, plain letters or a fixed width.
+    pub fn kind(self) -> Self {
         match self {
             Self::Hand | Self::Excalifont | Self::Virgil => Self::Hand,
             Self::Mono | Self::Cascadia | Self::ComicShanns => Self::Mono,
@@ -97,7 +97,7 @@ impl Typeface {
     }
 
     pub fn is_excalidraws(self) -> bool {
-        self != self.for_older_builds()
+        self != self.kind()
     }
 
     /// Returns how many times as many vertices its letters take as [`Content::cost`](super::Content::cost) says.
@@ -185,14 +185,6 @@ impl Look {
             (Some(Typeface::Matching), false) => Typeface::Nunito,
             (Some(chosen), _) => chosen,
         }
-    }
-
-    /// Returns the nearest look that release 3 can decode. It may share any board that doesn't go on without a majority.
-    pub fn for_older_builds(self) -> Self {
-        let (shown, usual) = (self.shown_typeface(), Self { typeface: None, ..self }.shown_typeface());
-        let nearest = Some(shown.for_older_builds()).filter(|nearest| *nearest != usual);
-        let typeface = if shown.is_excalidraws() { nearest } else { self.typeface };
-        Self { typeface, bends: self.bends.filter(|bends| *bends != Bends::RoundCorners), ..self }
     }
 
     /// Returns the width of the line in board pixels.

@@ -1,4 +1,4 @@
-//! The board's name. Older builds don't know it, so only boards that [go on](super::apart::rule) have one.
+//! The board's name.
 
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;

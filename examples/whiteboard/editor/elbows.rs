@@ -182,7 +182,7 @@ pub fn propose_detours(
             way: Assign { id, properties, continued: true },
         })
     });
-    if room.goes_on() { drafts.edit(room, detours) } else { drafts.edit(room, detours.map(|it| it.way)) }
+    drafts.edit(room, detours)
 }
 
 /// Returns the direction of a rectangle's side that faces a point.

@@ -1,8 +1,8 @@
 //! Detects when a majority has been missing for so long that people may want to continue without it.
 
-use crate::board::{Drafts, Rename, Title, apart::PATIENCE};
+use crate::board::{Drafts, Rename, Title};
 use bevy::prelude::*;
-use bevy_quorum::{prelude::*, raft::NodeId, replicate::RoomCopy};
+use bevy_quorum::{prelude::*, replicate::RoomCopy};
 use std::{collections::BTreeSet, time::Duration};
 use web_time::Instant;
 
@@ -57,11 +57,6 @@ impl MajorityLoss {
     pub fn is_long(&self) -> bool {
         self.0.is_some_and(|since| since.elapsed() >= WAIT)
     }
-
-    /// Returns the people whose older builds make this person's own board wait.
-    pub fn spared(&self, room: &Room) -> Vec<NodeId> {
-        if self.0.is_some_and(|since| since.elapsed() >= PATIENCE) { room.spared_members() } else { Vec::new() }
-    }
 }
 
 /// Updates [`MajorityLoss`].
@@ -99,9 +94,7 @@ fn hand_over(
                 // They stay in the old board's store.
                 *drafts = Drafts::default();
             }
-            Handover::Rename if room.goes_on() && room.is_caught_up() => {
-                _ = room.propose(&Rename::copy_of(titles.iter().next()))
-            }
+            Handover::Rename if room.is_caught_up() => _ = room.propose(&Rename::copy_of(titles.iter().next())),
             _ => continue,
         }
         *handover = Handover::Nothing;

@@ -22,6 +22,7 @@ pub mod majority;
 pub mod new_shape;
 pub mod notice;
 pub mod open;
+pub mod outdated;
 pub mod past;
 pub mod pen_tip;
 pub mod people;

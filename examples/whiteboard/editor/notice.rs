@@ -3,14 +3,11 @@
 use crate::platform::Clip;
 use bevy::prelude::*;
 use bevy_quorum::{
-    prelude::{Outcome, Room, Settled},
+    prelude::{Outcome, Settled},
     replicate::Rejoined,
-    wire::PROTOCOL_VERSION,
 };
 use web_time::Instant;
 
-/// Why a board that may be shared with older builds lacks something.
-pub const OLDER_BUILDS: &str = "That works once the owner has met everybody on this board with an updated whiteboard";
 const RESCUED: &str = "Your text couldn't stay on the board. It is in your clipboard";
 
 /// Adds the [`Notice`], and tells this person when the room doesn't take one of their changes.
@@ -22,7 +19,7 @@ impl Plugin for NoticePlugin {
             .init_resource::<Repetition>()
             .add_observer(expect_repetition)
             .add_observer(report_refusal)
-            .add_systems(Update, report_older_build)
+            .add_systems(Update, super::outdated::announce)
             .add_plugins(super::arrivals::plugin);
     }
 }
@@ -50,12 +47,6 @@ fn report_refusal(settled: On<Settled>, mut repetition: ResMut<Repetition>, mut 
         Outcome::NotAccepted(reason) => notice.show(reason.to_string()),
         Outcome::Unknown => notice.show("you were away for a long time, and some of your changes may be lost"),
         _ => {}
-    }
-}
-
-fn report_older_build(room: Single<&Room>, mut notice: ResMut<Notice>, mut has_told: Local<bool>) {
-    if room.status().other_version == Some(PROTOCOL_VERSION) && !std::mem::replace(&mut *has_told, true) {
-        notice.show("Somebody can't join until they update their whiteboard");
     }
 }
 

@@ -31,8 +31,6 @@ pub enum Open {
     RenewLinks,
     /// Asks whether to continue without the people who are missing.
     Continue,
-    /// Asks whether to go on without the people who may have older builds.
-    GoOn,
     /// Offers the latest copy with work that a meeting has left out.
     Copy,
     /// Asks whether to delete the copy with this number.

@@ -1,12 +1,11 @@
 //! Which elements are selected.
 
-use super::{Guide, Notice, OLDER_BUILDS, SelectionFrame, Shown};
+use super::{Guide, SelectionFrame, Shown};
 use crate::{
     board::{Board, ElementId},
     drawing::hit,
 };
 use bevy::prelude::*;
-use bevy_quorum::prelude::Room;
 use std::collections::BTreeSet;
 
 /// The elements that this person has selected.
@@ -38,12 +37,10 @@ impl Selection {
         self.ids.first().copied().filter(|_| self.is_cropping)
     }
 
-    /// Selects a picture for cropping, or ends that. Says so if the board can't.
-    pub fn switch_cropping(&mut self, picture: ElementId, room: &Room, notice: &mut Notice) {
-        (self.is_cropping, self.ids) = (self.cropped().is_none() && room.goes_on(), [picture].into());
-        if !room.goes_on() {
-            notice.show(OLDER_BUILDS);
-        }
+    /// Selects a picture for cropping, or ends that.
+    pub fn switch_cropping(&mut self, picture: ElementId) {
+        self.is_cropping = self.cropped().is_none();
+        self.ids = [picture].into();
     }
 
     /// Returns the smallest rectangle around the selected elements, in board pixels.

@@ -1,7 +1,7 @@
 //! The tools, which one is selected, and what new elements look like.
 
 use crate::{
-    board::{Look, ShapeKind, steps},
+    board::{Look, ShapeKind, Typeface, steps},
     drawing::theme::{PALETTE, WIDTHS},
 };
 use bevy::prelude::*;
@@ -60,8 +60,6 @@ pub struct Toolbox {
     pub is_read_only: bool,
     /// This person may or wants only to watch, so only the hand works.
     pub only_watches: bool,
-    /// Whether the board may be shared with [older builds](Look::for_older_builds).
-    pub has_older_builds: bool,
 }
 
 impl Default for Toolbox {
@@ -69,7 +67,7 @@ impl Default for Toolbox {
         Self {
             tool: Tool::Pen,
             shape: ShapeKind::Rectangle,
-            look: Look::plain(PALETTE[0].0, steps(WIDTHS[1].0)),
+            look: Look { typeface: Some(Typeface::Matching), ..Look::plain(PALETTE[0].0, steps(WIDTHS[1].0)) },
             previous: Tool::Pen,
             keeps_tool: false,
             snaps: false,
@@ -77,7 +75,6 @@ impl Default for Toolbox {
             space_held: false,
             is_read_only: false,
             only_watches: false,
-            has_older_builds: true,
         }
     }
 }

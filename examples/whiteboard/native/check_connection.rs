@@ -3,7 +3,10 @@
 //! The check joins as somebody who only watches, stores nothing, and leaves again.
 
 use super::{cli::Arguments, errors::Failure, headless::HeadlessPlugin, setup};
-use crate::board::{BoardPlugin, Myself};
+use crate::{
+    board::{BoardPlugin, Myself},
+    editor::outdated::Outdated,
+};
 use bevy::prelude::*;
 use bevy_quorum::{
     link::{NetworkReport, Obstacle, Route},
@@ -65,10 +68,12 @@ fn report(
         let round_trip = link.round_trip.map(|time| format!(", round trip {} ms", time.as_millis()));
         println!("member {}: {route}{}", peer.node, round_trip.unwrap_or_default());
     }
-    let result = match (state, check.connected_after, status.other_version) {
+    let result = match (state, check.connected_after, status.other_version.zip(Outdated::of(status, None))) {
         (RoomState::Failed(error), ..) => Err(error.to_string()),
         (_, Some(after), _) => Ok(format!("connected after {:.1} s", after.as_secs_f64())),
-        (_, None, Some(version)) => Err(format!("The others use protocol {version}. Update the older whiteboard.")),
+        (_, None, Some((version, outdated))) => {
+            Err(format!("The others use protocol {version}. {}.", outdated.advice()))
+        }
         (_, None, None) => Err(network.cloned().unwrap_or_default().obstacle().to_string()),
     };
     exit.write(if result.is_ok() { AppExit::Success } else { AppExit::error() });

@@ -73,8 +73,7 @@ pub struct Arguments {
     /// stays as it is
     #[arg(long, value_name = "DIR")]
     pub continue_as_new: Option<PathBuf>,
-    /// Lets your stored board go on without the people who are away, even if they have an older whiteboard; they need
-    /// an update to come back
+    /// Deprecated, and without effect: a stored board goes on without the people who are away once its owner opens it
     #[arg(long)]
     pub go_on: bool,
     /// Takes part without a window, until SIGINT or SIGTERM

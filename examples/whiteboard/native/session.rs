@@ -18,9 +18,7 @@ use crate::{
     board::{self, Board, Drafts},
     editor::{
         Notice, People, View,
-        arrivals::Names,
         loading::StartOwnBoard,
-        majority::MajorityLoss,
         sharing::{self, Sharing},
     },
     panels::controls::{self, Controls},
@@ -117,7 +115,6 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
                 exit_if_unreachable,
                 print_obstacle.run_if(not(resource_exists::<RequiredServer>)),
                 switch_boards,
-                offer_to_go_on,
             )
                 .after(ContinuationSystems),
         );
@@ -282,26 +279,6 @@ fn exit_if_unreachable(
     };
     if server.since.elapsed() > SERVER_TIMEOUT {
         exit_with(&failure, &mut exit);
-    }
-}
-
-/// Says why an owner's stored board waits, or lets it go on if the command line says so.
-fn offer_to_go_on(
-    room: Single<&Room>,
-    (args, loss, names): (Res<CommandLine>, Res<MajorityLoss>, Names),
-    mut is_done: Local<bool>,
-) {
-    if *is_done || room.status().node.is_none() {
-        return;
-    }
-    if args.0.go_on {
-        *is_done = true;
-        room.shut_out_older_builds();
-    } else if let Some(names) = names.list(loss.spared(&room)).filter(|_| args.0.headless && args.0.export.is_none()) {
-        *is_done = true;
-        eprintln!(
-            "whiteboard: this board waits for people who are away; with --go-on it doesn't, but {names} may need an update"
-        );
     }
 }
 

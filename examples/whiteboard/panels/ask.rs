@@ -11,7 +11,7 @@ use crate::{
         Title,
     },
     drawing::theme::Theme,
-    editor::{Command, Locked, Notice, OLDER_BUILDS, Open, Question, Selection, Shown, with_contents},
+    editor::{Command, Locked, Notice, Open, Question, Selection, Shown, with_contents},
     formats::{self, Format, Link, library::NAME_BYTES_MAX},
     transfer::{Reason, Save, library::OwnLibrary},
 };
@@ -84,7 +84,6 @@ impl Subject<'_, '_> {
     /// Returns the present value, or why it can't be changed.
     fn present(&self, question: Question) -> Result<String, &'static str> {
         let value = match question {
-            Question::BoardName | Question::Link if !self.room.goes_on() => return Err(OLDER_BUILDS),
             Question::ShapeName if self.selection.is_empty() => {
                 return Err("Select what you want in your library first");
             }

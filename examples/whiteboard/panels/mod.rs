@@ -19,11 +19,11 @@ mod export;
 #[cfg(not(target_arch = "wasm32"))]
 mod failure;
 mod fonts;
-mod going_on;
 mod help;
 mod icons;
 mod join;
 mod join_notice;
+mod kept_copy;
 mod library;
 mod line_field;
 mod links;
@@ -139,14 +139,7 @@ impl Plugin for PanelsPlugin {
                         choose_pages::show,
                         slides::show,
                     ),
-                    (
-                        confirm::show,
-                        continue_board::show,
-                        going_on::ask_owner,
-                        going_on::offer_copy,
-                        not_open_yet::show,
-                        failure::show,
-                    ),
+                    (confirm::show, continue_board::show, kept_copy::show, not_open_yet::show, failure::show),
                 )
                     .chain()
                     .in_set(PanelSystems),

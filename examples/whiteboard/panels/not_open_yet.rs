@@ -10,6 +10,7 @@ use crate::{
     editor::{
         Command, Open,
         loading::{Loading, StartOwnBoard},
+        outdated::Outdated,
     },
 };
 use bevy::prelude::*;
@@ -51,11 +52,18 @@ const RENEWED: Explanation = Explanation {
     advice: "Ask the person who sent you this link for the new one.",
 };
 
-const OTHER_VERSION: Explanation = Explanation {
-    title: "This whiteboard can't join",
-    reason: "The people on this board use another version of the whiteboard.",
-    outlook: "Once everybody has the latest version, open the link again.",
+const MINE_OUTDATED: Explanation = Explanation {
+    title: "Update your whiteboard",
+    reason: "The people on this board have a newer whiteboard, which yours can't join.",
+    outlook: "The same link opens the board after your update.",
     advice: "In a browser, reload the page to get the latest version.",
+};
+
+const THEIRS_OUTDATED: Explanation = Explanation {
+    title: "Somebody else has to update",
+    reason: "The people who are on this board right now have an older whiteboard, which yours can't join.",
+    outlook: "The board appears here once they have updated. Nothing is lost.",
+    advice: "Ask them to update their whiteboard. In a browser, they only have to reload the page.",
 };
 
 const SERVER_LOST: Explanation = Explanation {
@@ -115,7 +123,7 @@ pub fn show(
             advice: obstacle.advice(),
         },
         None if saving == Some(&SaveStatus::Failed(SavingError::Renewed)) => &RENEWED,
-        None => explanation(room.status()),
+        None => explanation(room.status(), saving),
     };
     let (mut waits, mut starts_own) = (false, false);
     let stays = widgets::dialog(contexts.ctx_mut()?, tokens, title, 430.0, |ui| {
@@ -161,9 +169,11 @@ fn says_more(obstacle: &Obstacle, room: &Room) -> bool {
     !is_covered && status.other_version.is_none() && status.peers.is_empty()
 }
 
-fn explanation(status: &RoomStatus) -> &'static Explanation<'static> {
+fn explanation(status: &RoomStatus, saving: Option<&SaveStatus>) -> &'static Explanation<'static> {
+    let outdated = Outdated::of(status, saving);
     match &status.rendezvous {
-        _ if status.other_version.is_some() => &OTHER_VERSION,
+        _ if outdated == Some(Outdated::Mine) => &MINE_OUTDATED,
+        _ if outdated == Some(Outdated::Theirs) => &THEIRS_OUTDATED,
         _ if !status.peers.is_empty() => &TOO_FEW_HERE,
         RendezvousState::Connecting | RendezvousState::Connected => &NOBODY_HERE,
         RendezvousState::Lost(_) => &SERVER_LOST,

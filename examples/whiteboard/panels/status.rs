@@ -15,6 +15,7 @@ use crate::{
         Command, Notice, Open, People, Screen,
         loading::Loading,
         majority::{MajorityLoss, StoredIn, has_majority},
+        outdated::Outdated,
     },
 };
 use bevy::prelude::*;
@@ -52,11 +53,8 @@ pub struct Facts<'w, 's> {
 }
 
 impl Facts<'_, '_> {
-    /// Returns what the person can do about a board that doesn't open or has to wait: a button, and the dialog it opens.
-    fn suggestion(&self, room: &Room) -> Option<(&'static str, Open)> {
-        if !self.majority_loss.spared(room).is_empty() {
-            return Some(("Go on without them…", Open::GoOn));
-        }
+    /// Returns what the person can do about a board that doesn't open: a button, and the dialog it opens.
+    fn suggestion(&self) -> Option<(&'static str, Open)> {
         self.loading.is_search_long().then_some(("What can I do?", Open::NotOpenYet))
     }
 }
@@ -80,10 +78,12 @@ pub fn show(
         _ => status_text::describe(state, room.status(), &facts.loading, waiting),
     };
     let line = facts.save_status.iter().fold(line, |line, status| super::saving::in_status_line(line, room, *status));
-    let (mood, text) = match (facts.audiences.iter().next(), state) {
+    let line = match (facts.audiences.iter().next(), state) {
         (Some(audience), RoomState::Open | RoomState::Joining) => status_text::with_audience(line, room, audience),
         _ => line,
     };
+    let outdated = Outdated::of(room.status(), facts.save_status.iter().next());
+    let (mood, text) = status_text::with_update(line, state, outdated, waiting.stored_in);
     let is_phone = widgets::is_phone(context);
     let (edge, place) = match Screen::of(context) {
         Screen::Desktop => (Align2::RIGHT_BOTTOM, vec2(0.0, 0.0)),
@@ -91,7 +91,7 @@ pub fn show(
         Screen::Sideways => (Align2::LEFT_TOP, vec2(UNDO_BUTTONS_PX, 0.0)),
     };
     let height = widgets::panel_at(context, tokens, "status", edge, place, |ui| {
-        if let Some(clicked) = panel(ui, tokens, (mood, &text), facts.suggestion(room), is_phone) {
+        if let Some(clicked) = panel(ui, tokens, (mood, &text), facts.suggestion(), is_phone) {
             commands.write(Command::Toggle(clicked));
         }
         ui.min_rect().height()

@@ -4,12 +4,12 @@ use super::notice::capitalised;
 use crate::editor::{
     loading::Loading,
     majority::{StoredIn, voters_here},
+    outdated::Outdated,
 };
 use bevy_quorum::{
     feed::Audience,
     prelude::*,
     raft::{Blocked, Trouble},
-    wire::PROTOCOL_VERSION,
 };
 use std::collections::BTreeSet;
 
@@ -63,6 +63,19 @@ pub fn with_audience(line: (Mood, String), room: &Room, audience: &Audience) -> 
     }
 }
 
+/// Adds who has to update. Call this last, so that nothing replaces it.
+pub fn with_update(
+    line: (Mood, String),
+    state: &RoomState,
+    outdated: Option<Outdated>,
+    stored_in: StoredIn,
+) -> (Mood, String) {
+    let (Some(outdated), RoomState::Open | RoomState::Joining) = (outdated, state) else { return line };
+    let (_, text) = line;
+    let stop = if text.ends_with('…') { "" } else { "." };
+    (Mood::Waiting, format!("{text}{stop} {}. {}", outdated.advice(), outdated.outlook(stored_in)))
+}
+
 fn watching(watchers: u32) -> String {
     format!("{}{watchers} watching", if watchers > 64 { "about " } else { "" })
 }
@@ -81,7 +94,7 @@ pub fn uninvited(status: &RoomStatus) -> (&'static str, &'static str) {
 fn joining(status: &RoomStatus, loading: &Loading) -> (Mood, String) {
     let (mood, text) = match &status.rendezvous {
         _ if status.leader.is_some() => return receiving(status, loading),
-        _ if status.other_version.is_some() => (Mood::Waiting, version_mismatch(status.other_version)),
+        _ if status.other_version.is_some() => (Mood::Waiting, "Can't join yet"),
         RendezvousState::Blocked(_) => (Mood::Waiting, "This browser can't connect to other people"),
         full if full.is_room_full() => (Mood::Waiting, "This board is full. Waiting for somebody to leave"),
         RendezvousState::Full(_) => (Mood::Busy, SERVER_FULL),
@@ -101,11 +114,10 @@ fn receiving(status: &RoomStatus, loading: &Loading) -> (Mood, String) {
 fn open(status: &RoomStatus, loading: &Loading, waiting: Waiting) -> (Mood, String) {
     let (voters_here, needed) = voters_here(status);
     if voters_here < needed {
-        return match status.other_version {
-            Some(_) => (Mood::Waiting, waiting.after(version_mismatch(status.other_version))),
-            None if status.peers.is_empty() => alone(status, waiting),
-            None => (Mood::Waiting, without_majority(status, needed - voters_here, waiting)),
-        };
+        if status.peers.is_empty() {
+            return alone(status, waiting);
+        }
+        return (Mood::Waiting, without_majority(status, needed - voters_here, waiting));
     }
     if status.leader.is_none() {
         return (Mood::Busy, waiting.after("Reconnecting…"));
@@ -127,11 +139,11 @@ fn saved(status: &RoomStatus, stored_in: StoredIn) -> (Mood, String) {
     let here: BTreeSet<_> = status.peers.iter().copied().chain(status.node).collect();
     let members: BTreeSet<_> = status.voters.iter().chain(&status.learners).copied().collect();
     let can_join = matches!(status.rendezvous, RendezvousState::Connecting | RendezvousState::Connected);
-    if members.len() <= 1 {
-        return match status.other_version {
-            Some(_) => (Mood::Waiting, version_mismatch(status.other_version).into()),
-            None if can_join => (Mood::Good, "Only you are here. Share the link to draw together".into()),
-            None => (Mood::Waiting, "Only you are here. Nobody can join right now".into()),
+    // If somebody with another version has come, the link has been shared already.
+    if members.len() <= 1 && status.other_version.is_none() {
+        return match can_join {
+            true => (Mood::Good, "Only you are here. Share the link to draw together".into()),
+            false => (Mood::Waiting, "Only you are here. Nobody can join right now".into()),
         };
     }
     let is_alone = members.intersection(&here).count() <= 1;
@@ -170,15 +182,6 @@ fn saved_here(stored_in: StoredIn) -> &'static str {
     }
 }
 
-/// Says who has to update: the people here or the other people.
-fn version_mismatch(other: Option<u16>) -> &'static str {
-    if other.is_some_and(|other| other > PROTOCOL_VERSION) {
-        "Other people have a newer whiteboard. Update yours to join them"
-    } else {
-        "Somebody can't join because their whiteboard is too old"
-    }
-}
-
 impl Waiting {
     /// Adds to a text how many changes the other people don't have yet.
     fn after(self, text: &str) -> String {
@@ -210,7 +213,7 @@ fn more_people_are(count: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use bevy_quorum::{blobs::BlobProgress, raft::NodeId};
+    use bevy_quorum::{blobs::BlobProgress, raft::NodeId, wire::PROTOCOL_VERSION};
 
     fn room(voters: u64, learners: u64, linked: &[u64]) -> RoomStatus {
         RoomStatus {
@@ -282,15 +285,34 @@ mod tests {
 
     #[test]
     fn a_version_mismatch_says_who_has_to_update() {
-        let newer = RoomStatus { other_version: Some(PROTOCOL_VERSION + 1), ..newcomer() };
-        assert_eq!(joining_text(&newer), "Other people have a newer whiteboard. Update yours to join them");
-        let older = RoomStatus { other_version: Some(PROTOCOL_VERSION - 1), ..room(1, 0, &[]) };
-        assert_eq!(text(&older, 0), "Somebody can't join because their whiteboard is too old");
-        let without_majority = RoomStatus { other_version: older.other_version, ..room(2, 0, &[]) };
-        let expected = "Somebody can't join because their whiteboard is too old. 1 change is only on this device";
-        assert_eq!(text(&without_majority, 1), expected);
-        let together = RoomStatus { other_version: older.other_version, ..room(2, 0, &[1]) };
-        assert_eq!(text(&together, 0), "Saved with everybody here", "people who draw together don't need to know");
+        let electing = RoomStatus { leader: None, ..room(3, 0, &[1]) };
+        let situations = [
+            (RoomState::Joining, newcomer(), 0, "Can't join yet."),
+            (RoomState::Open, room(1, 0, &[]), 0, "Saved on this device."),
+            (RoomState::Open, room(1, 1, &[]), 0, "Saved on this device."),
+            (RoomState::Open, room(2, 0, &[]), 1, "Saved on this device. 1 change waits for the others."),
+            (RoomState::Open, room(2, 0, &[1]), 0, "Saved with everybody here."),
+            (RoomState::Open, electing, 0, "Reconnecting…"),
+        ];
+        let meetings = [
+            (PROTOCOL_VERSION + 1, "Others have a newer whiteboard. Update yours to join them"),
+            (PROTOCOL_VERSION - 1, "Somebody else has an older whiteboard and has to update it"),
+        ];
+        for (state, status, changes, beginning) in situations {
+            for (version, advice) in meetings {
+                let status = RoomStatus { other_version: Some(version), ..status.clone() };
+                let waiting = Waiting { changes, stored_in: StoredIn::Device };
+                let line = describe(&state, &status, &Loading::default(), waiting);
+                let line = with_update(line, &state, Outdated::of(&status, None), waiting.stored_in);
+                assert_eq!(line, (Mood::Waiting, format!("{beginning} {advice}. Nothing is lost")));
+            }
+        }
+    }
+
+    #[test]
+    fn a_board_that_has_stopped_asks_nobody_to_update() {
+        let line = (Mood::Waiting, "The board is closed".to_owned());
+        assert_eq!(with_update(line.clone(), &RoomState::Closed, Some(Outdated::Mine), StoredIn::Device), line);
     }
 
     #[test]

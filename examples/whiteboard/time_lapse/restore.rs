@@ -68,7 +68,7 @@ impl Restoring {
                 self.has_begun |= drafts.restore(room, id, record, now.get(id), self.has_begun)?;
             }
         }
-        if self.has_begun && !had_begun && room.goes_on() {
+        if self.has_begun && !had_begun {
             room.propose(&AnnounceRestore)?;
         }
         Ok(self.waiting.insert(waiting).is_empty())

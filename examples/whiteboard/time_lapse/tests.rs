@@ -49,6 +49,16 @@ impl Lab {
         self.0.run_for(10 * FRAME);
     }
 
+    fn undo(&mut self, person: Guest) {
+        Drafts::take_back_latest(self.world(person), true);
+        self.0.run_for(10 * FRAME);
+    }
+
+    fn redo(&mut self, person: Guest) {
+        Drafts::take_back_latest(self.world(person), false);
+        self.0.run_for(10 * FRAME);
+    }
+
     fn add(&mut self, person: Guest, id: u64) {
         let look = Look::plain([0; 3], 16);
         let drawn = Drawn::shape(ShapeKind::Rectangle, area(0), look, Content::tidied("Hi")).unwrap();
@@ -147,9 +157,9 @@ fn restoring_a_moment_is_one_step_that_undo_takes_back() {
 
     lab.restore(ADA, 2);
     assert_eq!(lab.present(BOB), then);
-    lab.propose(ADA, Drafts::undo);
+    lab.undo(ADA);
     assert_eq!(lab.present(BOB), before);
-    lab.propose(ADA, Drafts::redo);
+    lab.redo(ADA);
     assert_eq!(lab.present(BOB), then);
 }
 
@@ -157,7 +167,7 @@ fn restoring_a_moment_is_one_step_that_undo_takes_back() {
 fn an_element_that_the_board_has_forgotten_is_restored() {
     let mut lab = Lab::new();
     lab.add(ADA, 1);
-    lab.propose(ADA, Drafts::undo);
+    lab.undo(ADA);
     lab.add(ADA, 2);
     assert!(lab.world(ADA).resource::<Board>().get(ElementId(1)).is_none(), "nobody can redo it");
 
@@ -168,7 +178,7 @@ fn an_element_that_the_board_has_forgotten_is_restored() {
     for moment in [1, last] {
         assert_eq!(lab.go_to(ADA, moment), [(1, area(0))], "another entity has the same id");
     }
-    lab.propose(BOB, Drafts::undo);
+    lab.undo(BOB);
     assert_eq!(lab.present(ADA), [(2, area(0))]);
 }
 

@@ -123,7 +123,6 @@ pub fn paste(
         }
     }
     while let Some(scene) = clipboard.pasted.pop(&mut notice, waker.as_deref()) {
-        let scene = if room.goes_on() { scene } else { formats::for_older_builds(scene) };
         ready.push(scene.items.into_iter().collect());
     }
     for copies in ready {

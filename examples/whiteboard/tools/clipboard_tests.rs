@@ -66,7 +66,13 @@ impl Desk {
     }
 
     fn undo(&mut self) -> Vec<&'static str> {
-        self.propose(Drafts::undo)
+        Drafts::take_back_latest(self.world(), true);
+        self.stack()
+    }
+
+    fn redo(&mut self) -> Vec<&'static str> {
+        Drafts::take_back_latest(self.world(), false);
+        self.stack()
     }
 
     fn propose(&mut self, propose: impl FnOnce(&mut Drafts, &Room) -> Result<(), ProposeError>) -> Vec<&'static str> {
@@ -129,7 +135,7 @@ fn opening_moving_and_erasing_ten_thousand_elements_are_one_step_each() {
         assert_eq!(digest(&mut desk), expected);
     }
     for expected in [opened, moved, empty] {
-        desk.propose(Drafts::redo);
+        desk.redo();
         assert_eq!(digest(&mut desk), expected);
     }
 }

@@ -114,9 +114,6 @@ impl Copies {
                 file = Some(blob);
             }
             if let Some(sheet) = NewSheet::of(id, &drawn) {
-                if !room.goes_on() {
-                    return Err("this board may be shared with older whiteboards, which have no such pages".into());
-                }
                 drafts
                     .add_sheets(room, AddSheets { document: file, sheets: vec![sheet], is_last: false, continued })?;
             } else if drawn.kind == Kind::Picture {

@@ -58,7 +58,7 @@ pub fn edit_selection(
                     .next()
                     .filter(|_| edit.selection.ids().len() == 1);
                 match only {
-                    Some((id, true)) => edit.selection.switch_cropping(id, room, &mut notice),
+                    Some((id, true)) => edit.selection.switch_cropping(id),
                     _ if *command == Command::Crop => notice.show("Select one picture that isn't locked to crop it"),
                     other => _ = texts.write_batch(other.map(|(id, _)| Write::In(id))),
                 }
@@ -99,7 +99,7 @@ pub fn edit_selection(
                 notice.show("Copied the style");
                 Ok(())
             }
-            Command::PasteStyle => edit.paste_style(&style),
+            Command::PasteStyle => edit.restyle(&style),
             _ => Ok(()),
         };
         if let Err(error) = result {

@@ -86,7 +86,6 @@ impl Plugin for ToolsPlugin {
                 Update,
                 (
                     follow_permission,
-                    follow_builds,
                     text::divert_invitation,
                     keys::read_keys,
                     text::close_for_commands,
@@ -131,13 +130,5 @@ fn follow_permission(rooms: Query<&Room>, board: SeenBoard, mut toolbox: ResMut<
         toolbox.is_read_only || board.is_past() || rooms.iter().next().is_some_and(|room| !board::may_draw(room));
     if toolbox.only_watches != only_watches {
         toolbox.only_watches = only_watches;
-    }
-}
-
-/// Chooses Excalidraw's fonts once everybody on the board has them.
-fn follow_builds(room: Single<&Room>, mut toolbox: ResMut<Toolbox>) {
-    let goes_on = room.goes_on();
-    if toolbox.has_older_builds == goes_on {
-        (toolbox.has_older_builds, toolbox.look.typeface) = (!goes_on, goes_on.then_some(board::Typeface::Matching));
     }
 }

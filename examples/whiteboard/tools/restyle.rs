@@ -54,17 +54,6 @@ impl Edit<'_> {
         elbows::propose_detours(lines, &BTreeMap::new(), (self.board, self.shown), self.drafts, self.room)
     }
 
-    /// The style may come from another board, with a font that older builds lack.
-    pub fn paste_style(&mut self, style: &[LookChange]) -> Result<(), ProposeError> {
-        let known = style.iter().map(|part| match *part {
-            LookChange::Typeface(Some(font)) if !self.room.goes_on() => {
-                LookChange::Typeface(Some(font.for_older_builds()))
-            }
-            other => other,
-        });
-        self.restyle(&known.collect::<Vec<_>>())
-    }
-
     /// Returns the new areas that the selected texts and labelled shapes need after these changes.
     fn fit_texts(&self, changes: &[LookChange]) -> Vec<(ElementId, Area)> {
         let has_size = changes.iter().any(|change| matches!(change, LookChange::TextSize(_)));

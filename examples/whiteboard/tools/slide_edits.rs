@@ -6,7 +6,7 @@ use crate::{
         sheets::{AddSheets, NewSheet, QUARTER_TURN, Sheet, SheetChange, SheetMove},
     },
     editor::{
-        Locked, Notice, OLDER_BUILDS, Opened, Shown,
+        Locked, Notice, Opened, Shown,
         contents::{contents, with_writing},
         elbows::propose_moves,
         slides::slides,
@@ -97,9 +97,6 @@ impl<'a> SlideEditor<'a> {
 
     /// Returns where the new page is.
     fn insert_after(&mut self, slide: Option<ElementId>) -> Result<Option<Rect>, Box<dyn Error>> {
-        if !self.room.goes_on() {
-            return Err(OLDER_BUILDS.into());
-        }
         let previous = slide.and_then(|id| self.sheet(id));
         let corner = free_corner(self.shown.unsorted(self.board).map(|(_, record)| &record.drawn));
         let size = previous.map_or(A4, |sheet| sheet.area.bounds().size());

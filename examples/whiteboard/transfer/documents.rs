@@ -1,17 +1,14 @@
 //! Reads PDF documents in the background, lets this person choose their pages, and finds space for those.
 
 use crate::{
-    board::{Drawn, Picture, Record, sheets::SHEETS_MAX},
+    board::{Drawn, Record, sheets::SHEETS_MAX},
     editor::{Notice, slides::readable_part},
-    formats::{
-        Item, OpenError, Scene,
-        pdf::{Document, PagePictures},
-    },
+    formats::{Item, OpenError, Scene, pdf::Document},
     platform::job::Job,
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 /// The space between a drawing and new pages, in board pixels.
 const GAP_PX: f32 = 180.0;
@@ -31,7 +28,6 @@ pub struct DocumentQueue {
 enum Step {
     Open { name: String, file: Vec<u8> },
     Take { document: Document, pages: Vec<u16> },
-    MakePictures(Scene),
 }
 
 #[derive(Debug)]
@@ -54,11 +50,6 @@ impl DocumentQueue {
         if let Some(document) = self.offered.take().filter(|_| !pages.is_empty()) {
             self.waiting.push_front(Step::Take { document, pages });
         }
-    }
-
-    /// Prepares sheets for a board that may be shared with older builds.
-    pub(super) fn make_pictures(&mut self, sheets: Scene) {
-        self.waiting.push_front(Step::MakePictures(sheets));
     }
 
     pub(super) fn len(&self) -> usize {
@@ -100,13 +91,6 @@ impl Step {
         match self {
             Self::Open { name, file } => Document::open(&name, file).await.map(Progress::Opened),
             Self::Take { document, pages } => document.take(pages).await.map(Progress::Ready),
-            Self::MakePictures(scene) if scene.items.len() > Picture::FILES_MAX => {
-                Err(OpenError::Pages(too_many_pictures()))
-            }
-            Self::MakePictures(scene) => {
-                let items = PagePictures::default().replace_sheets(&scene.items).await.map_err(OpenError::Pages)?;
-                Ok(Progress::Ready(Scene { items, ..scene }))
-            }
         }
     }
 }
@@ -114,12 +98,6 @@ impl Step {
 /// Moves pages below what is on the board or waits to be added, so that they become the last slides. Returns the area to
 /// show first, or why they don't all fit.
 pub(super) fn find_space(pages: &mut [Item], present: &[&Record], waiting: &[&Item]) -> Result<Rect, String> {
-    let pictures = present.iter().filter(|record| record.is_picture());
-    let files: BTreeSet<_> = pictures.filter_map(|record| Some(record.file.as_ref()?.id())).collect();
-    let new = pages.iter().chain(waiting.iter().copied()).filter(|item| item.picture.is_some()).count();
-    if new > 0 && files.len() + new > Picture::FILES_MAX {
-        return Err(too_many_pictures());
-    }
     let drawn = present.iter().map(|record| &record.drawn).chain(waiting.iter().map(|item| &item.drawn));
     let sheets = drawn.clone().filter(|drawn| drawn.sheet.is_some()).count();
     if sheets + pages.iter().filter(|item| item.drawn.sheet.is_some()).count() > SHEETS_MAX {
@@ -134,11 +112,4 @@ pub(super) fn find_space(pages: &mut [Item], present: &[&Record], waiting: &[&It
 pub fn free_corner<'a>(elements: impl Iterator<Item = &'a Drawn>) -> Vec2 {
     let taken = elements.map(Drawn::extent).reduce(|all, area| all.union(area));
     taken.map_or(Vec2::ZERO, |taken| Vec2::new(taken.min.x, taken.max.y + GAP_PX).round())
-}
-
-fn too_many_pictures() -> String {
-    format!(
-        "a board that is shared with older whiteboards can show at most {} different pictures and pages",
-        Picture::FILES_MAX
-    )
 }

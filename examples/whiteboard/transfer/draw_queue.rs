@@ -10,7 +10,7 @@ use crate::{
         sheets::{AddSheets, DOCUMENT_KIND, NewSheet},
     },
     editor::{Notice, Opened},
-    formats::{Item, Scene, counted, drop_transparency, for_older_builds, picture_file::extension, renumber},
+    formats::{Item, Scene, counted, drop_transparency, picture_file::extension, renumber},
 };
 use bevy::prelude::*;
 use bevy_quorum::{prelude::*, raft::Blocked};
@@ -230,15 +230,11 @@ pub fn draw_next(
     if let Some(pages) = queue.documents.pop(&mut notice, waker.as_deref()) {
         queue.add_scene(pages);
     }
-    // Only a board that has arrived can be known to be empty, or to be shared with older builds.
+    // Only a board that has arrived can be known to be empty.
     let is_arriving = !room.is_caught_up() && (room.status().voters.len() <= 1 || room.status().leader.is_some());
-    while !(is_arriving && (queue.files.needs_board() || !room.goes_on()))
+    while !(is_arriving && queue.files.needs_board())
         && let Some(mut scene) = queue.files.pop(&mut notice, waker.as_deref())
     {
-        if !room.goes_on() && scene.items.iter().any(|item| item.drawn.sheet.is_some()) {
-            queue.documents.make_pictures(scene);
-            continue;
-        }
         if scene.is_document {
             let first = queue.place_pages(&mut scene.items, &board, &drafts, room);
             let first = first.map_err(|reason| notice.show(format!("These pages can't be added: {reason}."))).ok();
@@ -251,7 +247,7 @@ pub fn draw_next(
             // This replaces the notice about the file, so it repeats the warning.
             notice.show(scene.warning().map_or(OTHER_BACKGROUND.into(), |it| format!("{it} {OTHER_BACKGROUND}")));
         }
-        queue.add_prepared(if room.goes_on() { scene } else { for_older_builds(scene) });
+        queue.add_prepared(scene);
     }
     queue.drop_undone(&drafts, &mut notice);
     queue.warn_if_stalled(room, &mut notice);

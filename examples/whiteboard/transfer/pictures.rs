@@ -4,7 +4,7 @@ use crate::{
     board::{AddPicture, Area, Drafts, Drawn, ElementId, Look},
     editor::{Notice, Selection, Tool, ToolSystems, Toolbox, View},
     formats::{
-        Item, Scene,
+        Item, Scene, is_transparent,
         picture_file::{PictureError, PictureFile, extension, is_ready},
     },
     platform::job::Job,
@@ -88,7 +88,8 @@ impl SceneQueue {
 
     /// Returns whether a scene depends on what is on the board.
     pub fn needs_board(&self) -> bool {
-        self.waiting.iter().any(|scene| scene.background.is_some() || scene.is_document)
+        let has_background = |scene: &Scene| scene.background.is_some() || is_transparent(&scene.items, None);
+        self.waiting.iter().any(|scene| has_background(scene) || scene.is_document)
     }
 
     /// Returns the oldest scene once its pictures are prepared. Tells the person if one had to be left out.

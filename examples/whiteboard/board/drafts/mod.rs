@@ -63,7 +63,6 @@ impl Drafts {
     pub fn add(&mut self, room: &Room, id: ElementId, drawn: &Drawn, continued: bool) -> Result<(), ProposeError> {
         if let Kind::Shape(kind) = drawn.kind {
             let Drawn { area, look, ref text, .. } = *drawn;
-            let look = if room.goes_on() { look } else { look.for_older_builds() };
             let (mut text, route, holds) = (text.clone(), drawn.route.clone(), Some(drawn.holds));
             // A route can take most of the command.
             let rest = Append::split_off(id, &mut text, if route.is_some() { PIECE_BYTES / 3 } else { PIECE_BYTES });
@@ -191,36 +190,29 @@ impl Drafts {
         Ok(())
     }
 
-    /// Proposes undoing this person's latest action.
-    pub fn undo(&mut self, room: &Room) -> Result<(), ProposeError> {
-        self.wait(propose(room, &Revert)?, Action::Undo(Rule::Sparing));
-        self.undos += 1;
-        Ok(())
-    }
-
-    /// Proposes redoing this person's latest undone action.
-    pub fn redo(&mut self, room: &Room) -> Result<(), ProposeError> {
-        self.wait(propose(room, &Reapply)?, Action::Redo(Rule::Sparing));
-        Ok(())
-    }
-
     /// Proposes what [`Self::try_undo`] or [`Self::try_redo`] has returned.
     pub fn take_back(&mut self, room: &Room, is_undo: bool, tried: Flipped) -> Result<(), ProposeError> {
-        if !room.goes_on() {
-            return if is_undo { self.undo(room) } else { self.redo(room) };
-        }
         let take = TakeBack { is_undo, step: tried.step };
         self.wait(propose(room, &take)?, Action::taking_back(&take));
         self.undos += u64::from(is_undo);
         Ok(())
     }
 
+    /// Undoes or redoes the latest step of the person whose app this is.
+    #[cfg(test)]
+    pub fn take_back_latest(world: &mut World, is_undo: bool) {
+        let take_back = move |room: Single<&Room>, board: Res<Board>, mut drafts: ResMut<Self>| {
+            let me = room.status().node.expect("the room is open");
+            let tried = if is_undo { drafts.try_undo(&board, me).0 } else { drafts.try_redo(&board, me) };
+            drafts.take_back(&room, is_undo, tried).expect("this person may draw");
+        };
+        bevy::ecs::system::RunSystemOnce::run_system_once(world, take_back).expect("the app has a board");
+    }
+
     /// Call this before replacing the text that this person has `seen`, to keep any other version. A deleted element
     /// returns with the area of `new`, from which a following `Rewrite` resizes it.
     pub fn spare_text(room: &Room, id: ElementId, seen: Option<&Content>, new: &Drawn) -> Result<(), ProposeError> {
-        if let Kind::Shape(kind) = new.kind
-            && room.goes_on()
-        {
+        if let Kind::Shape(kind) = new.kind {
             propose(room, &SpareText::new(id, [seen, new.text.as_ref()], (kind, new.area, new.look)))?;
         }
         Ok(())
@@ -232,13 +224,10 @@ impl Drafts {
         room: &Room,
         seen: impl IntoIterator<Item = (ElementId, Option<&'a Content>)>,
     ) -> Result<(), ProposeError> {
-        if room.goes_on() {
-            let (sheets, others): (Vec<_>, Vec<_>) = seen.into_iter().partition(|(id, _)| self.sheets.contains_key(id));
-            let has_begun = !others.is_empty();
-            self.edit(room, EraseSeen::all(others))?;
-            return self.erase_sheets(room, sheets.into_iter().map(|(id, _)| id).collect(), has_begun);
-        }
-        self.edit(room, Revise::all(seen.into_iter().map(|(id, _)| id), Change::Erase))
+        let (sheets, others): (Vec<_>, Vec<_>) = seen.into_iter().partition(|(id, _)| self.sheets.contains_key(id));
+        let has_begun = !others.is_empty();
+        self.edit(room, EraseSeen::all(others))?;
+        self.erase_sheets(room, sheets.into_iter().map(|(id, _)| id).collect(), has_begun)
     }
 
     pub fn is_empty(&self) -> bool {

@@ -1,7 +1,6 @@
 //! The pages of documents. The code calls them sheets, because the undo history has [pages](super::pages) too.
 //!
-//! A sheet is a frame with a [`Sheet`]. Unless it is empty, it also has its document as a [`Blob`]. Older builds don't know
-//! sheets, so only boards that [go on](super::apart::rule) have them.
+//! A sheet is a frame with a [`Sheet`]. Unless it is empty, it also has its document as a [`Blob`].
 
 mod edits;
 mod layout;

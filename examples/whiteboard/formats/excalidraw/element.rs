@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     board::{Align, Area, Content, Drawn, LineStyle, Look, ShapeKind, Typeface, steps},
-    drawing::{FRAME_COLOR, FRAME_NAME, FRAME_TEXT_PX, fit, letters::Font},
+    drawing::{FRAME_COLOR, FRAME_NAME, FRAME_TEXT_PX, letters::Font},
     formats::json::Object,
 };
 use bevy::math::{Rot2, Vec2};
@@ -43,7 +43,7 @@ fn text(element: &Object) -> Option<Drawn> {
     };
     let align = ACROSS.read(element, "textAlign").unwrap_or(Align::Start);
     let look = Look {
-        is_sketchy: typeface.for_older_builds() == Typeface::Hand,
+        is_sketchy: typeface.kind() == Typeface::Hand,
         typeface: Some(typeface),
         text_align: Some(align).filter(|it| *it != Align::Start),
         ..look
@@ -98,12 +98,4 @@ pub fn picture(element: &Object) -> Option<Drawn> {
 fn area(element: &Object) -> Option<Area> {
     let [x, y, width, height] = ["x", "y", "width", "height"].map(|name| number(element, name, 0.0));
     Some(Area::between(Vec2::new(x, y), Vec2::new(x + width, y + height))?.turned_to(number(element, "angle", 0.0)))
-}
-
-/// Returns an element with a look that [older builds](Look::for_older_builds) know.
-pub fn for_older_builds(drawn: &Drawn) -> Option<Drawn> {
-    let older = drawn.styled(drawn.look.for_older_builds()).ok()?;
-    let Some(text) = drawn.text.as_ref().filter(|_| drawn.is_solid()) else { return Some(older) };
-    let area = fit::around_text(drawn.area, text.as_str(), &older.look, fit::font_size(drawn)?);
-    older.placed(area.unwrap_or(drawn.area)).ok()
 }

@@ -78,7 +78,8 @@ fn what_was_drawn_on_the_board_can_be_saved_and_opened_again() {
     assert_eq!((scene.items.len(), scene.warning()), (items.len(), None));
     scene.items.iter().zip(&items).for_each(|(opened, item)| assert_eq!(opened.drawn, item.drawn));
     assert_eq!(save(&scene.items), saved);
-    let stored = Drawn { look: items[6].drawn.look.for_older_builds(), ..items[6].drawn.clone() };
+    let stored =
+        Drawn { look: Look { typeface: Some(Typeface::Hand), ..items[6].drawn.look }, ..items[6].drawn.clone() };
     let by_hand = save(&[stored.into()])[0]["width"].as_f64().unwrap();
     assert!(by_hand > f64::from(items[6].drawn.area.px().width()) * 1.4, "Excalidraw's letters need more space");
 }

@@ -28,7 +28,7 @@ pub use differences::{Difference, Loss};
 pub use extras::{check_space_for_extras, fields_of, shown_part};
 pub use kept::visible_part;
 pub use link::{Link, had_id};
-pub use read::{for_older_builds, read};
+pub use read::read;
 pub use write::{write, write_clipboard};
 
 use std::f32::consts::FRAC_PI_2;

@@ -34,19 +34,6 @@ const SETTINGS_BYTES_MAX: usize = 16 * 1024;
 
 /// Reads a file. The scene says what the board can't show or keep.
 pub fn read(file: &str) -> Result<Scene, OpenError> {
-    read_with(file, |_| None)
-}
-
-/// Returns a scene that older builds can show. It is read again, because the kept fields depend on what the board shows.
-pub fn for_older_builds(scene: Scene) -> Scene {
-    let is_newer = scene.items.iter().any(|item| item.drawn.look != item.drawn.look.for_older_builds());
-    match is_newer.then(|| read_with(&super::write(&scene.items, scene.background), element::for_older_builds)) {
-        Some(Ok(Scene { items, .. })) => Scene { items, ..scene },
-        _ => scene,
-    }
-}
-
-fn read_with(file: &str, replace: fn(&Drawn) -> Option<Drawn>) -> Result<Scene, OpenError> {
     let (top, list) = Object::with_list(file, &["elements", "library", "libraryItems"], ELEMENTS_MAX)?;
     let is_ours = top.text("type").is_none_or(|kind| kind.starts_with(KIND));
     let list = list.filter(|_| is_ours).ok_or(JsonError::OtherData)?;
@@ -76,11 +63,6 @@ fn read_with(file: &str, replace: fn(&Drawn) -> Option<Drawn>) -> Result<Scene, 
     }
     if reader.scene.items.is_empty() && !reader.scene.losses.is_empty() {
         return Err(OpenError::NoElements);
-    }
-    for item in &mut reader.scene.items {
-        if let Some(drawn) = replace(&item.drawn) {
-            item.drawn = drawn;
-        }
     }
     let mut scene = reader.finish(&top);
     library::arrange(&mut scene.items, &parts);

@@ -1,4 +1,4 @@
-//! Turns sheets into frames with locked pictures, for the formats and the boards that have no documents.
+//! Turns sheets into frames with locked pictures, for the formats that have no documents.
 
 use super::{BYTES_MAX, Reader};
 use crate::{

@@ -109,7 +109,7 @@ impl Choices {
 /// Returns a look with the typeface and alignment that an element has even if nobody has chosen them.
 fn as_shown(kind: Kind, look: Look) -> Look {
     // One button stands for all typefaces of a kind.
-    let typeface = look.shown_typeface().for_older_builds();
+    let typeface = look.shown_typeface().kind();
     let usual = if kind == Kind::Shape(ShapeKind::Text) { Align::Start } else { Align::Middle };
     Look { typeface: Some(typeface), text_align: look.text_align.or(Some(usual)), ..look }
 }

@@ -43,9 +43,7 @@ pub fn show(
     let is_selected = |frame| selection.ids().contains(&frame);
     let clips = choices.has_frame && shown.unsorted(&board).any(|(_, it)| it.drawn.frame.is_some_and(is_selected));
     let background = shown.background(&board);
-    let Toolbox { tool, has_older_builds, .. } = *toolbox;
-    let mut panel =
-        Panel { theme: *theme, tool, has_older_builds, choices, shows_all, clips, background, command: None };
+    let mut panel = Panel { theme: *theme, tool: toolbox.tool, choices, shows_all, clips, background, command: None };
     panel.show(contexts.ctx_mut()?);
     commands.write_batch(panel.command);
     Ok(())
@@ -60,7 +58,6 @@ pub fn properties_area(context: &Context) -> Option<Rect> {
 struct Panel {
     theme: Theme,
     tool: Tool,
-    has_older_builds: bool,
     choices: Choices,
     /// Whether this person has asked for all colours, or has opened the panel on a phone.
     shows_all: bool,

@@ -186,13 +186,11 @@ impl Panel {
                 LookChange::SharpCorners(_) => Command::Look(LookChange::SharpCorners(!is_chosen)),
                 LookChange::Sketchy(_) => Command::Look(LookChange::Sketchy(!is_chosen)),
                 LookChange::TextSize(size) => Command::TextSize(f32::from(size) / STEPS_PER_PX),
-                LookChange::Typeface(Some(kind)) if !self.has_older_builds => {
-                    Command::Look(LookChange::Typeface(Some(match kind {
-                        Typeface::Hand => Typeface::Excalifont,
-                        Typeface::Mono => Typeface::Cascadia,
-                        _ => Typeface::Nunito,
-                    })))
-                }
+                LookChange::Typeface(Some(kind)) => Command::Look(LookChange::Typeface(Some(match kind {
+                    Typeface::Hand => Typeface::Excalifont,
+                    Typeface::Mono => Typeface::Cascadia,
+                    _ => Typeface::Nunito,
+                }))),
                 _ => Command::Look(change),
             });
         }

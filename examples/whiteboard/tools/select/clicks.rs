@@ -59,9 +59,7 @@ impl Hands<'_> {
             Some(id) if let Some(part) = groups::inner_part(id, self.selection, self.board, self.shown) => {
                 self.selection.replace(part)
             }
-            Some(id) if self.shown.get(self.board, id)?.is_picture() => {
-                self.selection.switch_cropping(id, self.room?, self.notice)
-            }
+            Some(id) if self.shown.get(self.board, id)?.is_picture() => self.selection.switch_cropping(id),
             _ => return Some(Write::At(at)),
         }
         None

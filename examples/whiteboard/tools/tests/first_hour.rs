@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{
-    board::{Bends, Typeface},
+    board::Bends,
     drawing::{self, paint::layout},
     formats,
 };
@@ -101,18 +101,6 @@ fn labels_have_the_lines_that_they_have_in_excalidraw() {
     let [shape] = lab.open("hand-font-edit");
     let label = lab.rewrite(shape, "Payment service handles refunds").saved("bt");
     assert!(label["text"] == "Payment service handles\nrefunds" && label["width"].as_f64() <= Some(250.0), "{label}");
-}
-
-#[test]
-fn a_board_that_older_builds_may_share_gets_their_fonts_and_saves_the_files() {
-    let (mut lab, _) = Lab::with_box();
-    let [shape] = lab.open("mono-label");
-    assert_eq!(
-        (lab.record(shape).drawn.look.typeface, lab.get::<Toolbox>().look.typeface),
-        (Some(Typeface::Mono), None)
-    );
-    assert_eq!(lab.saved("at")["fontFamily"], 8);
-    assert_eq!(lab.saved("at")["text"], "Database");
 }
 
 #[test]

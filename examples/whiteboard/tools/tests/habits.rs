@@ -133,14 +133,6 @@ fn a_turned_picture_is_cropped_along_its_own_sides() {
 }
 
 #[test]
-fn a_board_that_older_builds_may_share_gets_no_crops() {
-    let (mut lab, _) = Lab::with_box();
-    let id = lab.put_picture(area([300, 300, 700, 500]));
-    assert_eq!(lab.select(&[id]).run(Command::Crop).get::<Selection>().cropped(), None);
-    assert_eq!(lab.get::<Notice>().text(), Some(crate::editor::OLDER_BUILDS));
-}
-
-#[test]
 fn everybody_sees_the_latest_name() {
     let mut lab = Lab::going_on(1);
     for (typed, names) in

@@ -15,6 +15,7 @@ mod slow_frames;
 mod speed;
 mod texts;
 mod together;
+mod versions;
 
 use super::*;
 use crate::board::{Look, ShapeKind};

@@ -11,7 +11,7 @@ const ANSWER: [i32; 4] = [250, 150, 350, 170];
 
 impl Lab {
     /// Proposes a row of pages of 200 × 300 pixels. On an empty board, they begin at 100, 480 and so on.
-    fn propose_pages<const N: usize>(&mut self) -> [ElementId; N] {
+    pub(super) fn propose_pages<const N: usize>(&mut self) -> [ElementId; N] {
         let ids = [(); N].map(|()| ElementId::random());
         let page =
             |(id, left)| NewSheet { id, sheet: Sheet::default(), area: area([left, 100, left + 200, 400]), name: None };

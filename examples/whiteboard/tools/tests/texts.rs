@@ -1,6 +1,7 @@
 //! What happens around a text while people write or change it.
 
 use super::*;
+use crate::board::{Rewrite, Typeface};
 use web_time::Instant;
 
 const RED: [u8; 3] = [200, 0, 0];
@@ -14,6 +15,17 @@ impl Lab {
     fn save_text(&mut self) -> &mut Self {
         self.world().resource_mut::<Writing>().0.as_mut().unwrap().save_at = Some(Instant::now());
         self.wait()
+    }
+
+    /// Writes as the outbox of release 3 does: without the command that would bring an erased shape back.
+    fn rewrite_without_sparing(&mut self, id: ElementId, text: &str) -> &mut Self {
+        let rewrite = Rewrite::new(id, Content::tidied(text), self.area(id));
+        self.propose(|drafts, room| {
+            drafts.edit(room, [rewrite])?;
+            drafts.texts.keep(id, Content::tidied(text), drafts.latest());
+            Ok(())
+        })
+        .wait()
     }
 }
 
@@ -51,6 +63,8 @@ fn choosing_a_tool_ends_a_text_and_keeps_that_tool() {
 #[test]
 fn a_shape_stays_tall_enough_for_its_text() {
     let (mut lab, id) = Lab::with_box();
+    // The heights below are those of this font.
+    lab.revise(id, Change::Look(LookChange::Typeface(Some(Typeface::Sans))));
     lab.select(&[id]).run(Command::Write).write("one two\nthree").stop_writing();
     assert_eq!(lab.area(id), area(BOX));
     let height = |lines: f32, font_size: f32| lines * 1.25 * font_size + 2.0 * crate::drawing::letters::PADDING_PX;
@@ -86,16 +100,26 @@ fn an_arrow_follows_a_text_that_changes_its_size() {
 fn a_finished_text_goes_to_the_clipboard_if_its_shape_was_deleted_in_the_meantime() {
     let (mut lab, id) = Lab::with_box();
     let kept = lab.add(ShapeKind::Ellipse, [400, 100, 600, 200]);
-    lab.cut_off_bob().select(&[id]).run(Command::Write).write("An").save_text().write("An idea").stop_writing();
+    lab.cut_off_bob().rewrite_without_sparing(id, "An").rewrite_without_sparing(id, "An idea");
     lab.select(&[kept]).run(Command::Write).write("Another").stop_writing();
     assert!(lab.ada().revise(id, Change::Erase).reconnect_bob().get::<Notice>().is_copying("An idea"));
+}
+
+#[test]
+fn a_finished_text_goes_to_the_clipboard_if_its_author_may_no_longer_draw() {
+    let (mut lab, id) = Lab::with_box();
+    lab.cut_off_bob().select(&[id]).run(Command::Write).write("An").save_text().write("An idea").stop_writing();
+    let bob = lab.party.room(BOB).status().node.unwrap();
+    lab.party.room(ADA).set_permission(bob, Permission::Viewer).unwrap();
+    lab.party.run_for(Duration::from_secs(5));
+    assert!(lab.reconnect_bob().get::<Notice>().is_copying("An idea"));
 }
 
 #[test]
 fn a_finished_and_an_unfinished_text_go_to_the_clipboard_together() {
     let (mut lab, first) = Lab::with_box();
     let second = lab.add(ShapeKind::Ellipse, [400, 100, 600, 200]);
-    lab.cut_off_bob().select(&[first]).run(Command::Write).write("One").stop_writing();
+    lab.cut_off_bob().rewrite_without_sparing(first, "One");
     lab.select(&[second]).run(Command::Write).write("Two");
     let notice = lab.ada().select(&[first, second]).run(Command::Delete).reconnect_bob().get::<Notice>();
     assert!(notice.is_copying("One\n\nTwo") || notice.is_copying("Two\n\nOne"));
