@@ -10,6 +10,7 @@ mod files;
 mod going_on;
 mod interrupted_upgrades;
 mod layers;
+mod other_versions;
 mod processes;
 mod released_boards;
 mod released_flags;
