@@ -13,6 +13,7 @@ mod layers;
 mod other_versions;
 mod processes;
 mod released_boards;
+mod released_documents;
 mod released_flags;
 mod released_status;
 

@@ -3,7 +3,7 @@
 //! People's scripts contain these lines. Add to them, but don't change them. `desktop/` tests what the flags for
 //! windows and relays do.
 
-use crate::support::{Lab, Whiteboard, eventually, program, run_and_fail};
+use crate::support::{Lab, Whiteboard, eventually, poppler, program, run_and_fail, term};
 use bevy_quorum::wire::Invitation;
 use image::RgbImage;
 use std::{fs, process::Command};
@@ -41,10 +41,14 @@ const LINES_OF_3097101: &[&str] = &[
     "--export board.pdf --frame Homework --transparent --dark --scale 0.5 --without-drawing",
 ];
 
+/// What b3dbea96 added.
+const LINES_OF_B3DBEA96: &[&str] =
+    &["--open worksheet.pdf --pages 1-3,7", "--open worksheet.pdf --pages 2", "--export board.pdf --flatten"];
+
 /// The program reads the file of `--draw` right after its arguments, so a missing one ends it before it acts on them.
 #[test]
 fn every_released_command_line_is_accepted() {
-    for line in [LINES_OF_49ECC69, LINES_OF_13DC858, LINES_OF_D793EA7, LINES_OF_3097101].concat() {
+    for line in [LINES_OF_49ECC69, LINES_OF_13DC858, LINES_OF_D793EA7, LINES_OF_3097101, LINES_OF_B3DBEA96].concat() {
         let arguments: Vec<&str> = line.split(' ').chain(["--draw", "missing-strokes.json"]).collect();
         let (code, text) = run_and_fail(&arguments);
         assert!(code == Some(1) && text.contains("missing-strokes.json"), "`{line}` ends with {code:?}: {text}");
@@ -107,6 +111,18 @@ fn a_script_for_13dc858_adds_files_and_exports_them() {
         assert_eq!(code, Some(0), "{errors}");
         assert!(String::from_utf8_lossy(&fs::read(file).unwrap()).contains(part), "{name}");
     }
+}
+
+#[test]
+fn a_script_for_b3dbea96_adds_one_page_and_flattens_it() {
+    let lab = Lab::new();
+    let worksheet = term("worksheet.pdf");
+    let file = lab.path("flat.pdf");
+    let add = ["--signal", lab.url(), "--open", worksheet.to_str().unwrap(), "--pages", "3"];
+    let export = ["--export", file.to_str().unwrap(), "--frame", "Page 3", "--flatten"];
+    let (code, errors) = lab.whiteboard("board", &[&add[..], &export].concat()).end();
+    assert_eq!(code, Some(0), "{errors}");
+    assert_eq!(poppler::texts(&fs::read(file).unwrap()), [""], "one page without text");
 }
 
 #[cfg(target_os = "linux")]

@@ -2,18 +2,28 @@
 //!
 //! People's scripts read them. Add fields at the end, but don't change these.
 
-use crate::support::{Lab, StrokeFile, strokes};
+use crate::{
+    released_documents::{Host, start_whiteboard, wait_until_saved},
+    support::{Lab, StrokeFile, strokes},
+};
+use image::RgbImage;
 use serde_json::{Value, json};
 
 const FIELDS_OF_49ECC69: &str =
     "node role leader term commit applied voters learners peers pending strokes digest relayed rendezvous";
 const FIELDS_OF_13DC858: &str = "permission blobs elements";
-/// `released_boards.rs` checks `audience`, which is there only during a broadcast.
 const FIELDS_OF_D793EA7: &str = "routes";
 const FIELDS_OF_3097101: &str = "branch";
+/// The end of the line, with the fields that need a broadcast, a host that saves, or a picture.
+const LAST_FIELDS_OF_B3DBEA96: &str = "routes audience branch saving digest_without_pictures";
 
 fn is_hexadecimal(value: &Value) -> bool {
     value.as_str().is_some_and(|text| !text.is_empty() && text.chars().all(|digit| digit.is_ascii_hexdigit()))
+}
+
+fn assert_has_in_order<'a>(line: &str, fields: impl Iterator<Item = &'a str>) {
+    let position = |field| line.find(&format!("\"{field}\":")).unwrap_or_else(|| panic!("no {field} in {line}"));
+    assert!(fields.map(position).is_sorted(), "{line}");
 }
 
 #[test]
@@ -33,8 +43,7 @@ fn the_status_has_the_released_fields() {
     let fields = [FIELDS_OF_49ECC69, FIELDS_OF_13DC858, FIELDS_OF_D793EA7, FIELDS_OF_3097101]
         .into_iter()
         .flat_map(|all| all.split(' '));
-    let position = |field| line.find(&format!("\"{field}\":")).unwrap_or_else(|| panic!("no {field} in {line}"));
-    assert!(fields.map(position).is_sorted(), "{line}");
+    assert_has_in_order(&line, fields);
 
     let status: Value = serde_json::from_str(&line).unwrap();
     assert!(["node", "leader", "digest"].iter().all(|field| is_hexadecimal(&status[field])), "{line}");
@@ -58,4 +67,23 @@ fn the_status_has_the_released_fields() {
     ] {
         assert_eq!(status.pointer(field), Some(&value), "{field} in {line}");
     }
+}
+
+#[test]
+fn a_saved_board_with_a_picture_and_a_broadcast_has_the_optional_fields() {
+    let lab = Lab::new();
+    let host = Host::start(&lab.path("saves"));
+    let picture = lab.path("red.png");
+    RgbImage::from_pixel(8, 8, [255, 0, 0].into()).save(&picture).unwrap();
+    let flags = ["--signal", &host.url, "--paste", picture.to_str().unwrap(), "--broadcast"];
+    let ada = start_whiteboard(&lab.path("ada"), &flags);
+    let _watcher = lab.whiteboard("watcher", &[&ada.after("audience: ")]);
+    let line = wait_until_saved(&ada, "a picture and a watcher", |status| {
+        status["blobs"]["held"] == 1 && status["audience"] == json!({ "watchers": 1, "problem": null })
+    });
+
+    assert_has_in_order(&line, LAST_FIELDS_OF_B3DBEA96.split(' '));
+    let status: Value = serde_json::from_str(&line).unwrap();
+    assert!(is_hexadecimal(&status["digest_without_pictures"]), "{line}");
+    assert_ne!(status["digest_without_pictures"], status["digest"]);
 }

@@ -1,0 +1,118 @@
+//! The whiteboard opens the board of `b3dbea96` with its PDF documents: from a member's store, and from a host alone.
+//!
+//! A meeting has moved the pages of one document, so their writing is in its place only if it is still pinned to them.
+
+use crate::{
+    released_boards::host_program,
+    stores::{FIFTH, Stored, folder_of},
+    support::{Lab, StrokeFile, poppler, program, strokes},
+};
+use bevy_quorum::wire::Invitation;
+use bevy_quorum_test_support::console::Console;
+use serde_json::Value;
+use std::{fs, path::Path, process::Command};
+
+/// A host that saves rooms and carries a broadcast.
+pub struct Host {
+    _program: Console,
+    pub url: String,
+}
+
+impl Host {
+    pub fn start(saves: &Path) -> Self {
+        let flags = ["--listen", "127.0.0.1:0", "--feeds", "1", "--saves"];
+        let program = Console::start(Command::new(host_program()).args(flags).arg(saves));
+        let url = format!("ws{}", program.after("serving: http"));
+        Self { _program: program, url }
+    }
+}
+
+/// Starts a whiteboard whose status lines are read as a script reads them.
+pub fn start_whiteboard(data: &Path, more: &[&str]) -> Console {
+    let mut command = Command::new(program("whiteboard"));
+    Console::start(command.args(["--headless", "--status-json", "--data"]).arg(data).args(more))
+}
+
+/// Waits for a status without pending changes that meets a condition. Returns its line.
+#[track_caller]
+fn wait_for_status(whiteboard: &Console, what: &str, condition: impl Fn(&Value) -> bool) -> String {
+    whiteboard.find(what, |line| {
+        let status: Value = serde_json::from_str(line).ok()?;
+        (status["pending"] == 0 && condition(&status)).then(|| line.to_owned())
+    })
+}
+
+/// Does the same until the host has everything, too.
+#[track_caller]
+pub fn wait_until_saved(whiteboard: &Console, what: &str, condition: impl Fn(&Value) -> bool) -> String {
+    wait_for_status(whiteboard, what, |status| status["saving"] == "saved" && condition(status))
+}
+
+/// Returns the board's link with another server.
+fn link_at(stored: &Stored, server: &str) -> String {
+    stored.link().parse::<Invitation>().unwrap().with_rendezvous([server]).unwrap().to_string()
+}
+
+fn is_stored_board(status: &Value, stored: &Stored) -> bool {
+    ["digest", "elements"].iter().all(|field| status[field] == stored.get::<Value>(field))
+        && status["blobs"]["held"] == stored.get::<Value>("documents")
+}
+
+/// Exports a board, and compares the document with the one that the release exported.
+fn assert_exports_the_same(lab: &Lab, name: &str, more: &[&str]) {
+    let file = lab.path("board.pdf");
+    let (code, errors) = lab.whiteboard(name, &[more, &["--export", file.to_str().unwrap()]].concat()).end();
+    assert_eq!(code, Some(0), "{errors}");
+    let exported = fs::read(file).unwrap();
+    let released = fs::read(folder_of(FIFTH).join("board.pdf")).unwrap();
+    assert_eq!(poppler::sizes(&exported), poppler::sizes(&released));
+    assert_eq!(poppler::texts(&exported), poppler::texts(&released));
+
+    // This allows for other smoothing, but not for writing that has moved.
+    const TOLERANCE: u8 = 64;
+    let pixels = |document| poppler::run("pdftoppm -r 36 FILE", document);
+    let differs = |(one, other): &(u8, u8)| one.abs_diff(*other) > TOLERANCE;
+    assert_eq!(pixels(&exported).into_iter().zip(pixels(&released)).filter(differs).count(), 0);
+}
+
+#[test]
+fn a_stored_board_has_its_pages_with_their_writing_and_takes_more() {
+    let lab = Lab::new();
+    let stored = Stored::unpack(FIFTH, "board", &lab.path("ada"));
+    assert_exports_the_same(&lab, "ada", &["--signal", lab.url()]);
+    let ada = start_whiteboard(&lab.path("ada"), &["--signal", lab.url()]);
+    wait_for_status(&ada, "the stored board", |status| {
+        is_stored_board(status, &stored) && status["node"] == stored.get::<Value>("node")
+    });
+
+    let link = link_at(&stored, lab.url());
+    let file = StrokeFile::write(lab.path("more.json"), &strokes(0, 2));
+    let cleo = start_whiteboard(&lab.path("cleo"), &[&link, "--draw", file.as_ref()]);
+    for whiteboard in [&ada, &cleo] {
+        wait_for_status(whiteboard, "the documents and the guest's strokes", |status| {
+            status["strokes"] == stored.get::<usize>("strokes") + 2
+                && status["blobs"]["held"] == stored.get::<Value>("documents")
+        });
+    }
+}
+
+#[test]
+fn a_newcomer_gets_a_saved_board_from_the_host_alone_and_its_owner_gets_the_newcomers_strokes() {
+    let lab = Lab::new();
+    Stored::unpack(FIFTH, "saves", &lab.path("saves"));
+    let host = Host::start(&lab.path("saves"));
+    let stored = Stored::unpack(FIFTH, "board", &lab.path("ada"));
+    let link = link_at(&stored, &host.url);
+    assert_exports_the_same(&lab, "cleo", &[&link]);
+
+    let dan = start_whiteboard(&lab.path("dan"), &[&link]);
+    wait_until_saved(&dan, "the saved board", |status| is_stored_board(status, &stored));
+    drop(dan);
+
+    let file = StrokeFile::write(lab.path("more.json"), &strokes(0, 2));
+    let has_more = |status: &Value| status["strokes"] == stored.get::<usize>("strokes") + 2;
+    let dan = start_whiteboard(&lab.path("dan"), &["--draw", file.as_ref()]);
+    wait_until_saved(&dan, "the new strokes", has_more);
+    drop(dan);
+    wait_until_saved(&start_whiteboard(&lab.path("ada"), &[&link]), "the newcomer's strokes", has_more);
+}
