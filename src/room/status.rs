@@ -51,6 +51,7 @@ pub struct RoomStatus {
     pub refused_frames: u64,
     /// The protocol version of a node that tried to join in the last few minutes and doesn't speak this program's
     /// [`PROTOCOL_VERSION`](crate::wire::PROTOCOL_VERSION). The older of the two programs must be updated.
+    /// This is `None` again once that node has connected with the same version.
     pub other_version: Option<u16>,
     /// The last index that the newest snapshot includes, or zero if there is no snapshot.
     pub snapshot: LogIndex,

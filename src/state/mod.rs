@@ -68,7 +68,7 @@ pub(crate) use prediction::provisional::{RealIds, Reseal, reseal, seal_provision
 pub(crate) use state_world::StateWorld;
 pub(crate) use stored::store::{Store, StoreHead};
 pub(crate) use stored::store_bytes::StorePatch;
-pub(crate) use types::build::{Build, Conflict, ForgetBuilds, is_games_command};
+pub(crate) use types::build::{Build, Conflict, ForgetBuilds, RetireBuilds, is_games_command};
 pub(crate) use types::entity_fields::{FindByToken, is_dangling};
 pub(crate) use types::generic_names::intern;
 pub(crate) use types::registry::StateRegistry;

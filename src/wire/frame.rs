@@ -4,7 +4,7 @@
 //! frame from a different version, a different cluster or an earlier session is recognised before anything else is
 //! read. The encoded body follows.
 
-use super::{BlobMessage, ClusterId, Invitation, WireError, decode, encode};
+use super::{BlobMessage, ClusterId, Invitation, WireError, decode, decode_prefix, encode};
 use crate::raft::{Message, NodeId, Permission};
 use bytes::{BufMut, Bytes, BytesMut};
 use serde::{Deserialize, Serialize};
@@ -329,6 +329,17 @@ impl Hello {
         let mut short = [0; 16];
         short.copy_from_slice(&hash[..16]);
         short
+    }
+
+    /// Returns the node that a hello of another protocol version claims to be. Every version begins its hello with the
+    /// cluster and the node.
+    pub(crate) fn node_in_any_version(frame: &[u8]) -> Option<NodeId> {
+        #[derive(Deserialize)]
+        enum Beginning {
+            Hello { _cluster: [u8; 16], node: NodeId },
+        }
+        let Beginning::Hello { node, .. } = decode_prefix(frame.get(HEADER_BYTES..)?)?;
+        Some(node)
     }
 }
 

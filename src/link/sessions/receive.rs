@@ -71,8 +71,17 @@ impl PeerSessions {
                 self.relink(link);
             }
             Err(RefusalReason::OtherSession) => self.refuse_frame(link),
+            Err(reason) if reason.other_version().is_some() => self.refuse_version(link, reason, bytes),
             Err(reason) => self.refuse(link, reason),
         }
+    }
+
+    /// Refuses a peer with another protocol version. Names its node, so that the room notices when that has updated.
+    fn refuse_version(&mut self, link: LinkId, reason: RefusalReason, frame: &[u8]) {
+        let Some(node) = Hello::node_in_any_version(frame) else { return self.refuse(link, reason) };
+        self.refusals.count(reason);
+        self.events.push_back(SessionEvent::Refused { link, node: Some(node), reason });
+        self.close(link, reason.bye(), UnlinkReason::Refused);
     }
 
     fn handle_frame(&mut self, now: Moment, link: LinkId, lane: Lane, body: FrameBody) {

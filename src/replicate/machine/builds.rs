@@ -4,7 +4,7 @@ use super::{Entrance, Machine};
 use crate::{
     raft::{NodeId, Permission},
     room::{Request, StateError, Summary},
-    state::{ForgetBuilds, seal},
+    state::{ForgetBuilds, RetireBuilds, seal},
 };
 use std::collections::BTreeSet;
 
@@ -15,6 +15,8 @@ pub(super) struct Acquaintances {
     met: BTreeSet<NodeId>,
     /// The absent ones that it has dealt with.
     settled: BTreeSet<NodeId>,
+    /// Whether it has proposed to retire the builds of earlier releases.
+    has_retired: bool,
 }
 
 impl Machine {
@@ -40,12 +42,22 @@ impl Machine {
         }
     }
 
+    /// A stored room may name builds of earlier releases, even as this player's own. This doesn't wait for a leader, so that
+    /// it precedes whatever the player does alone. Those commands would otherwise be rejected.
+    pub(super) fn retire_builds(&mut self) {
+        let has_retired_builds = || self.state.store().current_builds().any(|(_, member)| member.build.is_retired());
+        if !self.acquaintances.has_retired && has_retired_builds() {
+            self.acquaintances.has_retired = true;
+            self.request(Request::Announce(seal(&RetireBuilds).expect("it has no fields")));
+        }
+    }
+
     /// An absent member's build counts for ten minutes of log time, which stands still while the room is closed. So this
     /// forgets it at once if the member left before this process began, or may no longer edit.
     pub(super) fn forget_old_builds(&mut self) {
         let store = self.state.store();
         let Some((handle, own)) = self.handle.as_ref().zip(self.horizon.node) else { return };
-        let Acquaintances { met, settled } = &mut self.acquaintances;
+        let Acquaintances { met, settled, .. } = &mut self.acquaintances;
         if self.entrance == Entrance::Inside && !store.present.is_subset(met) {
             met.extend(&store.present);
         }

@@ -263,6 +263,7 @@ impl Machine {
             LogUpdate::Patch { ticket, after, snapshot } => self.send_patch(ticket, after, snapshot),
             LogUpdate::Delivered(index) => {
                 self.applied = index;
+                self.retire_builds();
                 self.forget_old_builds();
                 self.queue.push(Report::Applied(index));
             }

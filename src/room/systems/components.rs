@@ -100,8 +100,8 @@ pub struct ViewState {
     pub rendezvous: RendezvousState,
     #[cfg(feature = "webrtc")]
     pub audience: Option<crate::feed::Audience>,
-    /// The protocol version of the last node that was refused because of its version, and when that happened.
-    refused_version: Option<(u16, Moment)>,
+    /// The last peer that was refused because of its protocol version.
+    refused: Option<VersionRefusal>,
     /// When the last view was published.
     pub published: Option<Moment>,
     /// When the statistics of links are due.
@@ -114,20 +114,33 @@ pub struct ViewState {
     pub wake_app_at: Option<Moment>,
 }
 
+#[derive(Clone, Copy)]
+struct VersionRefusal {
+    version: u16,
+    /// The node that the peer claimed to be.
+    node: Option<NodeId>,
+    at: Moment,
+}
+
 impl ViewState {
     /// Remembers that a peer has another protocol version. Logs that once, although the peer keeps calling.
-    pub fn note_other_version(&mut self, now: Moment, version: u16) {
+    pub fn note_other_version(&mut self, now: Moment, version: u16, node: Option<NodeId>) {
         if self.other_version(now) != Some(version) {
             let advice = who_has_to_update(version);
             tracing::warn!("{advice} (protocol version {PROTOCOL_VERSION} here, {version} there)");
         }
-        self.refused_version = Some((version, now));
+        self.refused = Some(VersionRefusal { version, node, at: now });
+    }
+
+    /// Forgets the other version of a node that has been linked since, and therefore has updated.
+    pub fn note_same_version(&mut self, node: NodeId) {
+        self.refused.take_if(|refusal| refusal.node == Some(node));
     }
 
     /// Returns the protocol version of a peer that was refused recently because of it.
     pub fn other_version(&self, now: Moment) -> Option<u16> {
-        let (version, refused_at) = self.refused_version?;
-        (now - refused_at <= OTHER_VERSION_SHOWN).then_some(version)
+        let refusal = self.refused?;
+        (now - refusal.at <= OTHER_VERSION_SHOWN).then_some(refusal.version)
     }
 
     pub fn deadline(&self) -> Moment {

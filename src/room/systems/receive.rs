@@ -251,6 +251,7 @@ impl ReceivingItem<'_, '_> {
     fn handle(&mut self, now: Moment, event: SessionEvent) {
         match event {
             SessionEvent::Linked { node, key, permission, epoch } => {
+                self.view.note_same_version(node);
                 self.whispers.link(node);
                 self.seats.link(now, Joiner { node, key, permission, epoch }, &mut self.node.0, self.rules);
             }
@@ -273,7 +274,7 @@ impl ReceivingItem<'_, '_> {
             }
             SessionEvent::Rendezvous(rendezvous) => self.view.rendezvous = rendezvous.into(),
             SessionEvent::Refused { link, node, reason } => match reason.other_version() {
-                Some(version) => self.view.note_other_version(now, version),
+                Some(version) => self.view.note_other_version(now, version, node),
                 None => tracing::warn!(?link, ?node, "refused a frame or a connection: {reason}"),
             },
         }

@@ -5,7 +5,7 @@ use crate::{
     room::StateError,
     state::{
         Age, Archived, Build, Change, Conflict, Delta, Envelope, ForgetBuilds, Load, OrReject, OwnerCommand, Portable,
-        Presence, Reject, SharedId, SharedPause, StateWorld, StreamCommand, Tick,
+        Presence, Reject, RetireBuilds, SharedId, SharedPause, StateWorld, StreamCommand, Tick,
         handlers::{
             decided::Seed,
             handler::CommandValue,
@@ -212,6 +212,7 @@ impl StateWorld {
                 let ForgetBuilds(members) = envelope.open().or_reject("the command can't be decoded")?;
                 self.store.forget_builds(&members);
             }
+            RetireBuilds::NAME => self.store.retire_builds(),
             Rules::NAME => self.store.set_rules(Rules::open(body).or_reject("the rules can't be decoded")?),
             StreamCommand::NAME => {
                 accepted.push(self.guard(envelope, info, |state| state.run_stream_command(envelope, info))?);

@@ -104,6 +104,13 @@ impl Store {
         self.builds.retain(|member, build| build.left.is_none() || !members.contains(member));
     }
 
+    /// Stops counting the builds that can no longer enter the room.
+    pub fn retire_builds(&mut self) {
+        for member in self.builds.values_mut().filter(|member| member.build.is_retired()) {
+            member.build = Build::unlisted();
+        }
+    }
+
     /// Returns whether everybody in the room, apart from `author`, has a build that can load saves and forget builds.
     pub fn others_know_saves(&self, author: NodeId) -> bool {
         let mut others = self.builds.iter().filter(|(member, it)| it.left.is_none() && **member != author);

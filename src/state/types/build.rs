@@ -32,6 +32,15 @@ impl Portable for ForgetBuilds {
     const NAME: &'static str = "room:forget_builds";
 }
 
+/// Says that the recorded builds of releases 2 to 4 hold back no command, because their members can only return with
+/// another build. This goes through the log, so that the commands before it are decided as they once were.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct RetireBuilds;
+
+impl Portable for RetireBuilds {
+    const NAME: &'static str = "room:retire_builds";
+}
+
 /// What a type is used for. Its number begins the name under which a build lists the type's layout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::state) enum Usage {
@@ -145,6 +154,11 @@ impl Build {
     pub fn understands(&self, command: &str, version: u16) -> bool {
         let range = self.commands.get(command);
         self.is_unlisted || range.is_some_and(|(oldest, latest)| (*oldest..=*latest).contains(&version))
+    }
+
+    /// Returns whether this build has release 4 of the library or an earlier one. Every later one can load saves.
+    pub fn is_retired(&self) -> bool {
+        !self.understands(LOAD, 0)
     }
 
     /// Returns the game's commands that this build knows and another doesn't know yet, with those versions.

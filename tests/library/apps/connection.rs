@@ -8,7 +8,7 @@ use bevy_quorum::{
     playtest::Party,
     prelude::*,
     replicate::Connection,
-    wire::PROTOCOL_VERSION,
+    wire::{Frame, FrameBody, Hello, PROTOCOL_VERSION, SessionTag},
 };
 
 fn game(app: &mut App) {
@@ -92,18 +92,18 @@ const OTHER_VERSIONS: [(u16, &str); 2] = [
     (PROTOCOL_VERSION - 1, "somebody has an older version of this program; ask them to update"),
 ];
 
-/// Lets a build with this protocol version call everybody once a second.
-fn call_with_version(party: &mut Party, version: u16, seconds: u64) {
+/// Lets a node with this protocol version call everybody once a second.
+fn call_with_version(party: &mut Party, node: NodeId, version: u16, seconds: u64) {
     for _ in 0..seconds {
         let mut caller = party.network().endpoint();
         party.run_for(ms(500));
         while let Some(event) = caller.poll() {
             if let LinkEvent::Opened { link, plane, .. } = event {
-                caller.send(
-                    link,
-                    Lane::reliable(plane),
-                    [&version.to_le_bytes()[..], b"its handshake"].concat().into(),
-                );
+                let hello = Hello { cluster: [0; 16], node, key: [0; 32], nonce: [0; 16], plane };
+                let mut frame =
+                    Frame { tag: SessionTag::NONE, body: FrameBody::Hello(hello) }.encode().unwrap().to_vec();
+                frame[..2].copy_from_slice(&version.to_le_bytes());
+                caller.send(link, Lane::reliable(plane), frame.into());
             }
         }
         party.run_for(ms(500));
@@ -118,7 +118,7 @@ fn a_newcomer_who_finds_only_another_version_learns_who_has_to_update() {
         let invitation = party.room(ada).invitation().unwrap().clone();
         party.leave(ada);
         let late = party.join_with(&invitation);
-        let log = Log::problems(|| call_with_version(&mut party, version, 12));
+        let log = Log::problems(|| call_with_version(&mut party, NodeId(1), version, 12));
         assert_eq!(connection(&mut party, late), Connection::OtherVersion(version));
         assert_eq!(connection(&mut party, late).to_string(), advice);
         assert_eq!(log, [format!("WARN {advice} (protocol version {PROTOCOL_VERSION} here, {version} there)")]);
@@ -134,12 +134,26 @@ fn a_member_whose_partner_has_another_version_learns_that_and_keeps_its_commands
     for (version, _) in OTHER_VERSIONS {
         let mut party = Party::new(7, game);
         let [ada, bob] = party.gather();
+        let partner = node(&party, ada);
         party.kill(ada);
         mint(&party, bob, 1);
-        call_with_version(&mut party, version, 10);
+        call_with_version(&mut party, partner, version, 10);
         assert_eq!(connection(&mut party, bob), Connection::OtherVersion(version));
         party.restart(ada);
         assert_eq!(party.agree(worths), [1]);
         assert_eq!(connection(&mut party, bob), Connection::Connected);
+        assert_eq!(party.room(bob).status().other_version, None, "the partner has updated");
     }
+}
+
+#[test]
+fn another_players_arrival_does_not_hide_that_somebody_has_to_update() {
+    let mut party = Party::new(7, game);
+    let [ada, bob] = party.gather();
+    party.kill(bob);
+    call_with_version(&mut party, NodeId(1), PROTOCOL_VERSION - 1, 1);
+    party.restart(bob);
+    mint(&party, bob, 1);
+    assert_eq!(party.agree(worths), [1]);
+    assert_eq!(party.room(ada).status().other_version, Some(PROTOCOL_VERSION - 1));
 }

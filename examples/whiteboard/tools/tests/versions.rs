@@ -133,11 +133,10 @@ fn the_owner_of_a_board_without_the_rule_can_use_every_tool_at_once() {
 
 /// The room's state has the builds of release 2 for the guest and for the owner, who stays away.
 #[test]
-fn a_guest_on_a_board_without_the_rule_loses_no_work_silently() {
+fn a_guest_on_a_board_without_the_rule_loses_no_work() {
     let mut lab = Lab::with_stored_board(SECOND, "board-killed");
     let work = lab.do_new_work();
     lab.party.resume(stored_disk(SECOND, "board-witness"));
-    let missing = lab.missing_of(&work);
-    assert!(missing.is_empty() || lab.take_notice().is_some(), "{missing:?}");
+    assert_eq!(lab.missing_of(&work), [""; 0]);
     assert!(!lab.party.room(lab.person).goes_on());
 }
