@@ -129,7 +129,10 @@ pub fn a_library_stays_with_its_person() {
     offers(&ada, "Shape", true);
 
     let stored = lab.path("bevy_quorumwhiteboard/library.excalidrawlib");
-    fs::write(&stored, "{ damaged").unwrap();
+    // The panel may still be reading the file, and would take a truncated one for an empty library.
+    let damaged = lab.path("damaged");
+    fs::write(&damaged, "{ damaged").unwrap();
+    fs::rename(&damaged, &stored).unwrap();
     ada.does(&["choose Remove…", "choose Shape", "choose Remove 1"]);
     ada.is_told("is damaged");
     says(&stored, "{ damaged");
