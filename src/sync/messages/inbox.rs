@@ -80,7 +80,8 @@ pub(in crate::sync) struct Inbox {
     /// How many of the oldest posts may have crashed that director. The inherited ones count as one.
     suspects: usize,
     trial: Trial,
-    follows_live_director: bool,
+    /// Whether the last director was this player.
+    follows_own_run: bool,
     /// All that have been read, until the room has removed them.
     read: BTreeSet<SharedId>,
     /// Those that the next fixed step has yet to read, and how many of them the room has been told about.
@@ -122,21 +123,23 @@ pub(in crate::sync) fn open(
 ) {
     let Some((component, streams)) = world.get::<Room>(room).zip(world.get::<Streams>(room)) else { return };
     let has_vanished = |(node, run)| {
-        let is_own = Some(node) == component.status().node && run == component.run();
+        let is_this_run = Some(node) == component.status().node && run == component.run();
         let is_heard = world.resource::<Arrivals>().has_just_heard((node, run), component);
-        !is_own && !is_heard && !streams.is_linked_to(node, run)
+        !is_this_run && !is_heard && !streams.is_linked_to(node, run)
     };
     let trial = world.resource::<SyncedTrial>();
+    let is_own = |node: NodeId| Some(node) == component.status().node;
     // A world may have been saved in the middle of a trial, after which its director or a successor has read the post safely. So
-    // a stored world proves the post's guilt only to a player who has opened it with that post before.
-    let is_second_start = Some(trial.director().0) == component.status().node && !trial.follows_live_director;
-    let knows_ending = has_watched || is_second_start;
+    // a stored world proves the post's guilt only to a player who was both of the directors that have vanished.
+    let is_third_start = is_own(trial.director().0) && trial.follows_own_run;
+    let knows_ending = has_watched || is_third_start;
     let is_convicted = |id: SharedId| knows_ending && trial.names(id) && has_vanished(trial.director());
 
     let decode = |id: SharedId| Some((id, wire::decode_prefix::<Unread>(store.get_ref(id, UNREAD)?.bytes)?));
     let mut all = Vec::from_iter(store.ids().filter_map(decode));
     all.sort_by_key(|(_, unread)| unread.index);
-    let mut inbox = Inbox { log_number: log_number(component), follows_live_director: has_watched, ..Inbox::default() };
+    let follows_own_run = former.is_some_and(|(node, _)| is_own(node));
+    let mut inbox = Inbox { log_number: log_number(component), follows_own_run, ..Inbox::default() };
     for (id, Unread { sender, post, .. }) in all {
         let letter = Letter { id, sender, post };
         if is_convicted(id) {
@@ -323,7 +326,7 @@ pub(in crate::sync) fn announce_suspects(world: &mut World, stamp: Stamp, direct
             SyncedTrial::new(
                 inbox.inherited.iter().chain(oldest).map(|letter| letter.id),
                 director,
-                inbox.follows_live_director,
+                inbox.follows_own_run,
             )
         }
     };

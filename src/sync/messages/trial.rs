@@ -20,8 +20,8 @@ pub(super) struct SyncedTrial {
     /// That director, and the run of its streams.
     node: u64,
     run: u16,
-    /// Whether that director has taken over from another player in the room, and not from a stored world.
-    pub follows_live_director: bool,
+    /// Whether the director before that one was the same player, before a restart.
+    pub follows_own_run: bool,
 }
 
 /// How far the director has come with its next suspects.
@@ -36,8 +36,8 @@ pub(super) enum Trial {
 }
 
 impl SyncedTrial {
-    pub fn new(posts: impl Iterator<Item = SharedId>, (node, run): (NodeId, u16), follows_live_director: bool) -> Self {
-        Self { posts: posts.map(|id| id.0).collect(), node: node.0, run, follows_live_director }
+    pub fn new(posts: impl Iterator<Item = SharedId>, (node, run): (NodeId, u16), follows_own_run: bool) -> Self {
+        Self { posts: posts.map(|id| id.0).collect(), node: node.0, run, follows_own_run }
     }
 
     pub fn director(&self) -> (NodeId, u16) {

@@ -346,6 +346,12 @@ fn with_a_host_every_house_is_in_the_world() {
     play_seasons(true);
 }
 
+/// The host's world was saved while a director read its posts one by one. The next player stops in the middle of the same.
+#[test]
+fn a_post_is_not_blamed_for_a_crash_that_only_a_saved_world_suggests() {
+    Season::play(76, true);
+}
+
 #[test]
 fn without_a_host_every_missing_house_is_in_a_copy_whose_player_was_told() {
     play_seasons(false);
