@@ -14,7 +14,7 @@ mod singles;
 #[cfg(debug_assertions)]
 pub(super) mod values;
 
-use super::{SyncAppExt, names};
+use super::{names, rules::clockwork};
 use crate::state::{StateRegistry, Step};
 use bevy_app::App;
 use bevy_ecs::{component::ComponentId, prelude::*};
@@ -74,7 +74,7 @@ impl SyncReport {
 
 pub(super) fn plugin(app: &mut App) {
     // Development and release builds can play together, so both have this type.
-    app.init_resource::<comparison::SyncedSightings>().sync_resource::<comparison::SyncedSightings>();
+    clockwork::sync_bookkeeping::<comparison::SyncedSightings>(app);
     #[cfg(debug_assertions)]
     app.init_resource::<scope::Checks>().add_systems(bevy_app::First, scope::begin_frame);
 }

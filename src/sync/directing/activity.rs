@@ -157,7 +157,7 @@ fn give_sign(world: &World, room: Entity, sign: &'static [u8]) {
     }
 }
 
-fn carries_work(world: &World, room: Entity) -> bool {
+pub(in crate::sync) fn carries_work(world: &World, room: Entity) -> bool {
     world.get::<Moments>(room).is_some_and(|moments| moments.carries_work)
 }
 

@@ -7,17 +7,24 @@ use super::{GameSystem, GameSystems};
 use crate::{
     replicate::RoomPhase,
     state::{StateRegistry, ValueType},
-    sync::{direction::Direction, names},
+    sync::{SyncAppExt, SyncedValue, directing::activity, direction::Direction, names},
 };
-use bevy_ecs::{change_detection::Tick, component::ComponentId, prelude::*};
+use bevy_app::App;
+use bevy_ecs::{
+    change_detection::Tick,
+    component::{ComponentId, Mutable},
+    prelude::*,
+};
 use bevy_state::prelude::{NextState, State};
-use std::any::type_name;
+use std::any::{TypeId, type_name};
 
 #[derive(Resource, Default)]
 pub(super) struct Clockwork {
     /// The number of systems that were listed when `resources` were found.
     systems: usize,
     resources: Vec<Watched>,
+    /// The library's own synced resources, which no player changes.
+    bookkeeping: Vec<TypeId>,
 }
 
 struct Watched {
@@ -28,9 +35,16 @@ struct Watched {
     is_disturbed: bool,
 }
 
+/// Syncs a resource in which the library keeps notes about the rules.
+pub(in crate::sync) fn sync_bookkeeping<T: Resource<Mutability = Mutable> + SyncedValue + Default>(app: &mut App) {
+    app.init_resource::<T>().sync_resource::<T>();
+    app.world_mut().get_resource_or_init::<Clockwork>().bookkeeping.push(TypeId::of::<T>());
+}
+
 /// Looks who has last written each resource. Call this before the game's `Update`, and at the end of the frame.
 pub(in crate::sync) fn watch(world: &mut World) {
-    if !world.resource::<Direction>().is_directing() {
+    // Only a room that carries work tells play from clockwork.
+    if !world.resource::<Direction>().tenure.as_ref().is_some_and(|tenure| activity::carries_work(world, tenure.room)) {
         return;
     }
     world.resource_scope(|world, mut clockwork: Mut<Clockwork>| {
@@ -51,8 +65,9 @@ pub(in crate::sync) fn watch(world: &mut World) {
 /// Returns whether a type is clockwork, or the library's own bookkeeping.
 pub(in crate::sync) fn includes(world: &World, of: &ValueType) -> bool {
     let Some(id) = world.components().get_id(of.type_id).filter(|_| of.is_resource) else { return false };
-    world.resource::<Clockwork>().resources.iter().any(|resource| resource.id == id && !resource.is_disturbed)
-        || is_bookkeeping(&names::of_component(world, id))
+    let clockwork = world.resource::<Clockwork>();
+    clockwork.bookkeeping.contains(&of.type_id)
+        || clockwork.resources.iter().any(|resource| resource.id == id && !resource.is_disturbed)
 }
 
 pub(in crate::sync) fn begin_delta(world: &mut World) {
@@ -74,10 +89,6 @@ fn find(world: &World, systems: &GameSystems) -> Vec<Watched> {
         Watched { id, changed, is_disturbed: false }
     };
     shared.iter().copied().filter(is_clockwork).map(watch).collect()
-}
-
-fn is_bookkeeping(name: &str) -> bool {
-    ["bevy_quorum::sync::rules::", "bevy_quorum::sync::checks::"].iter().any(|module| name.starts_with(module))
 }
 
 /// A player's input can set a local state. The room keeps a synced one in a resource whose type has it as its argument.

@@ -11,10 +11,7 @@ pub(super) mod stalls;
 pub(super) mod unread;
 pub(super) mod wipes;
 
-use super::{
-    SyncAppExt,
-    direction::{self, Direction},
-};
+use super::direction::{self, Direction};
 use crate::{
     realtime::overruling::{AfterRules, OverrulingSystems, RuleWrites},
     state::mix_bytes,
@@ -152,14 +149,12 @@ pub(super) fn plugin(app: &mut App) {
         .init_resource::<resumption::HandlersNews>()
         .init_resource::<stalls::Stall>()
         .init_resource::<wipes::Exits>()
-        .init_resource::<backlog::SyncedBacklog>()
-        .sync_resource::<backlog::SyncedBacklog>()
-        .init_resource::<stalls::SyncedRunningRules>()
-        .sync_resource::<stalls::SyncedRunningRules>()
         .add_systems(First, begin_frame)
         .add_systems(RunFixedMainLoop, before_update)
         .add_systems(FixedFirst, begin_fixed_step)
         .add_systems(AfterRules, note_writers.in_set(OverrulingSystems::Prepare));
+    clockwork::sync_bookkeeping::<backlog::SyncedBacklog>(app);
+    clockwork::sync_bookkeeping::<stalls::SyncedRunningRules>(app);
 }
 
 /// Runs in `First`, where the schedules with a game's rules aren't running.
