@@ -1,40 +1,34 @@
 //! What happens around each frame: the director commits its changes, and every other app takes its own back.
 
+mod reports;
+mod succession;
+
+pub(super) use reports::{after_delta, before_changes, before_report};
+
 use super::{
     FramesTakenBack,
     ahead::{Ahead, Touched},
     checks,
     commits::OnCommit,
     directing::{
-        activity,
         collisions::Collisions,
-        journal,
         tenure::{self, Ending, Tenure},
     },
     following::playback,
-    heroes,
-    messages::{
-        events,
-        inbox::{self, Inbox},
-        posting,
-    },
+    messages::{events, inbox, posting},
     revert::{self, Additions},
-    rules::{
-        self,
-        resumption::{HandlersNews, Resumption},
-        stalls::{self, Stall},
-    },
+    rules::{self, resumption::Resumption, stalls::Stall},
     watch::{self, Key, Noticed, Search},
 };
 use crate::{
     lifecycle::OnDiscard,
     raft::NodeId,
-    realtime::{Director, Streams, orphans},
+    realtime::{Director, Streams},
     replicate::{
         Connection, Room, RoomPhase, SharedEntities, SharedIn, app_state::shared_state::PrimaryRoom,
         commands::prediction, is_settled, phase::AwaitsDirector,
     },
-    state::{self, Change, Delta, DeltaOutcome, Mine, Owner, Portable, SharedId, Stamp, StateRegistry, Store},
+    state::{Mine, Owner, SharedId, Stamp, Store},
 };
 use bevy_ecs::{change_detection::Tick, prelude::*};
 use bevy_state::prelude::State;
@@ -169,7 +163,7 @@ pub(super) fn end_frame(world: &mut World, directors: &mut Directors) {
     if world.resource::<Direction>().is_directing() {
         if settled_room(world).is_some() {
             tenure::end_frame(world);
-            hand_over_if_due(world);
+            succession::hand_over_if_due(world);
         }
     } else if world.resource::<Direction>().is_following {
         revert_own_changes(world, Additions::Remove);
@@ -183,12 +177,12 @@ pub(super) fn end_frame(world: &mut World, directors: &mut Directors) {
         && let Some(director) = own_director(world, room, directors)
         && !awaits_decision(world, room)
     {
-        take_over(world, room, director);
+        succession::take_over(world, room, director);
     } else {
         world.resource_mut::<Direction>().resumption = None;
     }
     posting::post(world, world.resource::<Direction>().is_directing());
-    review_succession(world, directors);
+    succession::review_succession(world, directors);
 }
 
 /// Ends the wait after a local state has despawned synced entities. They stay if another player goes on with them.
@@ -288,100 +282,9 @@ fn follow_ahead(world: &mut World) {
     }
 }
 
-/// This comes at the end of a frame, so the app has entered the room's states without repeating their effects.
-fn take_over(world: &mut World, room: Entity, director: Entity) {
-    take_back(world);
-    if has_world(world) {
-        if !resume_rules(world, room) {
-            return;
-        }
-        events::forget_messages(world);
-    }
-    let Direction { tenures, last_director, has_watched, .. } = *world.resource();
-    let Some((ahead, tenure)) = Ahead::begin(world, room).zip(Tenure::begin(world, room, director, tenures)) else {
-        return;
-    };
-    if last_director.is_none_or(|(node, _)| node != tenure.node) {
-        tracing::info!("this app is the director now");
-    }
-    inbox::open(world, room, &ahead.store, last_director, has_watched);
-    *world.resource_mut() = Direction {
-        tenure: Some(tenure),
-        ahead: Some(ahead),
-        tenures: tenures + 1,
-        last_director,
-        has_watched,
-        ..Direction::default()
-    };
-    world.entity_mut(director).insert(Mine);
-    tenure::commit(world, Ending::No);
-}
-
-/// Returns whether the rules can go on where the last director's have stopped. Preparing that takes a frame.
-fn resume_rules(world: &mut World, room: Entity) -> bool {
-    if !Resumption::is_needed(world) {
-        return true;
-    }
-    let stamp: Stamp = *world.resource();
-    let Some(resumption) = world.resource::<Direction>().resumption.filter(|resumption| resumption.after == stamp)
-    else {
-        let resumption = Resumption::begin(world);
-        world.resource_mut::<Direction>().resumption = Some(resumption);
-        return false;
-    };
-    resumption.finish(world, room);
-    true
-}
-
-/// Passes the job on after a last delta. The undecided deltas stay, as they would in any other app.
-fn hand_over_if_due(world: &mut World) {
-    let Some(tenure) = &world.resource::<Direction>().tenure else { return };
-    let room = tenure.room;
-    let Some((component, streams)) = world.get::<Room>(room).zip(world.get::<Streams>(room)) else { return };
-    let relief = streams.relief(component).map(|heir| Handover { successor: Some(heir) });
-    let Some(handover) = tenure.handover.or(relief).filter(|_| !tenure::is_halfway(world) && tenure::has_room(world))
-    else {
-        return;
-    };
-    let is_self = handover.successor.is_some() && handover.successor == component.status().node;
-    let Some(successor) = streams.successor(component, handover.successor) else {
-        if !is_self {
-            tracing::warn!(
-                "this app goes on directing, because the player who should take over isn't a running editor"
-            );
-        }
-        world.resource_mut::<Direction>().tenure.iter_mut().for_each(|tenure| tenure.handover = None);
-        return;
-    };
-    let reason = match tenure.handover {
-        Some(_) => "the game has asked for that",
-        None if world.resource::<Stall>().is_stalled => "its own menu or pause stops the rules",
-        None => "its frames are much slower",
-    };
-    tracing::info!("this app hands the job of director to {successor}, because {reason}");
-    tenure::commit(world, Ending::Yes);
-    let until = seconds(world, room) + DECISION_PATIENCE;
-    if end_tenure(world).is_some() {
-        _ = world.run_system_cached_with(orphans::hand_over_direction, (room, successor));
-        world.resource_mut::<Direction>().awaited = Some((None, until));
-    }
-}
-
-fn end_tenure(world: &mut World) -> Option<Tenure> {
-    let tenure = world.resource_mut::<Direction>().tenure.take()?;
-    if let Ok(mut director) = world.get_entity_mut(tenure.director) {
-        director.remove::<Mine>();
-    }
-    journal::stop(world);
-    inbox::close(world);
-    inbox::hold_proposals(world, tenure.room, false);
-    world.resource_mut::<Direction>().is_following = has_world(world);
-    Some(tenure)
-}
-
 /// Gives the app the room's committed state again.
 fn take_back(world: &mut World) {
-    let tenure = end_tenure(world);
+    let tenure = succession::end_tenure(world);
     let Some(ahead) = world.resource_mut::<Direction>().ahead.take() else { return };
     let blended = playback::stop(world);
     let room = ahead.room;
@@ -445,92 +348,4 @@ pub(super) fn revert_touched(world: &mut World, touched: Touched, additions: Add
     let was_showing = std::mem::replace(&mut world.resource_mut::<Direction>().is_showing_ahead, true);
     revert::revert(world, room, &store, touched, additions);
     world.resource_mut::<Direction>().is_showing_ahead = was_showing;
-}
-
-fn review_succession(world: &mut World, directors: &mut Directors) {
-    // Between two tenures and during a handover, a change of leader would only lengthen the pause.
-    let has_job = world.resource::<PrimaryRoom>().0.is_some_and(|room| own_director(world, room, directors).is_some());
-    let direction = world.resource::<Direction>();
-    let is_directing = direction.is_directing();
-    // A page can't tell its peers anything during a frame, and `OnEnter` is where games build their maps.
-    let expects_long_frame = is_directing && (direction.is_in_transition || world.resource::<Inbox>().has_suspects());
-    let primary = world.resource::<PrimaryRoom>().0;
-    primary.into_iter().for_each(|room| stalls::review(world, room));
-    let is_stalled = world.resource::<Stall>().is_stalled;
-    let room = primary.and_then(|room| world.get_entity_mut(room).ok());
-    if let Some(mut room) = room
-        && let Ok((room, mut streams)) = room.get_components_mut::<(&Room, &mut Streams)>()
-    {
-        streams.review_succession(room, has_job, expects_long_frame, is_stalled);
-    }
-}
-
-/// Takes frames back as soon as that is due, so that the next director's are shown whole.
-pub(super) fn before_report(world: &mut World, room: Entity) {
-    if settled_room(world) != Some(room) {
-        return;
-    }
-    if world.resource::<Direction>().ahead.as_ref().is_some_and(|ahead| ahead.is_broken) {
-        prediction::run_again(world, room);
-        take_back(world);
-    }
-    follow_ahead(world);
-}
-
-pub(super) fn before_changes(world: &mut World, room: Entity, changes: &[Change]) {
-    let mut direction = world.resource_mut::<Direction>();
-    let is_directing = direction.is_directing();
-    let is_news = !direction.is_showing_ahead;
-    let Some(mut ahead) = direction.ahead.take_if(|ahead| is_news && ahead.room == room) else { return };
-    if is_directing {
-        activity::notice_movement(world, &ahead.store, changes);
-        inbox::follow(world, changes);
-        heroes::notice_returns(world, changes);
-    }
-    ahead.follow(world, changes, is_directing);
-    let part = world.resource::<StateRegistry>().by_name(Delta::NAME);
-    let mut direction = world.resource_mut::<Direction>();
-    if changes.iter().any(|change| change.kind() == part) {
-        direction.tenure.iter_mut().for_each(Tenure::note_progress);
-    }
-    direction.ahead = Some(ahead);
-}
-
-pub(super) fn after_delta(world: &mut World, room: Entity, outcome: &DeltaOutcome, is_replayed: bool) -> bool {
-    if world.resource::<PrimaryRoom>().0 != Some(room) {
-        return false;
-    }
-    let stamp = outcome.head.stamp;
-    let direction = world.resource_mut::<Direction>().into_inner();
-    direction.tenure.iter_mut().for_each(Tenure::note_progress);
-    direction.awaited.take_if(|(awaited, _)| *awaited == Some(stamp));
-    let is_directing = direction.is_directing();
-    let shown = direction.ahead.as_mut().filter(|ahead| !ahead.is_broken && ahead.is_undecided(stamp));
-    let steps = match &outcome.result {
-        Ok(steps) => steps,
-        Err(reason) => {
-            if is_directing && shown.is_some() && *reason != state::overtaken() {
-                tracing::error!("the director's changes are taken back: {reason}");
-            }
-            shown.into_iter().for_each(|ahead| ahead.is_broken = true);
-            return false;
-        }
-    };
-    direction.last_director = outcome.timing.map(|timing| (outcome.author, timing.run));
-    direction.has_watched = !is_replayed;
-    let is_new = shown.is_none();
-    world.resource_mut::<HandlersNews>().forget_until(outcome.timing.map_or(outcome.index, |timing| timing.applied));
-    if is_new && !is_replayed {
-        playback::show_committed(world, room, outcome, steps);
-    }
-    // Otherwise, the new stamp ends what the app has shown ahead.
-    let ahead = world.resource_mut::<Direction>().into_inner().ahead.as_mut();
-    let Some(delta) = ahead.filter(|ahead| !ahead.is_broken).and_then(|ahead| ahead.confirm(stamp)) else {
-        return false;
-    };
-    for action in delta.on_commit {
-        action(world);
-        world.flush();
-    }
-    true
 }
