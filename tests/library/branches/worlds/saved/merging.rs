@@ -39,8 +39,9 @@ fn an_offline_evening_and_two_visits_add_up_whichever_has_more_to_lose() {
     }
 }
 
-#[test]
-fn a_world_that_does_not_fit_stays_at_the_host_until_an_owner_has_its_copy() {
+/// A visitor buys plot 1 with the only gold, and then an offline member buys plot 2 with it. Returns the owner and that member,
+/// who is still playing.
+fn gold_spent_twice() -> (Party, [Guest; 2]) {
     let mut party = saved(valley);
     let (ada, link) = party.found();
     let bob = party.visit(&link);
@@ -50,6 +51,12 @@ fn a_world_that_does_not_fit_stays_at_the_host_until_an_owner_has_its_copy() {
     party.act(cleo, Do::Buy(1));
     party.quit(cleo);
     offline(&mut party, bob, 20, Do::Buy(2));
+    (party, [ada, bob])
+}
+
+#[test]
+fn a_world_that_does_not_fit_stays_at_the_host_until_an_owner_has_its_copy() {
+    let (mut party, [ada, bob]) = gold_spent_twice();
     for (guest, heads) in [(bob, 2), (bob, 2), (ada, 1)] {
         if !party.players().contains(&guest) {
             party.come_back(guest);
@@ -66,15 +73,7 @@ fn a_world_that_does_not_fit_stays_at_the_host_until_an_owner_has_its_copy() {
 
 #[test]
 fn a_deleted_copy_does_not_return_while_its_world_waits_at_the_host() {
-    let mut party = saved(valley);
-    let (_, link) = party.found();
-    let bob = party.visit(&link);
-    party.act(bob, Do::Earn(10));
-    party.quit(bob);
-    let cleo = party.visit(&link);
-    party.act(cleo, Do::Buy(1));
-    party.quit(cleo);
-    offline(&mut party, bob, 20, Do::Buy(2));
+    let (mut party, [_, bob]) = gold_spent_twice();
     party.wait(15);
     party.room(bob).delete_copy(&party.room(bob).copies()[0]);
     party.wait(1);
