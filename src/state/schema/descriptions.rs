@@ -2,7 +2,7 @@
 
 use super::{Agreement, Schema};
 use crate::{
-    raft::{LogIndex, NodeId},
+    raft::{COMMAND_BYTES_MAX, LogIndex, NodeId},
     state::{OrReject, Portable, Reject},
     wire,
 };
@@ -70,6 +70,13 @@ impl Describe {
     }
 }
 
+impl Arriving {
+    fn fits(&self) -> bool {
+        self.parts.len() <= DESCRIPTIONS_BYTES_MAX / PART_BYTES
+            && self.parts.iter().all(|part| part.len() <= COMMAND_BYTES_MAX)
+    }
+}
+
 impl Description {
     fn is_for(&self, name: &str, is_command: bool, version: u16) -> bool {
         self.version == version && self.is_command == is_command && self.name == name
@@ -117,8 +124,7 @@ impl Descriptions {
             |arriving: &mut Arriving| arriving.author == author && arriving.parts.len() == describe.part as usize;
         let Some(mut arriving) = self.arriving.take_if(is_next) else { return Ok(()) };
         arriving.parts.push(describe.bytes);
-        let is_small = arriving.parts.len() * PART_BYTES <= DESCRIPTIONS_BYTES_MAX;
-        is_small.then_some(()).or_reject("the descriptions of the types are too large")?;
+        arriving.fits().then_some(()).or_reject("the descriptions of the types are too large")?;
         if !describe.is_last {
             self.arriving = Some(arriving);
             return Ok(());
@@ -137,8 +143,11 @@ impl Descriptions {
 
     /// Returns `None`, and changes nothing, if they would exceed a limit.
     fn add(&mut self, list: &[Description]) -> Option<()> {
+        if list.len() > DESCRIPTIONS_MAX {
+            return None;
+        }
         let mut all = Vec::clone(&self.all);
-        for new in list.iter().take(DESCRIPTIONS_MAX + 1) {
+        for new in list {
             match all.iter_mut().find(|known| known.is_for(&new.name, new.is_command, new.version)) {
                 Some(known) => known.clone_from(new),
                 None => all.push(new.clone()),
@@ -148,7 +157,7 @@ impl Descriptions {
     }
 
     pub fn is_valid(&self) -> bool {
-        fits(&self.all)
+        fits(&self.all) && self.arriving.as_ref().is_none_or(Arriving::fits)
     }
 }
 

@@ -5,6 +5,9 @@
 
 mod checking;
 pub(super) mod descriptions;
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+pub(crate) mod tests;
 
 pub(crate) use checking::Converter;
 
@@ -106,6 +109,16 @@ impl Schema {
     }
 }
 
+impl Node {
+    /// Returns its fields or its variants.
+    pub fn members(&self) -> &[Member] {
+        match self {
+            Self::Fields(members) | Self::Variants(members) => members,
+            _ => &[],
+        }
+    }
+}
+
 impl Member {
     /// Returns whether this is a field of a tuple.
     pub fn is_positional(&self) -> bool {
@@ -121,13 +134,6 @@ impl<'a> Part<'a> {
 
     pub fn at(self, index: NodeIndex) -> Self {
         Self { index, ..self }
-    }
-
-    fn member_count(self) -> usize {
-        match self.node() {
-            Node::Fields(members) | Node::Variants(members) => members.len(),
-            _ => 0,
-        }
     }
 
     /// Returns the field of a tuple that has only one.
@@ -146,23 +152,19 @@ impl<'a> Part<'a> {
     /// Returns the name of a field or a variant in which two types disagree, or `None` if they agree. The name is empty if they
     /// disagree outside of any field.
     pub fn disagreement(self, other: Self, agreement: Agreement) -> Option<&'a str> {
-        let mut comparison =
-            Comparison { agreement, open: vec![("", self, other)], members_left: COMPARED_MEMBERS_MAX };
-        let mut seen = BTreeSet::new();
-        while let Some((name, one, other)) = comparison.open.pop() {
-            let one = one.unwrapped();
-            let other = other.unwrapped();
-            if seen.insert((one.index, other.index))
-                && let Err(name) = comparison.compare(name, one, other)
-            {
-                return Some(name);
-            }
-        }
-        None
+        Comparison { agreement, open: vec![("", self, other)], members_left: Some(COMPARED_MEMBERS_MAX) }.run()
     }
 
-    pub fn is_same(self, other: Self) -> bool {
-        self.disagreement(other, Agreement::Exact).is_none()
+    /// Returns whether two types agree exactly, or `None` if finding that out would use up `members_left`.
+    pub fn is_same(self, other: Self, members_left: &mut usize) -> Option<bool> {
+        let mut comparison = Comparison {
+            agreement: Agreement::Exact,
+            open: vec![("", self, other)],
+            members_left: Some(*members_left),
+        };
+        let is_same = comparison.run().is_none();
+        *members_left = comparison.members_left.unwrap_or(0);
+        comparison.members_left.map(|_| is_same)
     }
 }
 
@@ -170,13 +172,30 @@ struct Comparison<'a> {
     agreement: Agreement,
     /// The pairs that have yet to be compared, each with the name of the innermost field around it.
     open: Vec<(&'a str, Part<'a>, Part<'a>)>,
-    members_left: usize,
+    /// `None` once the comparison has given up.
+    members_left: Option<usize>,
 }
 
 impl<'a> Comparison<'a> {
+    fn run(&mut self) -> Option<&'a str> {
+        let mut seen = BTreeSet::new();
+        while let Some((name, one, other)) = self.open.pop() {
+            let one = one.unwrapped();
+            let other = other.unwrapped();
+            if seen.insert((one.index, other.index))
+                && let Err(name) = self.compare(name, one, other)
+            {
+                return Some(name);
+            }
+        }
+        None
+    }
+
     fn compare(&mut self, name: &'a str, one: Part<'a>, other: Part<'a>) -> Result<(), &'a str> {
         let is_positional = self.agreement == Agreement::Positional;
-        self.members_left = self.members_left.checked_sub(1 + one.member_count() + other.member_count()).ok_or(name)?;
+        let members = 1 + one.node().members().len() + other.node().members().len();
+        self.members_left = self.members_left.and_then(|left| left.checked_sub(members));
+        self.members_left.ok_or(name)?;
         let mut add = |first: NodeIndex, second: NodeIndex| self.open.push((name, one.at(first), other.at(second)));
         match (one.node(), other.node()) {
             (Node::Unknown, Node::Unknown) => {}

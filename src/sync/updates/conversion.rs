@@ -2,10 +2,12 @@
 
 use super::{
     History, Migration, TypeChanges,
+    comparisons::Comparisons,
     defaults::Defaults,
     guesses::{self, LoneField},
     reading::{self, Reader},
     reflected::Reflected,
+    versions::NAME_BYTES_MAX,
 };
 use crate::state::{
     catch_decoding,
@@ -50,6 +52,8 @@ pub(super) enum Refusal {
     Undescribed,
     #[error("a value has too many parts, or they are nested too deeply")]
     TooLarge,
+    #[error("the world describes it with a name of more than {NAME_BYTES_MAX} bytes; use a backup")]
+    LongName,
     #[error("a value is damaged, or the new type doesn't accept it")]
     Damaged,
 }
@@ -74,6 +78,7 @@ impl fmt::Display for Place {
 /// The conversion of one value.
 pub(super) struct Conversion<'a> {
     history: &'a mut History,
+    comparisons: &'a mut Comparisons,
     own: &'a Reflected,
     /// The versions of the former types that the value's build has migrated already.
     migrated: &'a [u16],
@@ -93,6 +98,7 @@ pub(super) struct Converted {
 impl<'a> Conversion<'a> {
     pub fn run(
         history: &'a mut History,
+        comparisons: &'a mut Comparisons,
         own: &'a Reflected,
         stored: Part,
         migrated: &'a [u16],
@@ -100,6 +106,7 @@ impl<'a> Conversion<'a> {
     ) -> Result<Converted, Refusal> {
         let mut conversion = Self {
             history,
+            comparisons,
             own,
             migrated,
             place: Place::default(),
@@ -144,7 +151,8 @@ impl<'a> Conversion<'a> {
                 reader.skip(stored).map(|bytes| self.bytes.extend(bytes))
             }
             (Node::Leaf(from), Node::Leaf(to)) => {
-                reader.convert_number(*from, *to, &mut self.bytes).ok_or_else(|| self.other_type())
+                let mut number = Reader::new(reader.skip_leaf(*from)?);
+                number.convert_number(*from, *to, &mut self.bytes).ok_or_else(|| self.other_type())
             }
             (Node::Fields(from), Node::Fields(to)) if !has_gained_or_lost_newtype(stored, own_part) => {
                 self.fields(stored, from, own, to, reader)
@@ -242,7 +250,7 @@ impl<'a> Conversion<'a> {
         to: &[Member],
         reader: &mut Reader,
     ) -> Result<(), Refusal> {
-        if is_rearranged_tuple(stored, from, self.part(own), to) {
+        if self.is_rearranged_tuple(stored, from, to)? {
             return Err(self.other_type());
         }
         let mut starts = Vec::new();
@@ -266,15 +274,52 @@ impl<'a> Conversion<'a> {
         for (position, field) in from.iter().enumerate() {
             let is_known = sources.contains(&Some(position))
                 || changes.retired_fields.contains(&field.name.as_str())
-                || self.gone.iter().any(|gone| gone.owner == owner && gone.name == field.name);
+                || self.has_lost(owner, &field.name);
             if !is_known {
-                self.gone.push(LoneField::new(owner, field, stored));
-            }
-            if self.gone.len() > GONE_FIELDS_MAX {
-                return Err(Refusal::TooLarge);
+                self.lose(LoneField::new(owner, field, stored))?;
             }
         }
         Ok(())
+    }
+
+    /// The fields of a tuple have no names, so nothing says which of them is new, or whether two have changed places.
+    fn is_rearranged_tuple(&mut self, stored: Part, from: &[Member], to: &[Member]) -> Result<bool, Refusal> {
+        let is_tuple = |fields: &[Member]| fields.first().is_some_and(Member::is_positional);
+        if !is_tuple(from) || !is_tuple(to) || (from.len() == 1 && to.len() == 1) {
+            return Ok(false);
+        }
+        if from.len() != to.len() {
+            return Ok(true);
+        }
+        let own = self.own.schema.root();
+        let mut is_same =
+            |first: &Member, second: &Member| self.comparisons.is_same(stored.at(first.node), own.at(second.node));
+        let mut changed = Vec::new();
+        for (first, second) in from.iter().zip(to) {
+            if !is_same(first, second)? {
+                changed.push((first, second));
+            }
+        }
+        for (first, _) in &changed {
+            for (_, second) in &changed {
+                if is_same(first, second)? {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
+    }
+
+    fn has_lost(&self, owner: &str, name: &str) -> bool {
+        self.gone.iter().any(|gone| gone.owner == owner && gone.name == name)
+    }
+
+    /// Records a dropped field. It counts once, however many items of a list have it.
+    fn lose(&mut self, field: LoneField) -> Result<(), Refusal> {
+        if !self.has_lost(field.owner, &field.name) {
+            self.gone.push(field);
+        }
+        if self.gone.len() > GONE_FIELDS_MAX { Err(Refusal::TooLarge) } else { Ok(()) }
     }
 
     fn add_default(&mut self, parent: NodeIndex, field: &Member) -> Result<(), Refusal> {
@@ -290,11 +335,11 @@ impl<'a> Conversion<'a> {
     /// Converts a value with one of the game's migrations. Returns `false` if none is meant for it.
     fn migrate(&mut self, stored: Part, own: NodeIndex, reader: &mut Reader) -> Result<bool, Refusal> {
         let migrations = if self.own.type_of(own).is_some() { self.changes_of(own).migrations } else { Vec::new() };
-        if migrations.is_empty() || stored.is_same(self.part(own)) {
+        if migrations.is_empty() || self.comparisons.is_same(stored, self.part(own))? {
             return Ok(false);
         }
         for migration in &migrations {
-            if stored.is_same(self.history.schema_of(migration.former.type_id()).schema.root()) {
+            if self.comparisons.is_same(stored, self.history.schema_of(migration.former.type_id()).schema.root())? {
                 // All bytes belong to the outermost type, even if its schema is incomplete.
                 let is_outermost = own == self.own.schema.root && reader.is_outermost();
                 let former = if is_outermost { std::mem::take(&mut reader.rest) } else { reader.skip(stored)? };
@@ -308,11 +353,12 @@ impl<'a> Conversion<'a> {
             }
             let former = self.history.schema_of(migration.former.type_id());
             let mut attempt = *reader;
-            let converted = Conversion::run(self.history, &former, stored, self.migrated, &mut attempt);
+            let converted =
+                Conversion::run(self.history, self.comparisons, &former, stored, self.migrated, &mut attempt);
             reader.parts_left = attempt.parts_left;
             if let Some(converted) = converted.ok().filter(|converted| !self.has_any(own, &converted.gone)) {
                 reader.rest = attempt.rest;
-                self.gone.extend(converted.gone);
+                converted.gone.into_iter().try_for_each(|field| self.lose(field))?;
                 return self.run_migration(migration, own, &converted.bytes).map(|()| true);
             }
         }
@@ -354,15 +400,4 @@ fn is_optional(part: Part) -> bool {
 fn has_gained_or_lost_newtype(one: Part, other: Part) -> bool {
     let wraps_struct = |part: Part| part.newtype().is_some() && matches!(part.unwrapped().node(), Node::Fields(_));
     (wraps_struct(one) && other.newtype().is_none()) || (wraps_struct(other) && one.newtype().is_none())
-}
-
-/// The fields of a tuple have no names, so nothing says which of them is new, or whether two have changed places.
-fn is_rearranged_tuple(stored: Part, from: &[Member], own: Part, to: &[Member]) -> bool {
-    let is_tuple = |fields: &[Member]| fields.first().is_some_and(Member::is_positional);
-    if !is_tuple(from) || !is_tuple(to) || (from.len() == 1 && to.len() == 1) {
-        return false;
-    }
-    let is_same = |first: &Member, second: &Member| stored.at(first.node).is_same(own.at(second.node));
-    let changed = Vec::from_iter(from.iter().zip(to).filter(|(first, second)| !is_same(first, second)));
-    from.len() != to.len() || changed.iter().any(|(first, _)| changed.iter().any(|(_, second)| is_same(first, second)))
 }

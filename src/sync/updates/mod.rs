@@ -2,12 +2,16 @@
 //!
 //! A world keeps such values as they are. Each app converts them when it gets them, and the director's first delta replaces them.
 
+mod comparisons;
 mod conversion;
 mod defaults;
 mod guesses;
 mod reading;
 mod reflected;
 mod registering;
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests;
 mod versions;
 
 pub(super) use registering::{add_migration, name_for, rename_field, rename_type, retire_field, set_edition};

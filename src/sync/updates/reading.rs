@@ -66,7 +66,7 @@ impl<'a> Reader<'a> {
     fn skip_parts(&mut self, part: Part) -> Result<(), Refusal> {
         let (count, indexes) = match part.node() {
             Node::Unknown => return Err(Refusal::Undescribed),
-            Node::Leaf(leaf) => return self.skip_leaf(*leaf),
+            Node::Leaf(leaf) => return self.skip_leaf(*leaf).map(drop),
             Node::Fields(fields) => {
                 return fields.iter().try_for_each(|field| self.skip(part.at(field.node)).map(drop));
             }
@@ -82,7 +82,9 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    fn skip_leaf(&mut self, leaf: Leaf) -> Result<(), Refusal> {
+    /// Takes a value without parts, and returns its bytes.
+    pub fn skip_leaf(&mut self, leaf: Leaf) -> Result<&'a [u8], Refusal> {
+        let before = self.rest;
         match leaf {
             Leaf::Bool | Leaf::U8 | Leaf::I8 => self.take::<u8>().map(drop),
             Leaf::F32 => self.take::<f32>().map(drop),
@@ -94,7 +96,8 @@ impl<'a> Reader<'a> {
             }
             // All larger integers have the same encoding.
             _ => self.take::<u128>().map(drop),
-        }
+        }?;
+        Ok(&before[..before.len() - self.rest.len()])
     }
 
     /// Takes a number, and writes it as one of another type. Returns `None` unless that can hold it exactly.

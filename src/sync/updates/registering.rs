@@ -78,20 +78,26 @@ pub(in crate::sync) fn add_migration<Former: SyncedValue, T: SyncedValue>(
     migrate: impl Fn(Former) -> T + Send + Sync + 'static,
 ) {
     app.register_type::<Former>().register_type::<T>();
-    let run = move |world: &World, bytes: &[u8]| {
-        let value = migrate(codec::decode(world, bytes)?);
-        let mut bytes = Vec::new();
-        codec::encode(world, &value, &mut bytes).ok().map(|()| bytes)
-    };
-    change(app, |history| {
-        let version = |info| shape::Shape::of(info, &history.types().read()).version();
+    change(app, |history| history.add_migration(migrate));
+}
+
+impl History {
+    pub(super) fn add_migration<Former: SyncedValue, T: SyncedValue>(
+        &mut self,
+        migrate: impl Fn(Former) -> T + Send + Sync + 'static,
+    ) {
+        let run = move |world: &World, bytes: &[u8]| {
+            let value = migrate(codec::decode(world, bytes)?);
+            let mut bytes = Vec::new();
+            codec::encode(world, &value, &mut bytes).ok().map(|()| bytes)
+        };
         assert!(
-            version(Former::type_info()) != version(T::type_info()),
+            self.version_of(Former::type_info()) != self.version_of(T::type_info()),
             "`{}` has the same fields as `{}`, so a stored value could be either; rename one of the new fields",
             T::short_type_path(),
             Former::short_type_path(),
         );
         let migration = Migration { former: Former::type_info(), run: Arc::new(run) };
-        history.changes.entry(TypeId::of::<T>()).or_default().migrations.push(migration);
-    });
+        self.changes.entry(TypeId::of::<T>()).or_default().migrations.push(migration);
+    }
 }

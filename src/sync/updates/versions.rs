@@ -2,12 +2,16 @@
 
 use super::{
     History,
+    comparisons::Comparisons,
     conversion::{Conversion, Converted, Refusal},
     reading::Reader,
     reflected::Reflected,
 };
 use crate::{
-    state::{Description, Descriptions, ValueRef, ValueType, schema::Schema},
+    state::{
+        Description, Descriptions, ValueRef, ValueType,
+        schema::{Node, Schema},
+    },
     sync::values::{
         codec,
         shape::{Shape, Substitute},
@@ -20,11 +24,22 @@ use std::{any::TypeId, cmp::Ordering, sync::Arc};
 const VERSIONS_MAX: usize = 64;
 /// For a world without descriptions, every combination of this many of a type's migrations is tried.
 const COMBINED_MIGRATIONS_MAX: usize = 6;
+/// The maximum length of a stored name of a field or a variant. Each item of a list compares these names again.
+pub(super) const NAME_BYTES_MAX: usize = 256;
 
 /// What this build knows about another version of a type.
 pub(super) struct StoredVersion {
     schema: Schema,
     migrated: Vec<u16>,
+    has_long_name: bool,
+}
+
+impl StoredVersion {
+    pub fn new(schema: Schema, migrated: Vec<u16>) -> Self {
+        let has_long_name =
+            schema.nodes.iter().flat_map(Node::members).any(|member| member.name.len() > NAME_BYTES_MAX);
+        Self { schema, migrated, has_long_name }
+    }
 }
 
 impl History {
@@ -36,8 +51,7 @@ impl History {
         let is_other = |it: &&Description| it.version != of.version && !it.is_command && it.name == of.name;
         for Description { version, schema, migrations, .. } in descriptions.iter().filter(is_other) {
             if versions.get(version).is_none_or(|known| known.schema != *schema || known.migrated != *migrations) {
-                versions
-                    .insert(*version, Arc::new(StoredVersion { schema: schema.clone(), migrated: migrations.clone() }));
+                versions.insert(*version, Arc::new(StoredVersion::new(schema.clone(), migrations.clone())));
             }
         }
     }
@@ -86,9 +100,14 @@ impl History {
             return Ok(Converted { bytes: Vec::new(), gone: Vec::new() });
         }
         let stored = self.stored_version(type_id, value.version).ok_or(Refusal::Undescribed)?;
+        if stored.has_long_name {
+            return Err(Refusal::LongName);
+        }
         let own = self.schema_of(type_id);
+        let mut comparisons = Comparisons::new();
         let mut reader = Reader::new(value.bytes);
-        let mut converted = Conversion::run(self, &own, stored.schema.root(), &stored.migrated, &mut reader)?;
+        let mut converted =
+            Conversion::run(self, &mut comparisons, &own, stored.schema.root(), &stored.migrated, &mut reader)?;
         if !(reader.rest.is_empty() || (is_resource && value.bytes == [0])) {
             return Err(Refusal::Damaged);
         }
@@ -103,7 +122,7 @@ impl History {
             return Some(known.clone());
         }
         let schema = self.schema_from_former_types(type_id, version)?;
-        let stored = Arc::new(StoredVersion { schema, migrated: Vec::new() });
+        let stored = Arc::new(StoredVersion::new(schema, Vec::new()));
         self.versions.entry(type_id).or_default().insert(version, stored.clone());
         Some(stored)
     }
