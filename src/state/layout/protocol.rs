@@ -3,7 +3,9 @@
 use super::Layout;
 use crate::{
     raft::{Founding, Kept, Past},
-    state::{Build, Delta, DeltaBody, EncodedEvent, Load, OwnerCommand, Presence, StreamCommand},
+    state::{
+        Build, Delta, DeltaBody, Describe, Description, EncodedEvent, Load, OwnerCommand, Presence, StreamCommand,
+    },
     wire::{FrameBody, Notice, PROTOCOL_VERSION, Rules},
 };
 
@@ -23,6 +25,8 @@ fn a_change_of_what_peers_exchange_raises_the_protocol_version() {
         ("owner-command", Layout::of::<OwnerCommand>()),
         ("delta", Layout::of::<Delta>()),
         ("delta-body", Layout::of::<DeltaBody>()),
+        ("describe", Layout::of::<Describe>()),
+        ("description", Layout::of::<Description>()),
         ("event", Layout::of::<EncodedEvent>()),
     ];
     let lines = layouts.map(|(name, layout)| format!("{name} {:08x}\n", layout.hash.expect("the type can be probed")));

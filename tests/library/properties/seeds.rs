@@ -155,5 +155,6 @@ fn signals() -> Vec<Vec<u8>> {
 fn states() -> Vec<Vec<u8>> {
     let next = Some(Box::new(Step { places: vec![(-1, 2)], name: "b".into(), next: None }));
     let step = Step { places: vec![(1, 2), (-70_000, 255)], name: "a".into(), next };
-    vec![unhex(&golden("game_state.txt")[0].1), seal(&step).expect("the command can be encoded").to_vec()]
+    let command = seal(&step).expect("the command can be encoded").to_vec();
+    vec![unhex(&golden("game_state.txt")[0].1), command, unhex(&golden("describe.txt")[0].1)]
 }

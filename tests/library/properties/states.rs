@@ -2,7 +2,7 @@
 
 use super::memory::within_bounds;
 use bevy_quorum::{
-    replicate::fuzzing::{game_state, open, seal},
+    replicate::fuzzing::{described_state, game_state, open, seal},
     state::Portable,
 };
 use serde::{Deserialize, Serialize};
@@ -20,7 +20,7 @@ impl Portable for Step {
 }
 
 /// Only the canonical encoding of a game's state is accepted. A valid command decodes from its own encoding. Truncated
-/// input and trailing bytes are refused.
+/// input and trailing bytes are refused. A state can be opened again after any `room:describe`.
 pub fn have_one_encoding(bytes: &[u8]) {
     if let Some(state) = within_bounds(bytes, game_state) {
         assert_eq!(state.expect("a decoded state can be encoded"), bytes);
@@ -33,5 +33,11 @@ pub fn have_one_encoding(bytes: &[u8]) {
         assert_eq!(open::<Step>(&sealed).as_ref(), Some(&step));
         assert!((0..bytes.len()).all(|end| open::<Step>(&bytes[..end]).is_none()), "a truncated command");
         assert!(open::<Step>(&[bytes, &[0]].concat()).is_none(), "a trailing byte");
+    }
+    if let Some(state) = within_bounds(bytes, described_state) {
+        let opened = within_bounds(&state, game_state).expect("a described state can be opened");
+        assert_eq!(opened.expect("a decoded state can be encoded"), state);
+        assert!((0..bytes.len()).all(|end| described_state(&bytes[..end]).is_none()), "a truncated description");
+        assert!(described_state(&[bytes, &[0]].concat()).is_none(), "a trailing byte");
     }
 }
