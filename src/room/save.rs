@@ -7,7 +7,8 @@
 //! index, log time      8 bytes each
 //! sections             each with its length in 4 bytes: the state, the latest archive, and then the blobs
 //! ```
-//! Numbers are little-endian.
+//! Numbers are little-endian. Every version has to keep the first three rows, so that a program can tell a later file from a
+//! damaged one.
 
 use super::StateError;
 use crate::{
@@ -123,13 +124,20 @@ impl RoomSave {
         if file.len() > Self::BYTES_MAX {
             return Err(SaveError::TooLarge);
         }
+        // An interrupted copy may have left only the first bytes, or none.
+        if MAGIC.starts_with(&file) {
+            return Err(SaveError::Damaged);
+        }
         let mut rest = file.strip_prefix(MAGIC).ok_or(SaveError::NotASave)?;
         let version = rest.try_get_u16_le().map_err(|_| SaveError::Damaged)?;
-        if !(VERSION_MIN..=VERSION).contains(&version) {
+        let is_intact = rest.split_first_chunk().is_some_and(|(sum, body)| blake3::hash(body).as_bytes() == sum);
+        if !is_intact || version < VERSION_MIN {
+            return Err(SaveError::Damaged);
+        }
+        if version > VERSION {
             return Err(SaveError::OtherVersion { version });
         }
-        let is_intact = rest.split_first_chunk().is_some_and(|(sum, body)| blake3::hash(body).as_bytes() == sum);
-        is_intact.then(|| Self::from_body(file.slice(HEAD_BYTES..))).flatten().ok_or(SaveError::Damaged)
+        Self::from_body(file.slice(HEAD_BYTES..)).ok_or(SaveError::Damaged)
     }
 
     fn from_body(mut body: Bytes) -> Option<Self> {

@@ -127,6 +127,16 @@ fn a_damaged_or_oversized_file_is_refused() {
 }
 
 #[test]
+fn a_damaged_file_is_not_taken_for_a_later_version_or_for_another_kind_of_file() {
+    let file = village(1).0.to_bytes();
+    let through_a_text_editor = file.iter().map(|byte| if *byte == 0 { b' ' } else { *byte }).collect();
+    let without_a_version = [&file[..16], &[0, 0], &file[18..]].concat();
+    for damaged in [through_a_text_editor, without_a_version, file[..8].to_vec(), Vec::new()] {
+        assert_eq!(RoomSave::from_bytes(damaged), Err(SaveError::Damaged));
+    }
+}
+
+#[test]
 fn a_changed_file_with_the_right_checksum_is_refused_or_leaves_a_working_room() {
     let file = village(1).0.to_bytes();
     let mut party = lasting(valley);
