@@ -8,7 +8,7 @@ mod entering;
 #[cfg(feature = "assets")]
 pub use crate::replicate::BlobAssetPlugin;
 #[cfg(feature = "webrtc")]
-pub use crate::saved::SaveStatus;
+pub use crate::saved::{SaveProgress, SaveStatus};
 pub use crate::{
     LOG_FILTER,
     raft::NodeId,

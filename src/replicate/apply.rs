@@ -292,7 +292,13 @@ fn apply_update(world: &mut World, room: Entity, update: Update) {
         Update::Copies(copies) => with(world, room, |room: &mut Room| room.copies = copies),
         Update::Saved { save, missing_blobs } => world.trigger(Saved { room, save, missing_blobs }),
         #[cfg(feature = "webrtc")]
-        Update::Saving(status) => _ = world.entity_mut(room).insert(status),
+        Update::Saving(status, progress) => {
+            let mut entity = world.entity_mut(room);
+            entity.insert(progress);
+            if entity.get() != Some(&status) {
+                entity.insert(status);
+            }
+        }
         Update::Invited(invitation) => with(world, room, |room: &mut Room| room.invited(invitation)),
         Update::Accepted { ticket, serial } => {
             with_pending(world, room, |pending| pending.accept(Proposal(ticket), serial));

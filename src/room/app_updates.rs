@@ -53,7 +53,7 @@ pub(crate) enum Update {
         missing_blobs: usize,
     },
     #[cfg(feature = "webrtc")]
-    Saving(crate::saved::SaveStatus),
+    Saving(crate::saved::SaveStatus, crate::saved::SaveProgress),
     /// A new invitation replaces the current one.
     Invited(Invitation),
     /// A proposal is in the outbox, under this serial.

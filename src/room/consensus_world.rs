@@ -169,6 +169,14 @@ impl ConsensusWorld {
         self.world.get(self.node).is_some_and(super::saving::Saver::has_unsaved_work)
     }
 
+    /// Lets the room save at once, because the page may never be visible again.
+    #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
+    pub(crate) fn note_hidden_page(&mut self) {
+        if let Some(mut saver) = self.world.get_mut::<super::saving::Saver>(self.node) {
+            saver.note_hidden_page();
+        }
+    }
+
     /// Does everything that is due at `now`. Returns when the next step is due if nothing happens before then, or
     /// `None` once the room has ended.
     pub fn step(&mut self, now: Moment) -> Option<Moment> {

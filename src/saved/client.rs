@@ -1,6 +1,9 @@
 //! Gives jobs to the task that talks to the host, so that consensus waits for neither the network nor compression.
 
-use super::{Contents, FileId, Forward, Head, Keys, Label, SavingError, Section, connection::Http, worker::Worker};
+use super::{
+    Contents, FileId, Forward, Head, Keys, Label, Listing, SavingError, Section, Summary, connection::Http,
+    worker::Worker,
+};
 use crate::{blobs::Content, link::net::spawn, wire::BlobKey};
 use bytes::Bytes;
 use futures::channel::mpsc::{UnboundedReceiver, UnboundedSender, unbounded};
@@ -17,7 +20,10 @@ pub(crate) struct Job {
 }
 
 pub(crate) enum Task {
-    List,
+    /// Lists the files, unless they still have this summary.
+    List {
+        known: Option<Summary>,
+    },
     /// Downloads those parts of these sections that the node's own lack.
     Load {
         head: Arc<Head>,
@@ -26,13 +32,20 @@ pub(crate) enum Task {
     },
     LoadBlob(BlobKey),
     Save(Box<Save>),
-    Forward {
-        forward: Forward,
+    /// Locks a former name, and leaves the way to the next one there.
+    Lock {
+        forward: Option<Forward>,
         key: [u8; 32],
     },
     Clear {
         keys: Vec<[u8; 32]>,
     },
+}
+
+impl Task {
+    pub fn is_write(&self) -> bool {
+        matches!(self, Self::Save(_) | Self::Lock { .. } | Self::Clear { .. })
+    }
 }
 
 pub(crate) struct Save {
@@ -44,26 +57,17 @@ pub(crate) struct Save {
     pub uploads: BTreeMap<BlobKey, Bytes>,
 }
 
-/// What a host has under one name.
-#[derive(Default)]
-pub(crate) struct Listing {
-    pub heads: Vec<Arc<Head>>,
-    pub forwards: Vec<Forward>,
-    pub has_damage: bool,
-    /// Whether the invitations were renewed, so that nothing is saved under this name any more.
-    pub is_locked: bool,
-}
-
 pub(crate) enum Answer {
     Listed(Listing),
+    Unchanged,
     Loaded(Contents),
     Blob(Content),
-    Saved { head: Arc<Head>, heads: BTreeSet<FileId>, missing_blobs: Vec<BlobKey> },
+    Saved { head: Arc<Head>, heads: BTreeSet<FileId>, missing_blobs: Vec<BlobKey>, summary: Summary },
     Done,
 }
 
 pub(super) enum Report {
-    /// How much of a download has arrived, in percent.
+    /// How much of a download or of a save's blobs has arrived, in percent.
     Progress(u8),
     Ended(Result<Answer, SavingError>),
 }

@@ -2,7 +2,7 @@
 
 use super::{
     Keys, SavingError,
-    protocol::{ANSWER_BYTES_MAX, GREETING, Route},
+    protocol::{ANSWER_BYTES_MAX, FIRST_GREETING, GREETING, Outcome, Response, Route},
 };
 use crate::{
     feed::{FeedError, http::Client},
@@ -30,16 +30,16 @@ impl Connection for Http {
         for address in addresses {
             let open = self.last.take().filter(|(last, _)| *last == address);
             let mut client = open.map_or_else(|| Client::new(address.clone()), |(_, client)| client);
-            let body = (route != Route::Heads).then(|| body.clone());
-            match translate(route, client.request(route.word(), body, ANSWER_BYTES_MAX).await) {
-                Err(SavingError::NotOffered) => {}
-                Err(error @ (SavingError::Unreachable | SavingError::Certificate | SavingError::Storage)) => {
-                    failure = error
-                }
-                answer => {
+            match send(&mut client, route, body.clone()).await {
+                Ok(answer) if !has_failed_storage(&answer) => {
                     self.last = Some((address, client));
-                    return answer;
+                    return Ok(answer);
                 }
+                Err(SavingError::NotOffered) => {}
+                // A link's other servers may be of any kind, so the failure of a host says more.
+                Err(SavingError::Intercepted) if failure != SavingError::NotOffered => {}
+                Ok(_) => failure = SavingError::Storage,
+                Err(error) => failure = error,
             }
         }
         Err(failure)
@@ -55,16 +55,34 @@ fn addresses(keys: &Keys) -> Vec<String> {
     keys.invitation.signaling_servers().filter(is_usable).map(address).collect()
 }
 
-fn translate(route: Route, answer: Result<Bytes, FeedError>) -> Result<Bytes, SavingError> {
+/// Returns an answer that begins with the greeting. A host gives its own errors in such an answer, so all others are a proxy's.
+async fn send(client: &mut Client, route: Route, body: Bytes) -> Result<Bytes, SavingError> {
+    let answer = client.request(route.word(), Some(body), ANSWER_BYTES_MAX).await;
     Err(match answer {
         Ok(bytes) if bytes.starts_with(GREETING) => return Ok(bytes),
-        Ok(_) | Err(FeedError::Missing | FeedError::Status(405)) => SavingError::NotOffered,
-        // A host never refuses to list, so this is another kind of server.
-        Err(FeedError::Status(300..429)) if route == Route::Heads => SavingError::NotOffered,
-        Err(FeedError::Status(status)) => SavingError::from_http_status(status),
-        Err(FeedError::NoSpace) => SavingError::HostFull,
+        Ok(bytes) if bytes.is_empty() => SavingError::NotOffered,
+        Err(FeedError::Missing | FeedError::Status(405)) => identify(client).await,
+        Err(FeedError::Status(413)) => SavingError::ProxyLimit,
+        Err(FeedError::Status(429)) => SavingError::Busy,
+        Ok(_) | Err(FeedError::Status(_) | FeedError::NoSpace | FeedError::Forged) => {
+            tracing::debug!("something other than a host has answered: {:?}", answer.map(|page| page.len()));
+            SavingError::Intercepted
+        }
         Err(FeedError::Certificate) => SavingError::Certificate,
-        Err(FeedError::Forged) => SavingError::Damaged,
         Err(_) => SavingError::Unreachable,
     })
+}
+
+/// Finds out why a server doesn't know a route.
+async fn identify(client: &mut Client) -> SavingError {
+    match client.request(Route::Heads.word(), None, ANSWER_BYTES_MAX).await {
+        Ok(bytes) if bytes.starts_with(FIRST_GREETING) => SavingError::HostOutdated,
+        Ok(bytes) if bytes.is_empty() => SavingError::NotOffered,
+        _ => SavingError::Intercepted,
+    }
+}
+
+fn has_failed_storage(answer: &[u8]) -> bool {
+    let response = answer.strip_prefix(GREETING).and_then(wire::decode_prefix::<Response<()>>);
+    response.is_some_and(|response| matches!(response.outcome, Outcome::Refused(SavingError::Storage)))
 }

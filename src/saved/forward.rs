@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 const CONTEXT: &str = "bevy_quorum 2027-01 envelope of a forward";
 
 /// Everybody with the former invitation can read this, but only one member can open each envelope.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Forward {
     /// The public key of the member who has written it.
     pub sender: [u8; 32],

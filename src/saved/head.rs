@@ -11,11 +11,11 @@ use crate::{
 };
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Follows the inventory. It covers the encoding of the rest of the head, and of all sections.
 const VERSION: u16 = 2;
-/// The worlds of this version have no signs of play, and their ranks count commands.
+/// The worlds of this version have no signs of play, their ranks count commands, and their heads have no `work_id`.
 const FIRST_VERSION: u16 = 1;
 
 /// Counts how often saving was turned on or off. The highest count that a node has heard of holds.
@@ -68,6 +68,16 @@ pub(crate) struct Label {
     pub pass: Option<Pass>,
     /// `None` in the head that remains when saving is turned off.
     pub world: Option<WorldLabel>,
+    /// A random number that a head takes over from the one that it continues, unless work was done since. So heads with the same
+    /// number and rank have the same work in the same order. It follows the sections.
+    #[serde(skip)]
+    pub work_id: u64,
+}
+
+impl Label {
+    pub fn has_same_work_as(&self, other: &Self) -> bool {
+        self.work_id == other.work_id && self.world.map(|it| it.rank) == other.world.map(|it| it.rank)
+    }
 }
 
 /// A world consists of these. Each is cut into parts of its own.
@@ -120,7 +130,7 @@ impl Head {
             needed: sections.values().flat_map(|layout| &layout.parts).copied().collect(),
             of_blobs: blobs.iter().flat_map(|blob| keys.blob_ids(*blob)).collect(),
         };
-        let body = [encode(&(&inventory, VERSION)), keys.seal(&encode(&(label, &sections)))].concat();
+        let body = [encode(&(&inventory, VERSION)), keys.seal(&encode(&(label, &sections, label.work_id)))].concat();
         let id = FileId::of(&body);
         Self { id, label, inventory, sections, file: keys.sign(Kind::Head, id, &body) }
     }
@@ -131,11 +141,26 @@ impl Head {
         if !(FIRST_VERSION..=VERSION).contains(&version) {
             return Err(SavingError::Outdated);
         }
-        let (mut label, sections): (Label, _) = decode(&keys.open(sealed)?)?;
-        if let Some(world) = label.world.as_mut().filter(|_| version == FIRST_VERSION) {
-            world.rank.work = world.rank.work.saturating_mul(Serial::COMMAND_WEIGHT);
+        let plain = keys.open(sealed)?;
+        let ((mut label, sections), rest) = wire::decode_front::<(Label, _)>(&plain).ok_or(SavingError::Damaged)?;
+        if version == FIRST_VERSION {
+            label.work_id = label.nonce;
+            label.world.iter_mut().for_each(|it| it.rank.work = it.rank.work.saturating_mul(Serial::COMMAND_WEIGHT));
+        } else {
+            label.work_id = decode(rest)?;
         }
         Ok(Self { id: FileId::from_number(record.id), label, inventory, sections, file: record.bytes })
+    }
+
+    /// Returns whether these parts suffice for its world, without the blobs.
+    pub fn has_world_in(&self, parts: &BTreeSet<FileId>) -> bool {
+        self.inventory.needed.is_subset(parts)
+    }
+
+    /// Returns whether they also suffice for all of its blobs but the `excused` ones.
+    pub fn is_whole_in(&self, parts: &BTreeSet<FileId>, keys: &Keys, excused: &[BlobKey]) -> bool {
+        let excused: BTreeSet<FileId> = excused.iter().flat_map(|blob| keys.blob_ids(*blob)).collect();
+        self.has_world_in(parts) && self.inventory.of_blobs.difference(parts).all(|id| excused.contains(id))
     }
 
     pub fn lists(&self, keys: &Keys, blob: BlobKey) -> bool {

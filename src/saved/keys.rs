@@ -1,6 +1,6 @@
 //! The name under which a host knows a room, and the keys of its files. All of them change with the invitations.
 
-use super::SavingError;
+use super::{SavingError, hosting::name_of};
 use crate::{
     feed::{
         FeedName,
@@ -71,7 +71,7 @@ pub(crate) struct Keys {
 impl Keys {
     pub fn new(invitation: &Invitation) -> Self {
         Self {
-            name: FeedName(invitation.keys().editor),
+            name: name_of(invitation),
             invitation: invitation.clone(),
             secret: Secret::from_bytes(invitation.viewing_secret().derive(SECRET_CONTEXT, &invitation.cluster.0)),
             signer: Signer(invitation.signing_key()),

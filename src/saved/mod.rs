@@ -24,6 +24,7 @@ mod forward;
 mod head;
 pub mod hosting;
 mod keys;
+mod listing;
 mod parts;
 mod protocol;
 mod status;
@@ -32,12 +33,14 @@ mod status;
 mod tests;
 mod worker;
 
-pub(crate) use client::{Answer, Client, Job, Launcher, Listing, Save, Task};
+pub(crate) use client::{Answer, Client, Job, Launcher, Save, Task};
 #[cfg(feature = "playtest")]
 pub(crate) use connection::Connection;
 pub(crate) use forward::Forward;
 pub(crate) use head::{Contents, Head, Label, Rank, Section, Switch, WorldLabel};
 pub(crate) use keys::{FileId, Keys, Pass};
-pub use status::{SaveStatus, SavingError};
+pub(crate) use listing::Listing;
+pub(crate) use protocol::Summary;
+pub use status::{SaveProgress, SaveStatus, SavingError};
 #[cfg(feature = "playtest")]
 pub(crate) use worker::Worker;

@@ -9,17 +9,23 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::collections::BTreeSet;
 
-/// Begins every answer, so that no other server's page is taken for one.
-pub(super) const GREETING: &[u8] = b"bevy_quorum saves 1\n";
+/// Begins every request and every answer, so that neither a proxy's page nor its error is taken for the host's.
+pub(super) const GREETING: &[u8] = b"bevy_quorum saves 2\n";
+/// Begins the answers of the protocol's first version, whose requests have no greeting.
+pub(super) const FIRST_GREETING: &[u8] = b"bevy_quorum saves 1\n";
 /// The maximum size of a request's body, in bytes.
 pub const REQUEST_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The maximum size of a file. The largest part fits, even if it doesn't compress.
 pub(super) const FILE_BYTES_MAX: usize = 1_100 * 1024;
 /// The same for a forward. One for the most members fits.
 pub(super) const FORWARD_BYTES_MAX: usize = 64 * 1024;
-/// The maximum number of a room's heads, and of its forwards.
-pub(super) const HEADS_MAX: usize = 16;
-pub(super) const ANSWER_BYTES_MAX: usize = (2 * HEADS_MAX + 1) * FILE_BYTES_MAX;
+/// A room with this many heads takes another one only in exchange. Restored backups can add more.
+pub(super) const HEADS_MAX: usize = 64;
+/// The maximum number of heads in one answer.
+pub(super) const PAGE_HEADS_MAX: usize = 16;
+/// The maximum number of a room's forwards.
+pub(super) const FORWARDS_MAX: usize = 16;
+pub(super) const ANSWER_BYTES_MAX: usize = 2 * PAGE_HEADS_MAX * FILE_BYTES_MAX;
 /// The maximum number of parts in one request or answer.
 pub(super) const BATCH_PARTS_MAX: usize = 64;
 /// The maximum number of a room's files.
@@ -29,19 +35,22 @@ pub(super) const FILES_MAX: usize = 16_384;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Route {
-    /// `GET …/saves/NAME/heads` lists what is saved.
+    /// `GET …/saves/NAME/heads` lists what is saved, for the protocol's first version.
     Heads,
     /// `POST …/saves/NAME/parts` downloads parts.
     Parts,
     /// `POST …/saves/NAME/order` changes files.
     Order,
+    /// `POST …/saves/NAME/watch` lists what is saved, if that has changed. Every open room asks every few seconds.
+    Watch,
 }
 
 impl Route {
     /// Reads a request's path. A room's name is a public key, like a feed's.
     pub fn parse(path: &str) -> Option<(FeedName, Self)> {
         let (name, word) = path.rsplit_once("/saves/")?.1.split_once('/')?;
-        let route = [Self::Heads, Self::Parts, Self::Order].into_iter().find(|route| route.word() == word)?;
+        let routes = [Self::Heads, Self::Parts, Self::Order, Self::Watch];
+        let route = routes.into_iter().find(|route| route.word() == word)?;
         Some((FeedName::from_hex(name)?, route))
     }
 
@@ -50,8 +59,51 @@ impl Route {
             Self::Heads => "heads",
             Self::Parts => "parts",
             Self::Order => "order",
+            Self::Watch => "watch",
         }
     }
+}
+
+/// Follows the greeting in an answer.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Response<T> {
+    /// The id for the next order. A host takes each id once, so a replayed order changes nothing.
+    pub ticket: FileId,
+    pub outcome: Outcome<T>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) enum Outcome<T> {
+    Done(T),
+    Refused(SavingError),
+    /// The order's id has been used, or isn't from this run of the host.
+    StaleTicket,
+}
+
+/// A hash of the names of a room's files. It changes whenever something is saved, lost or restored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Summary(pub(super) FileId);
+
+/// The request of [`Route::Watch`].
+#[derive(Serialize, Deserialize)]
+pub(super) struct Watch {
+    /// If the room still has this summary, the answer has no [`Overview`].
+    pub summary: Option<Summary>,
+    /// The heads that the player doesn't need again.
+    pub known_heads: BTreeSet<FileId>,
+}
+
+/// What a host has under one name.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Overview {
+    pub summary: Summary,
+    pub heads: BTreeSet<FileId>,
+    pub parts: BTreeSet<FileId>,
+    /// The next few heads that the player doesn't know. A damaged one is empty.
+    pub head_files: Vec<(FileId, Bytes)>,
+    pub forwards: Vec<Bytes>,
+    pub is_locked: bool,
+    pub is_removed: bool,
 }
 
 /// A change to a room's files. It is signed as a whole, so a viewer can't upload old files again.
@@ -70,24 +122,17 @@ pub(super) enum Order {
     Forward { file: Bytes, lock: FileId },
     /// Deletes a locked name's heads and parts, if the lock is the hash of one of these keys.
     Clear { keys: Vec<[u8; 32]> },
+    /// Locks the name without a forward.
+    Lock { lock: FileId },
 }
 
-/// The answer to an order.
+/// The answer to an order. The room's new [`Summary`] follows it.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct Receipt {
     /// What the host lacks of the head's inventory.
     pub missing: BTreeSet<FileId>,
     /// All heads that it has now.
     pub heads: BTreeSet<FileId>,
-}
-
-/// The answer to [`Route::Heads`].
-#[derive(Serialize, Deserialize)]
-pub(super) struct Index {
-    pub files: Vec<Bytes>,
-    /// Whether the host has left out a damaged file.
-    pub has_damage: bool,
-    pub is_locked: bool,
 }
 
 /// The unencrypted beginning of a head: the parts that a host has to keep.

@@ -4,7 +4,7 @@ use bevy_ecs::component::Component;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// Whether the host has all work that this player sees. It is on the entity of a [saved](crate::replicate::Room::saved) room,
+/// Whether this player and the host have the same work. It is on the entity of a [saved](crate::replicate::Room::saved) room,
 /// and displays as a few words for the player.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -21,12 +21,42 @@ pub enum SaveStatus {
     },
     /// The host doesn't have the latest work yet.
     Saving,
-    /// The host has all work. What ticks and timers do is saved with the next command, and when the room closes.
+    /// The host has all work, and this player has all that the host had a few seconds ago. What ticks and timers do is saved with
+    /// the next command, when the room closes, and when its page is hidden.
     Saved,
     /// Saving has been turned off, but the host still has files.
     Deleting,
     /// The room goes on, and keeps trying.
     Failed(SavingError),
+    /// This player's work was saved, and the room is finding out what others have saved since, or is fetching that.
+    Checking,
+    /// This player's work was saved, but the host can't be asked now. Others may have saved more.
+    Unchecked(SavingError),
+    /// A viewer sees only a part of the saved work, because groups have worked apart. The next editor who comes combines their work.
+    Incomplete,
+    /// Saving has been turned off, but the host may still have files. The room keeps trying to delete them.
+    NotDeleted(SavingError),
+}
+
+/// What the host still lacks. It is on the entity of a [saved](crate::replicate::Room::saved) room, beside its [`SaveStatus`].
+///
+/// A page asks by itself before it closes with unsaved work. A native game can do that with this component:
+///
+/// ```
+/// use bevy_ecs::prelude::*;
+/// use bevy_quorum::saved::SaveProgress;
+///
+/// fn may_quit(progress: Single<&SaveProgress>) -> bool {
+///     !progress.has_unsaved_work
+/// }
+/// ```
+#[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SaveProgress {
+    /// Whether the host lacks something that this player has done, or a blob that this player is uploading.
+    pub has_unsaved_work: bool,
+    /// How much of the room's new blobs has reached the host. `None` while none are on their way.
+    pub upload_percent: Option<u8>,
 }
 
 impl fmt::Display for SaveStatus {
@@ -39,6 +69,10 @@ impl fmt::Display for SaveStatus {
             Self::Saved => f.write_str("Saved online"),
             Self::Deleting => f.write_str("Deleting from the server…"),
             Self::Failed(error) => write!(f, "Not saved online: {error}"),
+            Self::Checking => f.write_str("Looking for others' work…"),
+            Self::Unchecked(error) => write!(f, "Can't look for others' work: {error}"),
+            Self::Incomplete => f.write_str("More work is saved; it appears when an editor opens this"),
+            Self::NotDeleted(error) => write!(f, "Not deleted yet: {error}"),
         }
     }
 }
@@ -71,7 +105,7 @@ pub enum SavingError {
     /// The host wants a [token](crate::replicate::Room::set_saving_token) for new rooms, and hasn't got the right one.
     #[error("the server wants a valid token; ask its operator")]
     NeedsToken,
-    /// A file or a request is damaged, forged or incomplete. It was ignored.
+    /// A file is damaged, forged or incomplete. It was ignored.
     #[error("the server's files are damaged; they are repaired when the last person who was here returns")]
     Damaged,
     /// The room's invitations were renewed, and this player has neither the new one nor its world.
@@ -89,26 +123,39 @@ pub enum SavingError {
     /// The leader's build of the game doesn't save.
     #[error("somebody's program is too old for that; everybody has to update")]
     NoSaver,
+    /// The host or its proxy has too many requests at once, or too many groups are saving this room apart.
+    #[error("the server is busy; this usually passes within a minute")]
+    Busy,
+    /// The host has got a request that is malformed, too large, or not signed by an editor.
+    #[error("the server has got a malformed or oversized request; check its proxy")]
+    BadRequest,
+    /// The answer didn't come from a host. The debug log has its HTTP status.
+    #[error("a proxy or a login page answers instead of the server")]
+    Intercepted,
+    /// A proxy has answered with the HTTP status 413. It has to accept [`REQUEST_BYTES_MAX`](super::hosting::REQUEST_BYTES_MAX).
+    #[error("the server's proxy refuses large uploads; ask its operator")]
+    ProxyLimit,
+    /// The host was built with an earlier version of this library.
+    #[error("the server is too old for this program; ask its operator to update it")]
+    HostOutdated,
+    /// The host's operator has [removed](super::hosting::SavedRoom::remove) the room.
+    #[error("the server's operator has removed this")]
+    Removed,
 }
 
 impl SavingError {
-    /// What a host answers with.
-    const STATUSES: [(Self, u16); 7] = [
-        (Self::Damaged, 400),
-        (Self::NeedsToken, 403),
-        (Self::Renewed, 410),
-        (Self::RoomFull, 413),
-        (Self::DailyLimit, 402),
-        (Self::Storage, 500),
-        (Self::HostFull, 507),
-    ];
-
     /// Returns the HTTP status with which a host reports this error.
     pub fn http_status(self) -> u16 {
-        Self::STATUSES.iter().find(|(error, _)| *error == self).map_or(503, |(_, status)| *status)
-    }
-
-    pub(super) fn from_http_status(status: u16) -> Self {
-        Self::STATUSES.iter().find(|(_, other)| *other == status).map_or(Self::Unreachable, |(error, _)| *error)
+        match self {
+            Self::Damaged | Self::BadRequest => 400,
+            Self::DailyLimit => 402,
+            Self::NeedsToken | Self::Removed => 403,
+            Self::Renewed => 410,
+            Self::RoomFull => 413,
+            Self::Busy => 429,
+            Self::Storage => 500,
+            Self::HostFull => 507,
+            _ => 503,
+        }
     }
 }

@@ -1,26 +1,42 @@
 //! The task that uploads and downloads a room's files.
 
 use super::{
-    Answer, Contents, FileId, Head, Job, Keys, Listing, Save, SavingError, Section, Task,
+    Answer, Contents, FileId, Head, Job, Keys, Save, SavingError, Section, Summary, Task,
     client::Report,
     connection::Connection,
     keys::PART_BYTES_MAX,
+    listing::KnownHeads,
     parts::Cutter,
-    protocol::{BATCH_PARTS_MAX, FILES_MAX, GREETING, HEADS_MAX, Index, Order, Receipt, Route, decode, encode, verify},
+    protocol::{
+        BATCH_PARTS_MAX, FILES_MAX, GREETING, Order, Outcome, Overview, PAGE_HEADS_MAX, Receipt, Response, Route,
+        Watch, decode, encode, verify,
+    },
 };
-use crate::{blobs::Content, feed::record::Kind, wire::BlobKey};
+use crate::{
+    blobs::Content,
+    feed::{FeedName, record::Kind},
+    wire::BlobKey,
+};
 use bytes::Bytes;
 use futures::{
     StreamExt,
     channel::mpsc::{UnboundedReceiver, UnboundedSender},
 };
 use serde::de::DeserializeOwned;
-use std::{collections::BTreeMap, sync::Arc, task::Waker};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    task::Waker,
+};
 
 /// An upload takes no further part once it has this many plain bytes. A page draws no frame while it compresses them.
 const BATCH_BYTES: usize = 512 * 1024;
 /// The most that one job downloads, in plain bytes.
 const DOWNLOAD_BYTES_MAX: usize = 3 * Section::BYTES_MAX;
+/// The most answers that one listing takes. They suffice for a room whose files are all heads.
+const PAGES_MAX: usize = 2 * FILES_MAX / PAGE_HEADS_MAX;
+/// How often an order is sent. The first ticket may be from an earlier run of the host, or from another host.
+const ORDER_ATTEMPTS_MAX: usize = 3;
 
 /// The task's ends of its channels.
 pub(crate) struct Worker {
@@ -32,7 +48,15 @@ pub(crate) struct Worker {
 impl Worker {
     /// Ends when its client stops.
     pub async fn run(self, connection: impl Connection) {
-        let mut session = Session { worker: self, connection, cutter: Cutter::default(), parts: BTreeMap::new() };
+        let mut session = Session {
+            worker: self,
+            connection,
+            cutter: Cutter::default(),
+            parts: BTreeMap::new(),
+            heads: BTreeMap::new(),
+            stored_parts: BTreeSet::new(),
+            ticket: FileId::default(),
+        };
         while let Some(job) = session.worker.jobs.next().await {
             let result = session.work(&job.keys, &job.task).await;
             session.worker.report(Report::Ended(result));
@@ -52,16 +76,21 @@ struct Session<C> {
     cutter: Cutter,
     /// The parts of a download. If it breaks off, the next attempt goes on from them.
     parts: BTreeMap<FileId, Bytes>,
+    heads: BTreeMap<FeedName, KnownHeads>,
+    /// The parts that the host had after the last save. It probably lacks all others.
+    stored_parts: BTreeSet<FileId>,
+    ticket: FileId,
 }
 
 impl<C: Connection> Session<C> {
     async fn work(&mut self, keys: &Arc<Keys>, task: &Task) -> Result<Answer, SavingError> {
         let order = match task {
-            Task::List => return self.list(keys).await,
+            Task::List { known } => return self.list(keys, *known).await,
             Task::Load { head, sections, own } => return self.load(keys, head, sections, own).await,
             Task::LoadBlob(blob) => return self.load_blob(keys, *blob).await,
             Task::Save(save) => return self.save(keys, save).await,
-            Task::Forward { forward, key } => {
+            Task::Lock { forward: None, key } => Order::Lock { lock: FileId::of(key) },
+            Task::Lock { forward: Some(forward), key } => {
                 let body = keys.seal(&encode(forward));
                 Order::Forward { file: keys.sign(Kind::Forward, FileId::of(&body), &body), lock: FileId::of(key) }
             }
@@ -70,21 +99,31 @@ impl<C: Connection> Session<C> {
         self.order(keys, &order).await.map(|_| Answer::Done)
     }
 
-    async fn list(&mut self, keys: &Keys) -> Result<Answer, SavingError> {
-        let Index { files, has_damage, is_locked } = self.request(keys, Route::Heads, Bytes::new()).await?;
-        let mut listing = Listing { has_damage, is_locked, ..Listing::default() };
-        for file in files.into_iter().take(2 * HEADS_MAX) {
-            match add_to(&mut listing, keys, file) {
-                Err(SavingError::Damaged) => listing.has_damage = true,
-                // A removed member may have written it, to hide the forwards.
-                Err(SavingError::Outdated) if is_locked => {}
-                result => result?,
+    async fn list(&mut self, keys: &Keys, mut summary: Option<Summary>) -> Result<Answer, SavingError> {
+        self.heads_of(keys).forget_damage();
+        for _ in 0..PAGES_MAX {
+            let watch = Watch { summary: summary.take(), known_heads: self.heads_of(keys).needless() };
+            let Some(overview): Option<Overview> = self.ask(keys, Route::Watch, &encode(&watch)).await? else {
+                return Ok(Answer::Unchanged);
+            };
+            if overview.is_removed {
+                return Err(SavingError::Removed);
+            }
+            if overview.heads.len() > FILES_MAX {
+                return Err(SavingError::RoomFull);
+            }
+            if let Some(listing) = self.heads_of(keys).add_page(keys, overview)? {
+                if listing.has_damage {
+                    tracing::warn!("the host has a damaged or forged file of this room; it is ignored");
+                }
+                return Ok(Answer::Listed(listing));
             }
         }
-        if listing.has_damage {
-            tracing::warn!("the host has a damaged or forged file of this room; it is ignored");
-        }
-        Ok(Answer::Listed(listing))
+        Err(SavingError::Busy)
+    }
+
+    fn heads_of(&mut self, keys: &Keys) -> &mut KnownHeads {
+        self.heads.entry(keys.name).or_default()
     }
 
     async fn load(
@@ -123,7 +162,7 @@ impl<C: Connection> Session<C> {
         while done < wanted.len() {
             let batch = &wanted[done..wanted.len().min(done + BATCH_PARTS_MAX)];
             // The host answers with the first ones, as far as it has them.
-            let files: Vec<Bytes> = self.request(keys, Route::Parts, encode(&batch).into()).await?;
+            let files: Vec<Bytes> = self.ask(keys, Route::Parts, &encode(&batch)).await?;
             if files.is_empty() {
                 return Err(SavingError::Damaged);
             }
@@ -163,7 +202,8 @@ impl<C: Connection> Session<C> {
         if head.inventory.all().count() > FILES_MAX || save.contents.values().any(|it| it.len() > Section::BYTES_MAX) {
             return Err(SavingError::RoomFull);
         }
-        let mut parts = Vec::new();
+        let blob_bytes = bytes_of_blobs(&unsent);
+        let mut parts = self.first_batch(keys, &unsent);
         loop {
             let order = Order::Save {
                 pass: save.label.pass,
@@ -172,8 +212,12 @@ impl<C: Connection> Session<C> {
                 replaces: save.replaces.clone(),
                 purges: save.label.world.is_none(),
             };
-            let Receipt { missing, heads } = self.order(keys, &order).await?;
+            self.stored_parts.clear();
+            let (Receipt { missing, heads }, summary) = self.order(keys, &order).await?;
             unsent.retain(|part| missing.contains(&part.id));
+            if let Some(percent) = (100 * (blob_bytes - bytes_of_blobs(&unsent))).checked_div(blob_bytes) {
+                self.worker.report(Report::Progress(percent as u8));
+            }
             parts = take_batch(keys, &mut unsent);
             if parts.is_empty() {
                 if !heads.contains(&head.id) || !missing.is_disjoint(&head.inventory.needed) {
@@ -181,24 +225,59 @@ impl<C: Connection> Session<C> {
                 }
                 let is_missing = |blob: &BlobKey| keys.blob_ids(*blob).any(|id| missing.contains(&id));
                 let missing_blobs = save.blobs.iter().copied().filter(is_missing).collect();
-                return Ok(Answer::Saved { head: Arc::new(head), heads, missing_blobs });
+                let head = Arc::new(head);
+                self.stored_parts = head.inventory.all().filter(|id| !missing.contains(id)).collect();
+                self.heads_of(keys).retain(&heads);
+                self.heads_of(keys).add(head.clone());
+                return Ok(Answer::Saved { head, heads, missing_blobs, summary });
             }
         }
     }
 
-    async fn order(&mut self, keys: &Keys, order: &Order) -> Result<Receipt, SavingError> {
-        self.request(keys, Route::Order, keys.sign(Kind::Order, FileId::default(), &encode(order))).await
+    /// Returns new parts of the state. Sending them with the first offer saves the host a listing.
+    fn first_batch(&self, keys: &Keys, parts: &[Part]) -> Vec<Bytes> {
+        let is_new = |part: &&Part| part.kind == Kind::State && !self.stored_parts.contains(&part.id);
+        let mut new_parts: Vec<Part> = parts.iter().filter(is_new).cloned().collect();
+        if self.stored_parts.is_empty() { Vec::new() } else { take_batch(keys, &mut new_parts) }
     }
 
-    async fn request<T: DeserializeOwned>(&mut self, keys: &Keys, route: Route, body: Bytes) -> Result<T, SavingError> {
+    async fn order(&mut self, keys: &Keys, order: &Order) -> Result<(Receipt, Summary), SavingError> {
+        for _ in 0..ORDER_ATTEMPTS_MAX {
+            let signed = keys.sign(Kind::Order, self.ticket, &encode(order));
+            if let Some(answer) = self.request(keys, Route::Order, &signed).await? {
+                return Ok(answer);
+            }
+        }
+        Err(SavingError::Busy)
+    }
+
+    /// Sends a request that needs no ticket.
+    async fn ask<T: DeserializeOwned>(&mut self, keys: &Keys, route: Route, body: &[u8]) -> Result<T, SavingError> {
+        self.request(keys, route, body).await?.ok_or(SavingError::Damaged)
+    }
+
+    /// Returns `None` if the ticket was stale.
+    async fn request<T: DeserializeOwned>(
+        &mut self,
+        keys: &Keys,
+        route: Route,
+        body: &[u8],
+    ) -> Result<Option<T>, SavingError> {
         if self.worker.reports.is_closed() {
             return Err(SavingError::Unreachable);
         }
-        let answer = self.connection.request(keys, route, body).await?;
-        decode(answer.strip_prefix(GREETING).ok_or(SavingError::NotOffered)?)
+        let answer = self.connection.request(keys, route, [GREETING, body].concat().into()).await?;
+        let Response { ticket, outcome } = decode(answer.strip_prefix(GREETING).ok_or(SavingError::Intercepted)?)?;
+        self.ticket = ticket;
+        match outcome {
+            Outcome::Done(value) => Ok(Some(value)),
+            Outcome::Refused(error) => Err(error),
+            Outcome::StaleTicket => Ok(None),
+        }
     }
 }
 
+#[derive(Clone)]
 struct Part {
     kind: Kind,
     id: FileId,
@@ -220,14 +299,8 @@ fn take_batch(keys: &Keys, unsent: &mut Vec<Part>) -> Vec<Bytes> {
     files
 }
 
-fn add_to(listing: &mut Listing, keys: &Keys, file: Bytes) -> Result<(), SavingError> {
-    let record = verify(keys.name, file)?;
-    match record.kind {
-        Kind::Head => listing.heads.push(Arc::new(Head::open(keys, record)?)),
-        Kind::Forward => listing.forwards.push(decode(&keys.open(record.body())?)?),
-        _ => return Err(SavingError::Damaged),
-    }
-    Ok(())
+fn bytes_of_blobs(parts: &[Part]) -> u64 {
+    parts.iter().filter(|part| part.kind == Kind::Blob).map(|part| part.plain.len() as u64).sum()
 }
 
 /// A head can list one part many times, so the size is checked again.

@@ -200,6 +200,10 @@ impl Signaling {
     ///
     /// A refused client receives the reason in a close frame, because browser scripts see no other response.
     pub async fn answer(&self, peer: SocketAddr, request: Request) -> Response {
+        if !is_websocket(&request) && request.uri().path().contains("/saves/") {
+            // An empty answer tells a saved room that this server doesn't save. After any other, the room would keep asking.
+            return [(header::ACCESS_CONTROL_ALLOW_ORIGIN, "*")].into_response();
+        }
         if !is_websocket(&request) {
             return Html(self.page).into_response();
         }

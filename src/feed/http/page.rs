@@ -7,6 +7,9 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{AbortController, ReadableStreamDefaultReader, RequestInit, Response};
 
+/// A browser allows 64 KiB for all of a page's requests that outlive it, and a page may have two rooms.
+const KEEPALIVE_BYTES_MAX: usize = 32 * 1024;
+
 pub(crate) struct Client {
     url: String,
 }
@@ -35,6 +38,10 @@ impl Client {
         }
         if let Some(body) = &body {
             options.set_method("POST");
+            // A page that closes can still finish a small save.
+            if path == "order" && body.len() <= KEEPALIVE_BYTES_MAX {
+                Reflect::set(&options, &"keepalive".into(), &true.into()).map_err(unreachable)?;
+            }
             options.set_body(&Uint8Array::from(&body[..]));
         }
         let window = web_sys::window().ok_or(FeedError::Unreachable)?;

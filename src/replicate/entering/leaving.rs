@@ -44,7 +44,7 @@ pub(in crate::replicate) fn clear(world: &mut World, room: Entity) {
         entity.remove::<(SharedState, SharedEntities, Archive, Voter, Learner, Leader)>();
         entity.remove::<(Predictions, Building, Recorder, Playback, Behind)>();
         #[cfg(feature = "webrtc")]
-        entity.remove::<(crate::feed::Audience, crate::saved::SaveStatus)>();
+        entity.remove::<(crate::feed::Audience, crate::saved::SaveStatus, crate::saved::SaveProgress)>();
     }
     world.flush();
     with(world, room, |tail: &mut LogTail| *tail = LogTail::default());

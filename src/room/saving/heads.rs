@@ -11,7 +11,7 @@ use crate::{
         RoomSave,
         branches::{former::Former, worlds::FormerWorld},
     },
-    saved::{Contents, FileId, Head, Job, Keys, Section, Task},
+    saved::{Contents, FileId, Head, Job, Keys, Label, Section, Task},
     wire::Tally,
 };
 use bytes::Bytes;
@@ -40,6 +40,8 @@ pub(super) enum Fate {
     Merging(u32),
     /// What fits of it has been here since this entry, and a copy has the rest.
     Copied(LogIndex),
+    /// It has work that this viewer's world lacks. Only an editor can merge it.
+    Apart,
     Damaged,
 }
 
@@ -72,6 +74,17 @@ impl Saving<'_, '_, '_> {
         })
     }
 
+    /// Returns whether this node's world has all of a head's work in the same order. Only a download tells that about other heads.
+    pub(super) fn includes(&self, head: &Head) -> bool {
+        self.continues(head) || self.own_labels().any(|own| own.has_same_work_as(&head.label))
+    }
+
+    /// Returns the labels of the saved worlds that are earlier states of this node's.
+    pub(super) fn own_labels(&self) -> impl Iterator<Item = Label> {
+        let continued = self.saver.names.present.listing.heads.iter().filter(|head| self.continues(head));
+        self.saver.uploads.saved.into_iter().chain(continued.map(|head| head.label))
+    }
+
     pub(super) fn judge_heads(&mut self) {
         let mut fates = BTreeMap::new();
         let commit = self.node().commit();
@@ -82,6 +95,7 @@ impl Saving<'_, '_, '_> {
                 None if self.leads() && self.continues(head) => {
                     Fate::Included(head.label.world.unwrap_or_default().last.index)
                 }
+                None if self.leads() && self.includes(head) => Fate::Included(self.saved_until().unwrap_or(commit)),
                 Some(Fate::Merging(number)) if branches.shelf.record().copies.contains(&number) => {
                     new_copies.push(number);
                     Fate::Copied(commit)
@@ -112,7 +126,7 @@ impl Saving<'_, '_, '_> {
                 since <= end && (is_safe || has_to_go)
             }
             Some(Fate::Damaged) => has_to_go,
-            Some(Fate::Merging(_)) | None => false,
+            Some(Fate::Merging(_) | Fate::Apart) | None => false,
         }
     }
 
@@ -152,18 +166,18 @@ impl Saving<'_, '_, '_> {
     }
 
     pub(super) fn load_worse_head(&self) -> Option<Job> {
-        let (name, head) = self.worse_head().filter(|_| self.may_merge())?;
+        let (name, head) = self.worse_head().filter(|_| self.may_merge() || self.room.branches.is_reading)?;
         self.load(name, head, Section::ALL)
     }
 
-    /// Returns a head whose work this leader may lack. Until a former name is locked, a removed member can write under it.
+    /// Returns a head whose work this node may lack, and which it doesn't go on from.
     pub(super) fn worse_head(&self) -> Option<(&Name, &Arc<Head>)> {
         let names = &self.saver.names;
-        let gives_way = |head: &&Arc<Head>| !self.is_better(head) || self.needs_other_heads();
-        let present = names.present.listing.heads.iter().filter(gives_way).map(|head| (&names.present, head));
-        let locked = names.former.iter().filter(|name| name.listing.is_locked);
-        let former = locked.flat_map(|name| name.listing.heads.iter().map(move |head| (name, head)));
-        present.chain(former).find(|(_, head)| self.fate(head).is_none())
+        let gives_way = |name: &Name, head: &Head| {
+            name.keys.name != names.present.keys.name || !self.is_better(head) || self.needs_other_heads()
+        };
+        let mut heads = names.trusted().flat_map(|name| name.listing.heads.iter().map(move |head| (name, head)));
+        heads.find(|(name, head)| self.fate(head).is_none() && !self.includes(head) && gives_way(name, head))
     }
 
     /// One world is merged at a time, unless it depends on another.
@@ -186,10 +200,21 @@ impl Saving<'_, '_, '_> {
             self.saver.heads.without_news.insert(head.id);
         } else if let Some(world) = decode(&job.keys, head, contents) {
             let journal = sections.contains(&Section::Journal).then_some(journal);
-            self.saver.heads.loaded = Some(Loaded { head: head.clone(), world, journal });
+            if journal.is_some() && self.is_viewer() {
+                let fate = if self.lacks_work_of(&world) { Fate::Apart } else { Fate::Included(LogIndex(0)) };
+                self.saver.heads.fates.insert(head.id, fate);
+            } else {
+                self.saver.heads.loaded = Some(Loaded { head: head.clone(), world, journal });
+            }
         } else {
             self.give_up_on(head, sections);
         }
+    }
+
+    fn lacks_work_of(&self, world: &SavedWorld) -> bool {
+        let own = self.node().ledger().map(Ledger::ids).unwrap_or_default();
+        let other = world.end().ledger().map(Ledger::ids).unwrap_or_default();
+        other.without(&own).ranges().any(|range| range.first.is_lasting() || range.first.run() == 0)
     }
 
     pub(super) fn give_up_on(&mut self, head: &Head, sections: &[Section]) {

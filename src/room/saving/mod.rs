@@ -1,12 +1,14 @@
 //! Saves the room at its host, and takes up the worlds that others have saved there. `docs/design/saved-rooms.md` explains how.
 
 mod blobs;
+mod failure;
 mod heads;
 mod names;
 mod opening;
 mod setting;
 mod status;
 mod uploading;
+mod watching;
 mod world;
 
 pub(crate) use setting::{SavingOptions, SavingRequest};
@@ -15,17 +17,12 @@ use super::branches::{Branches, Branching, BranchingItem};
 use crate::{
     raft::{Moment, Node, Role, Term},
     room::systems::Clock,
-    saved::{Answer, Client, Job, SavingError, Section, Task},
+    saved::{Answer, Client, Job, Section},
     wire::Invitation,
 };
 use bevy_ecs::prelude::*;
 use std::time::Duration;
 
-/// The pause after a failure. It doubles with each further one.
-const RETRY_PAUSE_MIN: Duration = Duration::from_millis(500);
-const RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
-/// The same for servers that have never answered. A page can't tell those that don't save from those that are down.
-const UNKNOWN_PAUSE_MAX: Duration = Duration::from_secs(3_600);
 /// How often a node looks for something to do, unless a job ends.
 const REVIEW_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -41,26 +38,12 @@ pub struct Saver {
     uploads: uploading::Uploads,
     blobs: blobs::Downloads,
     status: status::Status,
-    failure: Option<Failure>,
+    failure: Option<failure::Failure>,
+    /// When the running job has begun.
+    job_began: Moment,
     /// The term in which this node leads.
     led: Option<Term>,
     next_review: Moment,
-}
-
-/// Why the present name can't be listed, loaded or saved.
-#[derive(Clone, Copy)]
-struct Failure {
-    error: SavingError,
-    pause: Duration,
-    retry_at: Moment,
-}
-
-impl Failure {
-    /// Returns whether the host only refuses to store more. It can still be read then.
-    fn is_refusal(self) -> bool {
-        use SavingError::{DailyLimit, HostFull, NeedsToken, RoomFull};
-        matches!(self.error, DailyLimit | HostFull | NeedsToken | RoomFull)
-    }
 }
 
 impl Saver {
@@ -85,6 +68,7 @@ impl Saver {
             blobs: blobs::Downloads::default(),
             status: status::Status::default(),
             failure: None,
+            job_began: now,
             led: None,
             next_review: now,
         })
@@ -138,7 +122,11 @@ impl Saving<'_, '_, '_> {
         if self.is_active() {
             clock.wake_at(self.saver.next_review);
         }
-        self.saver.failure.iter().filter(|it| it.retry_at > self.now).for_each(|it| clock.wake_at(it.retry_at));
+        let retry_at = self.saver.failure.map(|it| it.retry_at);
+        let moments = [retry_at, self.next_watch().map(|(at, _)| at), self.next_notice(), self.status_expires_at()];
+        for moment in moments.into_iter().flatten().filter(|moment| *moment > self.now) {
+            clock.wake_at(moment.max(self.saver.next_review));
+        }
     }
 
     fn review(&mut self, clock: &Clock) {
@@ -146,6 +134,7 @@ impl Saving<'_, '_, '_> {
         self.follow_forward();
         self.judge_heads();
         self.use_loaded();
+        self.repair_loss();
         if self.room.branches.replacement.is_some() {
             return;
         }
@@ -153,6 +142,7 @@ impl Saving<'_, '_, '_> {
         let is_free = self.saver.client.running().is_none();
         if let Some(job) = is_free.then(|| self.next_job()).flatten() {
             self.saver.client.begin(job, &clock.waker);
+            self.saver.job_began = self.now;
         }
         if self.store_notes() || has_opened {
             clock.waker.wake_by_ref();
@@ -163,17 +153,21 @@ impl Saving<'_, '_, '_> {
 
     /// Returns the most urgent job.
     fn next_job(&mut self) -> Option<Job> {
-        if let Some(failure) = self.saver.failure.filter(|it| self.now < it.retry_at) {
-            return self.load_blob().filter(|_| failure.is_refusal());
-        }
-        if let Some(job) = self.list_or_lock() {
-            return Some(job);
-        }
-        if self.is_shut_out() {
+        let pause = self.saver.failure.filter(|it| self.now < it.retry_at);
+        if pause.is_some_and(|it| !it.allows_reading()) {
             return None;
+        }
+        let may_write = pause.is_none();
+        // Until the lock, a removed member can still write.
+        let urgent = self.lock_former_name().filter(|_| may_write).or_else(|| self.list());
+        if urgent.is_some() || self.is_shut_out() {
+            return urgent;
         }
         if let Some(head) = self.better_head() {
             return self.load(&self.saver.names.present, &head, Section::OF_WORLD);
+        }
+        if !may_write {
+            return self.load_worse_head().or_else(|| self.load_blob());
         }
         self.load_journal()
             .or_else(|| self.save())
@@ -184,52 +178,16 @@ impl Saving<'_, '_, '_> {
     }
 
     fn receive(&mut self, job: &Job, answer: Answer) {
-        // Listing also works at a host that refuses to save.
-        let is_passing = |it: &Failure| matches!(it.error, SavingError::Unreachable | SavingError::Certificate);
-        let is_only_reading = !self.is_saver();
-        self.saver.failure.take_if(|it| is_passing(it) || is_only_reading || matches!(answer, Answer::Saved { .. }));
+        self.succeed(job);
         match answer {
-            Answer::Listed(listing) => self.receive_listing(&job.keys, listing),
+            Answer::Listed(listing) => self.receive_listing(&job.keys, Some(listing)),
+            Answer::Unchanged => self.receive_listing(&job.keys, None),
             Answer::Loaded(contents) => self.receive_contents(job, &contents),
             Answer::Blob(content) => self.receive_blob(&job.keys, &content),
-            Answer::Saved { head, heads, missing_blobs } => self.receive_receipt(head, &heads, missing_blobs),
-            Answer::Done => self.saver.names.finish(job),
-        }
-    }
-
-    fn fail(&mut self, job: &Job, error: SavingError) {
-        use SavingError::{DailyLimit, Damaged, HostFull, NeedsToken, NotOffered, Outdated, Renewed, RoomFull};
-        let is_former = job.keys.name != self.saver.names.present.keys.name;
-        match (&job.task, error) {
-            (Task::Load { head, sections, .. }, Damaged) => return self.give_up_on(head, sections),
-            (Task::LoadBlob(blob), Damaged) => return self.saver.blobs.give_up_on(&job.keys, *blob),
-            (Task::Save(save), DailyLimit | HostFull | RoomFull) if !save.uploads.is_empty() => {
-                return self.saver.uploads.postpone_blobs(self.now, error);
+            Answer::Saved { head, heads, missing_blobs, summary } => {
+                self.receive_receipt(head, &heads, missing_blobs, summary);
             }
-            // A removed member can make a former name refuse everything. That mustn't stop saving.
-            (_, DailyLimit | Damaged | HostFull | NeedsToken | Outdated | Renewed | RoomFull) if is_former => {
-                tracing::debug!("a request for a former link's files has failed: {error}");
-                return self.saver.names.finish(job);
-            }
-            (_, Renewed) => self.saver.names.present.is_stale = true,
-            (_, NeedsToken) => self.saver.setting.pass = None,
-            _ => {}
-        }
-        let was_offered = &mut self.saver.setting.notes.was_offered;
-        *was_offered |= error == Outdated;
-        if *was_offered && self.saver.failure.is_none_or(|it| it.error != error) {
-            tracing::warn!("the room isn't saved at its host: {error}");
-        }
-        let pause_max = if *was_offered { RETRY_PAUSE_MAX } else { UNKNOWN_PAUSE_MAX };
-        let pause = self.saver.failure.map_or(RETRY_PAUSE_MIN, |it| (2 * it.pause).min(pause_max));
-        let is_final = error == NotOffered && !*was_offered;
-        self.saver.failure =
-            Some(Failure { error, pause, retry_at: if is_final { Moment::NEVER } else { self.now + pause } });
-        if !*was_offered {
-            self.saver.client.stop();
-        }
-        if is_final {
-            self.saver.setting.note_no_offer();
+            Answer::Done => self.saver.names.finish(job, self.now),
         }
     }
 

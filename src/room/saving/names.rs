@@ -2,13 +2,14 @@
 
 use super::Saving;
 use crate::{
+    raft::Moment,
     room::Update,
     saved::{Forward, Job, Keys, Listing, Switch, Task},
     wire::Invitation,
 };
 use std::sync::Arc;
 
-/// The number of former names that a node looks after.
+/// The number of former names that a node looks after. It never forgets a younger one, because a restored backup can undo its lock.
 const FORMER_MAX: usize = 16;
 
 pub(super) struct Names {
@@ -22,8 +23,13 @@ pub(super) struct Name {
     pub keys: Arc<Keys>,
     pub listing: Listing,
     pub is_stale: bool,
-    /// Whether this process has sent its forward.
-    has_forwarded: bool,
+    /// When the request began that has last confirmed the listing.
+    pub checked_at: Moment,
+    /// Whether the listing has an owner's forward that leads to one of this node's names.
+    has_owners_forward: bool,
+    /// Whether this node has asked for these since the listing last changed. The host may have refused.
+    has_tried_lock: bool,
+    has_tried_clear: bool,
 }
 
 impl Name {
@@ -32,7 +38,10 @@ impl Name {
             keys: Arc::new(Keys::new(invitation)),
             listing: Listing::default(),
             is_stale: true,
-            has_forwarded: false,
+            checked_at: Moment::ZERO,
+            has_owners_forward: false,
+            has_tried_lock: false,
+            has_tried_clear: false,
         }
     }
 
@@ -53,18 +62,26 @@ impl Names {
         [&self.present].into_iter().chain(&self.former)
     }
 
+    /// Returns the names whose heads count. Until a former name is locked, a removed member can write under it.
+    pub fn trusted(&self) -> impl Iterator<Item = &Name> {
+        [&self.present].into_iter().chain(self.former.iter().filter(|name| name.listing.is_locked))
+    }
+
+    pub fn find(&mut self, keys: &Keys) -> Option<&mut Name> {
+        [&mut self.present].into_iter().chain(&mut self.former).find(|name| name.keys.name == keys.name)
+    }
+
+    pub fn doubt_former_names(&mut self) {
+        self.former.iter_mut().for_each(|name| name.is_stale = true);
+    }
+
     /// Notes that a job under a former name is done, or was refused.
-    pub fn finish(&mut self, job: &Job) {
-        let Some(position) = self.former.iter().position(|name| name.keys.name == job.keys.name) else { return };
-        let name = &mut self.former[position];
-        match job.task {
-            Task::Forward { .. } => {
-                name.has_forwarded = true;
-                name.is_stale = true;
-            }
-            Task::Clear { .. } => _ = self.former.remove(position),
-            _ => name.is_stale = false,
-        }
+    pub fn finish(&mut self, job: &Job, now: Moment) {
+        let Some(name) = self.find(&job.keys) else { return };
+        name.has_tried_lock |= matches!(job.task, Task::Lock { .. } | Task::List { .. });
+        name.has_tried_clear |= matches!(job.task, Task::Clear { .. });
+        name.is_stale = job.task.is_write();
+        name.checked_at = now;
     }
 }
 
@@ -83,23 +100,21 @@ impl Saving<'_, '_, '_> {
         }
     }
 
-    pub(super) fn receive_listing(&mut self, keys: &Keys, listing: Listing) {
-        let saver = &mut *self.saver;
-        saver.setting.notes.was_offered = true;
-        saver.blobs.try_again_except(&[]);
-        let name = if keys.name == saver.names.present.keys.name {
-            // A removed member can't turn saving off from a former name.
-            for head in listing.heads.iter().filter(|_| !listing.is_locked) {
-                saver.setting.learn(head.label.switch, head.label.pass);
-            }
-            Some(&mut saver.names.present)
-        } else {
-            saver.names.former.iter_mut().find(|name| name.keys.name == keys.name)
+    /// Keeps an owner's forward, so that any member can put it back after a restored backup has lost it.
+    pub(super) fn review_former_listing(&mut self, keys: &Keys) {
+        let names = &self.saver.names;
+        let leads_here = |forward: &&Forward| {
+            let next = forward.open(&self.room.branches.key, keys, self.node().membership());
+            next.is_some_and(|next| names.all().any(|name| name.keys.invitation.keys() == next.keys()))
         };
-        if let Some(name) = name {
-            name.listing = listing;
-            name.is_stale = false;
-        }
+        let listed = names.former.iter().filter(|name| name.keys.name == keys.name);
+        let forward = listed.flat_map(|name| &name.listing.forwards).find(leads_here).cloned();
+        let saver = &mut *self.saver;
+        let Some(name) = saver.names.find(keys) else { return };
+        name.has_owners_forward = forward.is_some();
+        name.has_tried_lock = false;
+        name.has_tried_clear = false;
+        saver.setting.notes.forwards.extend(forward.map(|forward| (keys.name.0, forward)));
     }
 
     /// Takes the new invitation that an owner has left for this member.
@@ -125,30 +140,48 @@ impl Saving<'_, '_, '_> {
         self.node().committed_membership().1.invitations.editor == self.saver.names.present.keys.name.0
     }
 
-    pub(super) fn list_or_lock(&self) -> Option<Job> {
+    /// Every editor who knows of a renewal locks the former name, because the owner may be away.
+    pub(super) fn lock_former_name(&self) -> Option<Job> {
         let names = &self.saver.names;
-        // Until the lock, a removed member can still write.
-        let Some(name) = names.former.iter().find(|name| self.owes_forward(name)) else {
-            return Some(names.all().find(|name| name.is_stale)?.job(Task::List));
+        let name = names.former.iter().find(|name| self.owes_lock(name) && !name.is_stale)?;
+        let forward = if self.may_write_forward() {
+            let (_, membership) = self.node().committed_membership();
+            Some(Forward::new(&self.room.branches.key, &name.keys, &names.present.keys.invitation, membership))
+        } else {
+            self.lost_forward(name).cloned()
         };
-        let (_, membership) = self.node().committed_membership();
-        let forward = Forward::new(&self.room.branches.key, &name.keys, &names.present.keys.invitation, membership);
-        Some(name.job(Task::Forward { forward, key: names.present.keys.key_to(&name.keys) }))
+        Some(name.job(Task::Lock { forward, key: names.present.keys.key_to(&name.keys) }))
     }
 
-    /// Members believe only an owner's forward. A leader's still locks the name if the owner has vanished.
-    pub(super) fn owes_forward(&self, name: &Name) -> bool {
-        let is_open = !name.is_stale && !name.listing.is_locked;
-        let is_needed = self.is_owner() || (self.leads() && is_open);
-        is_needed && !name.has_forwarded && self.switch() != Switch::default() && self.has_present_members()
+    /// A removal isn't saved until the former name is locked.
+    pub(super) fn owes_any_lock(&self) -> bool {
+        self.saver.names.former.iter().any(|name| self.owes_lock(name))
+    }
+
+    fn owes_lock(&self, name: &Name) -> bool {
+        let has_forward_to_give = self.may_write_forward() || self.lost_forward(name).is_some();
+        let is_needed = !name.listing.is_locked || (has_forward_to_give && !name.has_owners_forward);
+        is_needed && !name.has_tried_lock && self.switch() != Switch::default() && !self.is_viewer()
+    }
+
+    /// Members believe only an owner's forward.
+    fn may_write_forward(&self) -> bool {
+        self.is_owner() && self.has_present_members()
+    }
+
+    /// Returns an owner's forward that this node has kept, and that the host lacks.
+    fn lost_forward(&self, name: &Name) -> Option<&Forward> {
+        self.saver.setting.notes.forwards.get(&name.keys.name.0).filter(|kept| !name.listing.forwards.contains(kept))
     }
 
     /// Deletes the world under a former name, once the present one has all of it.
     pub(super) fn clear_former_name(&self) -> Option<Job> {
         let names = &self.saver.names;
-        // The oldest goes first, because any later invitation may have its key.
-        let name = names.former.iter().rfind(|name| name.listing.is_locked)?;
+        let has_world =
+            |name: &&Name| name.listing.is_locked && !name.listing.heads.is_empty() && !name.has_tried_clear;
+        let name = names.former.iter().rfind(has_world)?;
         let is_needless = name.listing.heads.iter().all(|head| self.is_replaceable(head, self.node().commit()));
+        // Any later invitation may have the lock's key.
         let keys = || names.all().map(|later| later.keys.key_to(&name.keys)).collect();
         (is_needless && self.is_saver() && self.has_uploaded_all()).then(|| name.job(Task::Clear { keys: keys() }))
     }

@@ -1,10 +1,13 @@
 //! Goes on from the host's world if nobody is there, or if that world has more to lose than this node's.
 
-use super::{Saving, heads::Loaded};
+use super::{
+    Saving,
+    heads::{Fate, Loaded},
+};
 use crate::{
-    raft::{Durable, Ledger, LogIndex, Moment, Permission},
+    raft::{Durable, Ledger, LogIndex, LogPosition, LogTime, Moment, Permission},
     room::branches::{Replacement, former::Former},
-    saved::{Head, Rank, Section, Task},
+    saved::{Head, Label, Rank, Section, Task},
     wire,
 };
 use std::{sync::Arc, time::Duration};
@@ -19,9 +22,8 @@ const SEARCH_AS_FIRST: Duration = Duration::from_secs(3);
 const SEARCH_MAX: Duration = Duration::from_secs(10);
 /// How long after a connection a leader has said where it is.
 const GREETING: Duration = Duration::from_millis(600);
-/// How often a node that has no world of its own to go on with looks at the host again.
-const LIST_INTERVAL: Duration = Duration::from_secs(15);
-/// The shortest time between two changes of a leader's world. Two groups that can't reach each other would keep swapping.
+/// The shortest time between two changes of a leader's world, if its players have worked since the first. Two groups that can't
+/// reach each other would keep swapping.
 const ADOPTION_INTERVAL: Duration = Duration::from_secs(30);
 
 pub(super) struct Opening {
@@ -31,20 +33,14 @@ pub(super) struct Opening {
     /// The number of connected peers, and when it last grew.
     peers: usize,
     connected_at: Moment,
-    next_listing: Moment,
+    /// When this leader may leave its world, if there is new work in it after this entry.
     next_adoption: Moment,
+    adopted_until: LogIndex,
 }
 
 impl Opening {
     pub fn new(now: Moment) -> Self {
-        Self {
-            started: now,
-            led_at: None,
-            peers: 0,
-            connected_at: now,
-            next_listing: now + LIST_INTERVAL,
-            next_adoption: now,
-        }
+        Self { started: now, led_at: None, peers: 0, connected_at: now, next_adoption: now, adopted_until: LogIndex(0) }
     }
 }
 
@@ -57,20 +53,38 @@ impl Saving<'_, '_, '_> {
             && (self.is_viewer() || !(can_go_on || is_moving || self.room.may_have_shown_more()))
     }
 
-    fn is_viewer(&self) -> bool {
+    pub(super) fn is_viewer(&self) -> bool {
         !self.saver.names.present.keys.invitation.permission().may_edit()
     }
 
-    /// Of two worlds with the same work, a leader keeps its own, and a node that opens takes the later one.
     pub(super) fn is_better(&self, head: &Head) -> bool {
-        let Some(world) = head.label.world.filter(|_| self.fate(head).is_none() && !self.continues(head)) else {
-            return false;
-        };
+        self.fate(head).is_none() && self.outranks_own(head)
+    }
+
+    /// Of two worlds with the same rank, a node that opens takes the later one. So does a leader, once it has saved its own.
+    pub(super) fn outranks_own(&self, head: &Head) -> bool {
+        let Some(world) = head.label.world.filter(|_| !self.continues(head)) else { return false };
         let node = self.node();
         let own = self.comparable(Rank::of(node.committed_membership().1, node.ledger()));
         let other = self.comparable(world.rank);
         let time = node.entry(node.last()).map(|it| it.time).or(node.snapshot().map(|it| it.time));
-        other > own || (other == own && !self.leads() && Some(world.time) > time)
+        let wins_tie = || if self.leads() { self.displaces_saved(head) } else { Some(world.time) > time };
+        other > own || (other == own && wins_tie())
+    }
+
+    /// Returns whether a newcomer would get this head instead of the leader's, and see the same work in another order.
+    fn displaces_saved(&self, head: &Head) -> bool {
+        let uploads = &self.saver.uploads;
+        let rank_of = |label: &Label| label.world.map(|it| it.rank);
+        let Some(saved) = uploads.saved.filter(|saved| rank_of(saved) == rank_of(&head.label)) else { return false };
+        let listed = self.saver.names.present.listing.heads.iter().map(|it| it.label);
+        let own = listed.filter(|label| label.has_same_work_as(&saved)).map(|label| self.order(&label)).max();
+        !self.includes(head) && Some(self.order(&head.label)) > own
+    }
+
+    /// A node that opens takes the head for which this is highest.
+    fn order(&self, label: &Label) -> Option<(wire::Rank, LogTime, LogPosition)> {
+        label.world.map(|it| (self.comparable(it.rank), it.time, it.last))
     }
 
     /// Returns the rank that a world would have as a branch, without its players.
@@ -81,15 +95,15 @@ impl Saving<'_, '_, '_> {
 
     /// Returns the head that this node should go on from.
     pub(super) fn better_head(&self) -> Option<Arc<Head>> {
+        let opening = &self.saver.opening;
         let may_change = (self.is_saver() || self.needs_other_heads())
-            && self.now >= self.saver.opening.next_adoption
+            && (self.now >= opening.next_adoption || self.saver.uploads.worked_at <= opening.adopted_until)
             && !self.room.branches.carrier.is_carrying();
         if !(may_change || self.is_opening()) || self.is_shut_out() || self.room.shutdown.asked_at.is_some() {
             return None;
         }
         let heads = self.saver.names.present.listing.heads.iter();
-        let order = |head: &&Arc<Head>| head.label.world.map(|it| (self.comparable(it.rank), it.time, it.last));
-        heads.filter(|head| self.is_better(head)).max_by_key(order).cloned()
+        heads.filter(|head| self.is_better(head)).max_by_key(|head| self.order(&head.label)).cloned()
     }
 
     /// Keeps the node from founding a branch while the host may have a better world, or a friend may be about to lead. Returns
@@ -107,11 +121,6 @@ impl Saving<'_, '_, '_> {
             && matches!(self.saver.client.running(), Some(Task::Load { sections, .. }) if *sections == Section::OF_WORLD)
         {
             self.saver.client.stop();
-        }
-        let is_waiting = (self.is_opening() && !has_better) || self.lacks_new_link();
-        if is_waiting && self.now >= self.saver.opening.next_listing {
-            self.saver.opening.next_listing = self.now + LIST_INTERVAL;
-            self.saver.names.present.is_stale = true;
         }
         let present = &self.saver.names.present;
         let is_unknown = present.is_stale
@@ -162,7 +171,7 @@ impl Saving<'_, '_, '_> {
     }
 
     /// Returns whether a node may take the host's world. A live leader comes first.
-    fn has_searched(&self) -> bool {
+    pub(super) fn has_searched(&self) -> bool {
         let is_connecting = self.is_connecting();
         let opening = &self.saver.opening;
         let since = opening.led_at.unwrap_or(opening.started);
@@ -211,6 +220,9 @@ impl Saving<'_, '_, '_> {
         if self.leads() {
             self.saver.opening.next_adoption = self.now + ADOPTION_INTERVAL;
         }
+        self.saver.opening.adopted_until = end.index;
+        self.saver.uploads.worked_at = LogIndex(0);
+        self.saver.heads.fates.retain(|_, fate| *fate != Fate::Apart);
         true
     }
 }

@@ -4,11 +4,11 @@ use super::{Saver, Saving, status::Coverage};
 use crate::{
     raft::{Moment, Node, Term},
     room::branches::Shelf,
-    saved::{Launcher, Pass, Switch},
+    saved::{Forward, Launcher, Pass, Switch},
     wire::{self, FormerRoom, Invitation, Notice, WHISPER_BYTES_MAX},
 };
 use serde::{Deserialize, Serialize};
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 /// How often a notice is repeated, because it may be lost.
 const NOTICE_INTERVAL: Duration = Duration::from_secs(1);
@@ -36,8 +36,23 @@ pub(super) struct Notes {
     /// The last time that saving was off and the host had no world.
     pub emptied_at: Switch,
     token: Option<String>,
-    /// Those under whose names the host may have a world, the latest first.
+    /// Those under whose names the host may have a world or a lock, the latest first.
     pub invitations: Vec<Invitation>,
+    /// An owner's forward for each former name. They follow the other notes, and a store may end before them.
+    #[serde(skip)]
+    pub forwards: BTreeMap<[u8; 32], Forward>,
+}
+
+impl Notes {
+    fn encode(&self) -> Vec<u8> {
+        wire::encode(&(self, &self.forwards)).expect("numbers and text always encode")
+    }
+
+    fn decode(bytes: &[u8]) -> Option<Self> {
+        let (notes, rest): (Self, _) = wire::decode_front(bytes)?;
+        let forwards = if rest.is_empty() { BTreeMap::new() } else { wire::decode_prefix(rest)? };
+        Some(Self { forwards, ..notes })
+    }
 }
 
 /// What a leader tells its followers. They answer if they know better.
@@ -48,6 +63,8 @@ struct Word {
     pass: Option<Pass>,
     epoch: u32,
     coverage: Option<Coverage>,
+    /// Whether a follower is about to go, and its work isn't saved yet.
+    is_urgent: bool,
 }
 
 pub(super) struct Setting {
@@ -56,6 +73,8 @@ pub(super) struct Setting {
     includes_old_rooms: bool,
     /// The pass for the present name, from a peer or a head.
     pub pass: Option<Pass>,
+    /// Whether the page has been hidden since the last step.
+    pub is_page_hidden: bool,
     said: Word,
     leaders_word: Word,
     next_notice: Moment,
@@ -63,7 +82,7 @@ pub(super) struct Setting {
 
 impl Setting {
     pub fn open(options: &SavingOptions, node: &Node, shelf: &Shelf) -> Option<Self> {
-        let stored: Notes = shelf.saving().map_or(Some(Notes::default()), |bytes| wire::decode_prefix(bytes))?;
+        let stored: Notes = shelf.saving().map_or(Some(Notes::default()), |bytes| Notes::decode(bytes))?;
         // A room leaves its first term as soon as it runs. One of the first release returns to it when it is upgraded.
         let is_upgraded = node.snapshot().is_some_and(|snapshot| FormerRoom::open(&snapshot.state).is_some());
         let is_new = node.term() == Term(1) && node.is_sole_voter() && !is_upgraded;
@@ -74,6 +93,7 @@ impl Setting {
             stored,
             includes_old_rooms: options.includes_old_rooms,
             pass: None,
+            is_page_hidden: false,
             said: Word::default(),
             leaders_word: Word::default(),
             next_notice: Moment::ZERO,
@@ -94,6 +114,12 @@ impl Setting {
 }
 
 impl Saver {
+    #[cfg(target_arch = "wasm32")]
+    pub fn note_hidden_page(&mut self) {
+        self.setting.is_page_hidden = true;
+        self.next_review = Moment::ZERO;
+    }
+
     pub fn handle(&mut self, request: SavingRequest) {
         let notes = &mut self.setting.notes;
         match request {
@@ -120,7 +146,7 @@ impl Saving<'_, '_, '_> {
         if !self.switch().is_on() && self.has_uploaded_all() {
             self.saver.setting.notes.emptied_at = self.switch();
         }
-        let setting = &mut self.saver.setting;
+        let Saver { setting, names, .. } = &mut *self.saver;
         // The store of a room that was never saved stays as it is.
         if setting.notes.switch.max(setting.stored.switch) == Switch::default() {
             return false;
@@ -129,14 +155,12 @@ impl Saving<'_, '_, '_> {
             // Only members get the next invitation, and a friend may stay away for weeks.
             self.room.node.0.set_session_idle(Duration::MAX);
         }
-        setting.notes.invitations = self.saver.names.all().map(|name| name.keys.invitation.clone()).collect();
+        setting.notes.invitations = names.all().map(|name| name.keys.invitation.clone()).collect();
+        setting.notes.forwards.retain(|name, _| names.former.iter().any(|former| former.keys.name.0 == *name));
         let has_changed = setting.notes != setting.stored;
         if has_changed {
             setting.stored = setting.notes.clone();
-            self.room
-                .branches
-                .shelf
-                .set_saving(wire::encode(&setting.notes).expect("numbers and text always encode").into());
+            self.room.branches.shelf.set_saving(setting.notes.encode().into());
         }
         has_changed
     }
@@ -151,14 +175,21 @@ impl Saving<'_, '_, '_> {
             }
             let has_same_name = word.epoch == self.saver.names.present.keys.invitation.epoch;
             self.saver.setting.learn(word.switch, word.pass.filter(|_| has_same_name));
+            self.saver.uploads.is_urgent |= word.is_urgent && self.leads();
             if self.node().leader() == Some(*from) {
                 // A follower's listing is from its start.
                 let has_deleted = !self.switch().is_on() && word.coverage.is_some_and(|it| it.until.is_some());
                 self.saver.names.present.is_stale |= has_deleted && !self.has_uploaded_all();
                 self.saver.setting.leaders_word = word;
-                self.saver.status.hear_leader(word.coverage);
+                self.saver.status.hear_leader(self.now, word.coverage);
             }
         }
+    }
+
+    /// Returns when a leader repeats its word.
+    pub(super) fn next_notice(&self) -> Option<Moment> {
+        let has_peers = self.leads() && self.room.sessions.lock().linked().next().is_some();
+        has_peers.then_some(self.saver.setting.next_notice)
     }
 
     pub(super) fn tell_peers(&mut self) {
@@ -170,7 +201,8 @@ impl Saving<'_, '_, '_> {
             return;
         }
         let coverage = self.leads().then(|| self.own_coverage());
-        let word = Word { switch: self.switch(), pass: self.pass(), epoch: invitation.epoch, coverage };
+        let is_urgent = self.room.shutdown.is_uploading;
+        let word = Word { switch: self.switch(), pass: self.pass(), epoch: invitation.epoch, coverage, is_urgent };
         let setting = &mut self.saver.setting;
         if std::mem::replace(&mut setting.said, word) == word && self.now < setting.next_notice {
             return;
@@ -180,7 +212,8 @@ impl Saving<'_, '_, '_> {
         let knows_better = word.switch > leaders.switch || (word.pass.is_some() && leaders.pass.is_none());
         let payload = Notice::Saving(wire::encode(&word).expect("numbers always encode").into()).payload();
         let mut sessions = self.room.sessions.lock();
-        let is_receiver = |peer: &_| self.leads() || (knows_better && self.node().leader() == Some(*peer));
+        let is_receiver =
+            |peer: &_| self.leads() || ((knows_better || is_urgent) && self.node().leader() == Some(*peer));
         for peer in Vec::from_iter(sessions.linked().filter(is_receiver)) {
             let _ = sessions.send(peer, payload.clone());
         }

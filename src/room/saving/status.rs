@@ -1,13 +1,18 @@
 //! Tells the app whether the host has all that it shows, and keeps a leaving node until it has.
 
-use super::{Saving, heads::Fate};
+use super::{
+    Saving,
+    heads::Fate,
+    names::Name,
+    watching::{CURRENT_FOR, Outlook},
+};
 use crate::{
     raft::{KeptId, LogIndex, Moment, Serial},
     room::Update,
-    saved::{SaveStatus, SavingError, Switch},
+    saved::{Head, Rank, SaveProgress, SaveStatus, SavingError, Switch},
 };
 use serde::{Deserialize, Serialize};
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 /// How long "saving" is shown while the leader says nothing, or while it lacks a blob.
 const PATIENCE: Duration = Duration::from_secs(15);
@@ -20,12 +25,16 @@ pub(super) struct Coverage {
     /// The host has all work up to here. If saving is off, any index means that it has none.
     pub until: Option<LogIndex>,
     problem: Option<SavingError>,
+    outlook: Outlook,
+    upload_percent: Option<u8>,
 }
 
 #[derive(Default)]
 pub(super) struct Status {
-    shown: Option<SaveStatus>,
+    shown: Option<(SaveStatus, SaveProgress)>,
+    /// What the leader has said last, and when.
     leaders: Option<Coverage>,
+    heard_at: Moment,
     silent_since: Option<Moment>,
     deeds: Option<Deeds>,
     debt: Debt,
@@ -53,8 +62,9 @@ enum Debt {
 }
 
 impl Status {
-    pub fn hear_leader(&mut self, coverage: Option<Coverage>) {
+    pub fn hear_leader(&mut self, now: Moment, coverage: Option<Coverage>) {
         self.leaders = coverage;
+        self.heard_at = now;
         self.silent_since = None;
     }
 }
@@ -63,7 +73,7 @@ impl super::Saver {
     /// Returns whether a page should ask before it closes.
     #[cfg(target_arch = "wasm32")]
     pub fn has_unsaved_work(&self) -> bool {
-        self.status.debt != Debt::Nothing
+        self.status.shown.is_some_and(|(_, progress)| progress.has_unsaved_work)
     }
 }
 
@@ -78,10 +88,24 @@ impl Saving<'_, '_, '_> {
         // A node that has never heard from the host is "saving" too, until its request fails.
         let has_listed = !self.saver.names.present.is_stale;
         let is_confirmed = &mut self.room.branches.meeting.company.is_confirmed_by_host;
-        *is_confirmed = status == SaveStatus::Saved || (status == SaveStatus::Saving && (*is_confirmed || has_listed));
+        *is_confirmed = match status {
+            SaveStatus::Saved => true,
+            SaveStatus::Saving => *is_confirmed || has_listed,
+            SaveStatus::Checking => *is_confirmed,
+            _ => false,
+        };
         self.room.shutdown.is_uploading = self.room.shutdown.asked_at.is_some() && self.has_to_stay(status);
-        if self.saver.status.shown.replace(status) != Some(status) {
-            self.room.bridge.0.shared.notify(Update::Saving(status));
+        let progress = self.progress(status);
+        if self.saver.status.shown.replace((status, progress)) != Some((status, progress)) {
+            self.room.bridge.0.shared.notify(Update::Saving(status, progress));
+        }
+    }
+
+    fn progress(&self, status: SaveStatus) -> SaveProgress {
+        let is_uploading = self.leads() && self.switch().is_on() && !self.blobs_to_upload().is_empty();
+        SaveProgress {
+            has_unsaved_work: self.saver.status.debt != Debt::Nothing || is_uploading,
+            upload_percent: self.coverage().filter(|_| status == SaveStatus::Saving).and_then(|it| it.upload_percent),
         }
     }
 
@@ -93,9 +117,9 @@ impl Saving<'_, '_, '_> {
         let has_played = deeds.last_command != before.last_command || deeds.next_sign != before.next_sign;
         let has_acted = has_played || (deeds != before && self.is_owner());
         let own_branch = self.node().term().branch();
-        let is_saved = |index| self.coverage().is_some_and(|it| it.until >= Some(index)) && !self.owes_any_forward();
+        let is_saved = |index| self.coverage().is_some_and(|it| it.until >= Some(index)) && !self.owes_any_lock();
         self.saver.status.debt = match self.saver.status.debt {
-            _ if matches!(status, SaveStatus::Saved | SaveStatus::Off | SaveStatus::Unavailable) => Debt::Nothing,
+            _ if has_nothing_to_upload(status) => Debt::Nothing,
             _ if has_acted => Debt::Undecided,
             Debt::Undecided if self.room.branches.carrier.is_idle() => {
                 Debt::Until { branch: own_branch, index: self.saver.uploads.changed_at }
@@ -110,7 +134,7 @@ impl Saving<'_, '_, '_> {
     fn has_to_stay(&self, status: SaveStatus) -> bool {
         let debt = self.saver.status.debt;
         match status {
-            SaveStatus::Saved | SaveStatus::Off | SaveStatus::Unavailable => false,
+            _ if has_nothing_to_upload(status) => false,
             _ if self.node().leader().is_none() || self.saver.failure.is_some() || self.lacks_new_link() => false,
             SaveStatus::Deleting => true,
             _ if !self.is_saver() => status == SaveStatus::Saving && debt != Debt::Nothing,
@@ -130,8 +154,14 @@ impl Saving<'_, '_, '_> {
 
     /// Returns whether the driver has to wake up for the next review.
     pub(super) fn is_active(&self) -> bool {
-        let is_settled = matches!(self.saver.status.shown, Some(SaveStatus::Saved | SaveStatus::Off));
+        let is_settled = matches!(self.saver.status.shown, Some((SaveStatus::Saved | SaveStatus::Off, _)));
         self.saver.setting.notes.was_offered && (!is_settled || self.is_opening())
+    }
+
+    /// Returns when "saved" stops being certain, unless the host or the leader confirms it.
+    pub(super) fn status_expires_at(&self) -> Option<Moment> {
+        let confirmed_at = if self.leads() { self.saver.names.present.checked_at } else { self.saver.status.heard_at };
+        matches!(self.saver.status.shown, Some((SaveStatus::Saved, _))).then_some(confirmed_at + CURRENT_FOR)
     }
 
     fn status(&self) -> SaveStatus {
@@ -146,10 +176,16 @@ impl Saving<'_, '_, '_> {
         let is_unheard = self.saver.status.silent_since.is_some_and(|since| self.now >= since + PATIENCE);
         let has_all = until >= Some(self.saver.uploads.changed_at) && self.room.branches.carrier.is_idle();
         match coverage.and_then(|it| it.problem) {
-            _ if !self.switch().is_on() && until.is_none() && !self.has_uploaded_all() => SaveStatus::Deleting,
+            problem if !self.switch().is_on() && until.is_none() && !self.has_uploaded_all() => {
+                problem.map_or(SaveStatus::Deleting, SaveStatus::NotDeleted)
+            }
             _ if !self.switch().is_on() => SaveStatus::Off,
-            _ if has_all && !self.owes_any_forward() => SaveStatus::Saved,
             _ if is_unheard => SaveStatus::Failed(SavingError::NoSaver),
+            Some(SavingError::Renewed) => SaveStatus::Failed(SavingError::Renewed),
+            _ if has_all && !self.owes_any_lock() => {
+                let is_recent = self.leads() || self.now < self.saver.status.heard_at + CURRENT_FOR;
+                coverage.filter(|_| is_recent).map_or(SaveStatus::Checking, |it| it.outlook.status())
+            }
             problem => problem.map_or(SaveStatus::Saving, SaveStatus::Failed),
         }
     }
@@ -162,22 +198,33 @@ impl Saving<'_, '_, '_> {
         if !self.is_opening() {
             return None;
         }
-        let has_damage = self.saver.names.present.listing.has_damage
-            || self.saver.heads.fates.values().any(|it| *it == Fate::Damaged);
+        let Name { listing, is_stale, .. } = &self.saver.names.present;
+        let has_fate = |fate: Fate| listing.heads.iter().filter(move |head| self.fate(head) == Some(fate));
+        // Backups bring back old heads whose parts are long gone.
+        let has_damage = listing.has_damage || has_fate(Fate::Damaged).any(|head| self.outranks_own(head));
+        let is_reading = self.room.branches.is_reading;
         let is_blank = self.node().last() == LogIndex(0);
         match failure {
             _ if self.is_shut_out() => Some(SaveStatus::Failed(SavingError::Renewed)),
             _ if has_damage => Some(SaveStatus::Failed(SavingError::Damaged)),
-            Some(failure) if is_blank || self.switch().is_on() => Some(failure),
-            _ if !self.switch().is_on() => None,
-            _ if self.room.branches.is_reading => Some(SaveStatus::Saved),
+            Some(failure) if is_blank || (self.switch().is_on() && !is_reading) => Some(failure),
+            _ if !self.switch().is_on() => {
+                (is_blank && !is_stale && self.has_searched()).then_some(SaveStatus::Failed(SavingError::NotFound))
+            }
+            _ if is_reading && has_fate(Fate::Apart).next().is_some() => Some(SaveStatus::Incomplete),
+            _ if is_reading && self.lacks_shown_world() => Some(SaveStatus::Failed(SavingError::NotFound)),
+            _ if is_reading => Some(self.outlook().status()),
             _ => is_blank.then_some(SaveStatus::Failed(SavingError::NotFound)),
         }
     }
 
-    /// A removal isn't saved until the former name is locked.
-    fn owes_any_forward(&self) -> bool {
-        self.saver.names.former.iter().any(|name| self.owes_forward(name))
+    /// Returns whether the host has lost the world that a viewer shows. Only an editor can upload it again.
+    fn lacks_shown_world(&self) -> bool {
+        let listing = &self.saver.names.present.listing;
+        let own = Rank::of(self.node().committed_membership().1, self.node().ledger());
+        let has_it =
+            |head: &Arc<Head>| head.label.world.is_some_and(|it| it.rank == own) && head.has_world_in(&listing.parts);
+        !listing.heads.iter().any(has_it)
     }
 
     pub(super) fn own_coverage(&self) -> Coverage {
@@ -193,6 +240,29 @@ impl Saving<'_, '_, '_> {
             .or(self.saver.failure.map(|it| it.error))
             .or(uploads.refusal.map(|(error, _)| error))
             .or(lacks_blobs.then_some(SavingError::MissingBlobs));
-        Coverage { branch: self.node().term().branch(), switch: self.switch(), until, problem }
+        Coverage {
+            branch: self.node().term().branch(),
+            switch: self.switch(),
+            until,
+            problem,
+            outlook: self.outlook(),
+            upload_percent: self.upload_percent(),
+        }
     }
+}
+
+impl Outlook {
+    /// Returns the status of a node whose own work is saved.
+    fn status(self) -> SaveStatus {
+        match self {
+            Self::Current => SaveStatus::Saved,
+            Self::Checking => SaveStatus::Checking,
+            Self::Unknown(error) => SaveStatus::Unchecked(error),
+        }
+    }
+}
+
+fn has_nothing_to_upload(status: SaveStatus) -> bool {
+    use SaveStatus::{Checking, Incomplete, Off, Saved, Unavailable, Unchecked};
+    matches!(status, Saved | Checking | Unchecked(_) | Incomplete | Off | Unavailable)
 }

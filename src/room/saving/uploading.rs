@@ -4,7 +4,10 @@ use super::{Saving, heads::Fate, world::SavedWorld};
 use crate::{
     blobs::BlobKey,
     raft::{Entry, Founding, Kept, LogIndex, LogPosition, Membership, Moment, Node, Payload, Ruling, Stretch},
-    saved::{Contents, FileId, Head, Job, Label, Save, SavingError, Section, Switch, Task, WorldLabel},
+    saved::{
+        Contents, FileId, Head, Job, Keys, Label, Listing, Save, SavingError, Section, Summary, Switch, Task,
+        WorldLabel,
+    },
 };
 use bytes::Bytes;
 use std::{
@@ -16,6 +19,9 @@ use std::{
 /// How long a change waits for further ones, and the shortest time between two saves.
 const DELAY: Duration = Duration::from_millis(800);
 const INTERVAL: Duration = Duration::from_secs(3);
+/// While changes keep coming, a save waits for a pause of this length, but only until this long after the last save.
+const PAUSE: Duration = Duration::from_secs(2);
+const BUSY_INTERVAL: Duration = Duration::from_secs(12);
 /// A save takes no further blob once it has this many bytes of them, so that the next change needn't wait long.
 const BLOB_BYTES: usize = 2 * 1024 * 1024;
 /// The pause after the host has refused blobs.
@@ -28,19 +34,30 @@ pub(super) struct Uploads {
     /// The last entry that is worth a save, and the last one from another branch.
     pub changed_at: LogIndex,
     pub carried_at: LogIndex,
+    /// The last entry with work that was done on this branch.
+    pub worked_at: LogIndex,
+    /// When `changed_at` has last changed.
+    changed_time: Moment,
     /// The last head that the host has confirmed in this term.
-    saved: Option<Label>,
+    pub saved: Option<Label>,
+    /// Whether the host no longer has that head, or another one with the same work.
+    pub is_lost: bool,
     /// Whether the running job belongs to this term and this name.
     is_awaiting: bool,
     /// When the next save is due, and then the entry that it has to include.
     due: Option<Moment>,
     goal: Option<LogIndex>,
-    not_before: Moment,
+    /// When the last save of this term has begun.
+    began: Option<Moment>,
+    /// Whether a player is about to go, so that the next save shouldn't wait.
+    pub is_urgent: bool,
     /// The last entry when the app asked this leader to leave.
     pub left_at: Option<LogIndex>,
     /// The blobs that the host lacks, and since when they are these.
     pub missing_blobs: Vec<BlobKey>,
     pub missing_since: Moment,
+    /// The size of the blobs that have been uploaded since the host last had all.
+    blob_bytes_sent: u64,
     /// Whether they go one by one, because the host has refused some.
     is_space_short: bool,
     /// Why the host refuses them, and when they are offered again.
@@ -51,7 +68,40 @@ pub(super) struct Uploads {
 
 impl Uploads {
     pub fn start_over(&mut self) {
-        *self = Self { read: self.read, changed_at: self.changed_at, carried_at: self.carried_at, ..Self::default() };
+        *self = Self {
+            read: self.read,
+            changed_at: self.changed_at,
+            carried_at: self.carried_at,
+            worked_at: self.worked_at,
+            ..Self::default()
+        };
+    }
+
+    /// Makes the leader save again, although nothing has changed.
+    pub fn forget_saved(&mut self) {
+        self.saved = None;
+        self.is_lost = false;
+    }
+
+    /// Looks whether the host still has what this leader has saved. Returns `true` if it has lost something.
+    pub fn compare_with(&mut self, keys: &Keys, listing: &Listing) -> bool {
+        let Some(saved) = self.saved else { return false };
+        self.missing_blobs.retain(|blob| !listing.has_blob(keys, *blob));
+        let has_all = |head: &Arc<Head>| {
+            head.label.has_same_work_as(&saved) && head.is_whole_in(&listing.parts, keys, &self.missing_blobs)
+        };
+        self.is_lost = !listing.heads.iter().any(has_all);
+        self.is_lost
+    }
+
+    fn is_due(&mut self, now: Moment) -> bool {
+        let earliest = *self.due.get_or_insert(now + DELAY);
+        let may_follow =
+            |last: Moment| now >= last + INTERVAL && now >= (self.changed_time + PAUSE).min(last + BUSY_INTERVAL);
+        self.is_urgent
+            || self.left_at.is_some()
+            || self.goal.is_some()
+            || (now >= earliest && self.began.is_none_or(may_follow))
     }
 
     pub fn postpone_blobs(&mut self, now: Moment, error: SavingError) {
@@ -68,6 +118,7 @@ impl Saving<'_, '_, '_> {
         let uploads = &mut self.saver.uploads;
         let Some(commit) = node.position_at(node.commit()) else { return };
         let read = std::mem::replace(&mut uploads.read, commit);
+        let changed_before = uploads.changed_at;
         if node.position_at(read.index) != Some(read) || read.index > commit.index {
             uploads.changed_at = commit.index;
             uploads.carried_at = commit.index;
@@ -75,12 +126,21 @@ impl Saving<'_, '_, '_> {
             for entry in (read.index.0 + 1..=commit.index.0).filter_map(|index| node.entry(LogIndex(index))) {
                 uploads.changed_at = if is_change(node, entry) { entry.index } else { uploads.changed_at };
                 uploads.carried_at = Kept::carried_in(entry).map_or(uploads.carried_at, |_| entry.index);
+                uploads.worked_at = if is_new_work(entry) { entry.index } else { uploads.worked_at };
             }
+        }
+        if uploads.changed_at != changed_before {
+            uploads.changed_time = self.now;
+        }
+        if std::mem::take(&mut self.saver.setting.is_page_hidden) && self.saver.led.is_some() {
+            // A phone may end a hidden page without a word, so what timers have done is saved now.
+            uploads.changed_at = commit.index;
+            uploads.is_urgent = true;
         }
         if self.room.shutdown.asked_at.is_some() && self.saver.led.is_some() && uploads.left_at.is_none() {
             uploads.left_at = Some(node.last());
             // This also notices if the host has lost files in the meantime.
-            uploads.saved = None;
+            uploads.forget_saved();
             uploads.changed_at = node.last();
             self.saver.failure.take_if(|failure| failure.retry_at < Moment::NEVER);
         }
@@ -113,10 +173,10 @@ impl Saving<'_, '_, '_> {
         let uploads = &mut self.saver.uploads;
         if blobs.is_empty() {
             if saved >= Some(uploads.changed_at) {
+                uploads.is_urgent = false;
                 return None;
             }
-            let due = *uploads.due.get_or_insert((self.now + DELAY).max(uploads.not_before));
-            if self.now < due && uploads.left_at.is_none() {
+            if !uploads.is_due(self.now) {
                 return None;
             }
             // A busy room is always ahead of its patches, so this waits only for what had changed when the save was due.
@@ -171,7 +231,10 @@ impl Saving<'_, '_, '_> {
     }
 
     fn label(&mut self, world: Option<WorldLabel>) -> Label {
-        Label { nonce: self.room.branches.dice.roll(), switch: self.switch(), pass: self.pass(), world }
+        let nonce = self.room.branches.dice.roll();
+        let with_same_work = self.own_labels().find(|own| own.world.map(|it| it.rank) == world.map(|it| it.rank));
+        let work_id = with_same_work.map_or(nonce, |own| own.work_id);
+        Label { nonce, switch: self.switch(), pass: self.pass(), world, work_id }
     }
 
     fn replaced_by(&self, end: LogIndex) -> BTreeSet<FileId> {
@@ -183,7 +246,8 @@ impl Saving<'_, '_, '_> {
         let uploads = &mut self.saver.uploads;
         uploads.due = None;
         uploads.goal = None;
-        uploads.not_before = self.now + INTERVAL;
+        uploads.began = Some(self.now);
+        uploads.is_urgent = false;
         uploads.is_awaiting = true;
         self.saver.names.present.job(Task::Save(Box::new(save)))
     }
@@ -207,36 +271,66 @@ impl Saving<'_, '_, '_> {
         chosen
     }
 
+    /// Returns how much of the new blobs the host has, if it lacks any.
+    pub(super) fn upload_percent(&self) -> Option<u8> {
+        let uploads = &self.saver.uploads;
+        let running = match self.saver.client.running() {
+            Some(Task::Save(save)) => bytes_of(save.uploads.keys()) * u64::from(self.saver.client.percent) / 100,
+            _ => 0,
+        };
+        let all = uploads.blob_bytes_sent + bytes_of(&uploads.missing_blobs);
+        let percent = (100 * (uploads.blob_bytes_sent + running)).checked_div(all)?;
+        (!uploads.missing_blobs.is_empty()).then_some(percent.min(99) as u8)
+    }
+
     pub(super) fn receive_receipt(
         &mut self,
         head: Arc<Head>,
         heads: &BTreeSet<FileId>,
         mut missing_blobs: Vec<BlobKey>,
+        summary: Summary,
     ) {
-        let present = &mut self.saver.names.present;
-        let uploads = &mut self.saver.uploads;
+        let saver = &mut *self.saver;
+        let uploads = &mut saver.uploads;
         if !std::mem::take(&mut uploads.is_awaiting) {
-            present.is_stale = true;
+            saver.names.present.is_stale = true;
             return;
         }
+        uploads.is_lost = false;
         if uploads.saved.replace(head.label).is_none() {
             // Another host may have been storing a head just when its name was locked.
-            self.saver.names.former.iter_mut().for_each(|name| name.is_stale = true);
+            saver.names.doubt_former_names();
         }
-        self.saver.blobs.try_again_except(&missing_blobs);
+        saver.blobs.try_again_except(&missing_blobs);
         // If not all of them fit, the small ones do.
         missing_blobs.sort_by_key(|blob| blob.length);
         if uploads.missing_blobs != missing_blobs {
+            let sent = bytes_of(uploads.missing_blobs.iter().filter(|blob| !missing_blobs.contains(blob)));
+            uploads.blob_bytes_sent = if missing_blobs.is_empty() { 0 } else { uploads.blob_bytes_sent + sent };
             uploads.missing_blobs = missing_blobs;
             uploads.missing_since = self.now;
             uploads.refusal = None;
         }
-        self.saver.heads.fates.insert(head.id, Fate::Included(head.label.world.unwrap_or_default().last.index));
-        self.saver.heads.without_news.insert(head.id);
+        saver.heads.fates.insert(head.id, Fate::Included(head.label.world.unwrap_or_default().last.index));
+        saver.heads.without_news.insert(head.id);
+        let present = &mut saver.names.present;
         present.listing.heads.retain(|other| other.id != head.id && heads.contains(&other.id));
         present.listing.heads.push(head);
-        present.is_stale |= present.listing.heads.len() < heads.len();
+        let knows_all = present.listing.heads.len() == heads.len();
+        present.listing.summary = knows_all.then_some(summary);
+        present.is_stale |= !knows_all;
+        present.checked_at = saver.job_began;
     }
+}
+
+fn bytes_of<'a>(blobs: impl IntoIterator<Item = &'a BlobKey>) -> u64 {
+    blobs.into_iter().map(|blob| u64::from(blob.length)).sum()
+}
+
+fn is_new_work(entry: &Entry) -> bool {
+    let Payload::Command(command) = &entry.payload else { return false };
+    Kept::header(&command.body).is_some_and(|(header, _)| header.serial.is_lasting())
+        && Kept::carried_in(entry).is_none()
 }
 
 fn is_change(node: &Node, entry: &Entry) -> bool {

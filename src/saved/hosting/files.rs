@@ -2,7 +2,10 @@
 
 use crate::{
     feed::record::Kind,
-    saved::{FileId, SavingError, protocol::FILE_BYTES_MAX},
+    saved::{
+        FileId, SavingError,
+        protocol::{FILE_BYTES_MAX, Summary},
+    },
 };
 use bytes::Bytes;
 use std::{
@@ -32,6 +35,15 @@ pub trait Files: Sync {
     /// # Errors
     /// Returns an error if that would exceed one of the server's own limits.
     fn charge(&self, charge: Charge) -> Result<(), SavingError>;
+
+    /// Keeps the room's summary in memory, or forgets it. Without that, each [`Watch`](super::Route::Watch) lists the room's files.
+    fn remember(&self, _summary: Option<Summary>) {}
+
+    /// Returns the remembered summary. Forget it after a while, because players don't notice until then what another host or the
+    /// operator has changed.
+    fn recall(&self) -> Option<Summary> {
+        None
+    }
 }
 
 /// What an upload adds.
@@ -80,10 +92,12 @@ pub(super) enum FileKind {
     Lock,
     /// Empty. Its age tells when the room was last read.
     Visit,
+    /// Empty. The operator has removed the room.
+    Removal,
 }
 
 impl FileKind {
-    const ALL: [Self; 5] = [Self::Head, Self::Part, Self::Forward, Self::Lock, Self::Visit];
+    const ALL: [Self; 6] = [Self::Head, Self::Part, Self::Forward, Self::Lock, Self::Visit, Self::Removal];
 
     pub fn path(self, id: FileId) -> String {
         format!("{}{:032x}", self.prefix(), id.number())
@@ -103,6 +117,7 @@ impl FileKind {
             Self::Forward => "index/forward-",
             Self::Lock => "index/lock-",
             Self::Visit => "index/visit-",
+            Self::Removal => "index/removed-",
         }
     }
 
@@ -130,15 +145,29 @@ impl Catalog {
     }
 
     pub fn ids(&self, kind: FileKind) -> BTreeSet<FileId> {
-        self.0.keys().filter(|(other, _)| *other == kind).map(|(_, id)| *id).collect()
+        self.files(kind).map(|(id, _)| id).collect()
     }
 
     pub fn count(&self, kind: FileKind) -> usize {
-        self.0.keys().filter(|(other, _)| *other == kind).count()
+        self.files(kind).count()
     }
 
     pub fn is_locked(&self) -> bool {
         self.count(FileKind::Lock) > 0
+    }
+
+    pub fn is_removed(&self) -> bool {
+        self.count(FileKind::Removal) > 0
+    }
+
+    pub fn summary(&self) -> Summary {
+        let files = self.0.iter().filter(|((kind, _), _)| *kind != FileKind::Visit);
+        let names: String = files.map(|(_, file)| format!("{} {}\n", file.path, file.bytes)).collect();
+        Summary(FileId::of(names.as_bytes()))
+    }
+
+    pub fn files(&self, kind: FileKind) -> impl Iterator<Item = (FileId, &FileInfo)> {
+        self.0.iter().filter(move |((other, _), _)| *other == kind).map(|((_, id), file)| (*id, file))
     }
 
     pub fn space(&self) -> u64 {

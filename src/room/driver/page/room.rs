@@ -32,6 +32,10 @@ impl PageRoom {
     pub fn set_visible(&self, visible: bool) {
         self.shared.set_hidden(!visible);
         self.world.borrow_mut().limit_priority(if visible { u8::MAX } else { PRIORITY_HIDDEN });
+        #[cfg(feature = "webrtc")]
+        if !visible {
+            self.world.borrow_mut().note_hidden_page();
+        }
     }
 
     #[cfg(feature = "webrtc")]
