@@ -238,6 +238,16 @@ impl<'a, F: Files> SavedRoom<'a, F> {
 }
 
 impl Reply {
+    /// Refuses a request for a reason of the server's own, in the form that its sender understands. The beginning of the
+    /// request's body suffices.
+    pub fn refusal(request: &[u8], error: SavingError) -> Self {
+        if request.starts_with(GREETING) {
+            Self::of::<()>(Err(error))
+        } else {
+            Self { status: error.http_status(), body: error.to_string().into(), error: Some(error) }
+        }
+    }
+
     fn of<T: Serialize>(result: Result<Outcome<T>, SavingError>) -> Self {
         let error = result.as_ref().err().copied();
         let response = Response { ticket: tickets::issue(), outcome: result.unwrap_or_else(Outcome::Refused) };
