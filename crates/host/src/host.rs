@@ -80,6 +80,9 @@ struct Health {
     rooms: usize,
     seats: usize,
     kept: Vec<KeptRoom>,
+    #[cfg(feature = "saves")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    saves: Option<saves::Health>,
 }
 
 impl Host {
@@ -105,12 +108,15 @@ impl Host {
     /// Returns the errors of [`start`](Self::start).
     #[cfg(feature = "saves")]
     pub async fn start_saving(settings: Settings, routes: Router, saves: Option<Saves>) -> Result<Self, Failure> {
+        if settings.admin.is_none() && saves.as_ref().is_some_and(Saves::has_admin_token) {
+            return Err(Failure::Usage("--saves-admin-token-file needs --admin".into()));
+        }
         let mut host = Self::launch(settings, routes, |shared| shared.saves = saves.map(Arc::new)).await?;
         if let Some(saves) = host.shared.saves.clone() {
             let mut stopping = host.stopping.subscribe();
             host.servers.push(tokio::spawn(async move {
                 tokio::select! {
-                    () = saves.sweep_daily() => {}
+                    () = saves.maintain() => {}
                     _ = stopping.changed() => {}
                 }
             }));
@@ -206,8 +212,12 @@ impl Host {
         limit: &ClientLimit,
     ) -> Result<(), Failure> {
         let admin_routes = Router::new().route("/health", get(health)).route("/metrics", get(metrics));
+        #[cfg(feature = "saves")]
+        let admin_routes = admin_routes.route("/health/saves", get(health_of_saves));
         let routes = routes.with_state(()).route("/config.json", get(page_config)).fallback(any_path);
         let routes = if admin.is_some() { routes } else { routes.merge(admin_routes.clone()) };
+        #[cfg(feature = "saves")]
+        let admin_routes = self.shared.saves.iter().map(Saves::admin_routes).fold(admin_routes, Router::merge);
         let mut run = |listener, certificate, routes: Router<Arc<Shared>>| {
             let routes = routes.layer(middleware::map_response(pages::secure)).with_state(self.shared.clone());
             let listener = tokio::net::TcpListener::from_std(listener).map_err(Failure::Runtime)?;
@@ -285,7 +295,7 @@ async fn any_path(
     #[cfg(feature = "saves")]
     if let Some((name, route)) = bevy_quorum::saved::hosting::Route::parse(request.uri().path()) {
         let client = client_address_behind(peer, request.headers(), shared.proxies);
-        return saves::answer(shared.saves.as_deref(), client, name, route, request.into_body()).await;
+        return saves::answer(shared.saves.as_ref(), client, name, route, request.into_body()).await;
     }
     shared.pages.answer(request).await
 }
@@ -304,7 +314,28 @@ async fn health(State(shared): State<Arc<Shared>>) -> Response {
     let failed = kept.iter().any(|room| room.state == KeptRoomState::Failed);
     let (code, status) = if failed { (StatusCode::SERVICE_UNAVAILABLE, "failed") } else { (StatusCode::OK, "ok") };
     let signaling = shared.signaling.statistics();
-    uncached((code, Json(Health { status, rooms: signaling.rooms, seats: signaling.connections, kept })))
+    #[cfg(feature = "saves")]
+    let saves = shared.saves.as_deref().map(Saves::health);
+    // The code stays 200, or a load balancer would take signaling and the relay out of service too.
+    #[cfg(feature = "saves")]
+    let status = if !failed && saves.as_ref().is_some_and(saves::Health::is_bad) { "degraded" } else { status };
+    let health = Health {
+        status,
+        rooms: signaling.rooms,
+        seats: signaling.connections,
+        kept,
+        #[cfg(feature = "saves")]
+        saves,
+    };
+    uncached((code, Json(health)))
+}
+
+/// For monitors that look only at the code.
+#[cfg(feature = "saves")]
+async fn health_of_saves(State(shared): State<Arc<Shared>>) -> Response {
+    let Some(health) = shared.saves.as_deref().map(Saves::health) else { return StatusCode::NOT_FOUND.into_response() };
+    let code = if health.is_bad() { StatusCode::SERVICE_UNAVAILABLE } else { StatusCode::OK };
+    uncached((code, Json(health)))
 }
 
 async fn metrics(State(shared): State<Arc<Shared>>) -> Response {

@@ -5,7 +5,7 @@
 use bevy_quorum::LOG_FILTER;
 use bevy_quorum_host::{
     Args, Failure, Host, Settings,
-    saves::{SaveArgs, Saves},
+    saves::{SaveArgs, Saves, name_of_link},
 };
 use clap::Parser;
 use std::{io::Write, process::ExitCode};
@@ -18,6 +18,9 @@ const KEEP_VARIABLE: &str = "QUORUM_KEEP";
 #[derive(Parser)]
 #[command(name = "host", version)]
 struct CommandLine {
+    /// Reads a link from standard input, prints the name under which its room is saved, and exits.
+    #[arg(long, exclusive = true)]
+    room_name: bool,
     #[command(flatten)]
     args: Args,
     #[command(flatten)]
@@ -25,8 +28,12 @@ struct CommandLine {
 }
 
 fn main() -> ExitCode {
-    let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(format!("info,{LOG_FILTER}")));
-    tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr).init();
+    // The bucket's client would log each retry.
+    let default_filter = |_| EnvFilter::new(format!("info,object_store=warn,{LOG_FILTER}"));
+    let filter = EnvFilter::try_from_default_env().unwrap_or_else(default_filter);
+    let log = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
+    // A log on a full disk mustn't end the task that writes to it: reporting that on standard error would panic.
+    log.log_internal_errors(false).init();
     match run() {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => failure.report(),
@@ -35,7 +42,10 @@ fn main() -> ExitCode {
 
 fn run() -> Result<(), Failure> {
     let keep_variable = std::env::var_os(KEEP_VARIABLE).unwrap_or_default().to_string_lossy().into_owned();
-    let CommandLine { args, saves } = CommandLine::parse();
+    let CommandLine { room_name, args, saves } = CommandLine::parse();
+    if room_name {
+        return print_room_name();
+    }
     let saves = saves.or_from(args.config.as_deref())?;
     let settings = Settings::from_args(Args { keep_variable, ..args })?;
     let runtime = tokio::runtime::Runtime::new().map_err(Failure::Runtime)?;
@@ -48,6 +58,13 @@ fn run() -> Result<(), Failure> {
         host.stop().await;
         Ok(())
     })
+}
+
+/// The link isn't an argument, because every user of a machine can read those.
+fn print_room_name() -> Result<(), Failure> {
+    let link = std::io::stdin().lines().next().and_then(Result::ok).unwrap_or_default();
+    println!("{}", name_of_link(&link)?);
+    Ok(())
 }
 
 /// Prints the addresses, which scripts read.

@@ -14,7 +14,8 @@ use std::{
 #[non_exhaustive]
 pub struct SaveArgs {
     /// Where to store saved rooms: a folder, or `s3://BUCKET[/PREFIX]` with the variables AWS_ACCESS_KEY_ID,
-    /// AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT. Without a token, anybody who can reach the host can save one.
+    /// AWS_SECRET_ACCESS_KEY and AWS_REGION, and outside Amazon also AWS_ENDPOINT. Without a token, anybody who can reach
+    /// the host can save one.
     #[arg(long, value_name = "DIR|URL")]
     pub saves: Option<PathBuf>,
     /// The space for all saved rooms [default: 10737418240]
@@ -29,12 +30,15 @@ pub struct SaveArgs {
     /// How many new rooms one address may save in a day [default: 200]
     #[arg(long, value_name = "COUNT")]
     pub saves_rooms_per_day: Option<u64>,
-    /// How long a room stays after it was last opened [default: 180]
+    /// When a room expires after it was last opened. It is deleted 14 days later [default: 180]
     #[arg(long, value_name = "DAYS")]
     pub saves_days: Option<NonZeroU64>,
     /// A file with a token that new rooms need.
     #[arg(long, value_name = "FILE")]
     pub saves_token_file: Option<PathBuf>,
+    /// A file with a token that lets the operator measure and remove rooms at the address of --admin.
+    #[arg(long, value_name = "FILE")]
+    pub saves_admin_token_file: Option<PathBuf>,
 }
 
 impl SaveArgs {
@@ -53,13 +57,14 @@ impl SaveArgs {
             saves_rooms_per_day: self.saves_rooms_per_day.or(other.saves_rooms_per_day),
             saves_days: self.saves_days.or(other.saves_days),
             saves_token_file: self.saves_token_file.or(other.saves_token_file),
+            saves_admin_token_file: self.saves_admin_token_file.or(other.saves_admin_token_file),
         })
     }
+}
 
-    pub(super) fn token(&self) -> Result<Option<String>, Failure> {
-        let Some(path) = &self.saves_token_file else { return Ok(None) };
-        let failure = |reason: String| Failure::Usage(format!("can't read the token in {}: {reason}", path.display()));
-        let token = std::fs::read_to_string(path).map_err(|error| failure(error.to_string()))?;
-        if token.trim().is_empty() { Err(failure("it is empty".into())) } else { Ok(Some(token)) }
-    }
+pub(super) fn read_token(path: Option<&Path>) -> Result<Option<String>, Failure> {
+    let Some(path) = path else { return Ok(None) };
+    let failure = |reason: String| Failure::Usage(format!("can't read the token in {}: {reason}", path.display()));
+    let token = std::fs::read_to_string(path).map_err(|error| failure(error.to_string()))?;
+    if token.trim().is_empty() { Err(failure("it is empty".into())) } else { Ok(Some(token)) }
 }

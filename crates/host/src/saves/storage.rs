@@ -1,125 +1,127 @@
-//! The folder or the bucket with the saved rooms.
+//! The folder or the bucket with the saved rooms. Each operation has a deadline, and each failure is reported.
 
-use super::Saves;
+use super::{Monitor, Summaries, folder::Folder};
 use axum::body::Bytes;
-use bevy_quorum::{
-    feed::FeedName,
-    saved::{
-        SavingError,
-        hosting::{Charge, FileInfo, Files},
-    },
-};
+use bevy_quorum::saved::SavingError;
 use futures::TryStreamExt;
-use object_store::{Error, ObjectMeta, ObjectStore, ObjectStoreExt, local::LocalFileSystem, path::Path};
-use std::{
-    net::IpAddr,
-    time::{Duration, SystemTime},
-};
+use object_store::{Error, ObjectMeta, ObjectStore, ObjectStoreExt, path::Path};
+use std::{fmt::Display, sync::Arc, time::Duration};
+use tokio::time::timeout;
 
-type Opened = Result<Box<dyn ObjectStore>, Box<dyn std::error::Error + Send + Sync>>;
+pub type AnyError = Box<dyn std::error::Error + Send + Sync>;
 
-/// The file that a host writes when it starts, so that wrong rights show at once.
-const NOTE: (&str, &str) = ("README.txt", "Saved rooms of bevy_quorum. Each folder is one room, and is encrypted.\n");
+/// How long one operation may take. Its room stays locked for that long, although the player has got an answer.
+const PATIENCE: Duration = Duration::from_secs(15);
 
-pub async fn open(place: &std::path::Path) -> Opened {
-    let store = match place.to_str().and_then(|text| text.split_once("://")) {
-        Some(("s3", rest)) => open_bucket(rest)?,
-        Some(_) => return Err("that is neither a folder nor `s3://BUCKET`".into()),
-        None => {
-            std::fs::create_dir_all(place)?;
-            Box::new(LocalFileSystem::new_with_prefix(place)?.with_fsync(true).with_automatic_cleanup(true))
-        }
-    };
-    store.put(&NOTE.0.into(), NOTE.1.into()).await?;
-    Ok(store)
+pub enum Place {
+    Folder(Folder),
+    #[cfg_attr(not(feature = "s3"), allow(dead_code))]
+    Bucket(Box<dyn ObjectStore>),
 }
 
-#[cfg(feature = "s3")]
-fn open_bucket(bucket_and_prefix: &str) -> Opened {
-    use object_store::{
-        RetryConfig,
-        aws::{AmazonS3Builder, AmazonS3ConfigKey},
-        prefix::PrefixStore,
-    };
-
-    let (bucket, prefix) = bucket_and_prefix.split_once('/').unwrap_or((bucket_and_prefix, ""));
-    let builder = AmazonS3Builder::from_env().with_bucket_name(bucket);
-    // Otherwise, the client would ask a cloud's metadata address for credentials.
-    if builder.get_config_value(&AmazonS3ConfigKey::AccessKeyId).is_none() {
-        return Err("set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY".into());
-    }
-    // This fails only if the program has chosen a provider already.
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    // Players give up after a few seconds, and try again by themselves.
-    let retries = RetryConfig { max_retries: 2, retry_timeout: Duration::from_secs(5), ..RetryConfig::default() };
-    Ok(Box::new(PrefixStore::new(builder.with_retry(retries).build()?, prefix)))
-}
-
-#[cfg(not(feature = "s3"))]
-fn open_bucket(_: &str) -> Opened {
-    Err("this host was built without the feature `s3`".into())
-}
-
-/// One room's files, as one client uses them.
-pub struct RoomFiles<'a> {
-    pub saves: &'a Saves,
-    pub name: FeedName,
-    pub client: IpAddr,
-}
-
-impl RoomFiles<'_> {
-    fn path(&self, path: &str) -> Path {
-        format!("{}/{path}", self.name).into()
-    }
-}
-
-impl Files for RoomFiles<'_> {
-    async fn list(&self, folder: &str) -> Result<Vec<FileInfo>, SavingError> {
-        let files: Vec<_> = self.saves.store.list(Some(&self.path(folder))).try_collect().await.map_err(report)?;
-        Ok(files.iter().filter_map(describe).map(|(_, file)| file).collect())
-    }
-
-    async fn get(&self, path: &str) -> Result<Option<Bytes>, SavingError> {
-        match self.saves.store.get(&self.path(path)).await {
-            Ok(file) if file.meta.size > FileInfo::BYTES_MAX => Ok(Some(Bytes::new())),
-            Ok(file) => file.bytes().await.map(Some).map_err(report),
-            Err(Error::NotFound { .. }) => Ok(None),
-            Err(error) => Err(report(error)),
+impl Place {
+    /// Fails only for a setting that can never work.
+    pub fn open(place: &std::path::Path) -> Result<Self, AnyError> {
+        match place.to_str().and_then(|text| text.split_once("://")) {
+            #[cfg(feature = "s3")]
+            Some(("s3", rest)) => super::bucket::open(rest).map(Self::Bucket),
+            #[cfg(not(feature = "s3"))]
+            Some(("s3", _)) => Err("this host was built without the feature `s3`".into()),
+            Some(_) => Err("that is neither a folder nor `s3://BUCKET`".into()),
+            None => Ok(Self::Folder(Folder::open(place)?)),
         }
     }
 
-    async fn put(&self, path: &str, bytes: Bytes) -> Result<(), SavingError> {
-        let space = FileInfo::space(bytes.len() as u64);
-        self.saves.store.put(&self.path(path), bytes.into()).await.map_err(report)?;
-        self.saves.quota().stored.bytes += space;
-        Ok(())
+    pub fn folder(&self) -> Option<&Folder> {
+        match self {
+            Self::Folder(folder) => Some(folder),
+            Self::Bucket(_) => None,
+        }
     }
 
-    async fn delete(&self, file: &FileInfo) -> Result<(), SavingError> {
-        match self.saves.store.delete(&self.path(&file.path)).await {
-            Ok(()) => {
-                let stored = &mut self.saves.quota().stored;
-                stored.bytes = stored.bytes.saturating_sub(FileInfo::space(file.bytes));
-                Ok(())
+    fn objects(&self) -> Result<&dyn ObjectStore, AnyError> {
+        match self {
+            Self::Folder(folder) => Ok(folder.objects()?),
+            Self::Bucket(bucket) => Ok(bucket.as_ref()),
+        }
+    }
+}
+
+/// Its name is a label in `/metrics`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Operation {
+    List,
+    Read,
+    Write,
+    Delete,
+    /// All operations for one request of a player, which together can take too long.
+    Request,
+}
+
+pub struct Storage {
+    pub place: Place,
+    pub monitor: Arc<Monitor>,
+    pub summaries: Arc<Summaries>,
+}
+
+impl Storage {
+    pub async fn list(&self, folder: &Path) -> Result<Vec<ObjectMeta>, SavingError> {
+        self.run(Operation::List, async { Ok(self.place.objects()?.list(Some(folder)).try_collect().await?) }).await
+    }
+
+    /// Returns `None` if the file doesn't exist, and no bytes if it is larger than `bytes_max`.
+    pub async fn read(&self, path: &Path, bytes_max: u64) -> Result<Option<Bytes>, SavingError> {
+        let read = async {
+            match self.place.objects()?.get(path).await {
+                Ok(file) if file.meta.size > bytes_max => Ok(Some(Bytes::new())),
+                Ok(file) => Ok(Some(file.bytes().await?)),
+                Err(Error::NotFound { .. }) => Ok(None),
+                Err(error) => Err(error.into()),
             }
-            Err(Error::NotFound { .. }) => Ok(()),
-            Err(error) => Err(report(error)),
+        };
+        self.run(Operation::Read, read).await
+    }
+
+    pub async fn write(&self, path: &Path, bytes: Bytes) -> Result<(), SavingError> {
+        let write = async { Ok(self.place.objects()?.put(path, bytes.into()).await?) };
+        self.run(Operation::Write, write).await.map(drop)
+    }
+
+    pub async fn delete(&self, path: &Path) -> Result<(), SavingError> {
+        let delete = async {
+            match self.place.objects()?.delete(path).await {
+                Ok(()) | Err(Error::NotFound { .. }) => Ok(()),
+                Err(error) => Err(error.into()),
+            }
+        };
+        self.run(Operation::Delete, delete).await
+    }
+
+    /// Waits for one step of an operation, without counting it.
+    pub async fn wait<T, E: Display>(
+        &self,
+        operation: Operation,
+        step: impl Future<Output = Result<T, E>>,
+    ) -> Result<T, SavingError> {
+        match timeout(PATIENCE, step).await {
+            Ok(result) => result.map_err(|error| self.fail(operation, &error)),
+            Err(_) => Err(self.fail(operation, &format!("no answer within {PATIENCE:?}"))),
         }
     }
 
-    fn charge(&self, charge: Charge) -> Result<(), SavingError> {
-        self.saves.quota().charge(self.client, charge)
+    pub fn fail(&self, operation: Operation, cause: &dyn Display) -> SavingError {
+        // Nobody may be told that nothing has changed while the files may be lost.
+        self.summaries.forget_all();
+        self.monitor.failed(operation, cause);
+        SavingError::Storage
     }
-}
 
-/// Returns `None` for a file that belongs to no room.
-pub fn describe(object: &ObjectMeta) -> Option<(FeedName, FileInfo)> {
-    let (name, path) = object.location.as_ref().split_once('/')?;
-    let age = SystemTime::from(object.last_modified).elapsed().unwrap_or(Duration::ZERO);
-    Some((FeedName::from_hex(name)?, FileInfo::new(path.into(), object.size, age)))
-}
-
-pub fn report(error: Error) -> SavingError {
-    tracing::error!("the storage of saved rooms has failed: {error}");
-    SavingError::Storage
+    async fn run<T>(
+        &self,
+        operation: Operation,
+        work: impl Future<Output = Result<T, AnyError>>,
+    ) -> Result<T, SavingError> {
+        self.monitor.began(operation);
+        self.wait(operation, work).await
+    }
 }

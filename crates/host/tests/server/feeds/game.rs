@@ -3,7 +3,7 @@
 use crate::support::TIMEOUT;
 use bevy_app::App;
 use bevy_ecs::prelude::*;
-use bevy_quorum::{feed::Audience, prelude::*, raft::Config};
+use bevy_quorum::{feed::Audience, prelude::*, raft::Config, saved::SaveStatus};
 use serde::{Deserialize, Serialize};
 use std::{
     thread::sleep,
@@ -84,7 +84,8 @@ impl Apps {
                 return;
             }
             let problems = (0..self.0.len()).map(|who| self.get::<Audience>(who).map(|it| (it.watchers, it.problem)));
-            assert!(Instant::now() < deadline, "waited for {what}: {:?}", problems.collect::<Vec<_>>());
+            let saves = (0..self.0.len()).map(|who| self.get::<SaveStatus>(who));
+            assert!(Instant::now() < deadline, "waited for {what}: {:?}", Vec::from_iter(problems.zip(saves)));
             sleep(Duration::from_millis(10));
         }
     }

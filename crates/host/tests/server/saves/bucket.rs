@@ -3,16 +3,11 @@
 use super::program::Running;
 use crate::feeds::game::{Apps, Put};
 use bevy_quorum::{prelude::*, saved::SaveStatus};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 const FLAGS: [&str; 2] = ["--saves", "s3://rooms/below/a/prefix"];
 const ROUNDS: u32 = 8;
 const NUMBERS_PER_ROUND: u32 = 150;
-
-fn play_for(apps: &mut Apps, time: Duration) {
-    let end = Instant::now() + time;
-    apps.until("some time", |_| Instant::now() >= end);
-}
 
 #[test]
 #[ignore = "needs the S3 server of `.ci/saves`"]
@@ -37,7 +32,7 @@ fn either_of_two_hosts_may_be_killed_while_rooms_save() {
             pictures.push(picture);
         }
         apps.until("an upload", |_| victim.metric("saved_bytes") != stored);
-        play_for(&mut apps, Duration::from_millis(5) * round);
+        apps.play_for(Duration::from_millis(5) * round);
         victim.kill();
         assert!(owners.iter().any(|owner| apps.get(*owner) == Some(&SaveStatus::Saving)));
         owners.into_iter().for_each(|owner| apps.shows(owner, SaveStatus::Saved));

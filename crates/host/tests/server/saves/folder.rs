@@ -1,14 +1,18 @@
 //! `--saves FOLDER`, and its limits.
 
+#[cfg(target_os = "linux")]
+use super::program::{ANY_PORT, HOST, SWEPT};
 use super::program::{Running, command};
 use crate::{
     feeds::game::{Apps, Put},
     support::folder,
 };
+use base64::{Engine, prelude::BASE64_STANDARD};
 use bevy_quorum::{
     prelude::*,
     saved::{SaveStatus, SavingError},
 };
+use sha1::{Digest, Sha1};
 use std::{
     fs::{self, File},
     path::Path,
@@ -62,6 +66,9 @@ fn each_limit_refuses_clearly_and_evicts_nothing() {
         host.restart(&[&saves, limit]);
         let stranger = apps.enter_saved(Room::open(host.url()));
         apps.shows(stranger, SaveStatus::Failed(error));
+        assert!(host.metric(&format!("saves_refused_total{{reason=\"{error:?}\"}}")) > 0);
+        host.logs(limit.split_once('=').unwrap().0);
+        assert_eq!(host.health().0 == "degraded", error == SavingError::HostFull);
         if error == SavingError::NeedsToken {
             apps.room(stranger).set_saving_token("open sesame").unwrap();
             apps.shows(stranger, SaveStatus::Saved);
@@ -98,9 +105,103 @@ fn rooms_expire_as_the_config_file_says_and_other_files_stay() {
     let config = folder.path().join("host.toml");
     fs::write(&config, format!("rooms = 5\nsaves = '{}'\nsaves_days = 30", folder.path().display())).unwrap();
     [1, 29, 31].into_iter().for_each(|days| add_room(folder.path(), days, days));
-    let host = Running::start(&["--config", config.to_str().unwrap()]);
+    let mut host = Running::start(&["--config", config.to_str().unwrap()]);
+    let warnings = |host: &Running| [1, 29, 31].map(|it| host.lines_with(&format!("room {it:064x} seems unused")));
+    assert_eq!(warnings(&host), [0, 0, 1]);
+    assert_eq!([host.metric("saved_rooms"), host.metric("saves_expiring_rooms")], [3, 1]);
+
+    host.kill();
+    add_running_time(folder.path(), 14);
+    host.restart(&["--config", config.to_str().unwrap()]);
     assert_eq!([1, 29, 31].map(|it| folder.path().join(format!("{it:064x}")).exists()), [true, true, false]);
     assert!(host.metric("saved_rooms") == 2 && folder.path().join("notes/mine.txt").exists());
+    assert_eq!(host.lines_with(&format!("deleted the saved room {:064x}, because it has expired", 31)), 1);
+    assert_eq!(host.metric("saves_deleted_rooms_total{reason=\"Expired\"}"), 1);
+
+    // The operator restores it with its old date.
+    add_room(folder.path(), 31, 31);
+    host.restart(&["--config", config.to_str().unwrap()]);
+    assert_eq!((warnings(&host), host.metric("saved_rooms")), ([0, 0, 1], 3));
+}
+
+/// Rewrites the list of expired rooms as if the host had run for that long.
+fn add_running_time(folder: &Path, days: u64) {
+    let path = folder.join("expiry.txt");
+    let text = fs::read_to_string(&path).unwrap();
+    let text = text.rsplit_once("check ").unwrap().0.replace("running 0", &format!("running {}", days * 24 * 3_600));
+    fs::write(path, format!("{text}check {}\n", BASE64_STANDARD.encode(Sha1::digest(&text)))).unwrap();
+}
+
+#[test]
+fn the_sweep_deletes_the_half_written_files_of_a_killed_host() {
+    let name = format!("{:064x}", 1);
+    let half_written = [
+        format!("{name}/index/head-{:032x}#1", 2),
+        format!("{name}/parts/{:032x}#12", 3),
+        format!("{:064x}/parts/{:032x}#1", 2, 3),
+        "expiry.txt#1".into(),
+    ];
+    let foreign = ["notes#1", "notes/index/mine#1"];
+    let paths = half_written.iter().map(String::as_str).chain(foreign);
+    let folder = folder(&Vec::from_iter(paths.map(|path| (path, b"half".as_slice()))));
+    add_room(folder.path(), 1, 10);
+    let host = Running::start(&["--saves", folder.path().to_str().unwrap()]);
+    assert!(half_written.iter().all(|path| !folder.path().join(path).exists()));
+    assert!(foreign.iter().all(|path| folder.path().join(path).exists()));
+    assert!(!folder.path().join(format!("{:064x}", 2)).exists());
+    assert_eq!([host.metric("saved_rooms"), host.metric("saved_bytes")], [1, 4_096]);
+}
+
+#[cfg(target_os = "linux")]
+fn set_mode(path: &Path, mode: u32) {
+    fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(mode)).unwrap();
+}
+
+/// Starts a host that has to respect the rights of files, even if the tests run as root.
+#[cfg(target_os = "linux")]
+fn start_unprivileged(saves: &Path) -> Running {
+    let is_root = std::os::unix::fs::MetadataExt::uid(&fs::metadata("/proc/self").unwrap()) == 0;
+    let mut command = std::process::Command::new("setpriv");
+    command.args(is_root.then_some("--bounding-set=-dac_override,-dac_read_search"));
+    command.args([HOST, "--saves"]).arg(saves);
+    Running::launch(command, ANY_PORT)
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn the_sweep_skips_unreadable_folders() {
+    let folder = folder(&[("lost+found/file", b"")]);
+    (0..20).for_each(|number| add_room(folder.path(), number, 10));
+    let lost = folder.path().join("lost+found");
+    set_mode(&lost, 0o000);
+    let host = start_unprivileged(folder.path());
+    host.logs(SWEPT);
+    assert_eq!([host.metric("saved_rooms"), host.metric("saves_storage_failures_total")], [20, 0]);
+
+    let room = folder.path().join(format!("{:064x}", 7));
+    set_mode(&room, 0o000);
+    let host = start_unprivileged(folder.path());
+    host.logs("skipped_rooms=1");
+    assert_eq!(host.metric("saved_rooms"), 19);
+    [lost, room].iter().for_each(|path| set_mode(path, 0o700));
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_folder_that_cant_be_created_is_reported_until_it_can() {
+    let folder = folder(&[]);
+    set_mode(folder.path(), 0o500);
+    let host = start_unprivileged(&folder.path().join("saves"));
+    host.becomes_degraded();
+    host.logs("Permission denied");
+    let mut apps = Apps::default();
+    let ada = apps.enter_saved(Room::open(host.url()));
+    apps.shows(ada, SaveStatus::Failed(SavingError::Storage));
+    set_mode(folder.path(), 0o700);
+    apps.shows(ada, SaveStatus::Saved);
+    host.becomes_healthy();
+    host.logs(SWEPT);
+    assert_eq!(host.metric("saved_rooms"), 1);
 }
 
 #[test]
@@ -111,6 +212,8 @@ fn wrong_settings_say_what_to_do() {
         ("--saves empty", "can't save rooms in empty"),
         ("--saves gs://bucket", "neither a folder nor"),
         ("--saves s3://bucket", "set AWS_ACCESS_KEY_ID"),
+        ("--saves s3://s3.example:9000/bucket", "write `s3://BUCKET`"),
+        ("--saves . --saves-admin-token-file host.toml", "needs --admin"),
         ("--saves . --saves-token-file empty", "it is empty"),
         ("--config host.toml", "line 2: unknown field `saves_dayz`"),
     ];
