@@ -13,7 +13,7 @@ use tokio::time::Instant;
 pub const FILE: &str = "expiry.txt";
 pub const GRACE_DAYS: u64 = 14;
 /// Further expired rooms begin their grace when these have gone.
-pub const ROOMS_MAX: usize = 50_000;
+pub const ROOMS_MAX: usize = 100_000;
 const FILE_BYTES_MAX: u64 = 128 * ROOMS_MAX as u64;
 const HEADING: &str =
     "# Expired rooms of bevy_quorum that wait for their deletion. Delete this file to begin their grace again.\n";

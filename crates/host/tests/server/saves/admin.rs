@@ -94,7 +94,8 @@ fn only_the_token_at_the_admin_address_removes_a_room() {
             assert_eq!([status(&with_token.admin, headers), status(&without_token.admin, headers)], [401, 403]);
         }
         for public in [&with_token.address, &without_admin.address] {
-            assert!([404, 405].contains(&status(public, AUTHORIZATION)), "{request}");
+            let unknown_path = ask(public, "GET /unknown", "", &[]);
+            assert!(ask(public, request, AUTHORIZATION, &[]) == unknown_path, "{request}");
         }
     }
     assert!(!std::path::Path::new(&store.place).join(format!("{:064x}", 1)).exists());

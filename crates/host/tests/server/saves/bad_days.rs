@@ -31,7 +31,8 @@ fn a_backup_of_every_lesson_opens_the_last_one(store: &Store) {
     let mut apps = Apps::default();
     let mut backup = Backup::new();
     let teacher = enter(&mut apps, store, "teacher", Room::open(host.url()));
-    let viewing = apps.room(teacher).invitation().unwrap().with_permission(Permission::Viewer).unwrap().to_string();
+    let viewing =
+        apps.room(teacher).invitation().unwrap().clone().with_permission(Permission::Viewer).unwrap().to_string();
     let link = apps.save_and_leave(teacher, 0..10);
     for lesson in 1..=LESSONS {
         store.back_up(&mut backup);

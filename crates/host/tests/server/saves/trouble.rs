@@ -116,7 +116,7 @@ fn an_idle_editor_and_a_viewer_send_the_bucket_nothing() {
     let host = store.host(&[]);
     let mut apps = Apps::default();
     let ada = apps.enter_saved(Room::open(host.url()));
-    let link = apps.room(ada).invitation().unwrap().with_permission(Permission::Viewer).unwrap().to_string();
+    let link = apps.room(ada).invitation().unwrap().clone().with_permission(Permission::Viewer).unwrap().to_string();
     apps.save_and_leave(ada, 0..3);
     let viewer = apps.enter_saved(Room::join(link));
     let editor = apps.enter_saved(Room::open(host.url()));
