@@ -29,7 +29,7 @@ struct Waitlist {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Waiting {
     /// The date of the room's newest file. Opening the room changes it, even if a wrong clock makes the new date look old too.
-    modified: i64,
+    modified: u64,
     /// The running time at which the room was first found expired.
     since: u64,
 }
@@ -48,11 +48,11 @@ impl Expiry {
         self.list.rooms.len()
     }
 
-    pub fn is_waiting(&self, room: FeedName, modified: i64) -> bool {
+    pub fn is_waiting(&self, room: FeedName, modified: u64) -> bool {
         self.list.find(room, modified).is_some()
     }
 
-    pub fn is_due(&self, room: FeedName, modified: i64) -> bool {
+    pub fn is_due(&self, room: FeedName, modified: u64) -> bool {
         let waited = self.list.find(room, modified).map(|waiting| self.list.running.saturating_sub(waiting.since));
         waited.is_some_and(|seconds| seconds >= GRACE_DAYS * DAY.as_secs())
     }
@@ -63,7 +63,7 @@ impl Expiry {
     pub async fn update(
         &mut self,
         storage: &Storage,
-        expired: Option<&BTreeMap<FeedName, i64>>,
+        expired: Option<&BTreeMap<FeedName, u64>>,
     ) -> Result<(), SavingError> {
         let elapsed = std::mem::replace(&mut self.updated_at, Instant::now()).elapsed();
         let file = storage.read(&FILE.into(), FILE_BYTES_MAX).await?;
@@ -93,7 +93,7 @@ impl Expiry {
 }
 
 impl Waitlist {
-    fn find(&self, room: FeedName, modified: i64) -> Option<Waiting> {
+    fn find(&self, room: FeedName, modified: u64) -> Option<Waiting> {
         self.rooms.get(&room).copied().filter(|waiting| waiting.modified == modified)
     }
 
@@ -131,7 +131,7 @@ mod tests {
 
     fn list(rooms: usize) -> Waitlist {
         let room = |number| FeedName::from_hex(&format!("{number:064x}")).unwrap();
-        let waiting = Waiting { modified: i64::MIN, since: u64::MAX };
+        let waiting = Waiting { modified: u64::MAX, since: u64::MAX };
         Waitlist { running: 77, rooms: (0..rooms).map(|number| (room(number), waiting)).collect() }
     }
 

@@ -6,6 +6,7 @@ mod args;
 mod bucket;
 mod expiry;
 mod folder;
+mod listed;
 mod monitor;
 mod probe;
 mod quota;

@@ -138,7 +138,7 @@ impl Drop for RoomFiles<'_> {
             None => Amount { rooms: 0, bytes: ledger.growth },
         };
         let mut quota = self.saves.quota();
-        if change != Amount::default() {
+        if ledger.growth != 0 || ledger.written != Amount::default() {
             quota.change(self.name, change);
         }
         if let Some(client) = self.client {

@@ -4,17 +4,15 @@ use super::{
     DAY, RoomFiles, Saves,
     expiry::{self, Expiry, GRACE_DAYS},
     folder::Folder,
+    listed::Listed,
     monitor::Deletion,
     quota::Amount,
-    room_files::{SUBFOLDERS, describe, room_in},
+    room_files::SUBFOLDERS,
     storage::{Operation, Place},
 };
-use bevy_quorum::{
-    feed::FeedName,
-    saved::{SavingError, hosting::FileInfo},
-};
+use bevy_quorum::{feed::FeedName, saved::SavingError};
 use futures::TryStreamExt;
-use object_store::{ObjectMeta, ObjectStore};
+use object_store::ObjectStore;
 use std::{collections::BTreeMap, time::Duration};
 use tokio::time::{Instant, sleep_until};
 
@@ -32,19 +30,10 @@ struct Sweep<'a> {
     saves: &'a Saves,
     expiry: &'a Expiry,
     /// The rooms that go on waiting or begin to, with the dates of their newest files.
-    expired: BTreeMap<FeedName, i64>,
+    expired: BTreeMap<FeedName, u64>,
     newly_expired: usize,
     skipped_rooms: u64,
     half_written_files: u64,
-}
-
-/// What a listing says about a room.
-#[derive(Clone, Copy)]
-struct Listed {
-    name: FeedName,
-    bytes: u64,
-    idle_for: Duration,
-    modified: i64,
 }
 
 impl Saves {
@@ -107,23 +96,36 @@ impl Saves {
     /// Returns `None` if the room has no files.
     async fn list_room(&self, name: FeedName) -> Result<Option<Listed>, SavingError> {
         let objects = self.storage.list(&name.to_string().into()).await?;
-        Ok(objects.iter().filter_map(Listed::of).reduce(Listed::with))
+        Ok(objects.iter().filter_map(Listed::of_object).reduce(Listed::with))
     }
 }
 
 impl Sweep<'_> {
     async fn walk_folder(&mut self, folder: &Folder) -> Result<(), SavingError> {
         let storage = &self.saves.storage;
-        let mut entries = storage.wait(Operation::List, folder.entries()).await?;
+        let mut scan = storage.wait(Operation::List, folder.scan()).await?;
         self.half_written_files += storage.wait(Operation::Delete, folder.tidy_file(expiry::FILE)).await?;
-        while let Some(entry) = storage.wait(Operation::List, entries.next_entry()).await? {
-            let Some(name) = entry.file_name().to_str().and_then(room_in) else { continue };
-            let _turn = self.saves.turn(name).await;
-            let subfolders = SUBFOLDERS.iter().map(|subfolder| format!("{name}/{subfolder}"));
-            let tidy = folder.tidy(subfolders.chain([name.to_string()]).collect());
-            self.half_written_files += storage.wait(Operation::Delete, tidy).await?;
-            self.list_and_finish(name).await;
+        loop {
+            let (rest, rooms) = storage.wait(Operation::List, scan.next()).await?;
+            if rooms.is_empty() {
+                return Ok(());
+            }
+            for room in rooms {
+                match room.files.filter(|_| !room.is_irregular) {
+                    Some(files) => self.lock_and_finish(files).await,
+                    None => self.tidy_and_finish(folder, room.name).await?,
+                }
+            }
+            scan = rest;
         }
+    }
+
+    async fn tidy_and_finish(&mut self, folder: &Folder, name: FeedName) -> Result<(), SavingError> {
+        let _turn = self.saves.turn(name).await;
+        let subfolders = SUBFOLDERS.iter().map(|subfolder| format!("{name}/{subfolder}"));
+        let tidy = folder.tidy(subfolders.chain([name.to_string()]).collect());
+        self.half_written_files += self.saves.storage.wait(Operation::Delete, tidy).await?;
+        self.list_and_finish(name).await;
         Ok(())
     }
 
@@ -133,7 +135,7 @@ impl Sweep<'_> {
         let mut objects = bucket.list(None);
         self.saves.monitor.began(Operation::List);
         while let Some(object) = self.saves.storage.wait(Operation::List, objects.try_next()).await? {
-            let Some(file) = Listed::of(&object) else { continue };
+            let Some(file) = Listed::of_object(&object) else { continue };
             if let Some(complete) = room.take_if(|room| room.name != file.name) {
                 self.lock_and_finish(complete).await;
             }
@@ -165,11 +167,11 @@ impl Sweep<'_> {
         let saves = self.saves;
         saves.quota().count(room.name, room.bytes);
         let files = RoomFiles::new(saves, room.name, None);
-        if room.idle_for < saves.lifetime {
-            if room.idle_for < RECENT {
+        if room.idle_for() < saves.lifetime {
+            if room.idle_for() < RECENT {
                 self.skipped_rooms += u64::from(saves.room(&files).sweep(Duration::MAX).await.is_err());
             }
-        } else if !self.expiry.is_due(room.name, room.modified) {
+        } else if !self.expiry.is_due(room.name, room.date()) {
             self.keep_waiting(room);
         } else {
             match saves.room(&files).sweep(saves.lifetime).await {
@@ -182,36 +184,19 @@ impl Sweep<'_> {
     }
 
     fn keep_waiting(&mut self, room: Listed) {
-        if !self.expiry.is_waiting(room.name, room.modified) {
+        if !self.expiry.is_waiting(room.name, room.date()) {
             if self.expiry.len() + self.newly_expired >= expiry::ROOMS_MAX {
                 return;
             }
             self.newly_expired += 1;
             if self.newly_expired <= NAMED_ROOMS_MAX {
-                let days = room.idle_for.as_secs() / DAY.as_secs();
+                let days = room.idle_for().as_secs() / DAY.as_secs();
                 tracing::warn!(
                     "the saved room {} seems unused for {days} days; it is deleted in {GRACE_DAYS} days unless somebody opens it",
                     room.name,
                 );
             }
         }
-        self.expired.insert(room.name, room.modified);
-    }
-}
-
-impl Listed {
-    fn of(object: &ObjectMeta) -> Option<Self> {
-        let (name, file) = describe(object)?;
-        let modified = object.last_modified.timestamp();
-        Some(Self { name, bytes: FileInfo::space(file.bytes), idle_for: file.age, modified })
-    }
-
-    fn with(self, other: Self) -> Self {
-        Self {
-            name: self.name,
-            bytes: self.bytes + other.bytes,
-            idle_for: self.idle_for.min(other.idle_for),
-            modified: self.modified.max(other.modified),
-        }
+        self.expired.insert(room.name, room.date());
     }
 }

@@ -123,7 +123,9 @@ fn a_class_saves_once_there_is_space(host: &Running, pupils: u64, make_space: im
     host.becomes_degraded();
 
     make_space();
+    let freed_at = Instant::now();
     class.iter().for_each(|pupil| apps.shows(*pupil, SaveStatus::Saved));
+    println!("{pupils} pupils have saved after {:?}", freed_at.elapsed());
     host.becomes_healthy();
     assert_eq!(host.metric("saved_rooms"), pupils);
     assert_eq!(host.metric("saves_refused_total"), host.metric("saves_refused_total{reason=\"Storage\"}"));

@@ -16,7 +16,7 @@ use sha1::{Digest, Sha1};
 use std::{
     fs::{self, File},
     path::Path,
-    time::{Duration, SystemTime},
+    time::{Duration, Instant, SystemTime},
 };
 
 #[test]
@@ -237,7 +237,8 @@ fn a_hundred_thousand_sleeping_rooms_take_no_memory() {
     let flags = ["--saves", folder.path().to_str().unwrap()];
     let empty = Running::start(&flags).peak_memory();
     (0..100_000).for_each(|number| add_room(folder.path(), number, 10));
+    let began = Instant::now();
     let host = Running::start(&flags);
-    println!("{empty} kB without rooms, and {} kB with them", host.peak_memory());
+    println!("{empty} kB without rooms, and {} kB with them after {:?}", host.peak_memory(), began.elapsed());
     assert!(host.metric("saved_rooms") == 100_000 && host.peak_memory() < empty + 5_000);
 }
