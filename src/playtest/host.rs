@@ -7,7 +7,7 @@ use crate::{
     raft::Moment,
     saved::{
         Connection, Keys, Launcher, SavingError, Worker,
-        hosting::{Charge, FileInfo, Files, Route, SavedRoom},
+        hosting::{Charge, FileInfo, Files, Route, SavedRoom, Summary},
     },
 };
 use bytes::Bytes;
@@ -29,6 +29,14 @@ const TIME_PER_BYTE: Duration = Duration::from_nanos(800);
 pub struct PartyHost {
     /// Whether requests fail. Cutting the network between the apps doesn't affect the host.
     pub is_down: bool,
+    /// Whether its disk is full, so that it can only read and delete.
+    pub is_full: bool,
+    /// Whether it runs, but can't reach its storage.
+    pub has_no_storage: bool,
+    /// How far its clock is ahead of the dates of its files, in seconds. It may be behind.
+    pub clock_error_seconds: i64,
+    /// For how long it answers from memory that a room hasn't changed. Until then, apps don't notice what a test does to the `files`.
+    pub memory: Duration,
     /// After this many further changes to its files, the host crashes and is down.
     pub writes_left: usize,
     /// Its files, by their paths.
@@ -43,6 +51,9 @@ pub struct PartyHost {
     pub bytes_received: usize,
     /// The size of its answers.
     pub bytes_sent: usize,
+    /// The number of its storage's listings and writes, which are what a bucket charges most for.
+    pub costly_operations: usize,
+    summaries: BTreeMap<FeedName, (Summary, Moment)>,
     written: BTreeMap<String, Moment>,
     now: Moment,
     next_due: Moment,
@@ -59,6 +70,10 @@ impl Hosting {
     pub fn new() -> Self {
         let host = PartyHost {
             is_down: false,
+            is_full: false,
+            has_no_storage: false,
+            clock_error_seconds: 0,
+            memory: Duration::from_secs(2),
             writes_left: usize::MAX,
             files: BTreeMap::new(),
             token: None,
@@ -66,6 +81,8 @@ impl Hosting {
             requests: 0,
             bytes_received: 0,
             bytes_sent: 0,
+            costly_operations: 0,
+            summaries: BTreeMap::new(),
             written: BTreeMap::new(),
             now: Moment::ZERO,
             next_due: Moment::NEVER,
@@ -151,8 +168,16 @@ struct Folder<'a> {
 }
 
 impl Folder<'_> {
+    fn storage(&self) -> Result<MutexGuard<'_, PartyHost>, SavingError> {
+        Some(lock(self.host)).filter(|host| !host.has_no_storage).ok_or(SavingError::Storage)
+    }
+
     fn write(&self, path: &str, bytes: Option<Bytes>) -> Result<(), SavingError> {
         let host = &mut *lock(self.host);
+        if host.has_no_storage || (host.is_full && bytes.is_some()) {
+            return Err(SavingError::Storage);
+        }
+        host.costly_operations += usize::from(bytes.is_some());
         host.is_down |= host.writes_left == 0;
         host.writes_left = host.writes_left.checked_sub(1).ok_or(SavingError::Unreachable)?;
         let path = format!("{}/{path}", self.name);
@@ -167,17 +192,20 @@ impl Folder<'_> {
 
 impl Files for Folder<'_> {
     async fn list(&self, folder: &str) -> Result<Vec<FileInfo>, SavingError> {
-        let host = lock(self.host);
+        let mut host = self.storage()?;
+        host.costly_operations += 1;
         let room = format!("{}/", self.name);
         let describe = |(path, bytes): (&String, &Bytes)| {
             let age = host.now - host.written.get(path).copied().unwrap_or_default();
+            let error = Duration::from_secs(host.clock_error_seconds.unsigned_abs());
+            let age = if host.clock_error_seconds < 0 { age.saturating_sub(error) } else { age.saturating_add(error) };
             Some(FileInfo::new(path.strip_prefix(&room)?.into(), bytes.len() as u64, age))
         };
         Ok(host.files.iter().filter_map(describe).filter(|file| file.path.starts_with(folder)).collect())
     }
 
     async fn get(&self, path: &str) -> Result<Option<Bytes>, SavingError> {
-        Ok(lock(self.host).files.get(&format!("{}/{path}", self.name)).cloned())
+        Ok(self.storage()?.files.get(&format!("{}/{path}", self.name)).cloned())
     }
 
     async fn put(&self, path: &str, bytes: Bytes) -> Result<(), SavingError> {
@@ -190,5 +218,19 @@ impl Files for Folder<'_> {
 
     fn charge(&self, _: Charge) -> Result<(), SavingError> {
         Ok(())
+    }
+
+    fn remember(&self, summary: Option<Summary>) {
+        let host = &mut *lock(self.host);
+        match summary {
+            Some(summary) => host.summaries.insert(self.name, (summary, host.now)),
+            None => host.summaries.remove(&self.name),
+        };
+    }
+
+    fn recall(&self) -> Option<Summary> {
+        let host = lock(self.host);
+        let (summary, since) = *host.summaries.get(&self.name)?;
+        (host.now < since + host.memory).then_some(summary)
     }
 }

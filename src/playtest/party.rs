@@ -275,6 +275,11 @@ impl Party {
         self.seats[guest.0].stop_frames(self.now + duration, false);
     }
 
+    /// Stops an app and its consensus for a while, as closing a laptop does.
+    pub fn sleep(&mut self, guest: Guest, duration: Duration) {
+        self.seats[guest.0].asleep_until = self.now + duration;
+    }
+
     /// Lets a guest send another one any consensus message, as a faulty or hostile program might. The message is well
     /// formed, but an honest node wouldn't send it. It is lost if the two aren't linked.
     ///

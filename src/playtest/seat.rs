@@ -21,6 +21,8 @@ pub(super) struct Seat {
     pub room: Entity,
     pub witness: bool,
     frozen_until: Moment,
+    /// Nothing runs until then, not even consensus.
+    pub asleep_until: Moment,
     /// Outlives the room's entity until the node has left, as a real driver does.
     driver: Option<DrivenByHand>,
     /// The room that this one continues.
@@ -56,6 +58,7 @@ impl Seat {
             room,
             witness,
             frozen_until: now,
+            asleep_until: now,
             driver,
             former: None,
             next_frame: now,
@@ -95,7 +98,7 @@ impl Seat {
         let frame = self.app.as_ref().map(|_| self.next_frame.max(self.frozen_until));
         let step =
             self.driver().and_then(|driver| driver.deadline()).map(|due| self.scale(due, 100, self.clock_percent));
-        step.into_iter().chain(frame).min().unwrap_or(Moment::NEVER)
+        step.into_iter().chain(frame).min().unwrap_or(Moment::NEVER).max(self.asleep_until)
     }
 
     /// Converts between the party's time and the driver's.
@@ -108,6 +111,9 @@ impl Seat {
 
     /// Runs consensus, and a frame if one is due.
     pub fn step(&mut self, now: Moment, frame: Duration) {
+        if now < self.asleep_until {
+            return;
+        }
         // The room that another one continues hands things over until it is left.
         if let Some(former) =
             self.app.as_ref().zip(self.former).and_then(|(app, it)| app.world().get::<DrivenByHand>(it))

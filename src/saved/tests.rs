@@ -2,8 +2,8 @@
 
 use super::{
     head::Layout,
-    hosting::{Charge, FileInfo, Files, Route, SavedRoom},
-    protocol::{HEADS_MAX, Order, encode, verify},
+    hosting::{Charge, FileInfo, Files, Reply, Route, SavedRoom},
+    protocol::{FORWARDS_MAX, GREETING, HEADS_MAX, Order, Response, Watch, encode, verify},
     *,
 };
 use crate::{
@@ -14,7 +14,11 @@ use crate::{
 };
 use bytes::Bytes;
 use futures::executor::block_on;
-use std::{collections::BTreeMap, sync::Mutex, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Mutex,
+    time::Duration,
+};
 
 /// A host with one room.
 struct Host {
@@ -59,12 +63,24 @@ impl Host {
         self.files.lock().unwrap().clone()
     }
 
-    fn post(&self, route: Route, body: Bytes) -> Result<(), SavingError> {
-        block_on(SavedRoom::new(self, self.keys.name, u64::MAX, None).answer(route, body)).map(drop)
+    fn send(&self, route: Route, body: Bytes) -> Reply {
+        block_on(SavedRoom::new(self, self.keys.name, u64::MAX, None).reply(route, body))
+    }
+
+    fn post(&self, route: Route, request: &[u8]) -> Result<(), SavingError> {
+        self.send(route, [GREETING, request].concat().into()).error.map_or(Ok(()), Err)
+    }
+
+    /// Signs an order with a fresh ticket.
+    fn sign(&self, signer: &Keys, order: &Order) -> Bytes {
+        let watch = encode(&Watch { summary: None, known_heads: BTreeSet::new() });
+        let answer = self.send(Route::Watch, [GREETING, &watch].concat().into()).body;
+        let response: Response<()> = crate::wire::decode_prefix(&answer[GREETING.len()..]).unwrap();
+        signer.sign(Kind::Order, response.ticket, &encode(order))
     }
 
     fn order(&self, signer: &Keys, order: &Order) -> Result<(), SavingError> {
-        self.post(Route::Order, signer.sign(Kind::Order, FileId::default(), &encode(order)))
+        self.post(Route::Order, &self.sign(signer, order))
     }
 }
 
@@ -80,7 +96,7 @@ fn head(keys: &Keys, number: u8) -> Head {
     let layout = Layout { parts: Vec::new(), tail: vec![number].into() };
     Head::new(
         keys,
-        Label { nonce: 0, switch: Switch::default(), pass: None, world: None },
+        Label { nonce: 0, switch: Switch::default(), pass: None, world: None, work_id: 0 },
         [(Section::Log, layout)].into(),
         &[],
     )
@@ -103,8 +119,8 @@ fn a_viewer_reads_a_head_but_can_neither_replace_it_nor_upload_an_old_one() {
     let viewer = Keys::new(&host.keys.invitation.clone().with_permission(Permission::Viewer).unwrap());
     assert!(Head::open(&viewer, verify(viewer.name, stored.file.clone()).unwrap()).is_ok());
     for other in [head(&viewer, 1), head(&host.keys, 1)] {
-        assert_eq!(host.order(&viewer, &save(&other, Some(&stored))), Err(SavingError::Damaged));
-        assert_eq!(host.post(Route::Order, other.file), Err(SavingError::Damaged));
+        assert_eq!(host.order(&viewer, &save(&other, Some(&stored))), Err(SavingError::BadRequest));
+        assert_eq!(host.post(Route::Order, &other.file), Err(SavingError::BadRequest));
     }
     assert_eq!(host.all(), before);
     // Nor would a player take its head from a dishonest host.
@@ -124,8 +140,11 @@ fn a_removed_editor_can_destroy_nothing_under_the_locked_name_and_read_nothing_u
     let before = host.all();
 
     assert_eq!(host.order(old, &save(&head(old, 1), Some(&stored))), Err(SavingError::Renewed));
-    assert_eq!(host.order(old, &forward(b"genuine", b"forged", [7; 32])), Err(SavingError::Damaged));
-    assert_eq!((0..50).filter(|it| host.order(old, &forward(&[*it], &[*it], [7; 32])).is_ok()).count(), HEADS_MAX - 1);
+    assert_eq!(host.order(old, &forward(b"genuine", b"forged", [7; 32])), Err(SavingError::BadRequest));
+    assert_eq!(
+        (0..50).filter(|it| host.order(old, &forward(&[*it], &[*it], [7; 32])).is_ok()).count(),
+        FORWARDS_MAX - 1
+    );
     assert_eq!(host.order(old, &Order::Clear { keys: vec![[7; 32]] }), Err(SavingError::Renewed));
     assert!(before.iter().all(|(path, file)| host.all().get(path) == Some(file)));
     assert!(Head::open(old, verify(next.name, head(&next, 1).file).unwrap()).is_err());
@@ -167,8 +186,8 @@ fn a_pass_fits_one_room() {
 fn the_number_of_heads_and_the_plain_size_of_a_part_are_limited() {
     let (host, stored) = Host::new();
     let keys = &host.keys;
-    assert_eq!((1..50).filter(|it| host.order(keys, &save(&head(keys, *it), None)).is_ok()).count(), HEADS_MAX - 1);
-    assert_eq!(host.order(keys, &save(&head(keys, 50), Some(&stored))), Ok(()));
+    assert_eq!((1..99).filter(|it| host.order(keys, &save(&head(keys, *it), None)).is_ok()).count(), HEADS_MAX - 1);
+    assert_eq!(host.order(keys, &save(&head(keys, 99), Some(&stored))), Ok(()));
     assert_eq!(keys.open(&keys.seal(&vec![0; keys::PART_BYTES_MAX + 1])), Err(SavingError::Damaged));
 }
 
@@ -206,10 +225,46 @@ fn a_changed_or_shortened_head_is_never_stored() {
         changed[position] ^= 1;
         for file in [changed.into(), file.slice(..position)] {
             let order = save(&Head { file, ..head(&host.keys, 1) }, Some(&stored));
-            assert_eq!(host.order(&host.keys, &order), Err(SavingError::Damaged));
+            assert_eq!(host.order(&host.keys, &order), Err(SavingError::BadRequest));
         }
     }
     assert_eq!(host.all(), before);
+}
+
+#[test]
+fn a_replayed_order_changes_nothing() {
+    let (host, first) = Host::new();
+    let keys = &host.keys;
+    let [second, third] = [1, 2].map(|number| head(keys, number));
+    let recorded = host.sign(keys, &save(&second, Some(&first)));
+    host.post(Route::Order, &recorded).unwrap();
+    host.order(keys, &save(&third, Some(&second))).unwrap();
+    for files in [host.all(), BTreeMap::new()] {
+        *host.files.lock().unwrap() = files.clone();
+        host.post(Route::Order, &recorded).unwrap();
+        assert_eq!(host.send(Route::Order, recorded.clone()).status, 400, "it passes as the first version");
+        assert_eq!(host.all(), files);
+    }
+}
+
+#[test]
+fn the_first_version_of_the_protocol_saves_lists_and_gets_its_errors_as_statuses() {
+    let (host, first) = Host::new();
+    let second = head(&host.keys, 1);
+    let order = host.keys.sign(Kind::Order, FileId::default(), &encode(&save(&second, Some(&first))));
+    let receipt = (BTreeSet::<FileId>::new(), BTreeSet::from([second.id]));
+    assert_eq!(host.send(Route::Order, order).body, [&b"bevy_quorum saves 1\n"[..], &encode(&receipt)].concat());
+    let index = (vec![second.file], false, false);
+    assert_eq!(host.send(Route::Heads, Bytes::new()).body, [&b"bevy_quorum saves 1\n"[..], &encode(&index)].concat());
+    assert_eq!(host.send(Route::Order, Bytes::new()).status, 400);
+}
+
+#[test]
+fn a_room_that_the_operator_has_removed_is_not_saved_again() {
+    let (host, stored) = Host::new();
+    block_on(SavedRoom::new(&host, host.keys.name, u64::MAX, None).remove()).unwrap();
+    assert_eq!(host.order(&host.keys, &save(&stored, None)), Err(SavingError::Removed));
+    assert!(host.all().values().all(Bytes::is_empty));
 }
 
 #[test]

@@ -180,7 +180,13 @@ impl Saving<'_, '_, '_> {
                 // A follower's listing is from its start.
                 let has_deleted = !self.switch().is_on() && word.coverage.is_some_and(|it| it.until.is_some());
                 self.saver.names.present.is_stale |= has_deleted && !self.has_uploaded_all();
-                self.saver.setting.leaders_word = word;
+                let before = std::mem::replace(&mut self.saver.setting.leaders_word, word);
+                // The leader may be a newcomer, who doesn't know the former names.
+                if before.coverage.is_some_and(Coverage::suggests_restore)
+                    && !word.coverage.is_some_and(Coverage::suggests_restore)
+                {
+                    self.saver.names.doubt_former_names();
+                }
                 self.saver.status.hear_leader(self.now, word.coverage);
             }
         }

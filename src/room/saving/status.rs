@@ -29,6 +29,13 @@ pub(super) struct Coverage {
     upload_percent: Option<u8>,
 }
 
+impl Coverage {
+    /// Returns whether the host is away, or lacks the leader's world altogether.
+    pub fn suggests_restore(self) -> bool {
+        self.until.is_none() || matches!(self.outlook, Outlook::Unknown(_))
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Status {
     shown: Option<(SaveStatus, SaveProgress)>,

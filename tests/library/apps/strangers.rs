@@ -85,6 +85,19 @@ fn three_vote_out_their_leader_who_stays_out_and_a_newcomer_takes_the_seat() {
 }
 
 #[test]
+fn an_editor_can_list_a_room_whose_players_then_ban_its_owner() {
+    for kind in KINDS {
+        let mut party = party(7, kind);
+        let [owner, bob, cleo] = party.gather();
+        party.run_for(secs(1));
+        party.room(bob).list(Some(Listing::new("coins", ""))).unwrap();
+        party.run_for(secs(35));
+        vote(&party, &[bob, cleo], owner);
+        assert!(is_out(&mut party, owner) && is_still_out(&mut party, owner));
+    }
+}
+
+#[test]
 fn a_leader_that_does_not_react_is_cut_off() {
     let mut party = party(7, KINDS[0]);
     let players: [_; 3] = gather_in_public(&mut party);

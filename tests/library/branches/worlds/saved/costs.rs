@@ -3,17 +3,52 @@
 use super::visits::*;
 
 #[test]
-fn a_room_in_which_only_time_passes_sends_nothing_until_it_closes() {
+fn a_room_in_which_only_time_passes_saves_nothing_until_it_closes() {
     let mut party = saved(valley).config(compacting());
+    party.host().memory = ms(900_000);
     let [ada, _] = party.friends();
     let link = party.link(ada);
     party.wait(5);
-    let requests = party.host().requests;
+    let operations = party.host().costly_operations;
+    party.host().bytes_received = 0;
     party.wait(100);
-    assert_eq!(party.host().requests, requests);
+    assert_eq!(party.host().costly_operations, operations);
+    assert!(party.host().bytes_received < 2_500);
     party.night();
     let cleo = party.visit(&link);
     assert!(party.valley(cleo).days > 100);
+}
+
+#[test]
+fn steady_work_is_saved_five_times_a_minute_and_soon_after_it_ends() {
+    let mut party = saved(valley);
+    party.host().memory = ms(900_000);
+    let [ada] = party.gather();
+    party.until(ada, SaveStatus::Saved);
+    party.host().costly_operations = 0;
+    for second in 0..600 {
+        party.room(ada).propose(&Do::Rest(noise(200 + second % 100))).unwrap();
+        party.wait(1);
+    }
+    let per_hour = 6 * party.host().costly_operations;
+    println!("an hour takes {per_hour} listings and writes");
+    assert!((600..=720).contains(&per_hour), "{per_hour}");
+    party.wait(3);
+    assert_eq!(party.saving(ada), Some(SaveStatus::Saved));
+}
+
+#[test]
+fn a_follower_who_leaves_during_steady_work_is_saved_at_once() {
+    let mut party = saved(valley);
+    let [ada, bob] = party.friends();
+    let link = party.link(ada);
+    (0..5).for_each(|_| party.toil(ada, 1));
+    party.act(bob, Do::Build(1));
+    let start = party.now();
+    party.quit(bob);
+    assert!(party.now() < start + ms(1_200));
+    party.kill(ada);
+    assert_eq!(party.saved_plots(&link), [1]);
 }
 
 #[test]

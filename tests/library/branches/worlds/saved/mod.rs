@@ -2,9 +2,12 @@
 
 mod visits;
 
+mod bad_days;
 mod costs;
 mod failures;
 mod merging;
 mod opening;
+mod restores;
 mod rights;
 mod seasons;
+mod watching;

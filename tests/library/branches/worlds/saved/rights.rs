@@ -174,7 +174,8 @@ fn saving_is_not_shown_as_off_until_the_host_has_deleted_the_world() {
     party.host().is_down = true;
     party.come_back(ada);
     party.room(ada).set_saved(false).unwrap();
-    for (is_down, status) in [(true, SaveStatus::Deleting), (false, SaveStatus::Off), (true, SaveStatus::Off)] {
+    let not_deleted = SaveStatus::NotDeleted(SavingError::Unreachable);
+    for (is_down, status) in [(true, not_deleted), (false, SaveStatus::Off), (true, SaveStatus::Off)] {
         party.quit(ada);
         party.host().is_down = is_down;
         party.start(&[ada]);

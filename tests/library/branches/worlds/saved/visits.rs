@@ -1,7 +1,7 @@
 //! Players who come when nobody else is there.
 
 pub use super::super::valley::*;
-pub use bevy_quorum::saved::{SaveStatus, SavingError};
+pub use bevy_quorum::saved::{SaveProgress, SaveStatus, SavingError};
 
 pub fn saved(game: impl Fn(&mut App) + 'static) -> Party {
     strict(game).rooms(Room::saved)
@@ -18,6 +18,24 @@ pub trait Visits: Farming {
     fn saving(&mut self, guest: Guest) -> Option<SaveStatus> {
         let world = self.world(guest);
         world.query::<&SaveStatus>().single(world).ok().copied()
+    }
+
+    fn progress(&mut self, guest: Guest) -> SaveProgress {
+        let world = self.world(guest);
+        *world.query::<&SaveProgress>().single(world).unwrap()
+    }
+
+    /// Lets a guest reach only the host.
+    fn isolate(&mut self, guest: Guest) {
+        let party = self.party();
+        party.network().take_offline(&[party.address(guest)]);
+    }
+
+    #[track_caller]
+    fn visit_apart(&mut self, link: &Invitation) -> Guest {
+        let guest = self.party().join_with(link);
+        self.isolate(guest);
+        self.until_inside(guest)
     }
 
     #[track_caller]
