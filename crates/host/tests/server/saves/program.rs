@@ -74,7 +74,10 @@ impl Running {
         let lines = BufReader::new(child.stderr.take().unwrap()).lines().map_while(Result::ok);
         let collected = log.clone();
         std::thread::spawn(move || {
-            lines.inspect(|line| println!("{line}")).for_each(|line| collected.lock().unwrap().push(line));
+            for line in lines {
+                println!("{line}");
+                collected.lock().unwrap().push(line);
+            }
         });
         let output = BufReader::new(child.stdout.take().unwrap());
         let mut host = Self { child, output, log, address: String::new(), admin: String::new() };
