@@ -4,7 +4,10 @@
 use super::{quota::Amount, storage::Place, *};
 use axum::body::to_bytes;
 use bevy_quorum::{
-    saved::{SavingError, hosting::Route},
+    saved::{
+        SavingError,
+        hosting::{Files, Route},
+    },
     wire,
 };
 use object_store::{ObjectStoreExt, memory::InMemory, path::Path};
@@ -174,6 +177,21 @@ async fn summaries_are_bounded_and_a_failure_forgets_them() {
     assert_eq!(host.saves.summaries.recall(room(1)), None);
     (0..=summaries::ROOMS_MAX).for_each(|number| host.saves.summaries.remember(room(number), summary));
     assert_eq!(host.saves.summaries.recall(room(1)), None);
+}
+
+#[tokio::test]
+async fn a_write_beside_a_failed_one_is_counted() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join(room(1).to_string());
+    std::fs::create_dir(&path).unwrap();
+    std::fs::write(path.join("index"), "not a folder").unwrap();
+    let saves = Saves::at(Place::open(folder.path()).unwrap(), &SaveArgs::default()).unwrap();
+    let room_files = RoomFiles::new(&saves, room(1), Some(CLIENT));
+    let files = &room_files;
+    let writes = [files.put("index/head", "".into()), files.put("parts/large", vec![0; 1 << 20].into())];
+    assert_eq!(futures::future::try_join_all(writes).await, Err(SavingError::Storage));
+    drop(room_files);
+    assert_eq!(saves.quota().stored.bytes, 1 << 20);
 }
 
 #[test]

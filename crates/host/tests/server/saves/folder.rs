@@ -136,7 +136,7 @@ fn add_running_time(folder: &Path, days: u64) {
 fn the_sweep_deletes_the_half_written_files_of_a_killed_host() {
     let name = format!("{:064x}", 1);
     let half_written = [
-        format!("{name}/index/head-{:032x}#1", 2),
+        format!("{:064x}/index/head-{:032x}#1", 2, 2),
         format!("{name}/parts/{:032x}#12", 3),
         format!("{:064x}/parts/{:032x}#1", 2, 3),
         "expiry.txt#1".into(),
