@@ -68,10 +68,17 @@ pub(crate) struct Label {
     pub pass: Option<Pass>,
     /// `None` in the head that remains when saving is turned off.
     pub world: Option<WorldLabel>,
-    /// A random number that a head takes over from the one that it continues, unless work was done since. So heads with the same
-    /// number and rank have the same work in the same order. It follows the sections.
+    /// It follows the sections in the file.
     #[serde(skip)]
-    pub work_id: u64,
+    pub work_id: WorkId,
+}
+
+/// The time and the nonce of the first head that had some work. A head takes this over from the one that it continues, unless work was
+/// done since. So heads with the same id and rank have the same work in the same order.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct WorkId {
+    pub time: LogTime,
+    pub nonce: u64,
 }
 
 impl Label {
@@ -144,7 +151,7 @@ impl Head {
         let plain = keys.open(sealed)?;
         let ((mut label, sections), rest) = wire::decode_front::<(Label, _)>(&plain).ok_or(SavingError::Damaged)?;
         if version == FIRST_VERSION {
-            label.work_id = label.nonce;
+            label.work_id = WorkId { time: label.world.unwrap_or_default().time, nonce: label.nonce };
             label.world.iter_mut().for_each(|it| it.rank.work = it.rank.work.saturating_mul(Serial::COMMAND_WEIGHT));
         } else {
             label.work_id = decode(rest)?;

@@ -1,7 +1,7 @@
 //! What a host has under one name. After restored backups, that can be any number of heads, so a node looks at the best ones first.
 
 use super::{
-    FileId, Forward, Head, Keys, SavingError, Summary, Switch,
+    FileId, Forward, Head, Keys, SavingError, Summary, Switch, WorkId,
     protocol::{FORWARDS_MAX, HEADS_MAX, Overview, PAGE_HEADS_MAX, decode, verify},
 };
 use crate::{
@@ -21,6 +21,7 @@ pub(crate) struct Listing {
     pub summary: Option<Summary>,
     /// The best heads. Others take their places when these are replaced.
     pub heads: Vec<Arc<Head>>,
+    pub has_more_heads: bool,
     pub parts: BTreeSet<FileId>,
     pub forwards: Vec<Forward>,
     pub has_damage: bool,
@@ -49,6 +50,7 @@ struct Merit {
     switch: Switch,
     work: u64,
     rulings: u32,
+    work_id: WorkId,
     time: LogTime,
 }
 
@@ -84,6 +86,7 @@ impl KnownHeads {
         Ok(Some(Listing {
             summary: Some(overview.summary),
             heads: self.files.values().cloned().collect(),
+            has_more_heads: self.merits.len() > self.files.len(),
             parts: overview.parts,
             has_damage: !self.damaged.is_empty() || forwards.iter().any(Result::is_err),
             forwards: forwards.into_iter().flatten().collect(),
@@ -93,8 +96,13 @@ impl KnownHeads {
 
     pub fn add(&mut self, head: Arc<Head>) {
         let world = head.label.world.unwrap_or_default();
-        let merit =
-            Merit { switch: head.label.switch, work: world.rank.work, rulings: world.rank.rulings, time: world.time };
+        let merit = Merit {
+            switch: head.label.switch,
+            work: world.rank.work,
+            rulings: world.rank.rulings,
+            work_id: head.label.work_id,
+            time: world.time,
+        };
         self.merits.insert(head.id, merit);
         self.files.insert(head.id, head);
         let best = self.best();

@@ -37,7 +37,7 @@ pub(crate) use client::{Answer, Client, Job, Launcher, Save, Task};
 #[cfg(feature = "playtest")]
 pub(crate) use connection::Connection;
 pub(crate) use forward::Forward;
-pub(crate) use head::{Contents, Head, Label, Rank, Section, Switch, WorldLabel};
+pub(crate) use head::{Contents, Head, Label, Rank, Section, Switch, WorkId, WorldLabel};
 pub(crate) use keys::{FileId, Keys, Pass};
 pub(crate) use listing::Listing;
 pub(crate) use protocol::Summary;

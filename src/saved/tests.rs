@@ -96,7 +96,7 @@ fn head(keys: &Keys, number: u8) -> Head {
     let layout = Layout { parts: Vec::new(), tail: vec![number].into() };
     Head::new(
         keys,
-        Label { nonce: 0, switch: Switch::default(), pass: None, world: None, work_id: 0 },
+        Label { nonce: 0, switch: Switch::default(), pass: None, world: None, work_id: WorkId::default() },
         [(Section::Log, layout)].into(),
         &[],
     )

@@ -13,20 +13,14 @@ const RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
 /// The same for servers that have never answered. A page can't tell those that don't save from those that are down.
 const UNKNOWN_PAUSE_MAX: Duration = Duration::from_secs(3_600);
 
-/// Why the present name can't be listed, loaded or saved.
+/// Why the last request has failed.
 #[derive(Clone, Copy)]
 pub(super) struct Failure {
     pub error: SavingError,
     pub retry_at: Moment,
     pause: Duration,
-    is_of_write: bool,
-}
-
-impl Failure {
-    /// Returns whether the host only can't or won't store more.
-    pub fn allows_reading(self) -> bool {
-        self.is_of_write && !is_on_the_way(self.error)
-    }
+    /// Whether the host can't or won't store something. It may still be read then.
+    pub is_of_write: bool,
 }
 
 /// Returns whether a request hasn't got as far as the host.
@@ -35,11 +29,16 @@ fn is_on_the_way(error: SavingError) -> bool {
 }
 
 impl Saving<'_, '_, '_> {
+    /// Returns why the host can't even be read.
+    pub(super) fn read_error(&self) -> Option<SavingError> {
+        self.saver.failure.filter(|it| !it.is_of_write).map(|it| it.error)
+    }
+
     /// Ends the failure that this job disproves.
     pub(super) fn succeed(&mut self, job: &Job) {
         let needs_write = self.is_saver() || self.owes_any_lock();
-        let ended = self.saver.failure.take_if(|it| job.task.is_write() || !it.allows_reading() || !needs_write);
-        if ended.is_some_and(|it| !it.allows_reading()) {
+        let ended = self.saver.failure.take_if(|it| job.task.is_write() || !it.is_of_write || !needs_write);
+        if ended.is_some_and(|it| !it.is_of_write) {
             // The operator may have restored a backup in the meantime.
             self.saver.names.doubt_former_names();
         }
@@ -79,7 +78,7 @@ impl Saving<'_, '_, '_> {
         let is_of_write = job.task.is_write();
         let pause_max = match was_offered {
             false => UNKNOWN_PAUSE_MAX,
-            true if is_on_the_way(error) && !is_of_write => WATCH_INTERVAL,
+            true if (is_on_the_way(error) && !is_of_write) || error == SavingError::Busy => WATCH_INTERVAL,
             true => RETRY_PAUSE_MAX,
         };
         let pause = self.saver.failure.map_or(RETRY_PAUSE_MIN, |it| (2 * it.pause).min(pause_max));

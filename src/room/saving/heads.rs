@@ -11,7 +11,7 @@ use crate::{
         RoomSave,
         branches::{former::Former, worlds::FormerWorld},
     },
-    saved::{Contents, FileId, Head, Job, Keys, Label, Section, Task},
+    saved::{Contents, FileId, Head, Job, Keys, Label, Rank, Section, Task},
     wire::Tally,
 };
 use bytes::Bytes;
@@ -21,7 +21,7 @@ use std::{
 };
 
 /// With more heads than this, a leader also replaces those that wait for an owner or for a repair.
-const WAITING_MAX: usize = 8;
+pub(super) const WAITING_MAX: usize = 8;
 
 #[derive(Default)]
 pub(super) struct Heads {
@@ -214,7 +214,7 @@ impl Saving<'_, '_, '_> {
     fn lacks_work_of(&self, world: &SavedWorld) -> bool {
         let own = self.node().ledger().map(Ledger::ids).unwrap_or_default();
         let other = world.end().ledger().map(Ledger::ids).unwrap_or_default();
-        other.without(&own).ranges().any(|range| range.first.is_lasting() || range.first.run() == 0)
+        !other.lasting().without(&own).is_empty()
     }
 
     pub(super) fn give_up_on(&mut self, head: &Head, sections: &[Section]) {
@@ -256,6 +256,13 @@ impl Saving<'_, '_, '_> {
         let missing = world.missing_in(ledger, &summary.tally).all();
         let lacking = world.decided.without(&ledger.ids());
         let commit = self.node().commit();
+        let own_rulings = Rank::of(self.node().committed_membership().1, Some(ledger)).rulings;
+        let has_no_other_rulings = loaded.head.label.world.is_some_and(|it| it.rank.rulings <= own_rulings);
+        if world.missing_in(ledger, &summary.tally).is_empty() && has_no_other_rulings && !self.needs_other_heads() {
+            // Most heads in restored backups are like this, and a merge takes a second or two.
+            self.saver.heads.fates.insert(loaded.head.id, Fate::Included(commit));
+            return true;
+        }
         let is_recent = self.room.is_recent_split(self.now, loaded.world.positions());
         let branches = &mut *self.room.branches;
         branches.carrier.recent = if is_recent { lacking.clone() } else { KeptIds::default() };

@@ -43,6 +43,7 @@ pub struct Saver {
     job_began: Moment,
     /// The term in which this node leads.
     led: Option<Term>,
+    reviewed_at: Moment,
     next_review: Moment,
 }
 
@@ -70,6 +71,7 @@ impl Saver {
             failure: None,
             job_began: now,
             led: None,
+            reviewed_at: now,
             next_review: now,
         })
     }
@@ -107,6 +109,7 @@ impl Saving<'_, '_, '_> {
         self.follow_role();
         let ended = self.saver.client.poll();
         if ended.is_some() || self.now >= self.saver.next_review {
+            self.saver.reviewed_at = self.now;
             self.saver.next_review = self.now + REVIEW_INTERVAL;
             // What has arrived may concern systems that have run already.
             if ended.is_some() {
@@ -124,7 +127,7 @@ impl Saving<'_, '_, '_> {
         }
         let retry_at = self.saver.failure.map(|it| it.retry_at);
         let moments = [retry_at, self.next_watch().map(|(at, _)| at), self.next_notice(), self.status_expires_at()];
-        for moment in moments.into_iter().flatten().filter(|moment| *moment > self.now) {
+        for moment in moments.into_iter().flatten().filter(|moment| *moment > self.saver.reviewed_at) {
             clock.wake_at(moment.max(self.saver.next_review));
         }
     }
@@ -154,7 +157,7 @@ impl Saving<'_, '_, '_> {
     /// Returns the most urgent job.
     fn next_job(&mut self) -> Option<Job> {
         let pause = self.saver.failure.filter(|it| self.now < it.retry_at);
-        if pause.is_some_and(|it| !it.allows_reading()) {
+        if pause.is_some_and(|it| !it.is_of_write) {
             return None;
         }
         let may_write = pause.is_none();

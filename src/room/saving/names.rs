@@ -78,8 +78,12 @@ impl Names {
     /// Notes that a job under a former name is done, or was refused.
     pub fn finish(&mut self, job: &Job, now: Moment) {
         let Some(name) = self.find(&job.keys) else { return };
-        name.has_tried_lock |= matches!(job.task, Task::Lock { .. } | Task::List { .. });
+        name.has_tried_lock |= matches!(job.task, Task::Lock { .. });
         name.has_tried_clear |= matches!(job.task, Task::Clear { .. });
+        if matches!(job.task, Task::List { .. }) {
+            // A removed member can make a listing fail, but that mustn't prevent the lock.
+            name.listing = Listing::default();
+        }
         name.is_stale = job.task.is_write();
         name.checked_at = now;
     }

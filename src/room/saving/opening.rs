@@ -7,7 +7,7 @@ use super::{
 use crate::{
     raft::{Durable, Ledger, LogIndex, LogPosition, LogTime, Moment, Permission},
     room::branches::{Replacement, former::Former},
-    saved::{Head, Label, Rank, Section, Task},
+    saved::{Head, Label, Rank, Section, Task, WorkId},
     wire,
 };
 use std::{sync::Arc, time::Duration};
@@ -36,11 +36,21 @@ pub(super) struct Opening {
     /// When this leader may leave its world, if there is new work in it after this entry.
     next_adoption: Moment,
     adopted_until: LogIndex,
+    /// The head that this leader has just gone on from. It needn't save that world again.
+    pub adopted: Option<Label>,
 }
 
 impl Opening {
     pub fn new(now: Moment) -> Self {
-        Self { started: now, led_at: None, peers: 0, connected_at: now, next_adoption: now, adopted_until: LogIndex(0) }
+        Self {
+            started: now,
+            led_at: None,
+            peers: 0,
+            connected_at: now,
+            next_adoption: now,
+            adopted_until: LogIndex(0),
+            adopted: None,
+        }
     }
 }
 
@@ -83,8 +93,8 @@ impl Saving<'_, '_, '_> {
     }
 
     /// A node that opens takes the head for which this is highest.
-    fn order(&self, label: &Label) -> Option<(wire::Rank, LogTime, LogPosition)> {
-        label.world.map(|it| (self.comparable(it.rank), it.time, it.last))
+    pub(super) fn order(&self, label: &Label) -> Option<(wire::Rank, WorkId, LogTime, LogPosition)> {
+        label.world.map(|it| (self.comparable(it.rank), label.work_id, it.time, it.last))
     }
 
     /// Returns the rank that a world would have as a branch, without its players.
@@ -126,7 +136,7 @@ impl Saving<'_, '_, '_> {
         let is_unknown = present.is_stale
             && self.room.branches.waits_for_host
             && self.now < self.saver.opening.started + HOST_PATIENCE;
-        let needs_host = self.saver.failure.is_none() && (has_better || is_unknown);
+        let needs_host = self.read_error().is_none() && (has_better || is_unknown);
         let waits = self.is_opening() && (needs_host || (self.room.branches.waits_for_host && self.expects_leader()));
         let has_saved_world =
             present.listing.heads.iter().any(|head| head.label.world.is_some()) && self.node().commit() > LogIndex(0);
@@ -221,6 +231,8 @@ impl Saving<'_, '_, '_> {
             self.saver.opening.next_adoption = self.now + ADOPTION_INTERVAL;
         }
         self.saver.opening.adopted_until = end.index;
+        let is_listed_member = self.leads() && end.membership.members.contains_key(&id);
+        self.saver.opening.adopted = is_listed_member.then_some(head.label);
         self.saver.uploads.worked_at = LogIndex(0);
         self.saver.heads.fates.retain(|_, fate| *fate != Fate::Apart);
         true

@@ -86,7 +86,8 @@ impl super::Saver {
 
 impl Saving<'_, '_, '_> {
     pub(super) fn report_status(&mut self) {
-        let is_silent = self.node().leader().is_some() && self.switch().is_on() && !self.is_saver();
+        let has_slept = self.now >= self.saver.reviewed_at + CURRENT_FOR;
+        let is_silent = self.node().leader().is_some() && self.switch().is_on() && !self.is_saver() && !has_slept;
         let silent_since = &mut self.saver.status.silent_since;
         *silent_since = is_silent.then(|| silent_since.unwrap_or(self.now));
 
@@ -187,18 +188,18 @@ impl Saving<'_, '_, '_> {
                 problem.map_or(SaveStatus::Deleting, SaveStatus::NotDeleted)
             }
             _ if !self.switch().is_on() => SaveStatus::Off,
-            _ if is_unheard => SaveStatus::Failed(SavingError::NoSaver),
             Some(SavingError::Renewed) => SaveStatus::Failed(SavingError::Renewed),
             _ if has_all && !self.owes_any_lock() => {
                 let is_recent = self.leads() || self.now < self.saver.status.heard_at + CURRENT_FOR;
                 coverage.filter(|_| is_recent).map_or(SaveStatus::Checking, |it| it.outlook.status())
             }
+            _ if is_unheard => SaveStatus::Failed(SavingError::NoSaver),
             problem => problem.map_or(SaveStatus::Saving, SaveStatus::Failed),
         }
     }
 
     fn status_while_opening(&self) -> Option<SaveStatus> {
-        let failure = self.saver.failure.map(|it| SaveStatus::Failed(it.error));
+        let failure = self.read_error().map(SaveStatus::Failed);
         if self.better_head().is_some() || self.room.branches.waits_for_host {
             return failure.or(Some(SaveStatus::Loading { percent: self.saver.client.percent }));
         }

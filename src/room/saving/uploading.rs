@@ -1,12 +1,17 @@
 //! Decides when a leader saves, and what.
 
-use super::{Saving, heads::Fate, world::SavedWorld};
+use super::{
+    Saving,
+    heads::{Fate, WAITING_MAX},
+    names::Name,
+    world::SavedWorld,
+};
 use crate::{
     blobs::BlobKey,
     raft::{Entry, Founding, Kept, LogIndex, LogPosition, Membership, Moment, Node, Payload, Ruling, Stretch},
     saved::{
-        Contents, FileId, Head, Job, Keys, Label, Listing, Save, SavingError, Section, Summary, Switch, Task,
-        WorldLabel,
+        Contents, FileId, Head, Job, Keys, Label, Listing, Rank, Save, SavingError, Section, Summary, Switch, Task,
+        WorkId, WorldLabel,
     },
 };
 use bytes::Bytes;
@@ -21,7 +26,7 @@ const DELAY: Duration = Duration::from_millis(800);
 const INTERVAL: Duration = Duration::from_secs(3);
 /// While changes keep coming, a save waits for a pause of this length, but only until this long after the last save.
 const PAUSE: Duration = Duration::from_secs(2);
-const BUSY_INTERVAL: Duration = Duration::from_secs(12);
+const BUSY_INTERVAL: Duration = Duration::from_secs(15);
 /// A save takes no further blob once it has this many bytes of them, so that the next change needn't wait long.
 const BLOB_BYTES: usize = 2 * 1024 * 1024;
 /// The pause after the host has refused blobs.
@@ -40,6 +45,8 @@ pub(super) struct Uploads {
     changed_time: Moment,
     /// The last head that the host has confirmed in this term.
     pub saved: Option<Label>,
+    /// If another node has saved that head, this leader's log had no more work up to here.
+    same_until: LogIndex,
     /// Whether the host no longer has that head, or another one with the same work.
     pub is_lost: bool,
     /// Whether the running job belongs to this term and this name.
@@ -149,7 +156,7 @@ impl Saving<'_, '_, '_> {
     /// Returns the last entry of this leader's log that the host has.
     pub(super) fn saved_until(&self) -> Option<LogIndex> {
         let label = self.saver.uploads.saved.filter(|label| label.switch == self.switch())?;
-        Some(label.world?.last.index)
+        Some(label.world?.last.index.max(self.saver.uploads.same_until))
     }
 
     /// Returns whether the host has all that it should have, and nothing else.
@@ -170,9 +177,10 @@ impl Saving<'_, '_, '_> {
         let end = self.room.patches.end();
         let saved = self.saved_until();
         let blobs = self.blobs_to_upload();
+        let has_to_tidy = self.has_to_tidy();
         let uploads = &mut self.saver.uploads;
         if blobs.is_empty() {
-            if saved >= Some(uploads.changed_at) {
+            if saved >= Some(uploads.changed_at) && !has_to_tidy {
                 uploads.is_urgent = false;
                 return None;
             }
@@ -185,8 +193,45 @@ impl Saving<'_, '_, '_> {
                 return None;
             }
         }
+        if self.rely_on_adopted_head() {
+            return None;
+        }
         let save = self.prepare_save(end, &blobs)?;
         Some(self.begin_upload(save))
+    }
+
+    /// Returns whether this leader should save only to replace needless heads. Of several groups, that with the best head does it.
+    fn has_to_tidy(&self) -> bool {
+        let Listing { heads, has_more_heads, .. } = &self.saver.names.present.listing;
+        let best = || heads.iter().max_by_key(|head| self.order(&head.label)).map(|head| head.label.nonce);
+        heads.len() > WAITING_MAX
+            && self.saver.uploads.saved.is_some_and(|saved| *has_more_heads || Some(saved.nonce) == best())
+            && self.replaced_by(self.node().commit()).len() > WAITING_MAX
+    }
+
+    /// Counts the head that this leader has gone on from as its own save, if the leader has added nothing. Returns whether it does.
+    fn rely_on_adopted_head(&mut self) -> bool {
+        let Some(adopted) = self.saver.opening.adopted.take() else { return false };
+        let node = self.node();
+        let commit = node.commit();
+        let rank = Rank::of(node.committed_membership().1, node.ledger());
+        let Name { keys, listing, .. } = &self.saver.names.present;
+        let has_all = |head: &Arc<Head>| {
+            head.label.nonce == adopted.nonce && self.continues(head) && head.is_whole_in(&listing.parts, keys, &[])
+        };
+        let is_enough = adopted.world.is_some_and(|world| world.rank == rank)
+            && adopted.switch == self.switch()
+            && listing.heads.iter().any(has_all)
+            && self.room.branches.carrier.is_idle()
+            && self.saver.uploads.left_at.is_none();
+        if is_enough {
+            let uploads = &mut self.saver.uploads;
+            uploads.saved = Some(adopted);
+            uploads.same_until = commit;
+            uploads.due = None;
+            uploads.goal = None;
+        }
+        is_enough
     }
 
     fn prepare_save(&mut self, end: LogIndex, uploads: &[BlobKey]) -> Option<Save> {
@@ -233,7 +278,7 @@ impl Saving<'_, '_, '_> {
     fn label(&mut self, world: Option<WorldLabel>) -> Label {
         let nonce = self.room.branches.dice.roll();
         let with_same_work = self.own_labels().find(|own| own.world.map(|it| it.rank) == world.map(|it| it.rank));
-        let work_id = with_same_work.map_or(nonce, |own| own.work_id);
+        let work_id = with_same_work.map_or(WorkId { time: world.unwrap_or_default().time, nonce }, |own| own.work_id);
         Label { nonce, switch: self.switch(), pass: self.pass(), world, work_id }
     }
 
@@ -318,6 +363,7 @@ impl Saving<'_, '_, '_> {
         present.listing.heads.push(head);
         let knows_all = present.listing.heads.len() == heads.len();
         present.listing.summary = knows_all.then_some(summary);
+        present.listing.has_more_heads &= !knows_all;
         present.is_stale |= !knows_all;
         present.checked_at = saver.job_began;
     }

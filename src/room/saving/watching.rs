@@ -88,9 +88,12 @@ impl Saving<'_, '_, '_> {
     pub(super) fn outlook(&self) -> Outlook {
         let names = &self.saver.names;
         let is_current = names.all().all(|name| !name.is_stale) && self.now < names.present.checked_at + CURRENT_FOR;
-        match self.saver.failure.filter(|it| !it.allows_reading()) {
-            Some(failure) => Outlook::Unknown(failure.error),
-            None if is_current && !self.has_unjudged_heads() && !self.saver.uploads.is_lost => Outlook::Current,
+        // A viewer can't replace heads, so it never gets to the worst ones.
+        let has_more_heads = self.leads() && names.present.listing.has_more_heads;
+        match self.read_error() {
+            Some(error) => Outlook::Unknown(error),
+            None if self.has_unjudged_heads() || has_more_heads || self.saver.uploads.is_lost => Outlook::Checking,
+            None if is_current => Outlook::Current,
             None => Outlook::Checking,
         }
     }

@@ -352,6 +352,18 @@ impl Season {
         self.people[who].confirmed = Some(own);
     }
 
+    /// A party's disks keep no blobs, so a picture is gone if the host loses it while its author is away. The status says so.
+    fn delete_lost_pictures(&mut self) {
+        let owner = self.people[OWNER].guest;
+        if self.party.saving(owner) == Some(SaveStatus::Failed(SavingError::MissingBlobs)) {
+            for (id, picture) in self.party.all::<Blob>(owner) {
+                if !self.party.room(owner).has_blob(&picture) {
+                    self.party.room(owner).propose(&Do::Sell(id)).unwrap();
+                }
+            }
+        }
+    }
+
     /// Whatever has happened, the members save one world in the end.
     fn end(&mut self) {
         self.repair_host();
@@ -365,6 +377,7 @@ impl Season {
         };
         for _ in 0..24 {
             self.pass(5);
+            self.delete_lost_pictures();
             if has_settled(self) && self.people.iter().all(|person| person.asleep_until < self.party.now()) {
                 return;
             }

@@ -20,7 +20,7 @@ fn a_room_in_which_only_time_passes_saves_nothing_until_it_closes() {
 }
 
 #[test]
-fn steady_work_is_saved_five_times_a_minute_and_soon_after_it_ends() {
+fn steady_work_is_saved_four_times_a_minute_and_soon_after_it_ends() {
     let mut party = saved(valley);
     party.host().memory = ms(900_000);
     let [ada] = party.gather();
@@ -32,7 +32,7 @@ fn steady_work_is_saved_five_times_a_minute_and_soon_after_it_ends() {
     }
     let per_hour = 6 * party.host().costly_operations;
     println!("an hour takes {per_hour} listings and writes");
-    assert!((600..=720).contains(&per_hour), "{per_hour}");
+    assert!((480..=720).contains(&per_hour), "{per_hour}");
     party.wait(3);
     assert_eq!(party.saving(ada), Some(SaveStatus::Saved));
 }

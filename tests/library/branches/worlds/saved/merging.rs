@@ -91,9 +91,9 @@ fn two_players_who_cannot_reach_each_other_lose_nothing_and_come_to_rest() {
     party.split(&[bob]);
     (0..60).for_each(|plot| party.act([ada, bob][plot as usize % 2], Do::Build(plot)));
     party.wait(70);
-    let requests = party.host().requests;
+    let files = party.host().files.clone();
     party.wait(70);
-    assert_eq!(party.host().requests, requests);
+    assert!(party.host().files == files);
     party.night();
     let cleo = party.visit(&link);
     party.wait(10);

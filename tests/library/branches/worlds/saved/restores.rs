@@ -21,8 +21,10 @@ fn the_backups_of_a_hundred_lessons_in_one_folder_open_the_newest_world_and_savi
     party.kill(viewer);
 
     let bob = party.visit(&link);
+    party.until(bob, SaveStatus::Saved);
     party.build_and_go(bob, 100);
-    assert_eq!((party.saved_plots(&link).len(), party.files("head").len()), (101, 1));
+    assert_eq!(party.saved_plots(&link).len(), 101);
+    assert_eq!(party.files("head").len(), 1);
 }
 
 #[test]
@@ -41,7 +43,7 @@ fn a_room_that_backups_have_filled_beyond_its_limit_can_be_saved() {
     party.host().room_bytes = 500_000;
     party.night();
     party.come_back(ada);
-    party.act(ada, Do::Rest(noise(50_000)));
+    (3_980..4_000).for_each(|bytes| _ = party.room(ada).propose(&Do::Rest(noise(bytes))).unwrap());
     party.build_and_go(ada, 10);
     assert_eq!(party.saved_plots(&link).len(), 11);
 }

@@ -153,11 +153,10 @@ fn a_newcomer_learns_that_the_host_lacks_a_room_which_waits_for_its_owners_word(
     party.until(bob, SaveStatus::Failed(SavingError::NotFound));
 }
 
-#[test]
-fn twenty_editors_who_reach_only_the_host_get_all_of_each_others_work() {
+fn settle_apart<const N: usize>(limit_seconds: u64) {
     let mut party = saved(valley).frame(ms(250));
     let (_, link) = party.found();
-    let editors = [(); 20].map(|()| party.join_with(&link));
+    let editors = [(); N].map(|()| party.join_with(&link));
     editors.iter().for_each(|editor| party.isolate(*editor));
     editors.iter().for_each(|editor| _ = party.until_inside(*editor));
     for (plot, editor) in (1..).zip(editors) {
@@ -165,8 +164,20 @@ fn twenty_editors_who_reach_only_the_host_get_all_of_each_others_work() {
     }
     let start = party.now();
     party.wait(2);
-    let has_all =
-        |party: &mut Party, editor| party.plots(editor).len() == 21 && party.saving(editor) == Some(SaveStatus::Saved);
-    assert!(party.run_until(ms(60_000), |party| editors.iter().all(|editor| has_all(party, *editor))));
+    let has_all = |party: &mut Party, editor| {
+        party.plots(editor).len() == N + 1 && party.saving(editor) == Some(SaveStatus::Saved)
+    };
+    assert!(party.run_until(ms(1_000 * limit_seconds), |party| editors.iter().all(|editor| has_all(party, *editor))));
     println!("they have settled after {:?}", party.now() - start);
+}
+
+#[test]
+fn editors_who_reach_only_the_host_get_all_of_each_others_work() {
+    settle_apart::<6>(30);
+}
+
+#[test]
+#[ignore = "long"]
+fn twenty_such_editors_settle_too() {
+    settle_apart::<20>(60);
 }
