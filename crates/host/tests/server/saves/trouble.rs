@@ -36,7 +36,8 @@ fn the_host_serves_and_recovers(fault: Fault) {
     host.becomes_healthy();
     host.logs("the storage of saved rooms works again");
     host.logs(SWEPT);
-    assert_eq!(host.totals(), store.totals());
+    // A further save may be under way.
+    wait_for("the right count", || host.totals() == store.totals());
 }
 
 #[test]
