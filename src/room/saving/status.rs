@@ -117,7 +117,7 @@ impl Saving<'_, '_, '_> {
         let has_played = deeds.last_command != before.last_command || deeds.next_sign != before.next_sign;
         let has_acted = has_played || (deeds != before && self.is_owner());
         let own_branch = self.node().term().branch();
-        let is_saved = |index| self.coverage().is_some_and(|it| it.until >= Some(index)) && !self.owes_any_lock();
+        let is_saved = |index| self.own_work_saved_until() >= Some(index) && !self.owes_any_lock();
         self.saver.status.debt = match self.saver.status.debt {
             _ if has_nothing_to_upload(status) => Debt::Nothing,
             _ if has_acted => Debt::Undecided,
@@ -128,6 +128,14 @@ impl Saving<'_, '_, '_> {
             Debt::Until { index, .. } if is_saved(index) => Debt::Nothing,
             debt => debt,
         };
+    }
+
+    /// Returns up to where the host has all that this node can give it. A leader doesn't owe the blobs that it lacks itself.
+    fn own_work_saved_until(&self) -> Option<LogIndex> {
+        let coverage = self.coverage()?;
+        let uploads = &self.saver.uploads;
+        let has_given_all = self.leads() && uploads.refusal.is_none() && self.blobs_to_upload().is_empty();
+        coverage.until.max(self.saved_until().filter(|_| has_given_all))
     }
 
     /// Returns whether a leaving node waits, because the host is about to get more.
