@@ -5,6 +5,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, test } from "node:test";
 import { click, locate } from "./controls.mjs";
+import { choose } from "./input.mjs";
 import { Board, Host, Native, chromium, cleanUp, folder, settle, strokes, until } from "./lab.mjs";
 import { PHONE, RED, seesPicture } from "./red_picture.mjs";
 
@@ -33,6 +34,25 @@ test("a link works while everybody sleeps, also after the host was killed", asyn
     assert.equal((await hasSaved(Native.start(flags), 5)).digest, digest);
 });
 
+test("a page asks before it closes during an upload, although the browser stores the board", async () => {
+    const host = await Host.start(["--saves", await folder()]);
+    const board = await Board.open(await chromium(), host.url, { query: "&name=Ada", viewport: { width: 1000, height: 640 } });
+    await board.wait("a saved board", (status) => status.saving === "saved");
+    const noise = await board.page.evaluate(() => {
+        const canvas = Object.assign(document.createElement("canvas"), { width: 600, height: 600 });
+        const pixels = new Uint8ClampedArray(4 * 600 * 600).map((_, index) => (index % 4 === 3 ? 255 : 256 * Math.random()));
+        canvas.getContext("2d")?.putImageData(new ImageData(pixels, 600), 0, 0);
+        return canvas.toDataURL().split(",")[1];
+    });
+    const file = join(await folder(), "noise.png");
+    await writeFile(file, Buffer.from(noise, "base64"));
+    await board.page.emulateNetworkConditions({ upload: 5_000, download: -1, latency: 0 });
+    await choose(board.page, file);
+    await board.wait("the upload", (status) => status.upload_percent !== undefined && status.pending === 0 && status.unsaved);
+    await board.page.goto(`${host.url}/health`);
+    assert.deepEqual(board.dialogs, ["beforeunload"]);
+});
+
 test("an owner enters the token, is warned of unsaved work, and turns saving off", async () => {
     const token = join(await folder(), "token");
     await writeFile(token, "sesame");
@@ -41,6 +61,7 @@ test("an owner enters the token, is warned of unsaved work, and turns saving off
     const link = await board.link();
     await board.draw(strokes(0, 300));
     await board.wait("the refusal", (status) => status.saving === "failed" && status.strokes === 300 && status.pending === 0);
+    assert.match((await board.status()).saving_problem, /token/);
     await click(board.page, "Share");
     await locate(board.page, "Enter the token…");
     await board.picture("not saved");

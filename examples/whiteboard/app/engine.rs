@@ -35,9 +35,11 @@ const FULLSCREEN_SHADER: &str = "bevy_core_pipeline/fullscreen_vertex_shader/ful
 
 /// Adds the plugins in the order that `DefaultPlugins` has.
 pub fn add_engine(app: &mut App, window: Window) {
+    // A program closes its window only once the board's work is saved.
+    let windows = WindowPlugin { primary_window: Some(window), close_when_requested: false, ..default() };
     app.add_plugins((PanicHandlerPlugin, crate::platform::log::quiet(), TaskPoolPlugin::default()))
         .add_plugins((FrameCountPlugin, TimePlugin, TransformPlugin, InputPlugin))
-        .add_plugins((WindowPlugin { primary_window: Some(window), ..default() }, AccessibilityPlugin));
+        .add_plugins((windows, AccessibilityPlugin));
     #[cfg(not(target_arch = "wasm32"))]
     app.add_plugins(bevy::app::TerminalCtrlCHandlerPlugin);
     app.add_plugins((AssetPlugin::default(), WinitPlugin::default(), RenderPlugin::default())).add_plugins((

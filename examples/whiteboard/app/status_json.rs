@@ -2,10 +2,15 @@
 
 use crate::{
     board::{Board, Version},
+    editor::saving,
     transfer::draw_queue::DrawQueue,
 };
 use bevy::prelude::*;
-use bevy_quorum::{feed::Audience, link::Route, saved::SaveStatus};
+use bevy_quorum::{
+    feed::Audience,
+    link::Route,
+    saved::{SaveProgress, SaveStatus},
+};
 use bevy_quorum::{
     prelude::{Blob, Peer, Permission, RendezvousState, Room, RoomStatus},
     raft::NodeId,
@@ -49,7 +54,7 @@ impl StatusChange {
 }
 
 fn update(
-    rooms: Query<(&Room, Option<&Audience>, Option<&SaveStatus>)>,
+    rooms: Query<(&Room, Option<&Audience>, Option<(&SaveStatus, &SaveProgress)>)>,
     routes: Query<(&Peer, &Route)>,
     files: Query<&Blob>,
     board: Res<Board>,
@@ -75,8 +80,10 @@ fn update(
     let routes = routes.iter().map(|(peer, route)| (node_name(peer.node), route.name())).collect();
     let audience =
         audience.map(|it| AudienceLine { watchers: it.watchers, problem: it.problem.map(|it| it.to_string()) });
-    let saving = saving.and_then(|status| saving_name(*status));
-    let line = StatusLine { routes, audience, saving, ..StatusLine::new(&status, summary.clone(), blobs) };
+    let mut line = StatusLine { routes, audience, ..StatusLine::new(&status, summary.clone(), blobs) };
+    if let Some((status, progress)) = saving {
+        line.add_saving(*status, *progress);
+    }
     change.board = Some((version, summary));
     if status.node.is_some() && change.last.as_ref() != Some(&line) {
         change.last = Some(line);
@@ -90,7 +97,10 @@ fn saving_name(status: SaveStatus) -> Option<&'static str> {
         SaveStatus::Loading { .. } => "loading",
         SaveStatus::Saving => "saving",
         SaveStatus::Saved => "saved",
-        SaveStatus::Deleting => "deleting",
+        SaveStatus::Checking => "checking",
+        SaveStatus::Unchecked(_) => "unchecked",
+        SaveStatus::Incomplete => "incomplete",
+        SaveStatus::Deleting | SaveStatus::NotDeleted(_) => "deleting",
         SaveStatus::Failed(_) => "failed",
         _ => return None,
     })
@@ -129,6 +139,13 @@ pub struct StatusLine {
     /// What earlier releases call the digest, if that differs.
     #[serde(skip_serializing_if = "Option::is_none")]
     digest_without_pictures: Option<String>,
+    /// Whether the host lacks work of this peer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unsaved: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    upload_percent: Option<u8>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    saving_problem: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -169,8 +186,18 @@ impl StatusLine {
             routes: BTreeMap::new(),
             audience: None,
             saving: None,
+            unsaved: None,
+            upload_percent: None,
+            saving_problem: None,
             branch: Some(status.term.branch()).filter(|branch| *branch > 0),
         }
+    }
+
+    fn add_saving(&mut self, status: SaveStatus, progress: SaveProgress) {
+        self.saving = saving_name(status);
+        self.unsaved = self.saving.map(|_| progress.has_unsaved_work);
+        self.upload_percent = progress.upload_percent;
+        self.saving_problem = saving::problem(status).map(|error| error.to_string());
     }
 
     pub fn json(&self) -> String {
@@ -254,6 +281,22 @@ mod tests {
         let shapes = [Rectangle, Ellipse, Diamond, Line, Arrow, Text, Frame].map(|shape| Kind::Shape(shape).name());
         assert_eq!(shapes, ["rectangle", "ellipse", "diamond", "line", "arrow", "text", "frame"]);
         assert_eq!([Kind::Stroke, Kind::Picture].map(Kind::name), ["stroke", "picture"]);
+    }
+
+    #[test]
+    fn each_state_of_saving_has_a_name_and_each_failure_its_cause() {
+        let error = bevy_quorum::saved::SavingError::Unreachable;
+        for (status, name, has_cause) in [
+            (SaveStatus::Checking, "checking", false),
+            (SaveStatus::Incomplete, "incomplete", false),
+            (SaveStatus::Failed(error), "failed", true),
+            (SaveStatus::Unchecked(error), "unchecked", true),
+            (SaveStatus::NotDeleted(error), "deleting", true),
+        ] {
+            let mut line = StatusLine::new(&default(), default(), default());
+            line.add_saving(status, default());
+            assert_eq!((line.saving, line.saving_problem), (Some(name), has_cause.then(|| error.to_string())));
+        }
     }
 
     #[test]

@@ -98,10 +98,12 @@ fn announce(
         return waker.into_iter().for_each(|waker| waker.wake());
     }
     let others = arrivals.authors.iter().copied().filter(|it| Some(*it) != room.status().node);
-    notice.show(match names.list(others) {
-        Some(names) => format!("The work of {names} has arrived"),
-        None => "Your work has reached the others".to_owned(),
-    });
+    match names.list(others) {
+        Some(names) => notice.show(format!("The work of {names} has arrived")),
+        // Somebody who is alone has only met a saved board. The status says whether their work has reached the server.
+        None if room.status().peers.is_empty() => {}
+        None => notice.show("Your work has reached the others"),
+    }
     arrivals.authors.clear();
 }
 

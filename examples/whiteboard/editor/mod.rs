@@ -16,6 +16,8 @@ pub mod frame;
 pub mod groups;
 pub mod input;
 pub mod joining;
+#[cfg(not(target_arch = "wasm32"))]
+pub mod leaving;
 pub mod line_handles;
 pub mod loading;
 pub mod majority;
@@ -26,6 +28,7 @@ pub mod outdated;
 pub mod past;
 pub mod pen_tip;
 pub mod people;
+pub mod saving;
 pub mod screen;
 pub mod search;
 pub mod selection;

@@ -48,6 +48,9 @@ pub enum Open {
     ChoosePages,
     /// The list of pages and slides.
     Slides,
+    /// Asks whether to leave a board whose server lacks this person's work.
+    #[cfg(not(target_arch = "wasm32"))]
+    Unsaved,
 }
 
 /// What a dialog with one text field asks for.

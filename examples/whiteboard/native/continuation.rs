@@ -3,6 +3,7 @@
 use super::{errors::Failure, folder::Folder, signaling};
 use crate::editor::{
     Notice,
+    leaving::{Gate, Way},
     majority::{ContinueAsNew, MajorityPlugin},
 };
 use bevy::prelude::*;
@@ -56,13 +57,15 @@ fn begin(
     mut notice: ResMut<Notice>,
     rooms: Query<(Entity, &Room)>,
     successors: Query<&Successor>,
+    mut gate: Gate<ContinueAsNew>,
 ) {
     let Some((old, room)) = rooms.iter().next().filter(|(_, room)| successors.is_empty() && room.can_be_continued())
     else {
         return;
     };
     let by_command_line = continuation.wanted.is_some();
-    let Some(request) = requests.read().last().cloned().or(by_command_line.then(default)) else { return };
+    let request = gate.pass(Way::Successor, requests.read().last().cloned());
+    let Some(request) = request.or(by_command_line.then(default)) else { return };
     let folder = continuation.wanted.take().map_or_else(|| continuation.folder.new_sibling(), Ok);
     let servers = servers(&continuation, room, &mut commands);
     match (folder, servers.split_first()) {

@@ -20,6 +20,8 @@ pub enum Failure {
     Export { path: PathBuf, reason: String },
     #[error("saved the board as {}, but the file is incomplete. {warning}", path.display())]
     Incomplete { path: PathBuf, warning: String },
+    #[error("some work isn't saved online: {reason}. It stays on this device; open the board again to upload it")]
+    Unsaved { reason: String },
     #[error("can't add {}: {error}", path.display())]
     Picture { path: PathBuf, error: OpenError },
     #[error("can't reach the signaling server {url}: {reason}; check the address, and whether the server is running")]

@@ -1,6 +1,9 @@
 //! Saves the board to the file named on the command line, then exits.
 
-use super::errors::Failure;
+use super::{
+    errors::Failure,
+    saving::{Ending, end_when_saved},
+};
 use crate::{
     board::{Board, Drafts, ElementId, sheets::Sheet},
     editor::{Locked, Shown, with_contents},
@@ -58,7 +61,10 @@ impl Plugin for ExportPlugin {
         app.insert_resource(Target { path, format, frame, is_saving: false, last_hope: Instant::now(), refusal: None })
             .init_resource::<Gaps>()
             .add_observer(note_refusal)
-            .add_systems(Update, (begin, finish).chain().after(draw_next));
+            .add_systems(
+                Update,
+                (begin, finish, end_when_saved.run_if(resource_exists::<Ending>)).chain().after(draw_next),
+            );
     }
 }
 
@@ -75,7 +81,7 @@ fn begin(
     room: Single<(&Room, &RoomState)>,
     (elements, pictures): (Res<DrawQueue>, Res<PictureQueue>),
     (board, drafts, mut shown): (Res<Board>, Res<Drafts>, ResMut<Shown>),
-    (mut requests, mut exit): (MessageWriter<Save>, MessageWriter<AppExit>),
+    (mut requests, mut commands): (MessageWriter<Save>, Commands),
 ) {
     let ((room, state), status) = (*room, room.0.status());
     let Some(me) = status.node.filter(|_| !target.is_saving) else { return };
@@ -99,7 +105,10 @@ fn begin(
     }
     target.is_saving = true;
     if !has_copy {
-        return exit_with(Some(Failure::Export { path: target.path.clone(), reason: NOBODY.to_owned() }), &mut exit);
+        return exit_with(
+            Some(Failure::Export { path: target.path.clone(), reason: NOBODY.to_owned() }),
+            &mut commands,
+        );
     }
     if !has_arrived {
         eprintln!("whiteboard: {ALONE}");
@@ -109,7 +118,7 @@ fn begin(
     }
     match target.frame.as_ref().map_or(Ok(BTreeSet::new()), |name| frame_with_contents(name, &board, &shown)) {
         Ok(only) => _ = requests.write(Save { format: target.format, reason: Reason::Export, only }),
-        Err(reason) => exit_with(Some(Failure::Export { path: target.path.clone(), reason }), &mut exit),
+        Err(reason) => exit_with(Some(Failure::Export { path: target.path.clone(), reason }), &mut commands),
     }
 }
 
@@ -130,13 +139,13 @@ fn finish(
     mut saved: MessageReader<Saved>,
     (target, gaps): (Res<Target>, Res<Gaps>),
     (elements, pictures): (Res<DrawQueue>, Res<PictureQueue>),
-    mut exit: MessageWriter<AppExit>,
+    mut commands: Commands,
 ) {
     let Some(saved) = saved.read().find(|saved| saved.request.reason == Reason::Export) else { return };
     let path = target.path.clone();
     let written = saved.file.as_ref().map_err(String::clone);
     if let Err(reason) = written.and_then(|file| fs::write(&path, file).map_err(|error| error.to_string())) {
-        return exit_with(Some(Failure::Export { path, reason }), &mut exit);
+        return exit_with(Some(Failure::Export { path, reason }), &mut commands);
     }
     if let Some(remark) = &saved.remark {
         eprintln!("whiteboard: {}: {remark}.", path.display());
@@ -149,12 +158,13 @@ fn finish(
     };
     let gaps = gaps.0.iter().cloned().chain(refused).chain(saved.warning());
     let warning = gaps.reduce(|all, gap| format!("{all} {gap}"));
-    exit_with(warning.map(|warning| Failure::Incomplete { path, warning }), &mut exit);
+    exit_with(warning.map(|warning| Failure::Incomplete { path, warning }), &mut commands);
 }
 
-fn exit_with(failure: Option<Failure>, exit: &mut MessageWriter<AppExit>) {
-    exit.write(failure.map_or(AppExit::Success, |failure| {
+fn exit_with(failure: Option<Failure>, commands: &mut Commands) {
+    let exit = failure.map_or(AppExit::Success, |failure| {
         failure.report();
         AppExit::from_code(failure.code())
-    }));
+    });
+    commands.insert_resource(Ending::with(exit));
 }

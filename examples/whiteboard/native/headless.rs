@@ -1,5 +1,6 @@
 //! Runs a full peer without a window. It sleeps until something arrives.
 
+use super::saving;
 use crate::{
     editor::{Notice, NoticePlugin},
     platform::log,
@@ -33,7 +34,7 @@ impl Plugin for HeadlessPlugin {
         app.add_plugins((log::quiet(), MinimalPlugins.build().disable::<ScheduleRunnerPlugin>()))
             .insert_resource(AppWaker::new(alarm.clone().into()))
             .add_plugins(NoticePlugin)
-            .add_systems(Last, print_notice)
+            .add_systems(Last, (print_notice, saving::print_problems))
             .set_runner(move |app| run(app, &alarm));
     }
 }
@@ -64,7 +65,7 @@ fn run(mut app: App, alarm: &Alarm) -> AppExit {
         let started = Instant::now();
         app.update();
         if let Some(exit) = app.should_exit() {
-            return exit;
+            return saving::check_after_exit(app.world_mut(), exit);
         }
         let peers: u32 = rooms.iter(app.world()).map(|room| room.status().peers.len() as u32).sum();
         let pause = (UPDATE_INTERVAL_PER_PEER * peers).clamp(UPDATE_INTERVAL_MIN, UPDATE_INTERVAL_MAX);

@@ -15,15 +15,14 @@ use bevy::prelude::*;
 use bevy_quorum::{lobby::Code, prelude::*};
 use std::path::Path;
 
-/// The board to leave the open one for.
+/// The board to leave the open one for, and how its links are written.
 #[derive(Resource, Default)]
-pub struct Found(pub Option<Setup>);
+pub struct Found(pub Option<(Setup, Sharing)>);
 
 pub fn find_board(
     mut joining: ResMut<Joining>,
     mut open: ResMut<Open>,
     mut found: ResMut<Found>,
-    mut sharing: ResMut<Sharing>,
     args: Res<CommandLine>,
     continuation: Res<Continuation>,
     rooms: Query<&Room>,
@@ -45,9 +44,8 @@ pub fn find_board(
             joining.attempt = Attempt::Searching;
         }
         Attempt::Searching => match job.take() {
-            Some(Ok((setup, links))) => {
-                found.0 = Some(setup);
-                *sharing = links;
+            Some(Ok(board)) => {
+                found.0 = Some(board);
                 *open = Open::Nothing;
             }
             Some(Err(reason)) => joining.attempt = Attempt::Failed(reason),

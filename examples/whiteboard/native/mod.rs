@@ -2,6 +2,7 @@
 
 pub mod check_connection;
 pub mod cli;
+pub mod closing;
 pub mod continuation;
 pub mod errors;
 pub mod export;
@@ -13,6 +14,7 @@ pub mod measure;
 pub mod name_file;
 pub mod output;
 pub mod quit;
+pub mod saving;
 pub mod session;
 pub mod setup;
 pub mod signaling;
@@ -56,7 +58,7 @@ fn run() -> Result<AppExit, errors::Failure> {
     if args.headless {
         app.add_plugins(headless::HeadlessPlugin);
     } else {
-        app.add_plugins(window(&args));
+        app.add_plugins((window(&args), closing::ClosingPlugin { can_ask: !args.board_only }));
     }
     if let Some(warning) = warning.filter(|_| !args.headless) {
         let show = move |mut notice: ResMut<Notice>| notice.show(&warning);

@@ -18,6 +18,7 @@ use crate::{
     board::{self, Board, Drafts},
     editor::{
         Notice, People, View,
+        leaving::{Gate, Leaving, Way},
         loading::StartOwnBoard,
         sharing::{self, Sharing},
     },
@@ -37,7 +38,7 @@ use bevy_quorum::{
     replicate::Upgraded,
 };
 use std::{
-    path::Path,
+    path::{Path, PathBuf},
     time::{Duration, Instant},
 };
 
@@ -93,6 +94,7 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
         .add_message::<OpenBoard>()
         .init_resource::<Output>()
         .init_resource::<Found>()
+        .init_resource::<Leaving>()
         .add_observer(|_: On<Upgraded>| eprintln!("whiteboard: {}", crate::panels::UPGRADED))
         .insert_resource(args.sharing())
         .insert_resource(CommandLine(args))
@@ -132,6 +134,13 @@ fn enter(commands: &mut Commands, setup: Setup) {
     commands.spawn(room);
 }
 
+/// The board that this person wants to open.
+enum Destination {
+    New,
+    Folder(PathBuf),
+    Found(Box<(Setup, Sharing)>),
+}
+
 /// Leaves the board for a new one of this person's own, for one from the list, or for one that they join.
 fn switch_boards(
     (mut starts, mut openings): (MessageReader<StartOwnBoard>, MessageReader<OpenBoard>),
@@ -141,14 +150,25 @@ fn switch_boards(
     (args, continuation): (Res<CommandLine>, Res<Continuation>),
     (mut drafts, mut elements, mut pictures): (ResMut<Drafts>, ResMut<DrawQueue>, ResMut<PictureQueue>),
     mut notice: ResMut<Notice>,
-    mut found: ResMut<Found>,
+    (mut found, mut sharing): (ResMut<Found>, ResMut<Sharing>),
+    mut gate: Gate<Destination>,
 ) {
     let chosen = openings.read().last().map(|opening| Path::new(&opening.0));
-    let setup = match chosen {
-        _ if let Some(setup) = found.0.take() => Ok(setup),
-        _ if starts.read().count() > 0 => Setup::own_board(&args.0, &continuation.folder),
-        Some(folder) if folder != continuation.folder.path() => Setup::in_folder(&args.0, folder),
-        _ => return,
+    let request = match chosen {
+        _ if let Some(board) = found.0.take() => Some(Destination::Found(Box::new(board))),
+        _ if starts.read().count() > 0 => Some(Destination::New),
+        Some(folder) if folder != continuation.folder.path() => Some(Destination::Folder(folder.to_owned())),
+        _ => None,
+    };
+    let setup = match gate.pass(Way::OtherBoard, request) {
+        Some(Destination::New) => Setup::own_board(&args.0, &continuation.folder),
+        Some(Destination::Folder(folder)) => Setup::in_folder(&args.0, &folder),
+        Some(Destination::Found(board)) => {
+            let (setup, links) = *board;
+            *sharing = links;
+            Ok(setup)
+        }
+        None => return,
     };
     match setup {
         Ok(setup) => {

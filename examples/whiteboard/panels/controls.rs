@@ -4,7 +4,7 @@ use crate::editor::{Notice, Writing};
 use bevy::{input::mouse::MouseButtonInput, prelude::*, window::RequestRedraw};
 use bevy_egui::{
     EguiContexts, EguiPostUpdateSet,
-    egui::{Id, LayerId, Response, Ui},
+    egui::{Context, Id, LayerId, Response, Ui},
 };
 use serde::Serialize;
 
@@ -21,6 +21,8 @@ pub struct Controls {
     pings: usize,
     is_writing: bool,
     notice: Option<String>,
+    /// What the status line and other changing labels say.
+    texts: Vec<String>,
 }
 
 impl Controls {
@@ -34,6 +36,7 @@ impl Controls {
 struct Named {
     targets: Vec<(String, [i32; 2])>,
     section: Option<(LayerId, String)>,
+    texts: Vec<String>,
 }
 
 /// Keeps [`Controls`] up to date.
@@ -56,12 +59,17 @@ pub(super) fn name(control: &Response, name: &str) {
     });
 }
 
+/// Lets tests read a text that is shown in this frame.
+pub(super) fn text(context: &Context, text: &str) {
+    change(context, |named| named.texts.push(text.to_owned()));
+}
+
 /// Puts a heading before the names of the following controls in this panel, as in `Line/Solid`.
 pub(super) fn section(ui: &Ui, heading: Option<&str>) {
     change(ui.ctx(), |named| named.section = heading.map(|heading| (ui.layer_id(), heading.to_owned())));
 }
 
-fn change(context: &bevy_egui::egui::Context, change: impl FnOnce(&mut Named)) {
+fn change(context: &Context, change: impl FnOnce(&mut Named)) {
     context.data_mut(|data| data.get_temp_mut_or_default::<Option<Named>>(Id::NULL).as_mut().map(change));
 }
 
@@ -69,12 +77,8 @@ fn collect(mut contexts: EguiContexts, writing: Res<Writing>, notice: Res<Notice
     let Ok(context) = contexts.ctx_mut() else { return };
     let named = context.data_mut(|data| data.get_temp_mut_or_default::<Option<Named>>(Id::NULL).replace(default()));
     let (pings, notice) = (controls.pings, notice.text.as_ref().map(|(text, _)| text.clone()));
-    controls.set_if_neq(Controls {
-        targets: named.unwrap_or_default().targets,
-        pings,
-        is_writing: writing.0.is_some(),
-        notice,
-    });
+    let Named { targets, texts, .. } = named.unwrap_or_default();
+    controls.set_if_neq(Controls { targets, pings, is_writing: writing.0.is_some(), notice, texts });
 }
 
 fn count_pings(

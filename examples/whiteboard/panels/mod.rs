@@ -29,6 +29,7 @@ mod line_field;
 mod links;
 mod member_action;
 mod menu;
+mod missing_files;
 mod name;
 mod new_links;
 mod not_open_yet;
@@ -51,6 +52,8 @@ mod together;
 mod toolbar;
 #[cfg(not(target_arch = "wasm32"))]
 mod typing;
+#[cfg(not(target_arch = "wasm32"))]
+mod unsaved;
 mod watching;
 mod way_back;
 mod welcome;
@@ -92,7 +95,9 @@ impl Plugin for PanelsPlugin {
         app.init_resource::<writing::OpenField>()
             .add_systems(PreUpdate, (writing::read, writing::keep_in_sight).chain());
         #[cfg(not(target_arch = "wasm32"))]
-        app.add_plugins(typing::TypingPlugin);
+        app.add_plugins(typing::TypingPlugin)
+            .init_resource::<crate::editor::leaving::Leaving>()
+            .add_systems(EguiPrimaryContextPass, unsaved::show.after(PanelSystems));
         app.add_plugins(together::plugin)
             .init_resource::<Open>()
             .init_resource::<Hidden>()
@@ -109,7 +114,13 @@ impl Plugin for PanelsPlugin {
                 EguiPrimaryContextPass,
                 (
                     (apply_theme, close_when_drawing, switch_panels),
-                    (links::show.run_if(is_present), arrow_targets::show, selection::show, cursors::show).chain(),
+                    (
+                        (missing_files::show, links::show).chain().run_if(is_present),
+                        arrow_targets::show,
+                        selection::show,
+                        cursors::show,
+                    )
+                        .chain(),
                     welcome::show.run_if(are_shown).run_if(is_present),
                     (
                         menu::show_button,

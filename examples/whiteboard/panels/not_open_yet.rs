@@ -52,6 +52,20 @@ const RENEWED: Explanation = Explanation {
     advice: "Ask the person who sent you this link for the new one.",
 };
 
+const REMOVED: Explanation = Explanation {
+    title: "This board was removed",
+    reason: "The server's operator has removed this board from the server.",
+    outlook: "It appears here only while somebody who has a copy has it open.",
+    advice: "Ask the person who sent you this link, or the server's operator.",
+};
+
+const NOT_LOADED: Explanation = Explanation {
+    title: "The board can't be loaded yet",
+    reason: "Nobody has this board open right now, and its server can't send it.",
+    outlook: "It appears here as soon as that works, or when somebody who has a copy opens it.",
+    advice: "If it takes too long, tell the person who sent you this link.",
+};
+
 const MINE_OUTDATED: Explanation = Explanation {
     title: "Update your whiteboard",
     reason: "The people on this board have a newer whiteboard, which yours can't join.",
@@ -123,22 +137,20 @@ pub fn show(
             advice: obstacle.advice(),
         },
         None if saving == Some(&SaveStatus::Failed(SavingError::Renewed)) => &RENEWED,
+        None if saving == Some(&SaveStatus::Failed(SavingError::Removed)) => &REMOVED,
         None => explanation(room.status(), saving),
     };
     let (mut waits, mut starts_own) = (false, false);
     let stays = widgets::dialog(contexts.ctx_mut()?, tokens, title, 430.0, |ui| {
         ui.label(*reason);
+        super::controls::text(ui.ctx(), reason);
         if let (RendezvousState::Lost(_), Some(invitation)) = (&room.status().rendezvous, room.invitation()) {
             let servers =
                 invitation.signaling_servers().chain(invitation.nostr_relays()).collect::<Vec<_>>().join(", ");
             ui.label(RichText::new(servers).size(12.0).color(tokens.weak_text));
         }
         ui.add_space(8.0);
-        if let Some(SaveStatus::Failed(error @ (SavingError::Damaged | SavingError::Outdated | SavingError::Storage))) =
-            saving
-        {
-            fact(ui, tokens, Icon::Alert, &format!("The saved board can't be opened: {error}."));
-        }
+        cause(saving).into_iter().for_each(|cause| fact(ui, tokens, Icon::Alert, &cause));
         fact(ui, tokens, Icon::Check, outlook);
         fact(ui, tokens, Icon::Help, advice);
         ui.add_space(10.0);
@@ -157,6 +169,18 @@ pub fn show(
     Ok(())
 }
 
+/// Says why the server doesn't send the board, unless the dialog's explanation does.
+fn cause(saving: Option<&SaveStatus>) -> Option<String> {
+    match saving? {
+        SaveStatus::Failed(SavingError::Renewed | SavingError::Removed) => None,
+        SaveStatus::Failed(SavingError::NotFound) => {
+            Some("The server has no copy of it. It was never saved there, was deleted, or has expired.".to_owned())
+        }
+        SaveStatus::Failed(error) => Some(format!("The saved board can't be opened: {error}.")),
+        _ => None,
+    }
+}
+
 /// Returns whether the library's explanation says more than those above.
 fn says_more(obstacle: &Obstacle, room: &Room) -> bool {
     let status = room.status();
@@ -171,10 +195,12 @@ fn says_more(obstacle: &Obstacle, room: &Room) -> bool {
 
 fn explanation(status: &RoomStatus, saving: Option<&SaveStatus>) -> &'static Explanation<'static> {
     let outdated = Outdated::of(status, saving);
+    let has_failed = matches!(saving, Some(SaveStatus::Failed(error)) if *error != SavingError::NotFound);
     match &status.rendezvous {
         _ if outdated == Some(Outdated::Mine) => &MINE_OUTDATED,
         _ if outdated == Some(Outdated::Theirs) => &THEIRS_OUTDATED,
         _ if !status.peers.is_empty() => &TOO_FEW_HERE,
+        RendezvousState::Connecting | RendezvousState::Connected if has_failed => &NOT_LOADED,
         RendezvousState::Connecting | RendezvousState::Connected => &NOBODY_HERE,
         RendezvousState::Lost(_) => &SERVER_LOST,
         full if full.is_room_full() => &BOARD_FULL,

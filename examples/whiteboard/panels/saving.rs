@@ -8,34 +8,94 @@ use super::{
     status_text::Mood,
     widgets::{self, fact},
 };
-use crate::{board::may_draw, drawing::theme::Tokens, editor::Notice};
+use crate::{
+    board::may_draw,
+    drawing::theme::Tokens,
+    editor::{
+        Notice,
+        saving::{is_on, needs_attention},
+    },
+};
 use bevy_egui::egui::{Checkbox, Key, RichText, Ui};
 use bevy_quorum::{
     prelude::*,
     saved::{SaveStatus, SavingError},
 };
+use std::time::Duration;
+use web_time::Instant;
 
 const TOKEN: Purpose = Purpose { label: "The server's token", length_max: 256, holds_focus: true };
+/// A check that is over within this time isn't shown. The status line would only flicker.
+const BRIEF_CHECK: Duration = Duration::from_secs(1);
 
-/// Returns whether the server has the board, or is meant to get it.
-pub fn is_on(status: SaveStatus) -> bool {
-    !matches!(status, SaveStatus::Unavailable | SaveStatus::Off | SaveStatus::Deleting)
+/// The status that the status line shows.
+#[derive(Default)]
+pub struct SteadyStatus {
+    before_check: Option<SaveStatus>,
+    checking_since: Option<Instant>,
 }
 
-/// Adds saving to the status line. Other trouble comes first, unless this person is still waiting for the board.
-pub fn in_status_line(line: (Mood, String), room: &Room, status: SaveStatus) -> (Mood, String) {
-    match status {
-        SaveStatus::Loading { percent, .. } => (Mood::Busy, format!("Loading the board… {percent} %")),
-        SaveStatus::Saved if room.status().leader.is_none() && !may_draw(room) => {
-            (Mood::Good, "Nobody is drawing right now".into())
+impl SteadyStatus {
+    /// Returns what to show, and for how long at most if that isn't `status`.
+    pub fn follow(&mut self, status: Option<SaveStatus>, now: Instant) -> (Option<SaveStatus>, Option<Duration>) {
+        if status != Some(SaveStatus::Checking) {
+            *self = Self { before_check: status, checking_since: None };
+            return (status, None);
         }
-        _ if line.0 != Mood::Good => line,
-        SaveStatus::Saved => (Mood::Good, status.to_string()),
-        SaveStatus::Saving | SaveStatus::Deleting => (Mood::Busy, status.to_string()),
-        SaveStatus::Failed(_) if room.is_caught_up() => {
-            (Mood::Waiting, "Not saved online. Open Share to see why".into())
+        let rest = BRIEF_CHECK.checked_sub(now - *self.checking_since.get_or_insert(now));
+        (rest.and(self.before_check).or(status), rest)
+    }
+}
+
+/// How this person stands to the board.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Standing {
+    /// They have no board, and nobody is there to send it.
+    Searching,
+    /// They can only watch, and nobody is there who could draw. So all news comes from the server.
+    Reading,
+    Inside,
+    /// The board is opening, arriving from other people, or has stopped.
+    Elsewhere,
+}
+
+impl Standing {
+    pub fn of(room: &Room, state: &RoomState) -> Self {
+        let has_leader = room.status().leader.is_some();
+        match state {
+            RoomState::Open if !has_leader && !may_draw(room) => Self::Reading,
+            RoomState::Open => Self::Inside,
+            RoomState::Joining if !has_leader => Self::Searching,
+            _ => Self::Elsewhere,
         }
-        _ => line,
+    }
+}
+
+/// Adds saving to the status line. If the board is saved online, only [`SaveStatus::Saved`] leaves it green.
+pub fn in_status_line(
+    line: (Mood, String),
+    standing: Standing,
+    status: SaveStatus,
+    upload_percent: Option<u8>,
+) -> (Mood, String) {
+    let has_other_news = standing == Standing::Inside && line.0 != Mood::Good;
+    match (status, standing) {
+        (SaveStatus::Unavailable | SaveStatus::Off, _) => line,
+        (SaveStatus::Loading { percent, .. }, _) => (Mood::Busy, format!("Loading the board… {percent} %")),
+        // The board may never have been saved. The line says that nobody is here.
+        (SaveStatus::Failed(SavingError::NotFound), Standing::Searching) => line,
+        (SaveStatus::Failed(error), Standing::Searching) => (Mood::Waiting, format!("Can't load the board: {error}")),
+        (_, Standing::Searching | Standing::Elsewhere) => line,
+        (SaveStatus::Saved, Standing::Reading) => (Mood::Good, "Nobody is drawing right now".into()),
+        (SaveStatus::Failed(SavingError::NeedsToken), _) => {
+            (Mood::Waiting, "Not saved online: the server wants a token. Open Share to enter it".into())
+        }
+        _ if needs_attention(status) && has_other_news => (Mood::Waiting, format!("{status}. {}", line.1)),
+        _ if needs_attention(status) => (Mood::Waiting, status.to_string()),
+        _ if let Some(percent) = upload_percent => (Mood::Busy, format!("Uploading… {percent} %")),
+        _ if has_other_news => line,
+        (SaveStatus::Saved, _) => (Mood::Good, status.to_string()),
+        _ => (Mood::Busy, status.to_string()),
     }
 }
 
@@ -59,9 +119,9 @@ impl SavingSwitch {
         let hint =
             if is_owner { "Turning this off deletes the server's copy." } else { "The board's owner decides this." };
         ui.label(RichText::new(hint).size(12.0).color(tokens.weak_text));
-        if let SaveStatus::Failed(error) = status {
+        if needs_attention(status) {
             fact(ui, tokens, Icon::Alert, &format!("{status}."));
-            if error == SavingError::NeedsToken && !self.asks_for_token {
+            if status == SaveStatus::Failed(SavingError::NeedsToken) && !self.asks_for_token {
                 self.asks_for_token = widgets::secondary_button(ui, tokens, "Enter the token…").clicked();
             }
         }
@@ -84,5 +144,57 @@ impl SavingSwitch {
     pub fn hide(&mut self) {
         self.asks_for_token = false;
         self.token.hide();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use SaveStatus::{Checking, Deleting, Failed, Incomplete, NotDeleted, Saved, Saving, Unchecked};
+
+    const ERROR: SavingError = SavingError::Storage;
+
+    fn line(mood: Mood, standing: Standing, status: SaveStatus) -> (Mood, String) {
+        in_status_line((mood, "Other news".into()), standing, status, None)
+    }
+
+    #[test]
+    fn only_a_saved_board_is_green() {
+        for standing in [Standing::Inside, Standing::Reading] {
+            assert_eq!(line(Mood::Good, standing, Saved).0, Mood::Good);
+            for status in [Saving, Checking, Incomplete, Deleting, Failed(ERROR), Unchecked(ERROR), NotDeleted(ERROR)] {
+                let (mood, text) = line(Mood::Good, standing, status);
+                assert!(mood != Mood::Good && text == status.to_string(), "{standing:?}, {status:?}: {text}");
+            }
+        }
+    }
+
+    #[test]
+    fn other_news_hides_neither_a_cause_nor_waiting_work() {
+        for mood in [Mood::Busy, Mood::Waiting] {
+            for status in [Failed(ERROR), Unchecked(ERROR), NotDeleted(ERROR)] {
+                assert!(line(mood, Standing::Inside, status).1.contains(&ERROR.to_string()));
+            }
+            assert!(line(mood, Standing::Reading, Incomplete).1.starts_with("More work is saved"));
+            let (_, text) = line(mood, Standing::Searching, Failed(SavingError::Removed));
+            assert_eq!(text, "Can't load the board: the server's operator has removed this");
+        }
+    }
+
+    #[test]
+    fn only_a_long_check_is_shown() {
+        let mut steady = SteadyStatus::default();
+        let start = Instant::now();
+        for (ms, status, shown) in [
+            (0, Saving, Saving),
+            (100, Checking, Saving),
+            (400, Saved, Saved),
+            (5_000, Checking, Saved),
+            (5_900, Checking, Saved),
+            (6_100, Checking, Checking),
+            (6_200, Unchecked(ERROR), Unchecked(ERROR)),
+        ] {
+            assert_eq!(steady.follow(Some(status), start + Duration::from_millis(ms)).0, Some(shown), "at {ms} ms");
+        }
     }
 }

@@ -4,7 +4,7 @@ use super::{
     icons::Icon,
     name::NameField,
     notice::capitalised,
-    saving::{self, SavingSwitch},
+    saving::SavingSwitch,
     widgets::{self, fact},
 };
 use crate::{
@@ -13,6 +13,7 @@ use crate::{
     editor::{
         Command, Notice, Open,
         majority::MajorityLoss,
+        saving::involves_server,
         sharing::{self, Sharing},
     },
 };
@@ -37,7 +38,7 @@ const CODES: &str = "A code works for ten minutes. People type it in the menu, u
 
 const PEER_TO_PEER: &str = "Strokes travel encrypted from device to device. No server stores them.";
 
-const ON_SERVER: &str = "The server keeps an encrypted copy of the board. It can't read or change it.";
+const ON_SERVER: &str = "The server gets only an encrypted copy of the board. It can't read or change it.";
 
 const SERVER_LOST: &str = "No server answers, so nobody new can join right now. Everybody here can go on drawing.";
 
@@ -103,7 +104,7 @@ pub fn show(
         ui.add_space(10.0);
         name.show(ui, tokens, &mut myself, waker.as_deref());
         ui.add_space(12.0);
-        facts(ui, tokens, room, audience.is_some() || save_status.is_some_and(saving::is_on));
+        facts(ui, tokens, room, audience.is_some() || save_status.is_some_and(involves_server));
         if majority_loss.is_long() {
             fact(ui, tokens, Icon::Alert, TOO_FEW_HERE);
             continues |= widgets::secondary_button(ui, tokens, "Continue without them…").clicked();

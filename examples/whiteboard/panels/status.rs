@@ -4,6 +4,7 @@
 use super::{
     icons::Icon,
     participants::display_name,
+    saving::{self, Standing, SteadyStatus},
     status_text::{self, Mood, Waiting},
     widgets::{self, ButtonState, Face},
 };
@@ -23,9 +24,14 @@ use bevy_egui::{
     EguiContexts,
     egui::{Align, Align2, Color32, Context, FontId, Layout, Margin, Response, RichText, Sense, Ui, vec2},
 };
-use bevy_quorum::{feed::Audience, link::Route, saved::SaveStatus};
+use bevy_quorum::{
+    feed::Audience,
+    link::Route,
+    saved::{SaveProgress, SaveStatus},
+};
 use bevy_quorum::{prelude::*, raft::NodeId, wire::PROTOCOL_VERSION};
 use std::time::Duration;
+use web_time::Instant;
 
 /// The width of the status line without its text.
 const DOT_PX: f32 = 36.0;
@@ -43,6 +49,7 @@ pub struct Facts<'w, 's> {
     rooms: Query<'w, 's, (&'static Room, &'static RoomState)>,
     audiences: Query<'w, 's, &'static Audience>,
     save_status: Query<'w, 's, &'static SaveStatus>,
+    save_progress: Query<'w, 's, &'static SaveProgress>,
     peers: Query<'w, 's, (&'static Peer, Option<(&'static LinkStats, &'static Route)>)>,
     people: Res<'w, People>,
     board: Res<'w, Board>,
@@ -65,6 +72,7 @@ pub fn show(
     facts: Facts,
     mut notice: ResMut<Notice>,
     mut commands: MessageWriter<Command>,
+    mut steady: Local<SteadyStatus>,
 ) -> Result {
     let Some((room, state)) = facts.rooms.iter().next() else { return Ok(()) };
     let tokens = theme.tokens();
@@ -77,7 +85,13 @@ pub fn show(
         }
         _ => status_text::describe(state, room.status(), &facts.loading, waiting),
     };
-    let line = facts.save_status.iter().fold(line, |line, status| super::saving::in_status_line(line, room, *status));
+    let (save_status, shown_for) = steady.follow(facts.save_status.iter().next().copied(), Instant::now());
+    shown_for.into_iter().for_each(|time| context.request_repaint_after(time));
+    let percent = facts.save_progress.iter().find_map(|progress| progress.upload_percent);
+    let line = match save_status {
+        Some(status) => saving::in_status_line(line, Standing::of(room, state), status, percent),
+        None => line,
+    };
     let line = match (facts.audiences.iter().next(), state) {
         (Some(audience), RoomState::Open | RoomState::Joining) => status_text::with_audience(line, room, audience),
         _ => line,
@@ -160,6 +174,7 @@ fn text_width(context: &Context) -> f32 {
 }
 
 fn status_line(ui: &mut Ui, tokens: &Tokens, mood: Mood, text: &str, width: f32) -> Response {
+    super::controls::text(ui.ctx(), text);
     let font = FontId::proportional(widgets::TEXT_PX);
     let text = ui.painter().layout(text.to_owned(), font, tokens.text, width);
     let size = vec2(text.size().x + DOT_PX, (text.size().y + 14.0).max(widgets::button_px(ui.ctx())));

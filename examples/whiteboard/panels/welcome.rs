@@ -4,7 +4,7 @@ use super::widgets;
 use crate::{
     board::Board,
     drawing::theme::Theme,
-    editor::{PenTip, People, Shown, Toolbox, Writing, loading::Loading},
+    editor::{PenTip, People, Shown, Toolbox, Writing, loading::Loading, saving::involves_server},
 };
 use bevy::prelude::*;
 use bevy_egui::{
@@ -14,11 +14,13 @@ use bevy_egui::{
         pos2, vec2,
     },
 };
+use bevy_quorum::saved::SaveStatus;
 
 pub fn show(
     mut contexts: EguiContexts,
     (theme, board, shown, people, tip): (Res<Theme>, Res<Board>, Res<Shown>, Res<People>, Res<PenTip>),
     (loading, toolbox, writing): (Res<Loading>, Res<Toolbox>, Res<Writing>),
+    save_status: Query<&SaveStatus>,
 ) -> Result {
     let is_empty =
         board.is_empty() && shown.preview.shown.is_empty() && tip.0.is_none() && people.live_strokes().next().is_none();
@@ -36,16 +38,31 @@ pub fn show(
     let welcome_opacity = opacity("welcome", is_empty && loading.is_done() && writing.0.is_none());
     if welcome_opacity > 0.0 {
         let colors = [tokens.text, tokens.weak_text].map(|color| color.gamma_multiply(welcome_opacity));
-        welcome(&painter, window, is_phone, toolbox.only_watches, colors);
+        welcome(&painter, window, is_phone, toolbox.only_watches, place(save_status.iter().next()), colors);
     }
     Ok(())
+}
+
+/// Says where the board is stored.
+fn place(status: Option<&SaveStatus>) -> &'static str {
+    match status.copied().is_some_and(involves_server) {
+        true => "The server gets only an encrypted copy of the board.",
+        false => "The board is stored on your devices, not on a server.",
+    }
 }
 
 fn text(painter: &Painter, at: Pos2, text: &str, size: f32, color: Color32) {
     painter.text(at, Align2::CENTER_CENTER, text, FontId::proportional(size), color);
 }
 
-fn welcome(painter: &Painter, window: Rect, is_phone: bool, only_watches: bool, [strong, weak]: [Color32; 2]) {
+fn welcome(
+    painter: &Painter,
+    window: Rect,
+    is_phone: bool,
+    only_watches: bool,
+    place: &str,
+    [strong, weak]: [Color32; 2],
+) {
     let center = window.center();
     let size = if is_phone { 12.5 } else { 14.5 };
     text(painter, center - vec2(0.0, 34.0), "Whiteboard", 34.0, strong);
@@ -54,7 +71,8 @@ fn welcome(painter: &Painter, window: Rect, is_phone: bool, only_watches: bool, 
         false => "Draw anything. Everybody with the link sees it.",
     };
     text(painter, center + vec2(0.0, 6.0), purpose, size, weak);
-    text(painter, center + vec2(0.0, 30.0), "The board is stored on your devices, not on a server.", size, weak);
+    super::controls::text(painter.ctx(), place);
+    text(painter, center + vec2(0.0, 30.0), place, size, weak);
     if is_phone || only_watches {
         return;
     }

@@ -1,8 +1,10 @@
 //! Makes the browser ask before the page is closed if something would be lost, or wouldn't reach the others.
+//!
+//! The library also asks while the board's server lacks this person's work, whatever the browser stores.
 
 use crate::{
     board::{Board, may_draw},
-    editor::{Writing, majority::StoredIn},
+    editor::{Writing, majority::StoredIn, saving::has_own_work},
     platform::browser::{address::window, events::listen},
 };
 use bevy::prelude::*;
@@ -37,9 +39,9 @@ fn update(
 ) {
     let would_lose = |(room, saving): (&Room, Option<&SaveStatus>)| {
         let status = room.status();
+        let is_at_server = saving.copied().is_some_and(has_own_work);
         // People who are away lack what was drawn without them.
-        let is_only_copy =
-            status.peers.is_empty() && may_draw(room) && !board.is_empty() && saving != Some(&SaveStatus::Saved);
+        let is_only_copy = status.peers.is_empty() && may_draw(room) && !board.is_empty() && !is_at_server;
         status.pending > 0 || is_only_copy && matches!(*stored, StoredIn::Tab)
     };
     let is_typing = writing.is_some_and(|writing| writing.0.as_ref().is_some_and(|draft| draft.is_unsaved()));

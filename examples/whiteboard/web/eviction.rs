@@ -2,12 +2,12 @@
 
 use crate::{
     board::Board,
-    editor::{Notice, Open},
+    editor::{Notice, Open, saving::has_own_work},
     platform::{browser::storage::is_persistent, job::Job},
     recent::MayBeDeleted,
 };
 use bevy::prelude::*;
-use bevy_quorum::prelude::*;
+use bevy_quorum::{prelude::*, saved::SaveStatus};
 use std::time::Duration;
 
 /// After this time, somebody who draws alone has something to lose.
@@ -18,8 +18,10 @@ pub fn warn(
     (open, board, time, room): (Res<Open>, Res<Board>, Res<Time<Real>>, Single<&Room>),
     (mut may_be_deleted, mut notice, waker): (ResMut<MayBeDeleted>, ResMut<Notice>, Option<Res<AppWaker>>),
     (mut job, mut has_warned): (Local<Job<(bool, bool)>>, Local<bool>),
+    save_status: Query<&SaveStatus>,
 ) {
-    let is_only_copy = room.status().voters.len() + room.status().learners.len() == 1 && !board.is_empty();
+    let is_alone = room.status().voters.len() + room.status().learners.len() == 1;
+    let is_only_copy = is_alone && !board.is_empty() && !save_status.iter().copied().any(has_own_work);
     let is_due = is_only_copy && time.elapsed() > WARN_AFTER && !std::mem::replace(&mut *has_warned, true);
     if is_due || open.is_added() || open.is_changed() && *open == Open::Boards {
         job.start(waker.as_deref(), async move { (is_persistent().await.is_truthy(), is_due) });

@@ -21,6 +21,8 @@ mod relayed;
 #[cfg(unix)]
 mod released;
 #[cfg(unix)]
+mod saved;
+#[cfg(unix)]
 mod term;
 #[cfg(unix)]
 mod together;
@@ -75,6 +77,7 @@ fn trials() -> Vec<Trial> {
     };
     let mut trials: Vec<_> = tours::all().into_iter().map(tour).collect();
     trials.extend(together::TESTS.iter().map(|(name, test)| display.test(&format!("together::{name}"), *test)));
+    trials.extend(saved::TESTS.iter().map(|(name, test)| display.test(&format!("saved::{name}"), *test)));
     trials.extend(tests! { display:
         tools::people_draw_change_and_delete_shapes_with_mouse_and_keyboard,
         tools::a_window_opens_a_file_exports_it_and_closes,

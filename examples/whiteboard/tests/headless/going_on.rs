@@ -1,8 +1,8 @@
 //! Boards go on without their missing members, in real processes.
 
 use crate::{
-    released_boards::{host_program, serve},
-    support::{Lab, Status, StrokeFile, Whiteboard, strokes, wait_for_agreement},
+    released_boards::serve,
+    support::{Lab, Status, StrokeFile, Whiteboard, host_program, strokes, wait_for_agreement},
 };
 use std::process::Command;
 

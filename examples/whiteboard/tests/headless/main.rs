@@ -16,5 +16,6 @@ mod released_boards;
 mod released_documents;
 mod released_flags;
 mod released_status;
+mod unsaved;
 
 use bevy_quorum_test_support::{sources, stores};

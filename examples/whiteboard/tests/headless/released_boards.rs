@@ -2,13 +2,13 @@
 
 use crate::{
     stores::{FIRST, FOURTH, SECOND, Stored, THIRD, folder_of},
-    support::{Lab, Status, StrokeFile, Whiteboard, program, run_and_fail, strokes, wait_for_agreement},
+    support::{Lab, Status, StrokeFile, Whiteboard, host_program, run_and_fail, strokes, wait_for_agreement},
 };
 use std::{
     collections::BTreeMap,
     fs,
     io::{BufRead, BufReader},
-    path::{Path, PathBuf},
+    path::Path,
     process::{Child, Command, Stdio},
 };
 
@@ -51,10 +51,6 @@ pub fn serve(program: &Path) -> (Host, String) {
     let mut host = Host(Command::new(program).args(flags).stdout(Stdio::piped()).spawn().unwrap());
     let line = BufReader::new(host.0.stdout.as_mut().unwrap()).lines().next().unwrap().unwrap();
     (host, line.replace("serving: http", "ws"))
-}
-
-pub fn host_program() -> PathBuf {
-    program("whiteboard").parent().unwrap().with_file_name("host")
 }
 
 impl Drop for Host {

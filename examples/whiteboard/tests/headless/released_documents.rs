@@ -3,9 +3,8 @@
 //! A meeting has moved the pages of one document, so their writing is in its place only if it is still pinned to them.
 
 use crate::{
-    released_boards::host_program,
     stores::{FIFTH, Stored, folder_of},
-    support::{Lab, StrokeFile, poppler, program, strokes},
+    support::{Lab, StrokeFile, host_program, poppler, program, strokes},
 };
 use bevy_quorum::wire::Invitation;
 use bevy_quorum_test_support::console::Console;

@@ -83,6 +83,12 @@ impl<'a> Person<'a> {
 
     /// Waits for the control with this name, and clicks it.
     pub fn choose(&self, name: &str) {
+        self.click_last(name);
+        self.settle();
+    }
+
+    /// Does the same for a control that closes the window, which then answers no ping.
+    pub fn click_last(&self, name: &str) {
         let find = || {
             let named = |(other, at): &(String, _)| (other == name).then_some(*at);
             self.window.controls(name, |controls| controls.targets.iter().rev().find_map(named))
@@ -95,7 +101,11 @@ impl<'a> Person<'a> {
         };
         eventually(|| Some(find()).filter(rests)).expect("the control stops moving");
         self.act("click 1");
-        self.settle();
+    }
+
+    /// Waits until the status line or another changing label contains this text.
+    pub fn reads(&self, text: &str) {
+        self.window.controls(text, |controls| controls.texts.iter().find_map(|shown| shown.find(text)));
     }
 
     /// Sends real events to the display.
@@ -234,15 +244,20 @@ impl<'a> Person<'a> {
         fs::remove_file(&file).unwrap();
     }
 
-    /// Asks the window to close, as a window manager does for its close button. Waits until the program has ended.
+    /// Closes the window, and waits until the program has ended.
     pub fn close_window(mut self) {
+        self.ask_to_close();
+        assert_eq!(self.window.end().0, Some(0));
+    }
+
+    /// Asks the window to close, as a window manager does for its close button.
+    pub fn ask_to_close(&self) {
         let (server, _) = x11rb::connect(Some(self.screen.display())).unwrap();
         let window = server.get_input_focus().unwrap().reply().unwrap().focus;
         let [protocols, delete] = ["WM_PROTOCOLS", "WM_DELETE_WINDOW"]
             .map(|name| server.intern_atom(false, name.as_bytes()).unwrap().reply().unwrap().atom);
         let message = ClientMessageEvent::new(32, window, protocols, [delete, 0, 0, 0, 0]);
         server.send_event(false, window, EventMask::NO_EVENT, message).unwrap().check().unwrap();
-        assert_eq!(self.window.end().0, Some(0));
     }
 
     /// Kills the program. Returns the drawing.

@@ -37,7 +37,11 @@ pub struct Status {
     pub routes: BTreeMap<String, String>,
     pub audience: Option<serde_json::Value>,
     pub branch: Option<u64>,
+    pub saving: Option<String>,
     pub digest_without_pictures: Option<String>,
+    pub unsaved: Option<bool>,
+    pub upload_percent: Option<u8>,
+    pub saving_problem: Option<String>,
 }
 
 /// The number of pictures whose files are here, and of those that are still missing.
@@ -55,12 +59,18 @@ pub struct Controls {
     pub pings: usize,
     pub is_writing: bool,
     pub notice: Option<String>,
+    #[serde(default)]
+    pub texts: Vec<String>,
 }
 
 impl Status {
     /// Returns the digest as earlier releases compute it.
     pub fn released_digest(&self) -> &str {
         self.digest_without_pictures.as_ref().unwrap_or(&self.digest)
+    }
+
+    pub fn is_saved(&self) -> bool {
+        self.pending == 0 && self.saving.as_deref() == Some("saved")
     }
 
     pub fn leads(&self) -> bool {
