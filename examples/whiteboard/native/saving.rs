@@ -73,9 +73,8 @@ pub fn check_after_exit(world: &mut World, exit: AppExit) -> AppExit {
     }
     let deadline = Instant::now() + LAST_UPDATES_TIMEOUT;
     let mut rooms = world.query::<(&RoomState, &SaveStatus, &SaveProgress)>();
-    let is_behind =
-        |(state, status, _): (&RoomState, &SaveStatus, _)| saving::is_on(*status) && matches!(state, RoomState::Open);
-    while rooms.iter(world).any(is_behind) && Instant::now() < deadline {
+    let is_behind = |state: &RoomState, status| saving::is_on(status) && matches!(state, RoomState::Open);
+    while rooms.iter(world).any(|(state, status, _)| is_behind(state, *status)) && Instant::now() < deadline {
         world.run_schedule(PreUpdate);
     }
     let unsaved = rooms.iter(world).find(|(.., progress)| progress.has_unsaved_work);

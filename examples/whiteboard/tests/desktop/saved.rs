@@ -57,7 +57,7 @@ fn a_window_that_is_closed_during_an_upload_finishes_it() {
     ada.ask_to_close();
     ada.reads("still being uploaded");
     ada.window.wait("half of the upload", |status| status.upload_percent >= Some(50));
-    assert_eq!(ada.window.end().0, Some(0));
+    ada.sees_window_close();
 
     let bob = lab.whiteboard("bob", &[&link]);
     bob.wait("the pages", |status| {
@@ -74,7 +74,7 @@ fn pages_whose_upload_was_cut_short_say_so_and_arrive_later() {
     ada.reads("Uploading…");
     ada.ask_to_close();
     ada.click_last("Close anyway");
-    assert_eq!(ada.window.end().0, Some(0));
+    ada.sees_window_close();
     host.set_line(Line::Fast);
 
     let bob = Person::start(&screen, &lab, &["--data", lab.path("bob").to_str().unwrap(), "--name", "Bob", &link]);
@@ -122,7 +122,7 @@ fn leaving_asks_only_while_the_host_is_down() {
     ada.reads("Saved online");
     ada.follow("drag 500 320 600 330");
     ada.ask_to_close();
-    assert_eq!(ada.window.end().0, Some(0));
+    ada.sees_window_close();
     // The last controls that a window prints are those with which it closes.
     offers(&ada, "Close anyway", false);
     lab.whiteboard("cleo", &[&link]).wait("her stroke", |status| status.strokes == 1);

@@ -247,7 +247,13 @@ impl<'a> Person<'a> {
     /// Closes the window, and waits until the program has ended.
     pub fn close_window(mut self) {
         self.ask_to_close();
-        assert_eq!(self.window.end().0, Some(0));
+        self.sees_window_close();
+    }
+
+    /// Waits until the program has ended without an error.
+    pub fn sees_window_close(&mut self) {
+        let (code, errors) = self.window.end();
+        assert_eq!(code, Some(0), "{errors}");
     }
 
     /// Asks the window to close, as a window manager does for its close button.
