@@ -120,8 +120,11 @@ impl Saving<'_, '_, '_> {
         let epoch = self.room.sessions.lock().invitation().epoch;
         let carrier = &self.room.branches.carrier;
         let deeds = Deeds { last_command: carrier.last, next_sign: carrier.next_sign, epoch, switch: self.switch() };
+        // The outbox may have commands before the first step ends.
+        let starts_with_work = self.saver.status.deeds.is_none() && !carrier.own_outbox().is_empty();
         let before = self.saver.status.deeds.replace(deeds).unwrap_or(deeds);
-        let has_played = deeds.last_command != before.last_command || deeds.next_sign != before.next_sign;
+        let has_played =
+            starts_with_work || deeds.last_command != before.last_command || deeds.next_sign != before.next_sign;
         let has_acted = has_played || (deeds != before && self.is_owner());
         let own_branch = self.node().term().branch();
         let is_saved = |index| self.own_work_saved_until() >= Some(index) && !self.owes_any_lock();
