@@ -81,6 +81,11 @@ impl Work<'_, '_> {
             is_unsaved.then(|| Unsaved::of(*status, *progress))
         })
     }
+
+    /// Returns whether a board has yet to find out what the server lacks from an earlier visit.
+    pub fn is_unconfirmed(&self) -> bool {
+        self.rooms.iter().any(|(room, _, status, _)| *status == SaveStatus::Saving && room.status().peers.is_empty())
+    }
 }
 
 /// Holds back a system's request to leave the board.

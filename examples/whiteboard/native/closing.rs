@@ -2,8 +2,10 @@
 
 use crate::editor::leaving::{Gate, Way};
 use bevy::{
+    app::MainScheduleOrder,
+    ecs::schedule::ScheduleLabel,
     prelude::*,
-    window::{ClosingWindow, ExitSystems, RequestRedraw, WindowCloseRequested, close_when_requested},
+    window::{ClosingWindow, RequestRedraw, WindowCloseRequested, close_when_requested},
 };
 
 pub struct ClosingPlugin {
@@ -11,12 +13,17 @@ pub struct ClosingPlugin {
     pub can_ask: bool,
 }
 
+/// Runs after `PostUpdate`, which proposes a half-written text, and before `Last`. Bevy panics if a window is despawned there
+/// while its cursor changes.
+#[derive(ScheduleLabel, Clone, Debug, PartialEq, Eq, Hash)]
+struct Closing;
+
 impl Plugin for ClosingPlugin {
     fn build(&self, app: &mut App) {
-        // By `Last`, a half-written text has been proposed.
+        app.world_mut().resource_mut::<MainScheduleOrder>().insert_after(PostUpdate, Closing);
         match self.can_ask {
-            true => app.add_systems(Last, close.before(ExitSystems)),
-            false => app.add_systems(Last, close_when_requested.before(ExitSystems)),
+            true => app.add_systems(Closing, close),
+            false => app.add_systems(Closing, close_when_requested),
         };
     }
 }

@@ -45,6 +45,7 @@ impl Ending {
 
 pub fn end_when_saved(mut ending: ResMut<Ending>, work: Work, mut commands: Commands) {
     let exit = match work.unsaved() {
+        None if work.is_unconfirmed() && ending.progressed_at.elapsed() < FAILURE_PATIENCE => return,
         None => ending.exit.clone(),
         Some(unsaved) if ending.gives_up(unsaved, Instant::now()) => fail(unsaved),
         Some(_) => return,

@@ -50,22 +50,21 @@ fn a_signal_right_after_drawing_saves_and_succeeds() {
 
 #[test]
 #[ignore = "waits for slow uploads"]
-fn an_export_finishes_a_slow_upload_but_a_signal_does_not() {
+fn a_signal_cuts_a_slow_upload_short_and_an_export_finishes_it() {
     let lab = Lab::new();
     let host = SavingHost::start(&lab.path("saves"));
     host.set_line(SLOW);
     let scan = write_scan(lab.path("scan.pdf"), 6);
     let ada = lab.whiteboard("ada", &["--signal", &host.url, "--open", &scan]);
+    let link = ada.invitation();
     ada.wait("progress", |status| status.upload_percent > Some(0));
     let (code, errors) = ada.leave();
     assert_eq!(code, Some(1), "{errors}");
     assert!(errors.contains("the upload stopped at"), "{errors}");
 
+    // The rest takes longer than a closing room waits.
     let export = lab.path("board.excalidraw");
-    let mut bob =
-        lab.whiteboard("bob", &["--signal", &host.url, "--open", &scan, "--export", export.to_str().unwrap()]);
-    let link = bob.invitation();
-    let (code, errors) = bob.end();
+    let (code, errors) = lab.whiteboard("ada", &["--export", export.to_str().unwrap()]).end();
     assert_eq!(code, Some(0), "{errors}");
     lab.whiteboard("cleo", &[&link]).wait("the scan", |status| status.blobs.held == 1);
 }
