@@ -271,7 +271,7 @@ impl Saving<'_, '_, '_> {
         chosen
     }
 
-    /// Returns how much of the new blobs the host has, if it lacks any.
+    /// Returns how much of the new blobs the host has, if this leader has any left to upload.
     pub(super) fn upload_percent(&self) -> Option<u8> {
         let uploads = &self.saver.uploads;
         let running = match self.saver.client.running() {
@@ -280,7 +280,7 @@ impl Saving<'_, '_, '_> {
         };
         let all = uploads.blob_bytes_sent + bytes_of(&uploads.missing_blobs);
         let percent = (100 * (uploads.blob_bytes_sent + running)).checked_div(all)?;
-        (!uploads.missing_blobs.is_empty()).then_some(percent.min(99) as u8)
+        (!self.blobs_to_upload().is_empty()).then_some(percent.min(99) as u8)
     }
 
     pub(super) fn receive_receipt(
