@@ -1,6 +1,6 @@
 //! Keeps a board open while its server lacks this person's work, until that is saved or they decide to leave anyway.
 //!
-//! A page leaves a board by loading another address, and its browser asks.
+//! A page also leaves a board by loading another address. Then its browser asks.
 
 use super::saving;
 use bevy::{ecs::system::SystemParam, prelude::*};
@@ -8,7 +8,8 @@ use bevy_quorum::{
     prelude::*,
     saved::{SaveProgress, SaveStatus, SavingError},
 };
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use web_time::Instant;
 
 /// How long leaving waits without a question. An ordinary change is saved within three seconds.
 const GRACE: Duration = Duration::from_secs(4);
@@ -19,6 +20,7 @@ const UPLOAD_GRACE: Duration = Duration::from_secs(1);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Way {
     CloseWindow,
+    #[cfg(not(target_arch = "wasm32"))]
     OtherBoard,
     /// A duplicate, a copy or a continuation takes its place.
     Successor,
@@ -83,6 +85,7 @@ impl Work<'_, '_> {
     }
 
     /// Returns whether a board has yet to find out what the server lacks from an earlier visit.
+    #[cfg(not(target_arch = "wasm32"))]
     pub fn is_unconfirmed(&self) -> bool {
         self.rooms.iter().any(|(room, _, status, _)| *status == SaveStatus::Saving && room.status().peers.is_empty())
     }

@@ -16,7 +16,6 @@ pub mod frame;
 pub mod groups;
 pub mod input;
 pub mod joining;
-#[cfg(not(target_arch = "wasm32"))]
 pub mod leaving;
 pub mod line_handles;
 pub mod loading;

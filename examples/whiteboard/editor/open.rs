@@ -49,7 +49,6 @@ pub enum Open {
     /// The list of pages and slides.
     Slides,
     /// Asks whether to leave a board whose server lacks this person's work.
-    #[cfg(not(target_arch = "wasm32"))]
     Unsaved,
 }
 

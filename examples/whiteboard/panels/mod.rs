@@ -52,7 +52,6 @@ mod together;
 mod toolbar;
 #[cfg(not(target_arch = "wasm32"))]
 mod typing;
-#[cfg(not(target_arch = "wasm32"))]
 mod unsaved;
 mod watching;
 mod way_back;
@@ -95,12 +94,11 @@ impl Plugin for PanelsPlugin {
         app.init_resource::<writing::OpenField>()
             .add_systems(PreUpdate, (writing::read, writing::keep_in_sight).chain());
         #[cfg(not(target_arch = "wasm32"))]
-        app.add_plugins(typing::TypingPlugin)
-            .init_resource::<crate::editor::leaving::Leaving>()
-            .add_systems(EguiPrimaryContextPass, unsaved::show.after(PanelSystems));
+        app.add_plugins(typing::TypingPlugin);
         app.add_plugins(together::plugin)
             .init_resource::<Open>()
             .init_resource::<Hidden>()
+            .init_resource::<crate::editor::leaving::Leaving>()
             .init_resource::<crate::editor::sharing::Sharing>()
             .add_observer(new_links::announce_upgrade)
             .add_systems(
@@ -151,6 +149,7 @@ impl Plugin for PanelsPlugin {
                         slides::show,
                     ),
                     (confirm::show, continue_board::show, kept_copy::show, not_open_yet::show, failure::show),
+                    unsaved::show,
                 )
                     .chain()
                     .in_set(PanelSystems),

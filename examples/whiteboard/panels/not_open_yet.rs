@@ -143,14 +143,16 @@ pub fn show(
     let (mut waits, mut starts_own) = (false, false);
     let stays = widgets::dialog(contexts.ctx_mut()?, tokens, title, 430.0, |ui| {
         ui.label(*reason);
-        super::controls::text(ui.ctx(), reason);
         if let (RendezvousState::Lost(_), Some(invitation)) = (&room.status().rendezvous, room.invitation()) {
             let servers =
                 invitation.signaling_servers().chain(invitation.nostr_relays()).collect::<Vec<_>>().join(", ");
             ui.label(RichText::new(servers).size(12.0).color(tokens.weak_text));
         }
         ui.add_space(8.0);
-        cause(saving).into_iter().for_each(|cause| fact(ui, tokens, Icon::Alert, &cause));
+        if let Some(cause) = cause(saving) {
+            super::controls::text(ui.ctx(), &cause);
+            fact(ui, tokens, Icon::Alert, &cause);
+        }
         fact(ui, tokens, Icon::Check, outlook);
         fact(ui, tokens, Icon::Help, advice);
         ui.add_space(10.0);

@@ -3,7 +3,6 @@
 use super::{
     controls,
     icons::Icon,
-    notice::capitalised,
     widgets::{self, fact},
 };
 use crate::{
@@ -93,7 +92,7 @@ pub fn show(
 /// Says what the server lacks, and why.
 fn describe(ui: &mut Ui, tokens: &Tokens, unsaved: Unsaved) {
     let text = match (unsaved.problem, unsaved.upload_percent) {
-        (Some(error), _) => format!("The server doesn't have your latest work. {}.", capitalised(&error.to_string())),
+        (Some(error), _) => format!("Your latest work isn't saved online: {error}."),
         (None, Some(percent)) => format!("Pictures or documents are still being uploaded: {percent} %"),
         (None, None) => "Your latest changes are still on their way to the server.".to_owned(),
     };

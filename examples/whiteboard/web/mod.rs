@@ -22,6 +22,7 @@ use crate::{
     editor::{
         Notice, Open,
         joining::{Attempt, Joining},
+        leaving::{Gate, Leaving, Way},
         loading::StartOwnBoard,
         majority::{ContinueAsNew, MajorityPlugin},
         sharing::{self, Sharing},
@@ -98,6 +99,7 @@ fn app(address: &Address, join: Join, settings: Settings, strokes: Vec<board::St
         .insert_resource(settings)
         .insert_resource(DrawQueue::of_strokes(strokes))
         .init_resource::<PictureQueue>()
+        .init_resource::<Leaving>()
         .add_message::<StartOwnBoard>()
         .add_message::<OpenBoard>()
         .add_plugins((
@@ -207,15 +209,18 @@ fn continue_as_new(
     mut notice: ResMut<Notice>,
     (settings, join): (Res<Settings>, Res<Join>),
     rooms: Query<(Entity, &Room, &RoomState)>,
+    mut gate: Gate<ContinueAsNew>,
 ) {
-    let request = requests.read().last();
+    let request = gate.pass(Way::Successor, requests.read().last().cloned());
     for (entity, room, state) in &rooms {
         match state {
             RoomState::Failed(error) if rooms.iter().len() > 1 => {
                 notice.show(format!("the board can't be continued: {error}"));
                 commands.entity(entity).despawn();
             }
-            _ if let Some(request) = request.filter(|_| rooms.iter().len() == 1 && room.can_be_continued()) => {
+            _ if let Some(request) =
+                request.as_ref().filter(|_| rooms.iter().len() == 1 && room.can_be_continued()) =>
+            {
                 let (room, handover) = request.successor((entity, room), &settings.site.first_server());
                 commands.spawn((settings.apply(join.stored(room)), handover));
             }

@@ -2,11 +2,17 @@
 
 use crate::{
     first_hour::offers,
-    support::{Lab, Line, Person, SLOW, SavingHost, Status, StrokeFile, VirtualScreen, strokes, write_scan},
+    support::{
+        Lab, Line, Person, SLOW, SavingHost, Status, StrokeFile, VirtualScreen, Whiteboard, strokes, write_scan,
+    },
 };
-use std::time::{Duration, Instant};
+use bevy_quorum::{prelude::Permission, wire::Invitation};
+use std::{
+    process::Command,
+    time::{Duration, Instant},
+};
 
-pub const TESTS: [(&str, fn()); 4] = [
+pub const TESTS: [(&str, fn()); 6] = [
     ("a_tutor_sees_the_answer_soon_after_her_laptop_wakes", a_tutor_sees_the_answer_soon_after_her_laptop_wakes),
     ("a_window_that_is_closed_during_an_upload_finishes_it", a_window_that_is_closed_during_an_upload_finishes_it),
     (
@@ -14,6 +20,8 @@ pub const TESTS: [(&str, fn()); 4] = [
         pages_whose_upload_was_cut_short_say_so_and_arrive_later,
     ),
     ("leaving_asks_only_while_the_host_is_down", leaving_asks_only_while_the_host_is_down),
+    ("a_viewer_is_told_that_more_work_is_waiting", a_viewer_is_told_that_more_work_is_waiting),
+    ("a_newcomer_is_told_that_the_host_has_lost_the_board", a_newcomer_is_told_that_the_host_has_lost_the_board),
 ];
 
 /// Opens the tutor's board, or a new one at the host.
@@ -79,6 +87,7 @@ fn pages_whose_upload_was_cut_short_say_so_and_arrive_later() {
 
     let bob = Person::start(&screen, &lab, &["--data", lab.path("bob").to_str().unwrap(), "--name", "Bob", &link]);
     bob.reads("This page hasn't arrived yet");
+    assert_eq!(bob.window.status().upload_percent, None, "he has nothing to upload");
     bob.reads("This page is missing");
     bob.reads("Not saved online: some files are still only on the device that added them");
     // His own work is saved, so he can leave without a question.
@@ -105,7 +114,7 @@ fn leaving_asks_only_while_the_host_is_down() {
     ada.reads("Not saved online: the server can't be reached");
     for stay in ["choose Stay on this board", "key Escape"] {
         ada.ask_to_close();
-        ada.reads("The server doesn't have your latest work. The server can't be reached.");
+        ada.reads("Your latest work isn't saved online: the server can't be reached.");
         ada.follow(stay);
         offers(&ada, "Close anyway", false);
     }
@@ -126,4 +135,53 @@ fn leaving_asks_only_while_the_host_is_down() {
     // The last controls that a window prints are those with which it closes.
     offers(&ada, "Close anyway", false);
     lab.whiteboard("cleo", &[&link]).wait("her stroke", |status| status.strokes == 1);
+}
+
+/// Starts a window that may never get a link of its own to print.
+fn visitor(screen: &VirtualScreen, lab: &Lab, link: &str, host: &SavingHost) -> Whiteboard {
+    let data = lab.path("visitor");
+    let flags =
+        ["--status-json", "--controls", "--name", "Dan", "--signal", &host.url, "--data", data.to_str().unwrap()];
+    Whiteboard::start_on(Some(screen.display()), &[&[link], &flags[..]].concat())
+}
+
+fn a_viewer_is_told_that_more_work_is_waiting() {
+    let (screen, lab) = (VirtualScreen::start(), Lab::new());
+    let copy = |from: &str, to: &str| {
+        assert!(
+            Command::new("cp").arg("-r").args([lab.path(from).join("."), lab.path(to)]).status().unwrap().success()
+        );
+    };
+    let host = SavingHost::start(&lab.path("saves"));
+    let ada = lab.whiteboard("ada", &["--signal", &host.url]);
+    ada.wait("a saved board", Status::is_saved);
+    let link = ada.invitation();
+    ada.leave();
+    drop(host);
+    // Two people work at hosts of their own, whose folders are then put together.
+    for (number, name) in [(0, "bob"), (1, "cleo")] {
+        let saves = format!("saves of {name}");
+        copy("saves", &saves);
+        let host = SavingHost::start(&lab.path(&saves));
+        let file = StrokeFile::write(lab.path("strokes.json"), &strokes(number, 2));
+        let editor = lab.whiteboard(name, &[&link, "--signal", &host.url, "--draw", file.as_ref()]);
+        editor.wait("saved strokes", |status| status.strokes == 2 && status.is_saved());
+        editor.leave();
+        copy(&saves, "all saves");
+    }
+
+    let host = SavingHost::start(&lab.path("all saves"));
+    let to_watch = link.parse::<Invitation>().unwrap().with_permission(Permission::Viewer).unwrap().to_string();
+    let viewer = visitor(&screen, &lab, &to_watch, &host);
+    viewer.wait("one part", |status| status.strokes == 2 && status.saving.as_deref() == Some("incomplete"));
+    viewer.reads("More work is saved");
+    let _editor = lab.whiteboard("eve", &[&link, "--signal", &host.url]);
+    viewer.wait("all work", |status| status.strokes == 4 && status.is_saved());
+}
+
+fn a_newcomer_is_told_that_the_host_has_lost_the_board() {
+    let (screen, lab) = (VirtualScreen::start(), Lab::new());
+    let link = lab.open("ada").invitation();
+    let host = SavingHost::start(&lab.path("saves"));
+    visitor(&screen, &lab, &link, &host).reads("The server has no copy of it");
 }

@@ -103,9 +103,8 @@ impl<'a> Person<'a> {
         self.act("click 1");
     }
 
-    /// Waits until the status line or another changing label contains this text.
     pub fn reads(&self, text: &str) {
-        self.window.controls(text, |controls| controls.texts.iter().find_map(|shown| shown.find(text)));
+        self.window.reads(text);
     }
 
     /// Sends real events to the display.

@@ -169,6 +169,11 @@ impl Whiteboard {
         self.wait_for(what, |latest| find(&latest.controls))
     }
 
+    /// Waits until the status line or another changing label contains this text.
+    pub fn reads(&self, text: &str) {
+        self.controls(text, |controls| controls.texts.iter().find_map(|shown| shown.find(text)));
+    }
+
     pub fn wait_for_error(&self, text: &str) {
         self.wait_for(text, |latest| latest.errors.contains(text).then_some(()));
     }
