@@ -29,6 +29,7 @@ mod line_field;
 mod links;
 mod member_action;
 mod menu;
+mod missing_files;
 mod name;
 mod new_links;
 mod not_open_yet;
@@ -51,6 +52,7 @@ mod together;
 mod toolbar;
 #[cfg(not(target_arch = "wasm32"))]
 mod typing;
+mod unsaved;
 mod watching;
 mod way_back;
 mod welcome;
@@ -96,6 +98,7 @@ impl Plugin for PanelsPlugin {
         app.add_plugins(together::plugin)
             .init_resource::<Open>()
             .init_resource::<Hidden>()
+            .init_resource::<crate::editor::leaving::Leaving>()
             .init_resource::<crate::editor::sharing::Sharing>()
             .add_observer(new_links::announce_upgrade)
             .add_systems(
@@ -109,7 +112,13 @@ impl Plugin for PanelsPlugin {
                 EguiPrimaryContextPass,
                 (
                     (apply_theme, close_when_drawing, switch_panels),
-                    (links::show.run_if(is_present), arrow_targets::show, selection::show, cursors::show).chain(),
+                    (
+                        (missing_files::show, links::show).chain().run_if(is_present),
+                        arrow_targets::show,
+                        selection::show,
+                        cursors::show,
+                    )
+                        .chain(),
                     welcome::show.run_if(are_shown).run_if(is_present),
                     (
                         menu::show_button,
@@ -140,6 +149,7 @@ impl Plugin for PanelsPlugin {
                         slides::show,
                     ),
                     (confirm::show, continue_board::show, kept_copy::show, not_open_yet::show, failure::show),
+                    unsaved::show,
                 )
                     .chain()
                     .in_set(PanelSystems),
