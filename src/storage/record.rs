@@ -55,8 +55,10 @@ pub(super) const LAST_SERIAL: &str = "last serial";
 /// The number of transactions completed so far.
 pub(super) const GROUPS: &str = "count of changes";
 
-/// The size of the chunks that a state is split into.
-pub(super) const CHUNK_BYTES: usize = 64 * 1024;
+/// The size of the chunks that a state is split into. Any size can be read.
+///
+/// redb rounds a record up to a power of two, so this leaves space for the checksum, the key and the page's header.
+pub(super) const CHUNK_BYTES: usize = 64 * 1024 - 64;
 
 const CHECKSUM_BYTES: usize = 8;
 const CHECKSUM_CONTEXT: &str = "bevy_quorum 2026-11 stored value";

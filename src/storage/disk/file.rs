@@ -16,6 +16,10 @@ const NAME: &str = "room.redb";
 const UNFINISHED_NAME: &str = "room.redb.new";
 /// The size of redb's cache.
 const CACHE_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// A file is compacted if at least this much of it is free, and also a tenth.
+const FREE_BYTES_MIN: u64 = 128 * 1024;
+/// Compacting a file with more contents would delay the end of the program.
+const COMPACTED_BYTES_MAX: u64 = 32 * 1024 * 1024;
 
 pub(super) fn path(dir: &Path) -> PathBuf {
     dir.join(NAME)
@@ -45,6 +49,21 @@ pub(super) fn open(path: &Path) -> Result<Database, StorageError> {
     // has on it.
     private::restrict(&File::open(path).map_err(|error| StorageError::io(path, error))?);
     builder().open(path).map_err(|error| storage_error(path, error.into()))
+}
+
+/// Gives free pages back to the system. redb doubles a file that is full, and by itself only cuts off a free end.
+///
+/// The pages move in transactions, so a crash or a full disk loses nothing.
+pub(super) fn compact(path: &Path, database: &mut Database) -> Result<(), Error> {
+    let transaction = database.begin_write()?;
+    let stats = transaction.stats()?;
+    transaction.abort()?;
+    let used = stats.allocated_pages() * stats.page_size() as u64;
+    let length = fs::metadata(path)?.len();
+    if used <= COMPACTED_BYTES_MAX && length.saturating_sub(used) >= FREE_BYTES_MIN.max(length / 10) {
+        database.compact()?;
+    }
+    Ok(())
 }
 
 pub(super) fn storage_error(path: &Path, error: Error) -> StorageError {

@@ -6,11 +6,15 @@ use std::{
     fs::{File, TryLockError},
     io::{self, Read, Seek, Write},
     path::Path,
+    sync::RwLock,
 };
 
 const NAME: &str = "room.lock";
 const MARK_BYTES: usize = 24;
 const CHECKSUM_CONTEXT: &str = "bevy_quorum 2026-11 mark of a store";
+
+/// Each store of this process has a read lock on this while it is being closed.
+static CLOSING: RwLock<()> = RwLock::new(());
 
 /// The lock on a store's folder. The system releases it when the program ends.
 #[derive(Debug)]
@@ -23,11 +27,21 @@ impl Lock {
         let path = dir.join(NAME);
         // A symbolic link could direct the mark into another file.
         let file = private::open_or_create(&path).map_err(|error| StorageError::io(&path, error))?;
-        match file.try_lock() {
+        let locked = file.try_lock().or_else(|_| {
+            // This process may be closing the store, which can take a while on a slow disk.
+            drop(CLOSING.write());
+            file.try_lock()
+        });
+        match locked {
             Ok(()) => Ok(Self { file }),
             Err(TryLockError::WouldBlock) => Err(StorageError::InUse { path: dir.to_owned() }),
             Err(TryLockError::Error(error)) => Err(StorageError::io(&path, error)),
         }
+    }
+
+    /// Makes others in this process wait for a store, instead of finding it in use, until the result is dropped.
+    pub fn announce_release() -> impl Sized {
+        CLOSING.read()
     }
 
     /// Records that `node`'s store has completed `groups` transactions.

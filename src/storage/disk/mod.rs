@@ -8,7 +8,7 @@
 //! Only the files' owner can read them, because they contain the room's secret and the node's key.
 //!
 //! Before a database is opened for writing, all of it is read and checked through an in-memory overlay. A damaged
-//! database is therefore left unchanged.
+//! database is therefore left unchanged. A database with much free space is compacted when it is closed.
 
 mod check;
 mod copy_on_write;

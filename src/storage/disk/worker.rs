@@ -55,6 +55,19 @@ impl Worker {
             self.handle_group(group);
         }
         self.handle_group(Vec::new());
+        let _closing = Lock::announce_release();
+        if !self.progress().has_failed() {
+            self.compact();
+        }
+        drop(self);
+    }
+
+    /// All writes are durable by now, so a failure only leaves the file larger.
+    fn compact(&mut self) {
+        let compacted = catch_unwind(AssertUnwindSafe(|| file::compact(&self.path, &mut self.database)));
+        if let Ok(Err(error)) = compacted {
+            tracing::debug!(%error, "the store wasn't compacted");
+        }
     }
 
     /// Waits for jobs and returns all that are queued. Returns an empty group when the hint is due on its own.

@@ -6,3 +6,4 @@ mod golden;
 mod kill;
 #[cfg(unix)]
 mod private;
+mod size;
