@@ -8,3 +8,4 @@ mod merging;
 mod opening;
 mod rights;
 mod seasons;
+mod sizes;
