@@ -1,9 +1,10 @@
-//! Decides when a leader saves, and what.
+//! Decides whether a leader has to save, and what.
 
 use super::{
     Saving,
     heads::{Fate, WAITING_MAX},
     names::Name,
+    pace::Pace,
     world::SavedWorld,
 };
 use crate::{
@@ -21,12 +22,6 @@ use std::{
     time::Duration,
 };
 
-/// How long a change waits for further ones, and the shortest time between two saves.
-const DELAY: Duration = Duration::from_millis(800);
-const INTERVAL: Duration = Duration::from_secs(3);
-/// While changes keep coming, a save waits for a pause of this length, but only until this long after the last save.
-const PAUSE: Duration = Duration::from_secs(2);
-const BUSY_INTERVAL: Duration = Duration::from_secs(15);
 /// A save takes no further blob once it has this many bytes of them, so that the next change needn't wait long.
 const BLOB_BYTES: usize = 2 * 1024 * 1024;
 /// The pause after the host has refused blobs.
@@ -41,8 +36,6 @@ pub(super) struct Uploads {
     pub carried_at: LogIndex,
     /// The last entry with work that was done on this branch.
     pub worked_at: LogIndex,
-    /// When `changed_at` has last changed.
-    changed_time: Moment,
     /// The last head that the host has confirmed in this term.
     pub saved: Option<Label>,
     /// If another node has saved that head, this leader's log had no more work up to here.
@@ -51,13 +44,9 @@ pub(super) struct Uploads {
     pub is_lost: bool,
     /// Whether the running job belongs to this term and this name.
     is_awaiting: bool,
-    /// When the next save is due, and then the entry that it has to include.
-    due: Option<Moment>,
+    pub pace: Pace,
+    /// The entry that the next save has to include, once that save is due.
     goal: Option<LogIndex>,
-    /// When the last save of this term has begun.
-    began: Option<Moment>,
-    /// Whether a player is about to go, so that the next save shouldn't wait.
-    pub is_urgent: bool,
     /// The last entry when the app asked this leader to leave.
     pub left_at: Option<LogIndex>,
     /// The blobs that the host lacks, and since when they are these.
@@ -101,16 +90,6 @@ impl Uploads {
         self.is_lost
     }
 
-    fn is_due(&mut self, now: Moment) -> bool {
-        let earliest = *self.due.get_or_insert(now + DELAY);
-        let may_follow =
-            |last: Moment| now >= last + INTERVAL && now >= (self.changed_time + PAUSE).min(last + BUSY_INTERVAL);
-        self.is_urgent
-            || self.left_at.is_some()
-            || self.goal.is_some()
-            || (now >= earliest && self.began.is_none_or(may_follow))
-    }
-
     pub fn postpone_blobs(&mut self, now: Moment, error: SavingError) {
         if std::mem::replace(&mut self.is_space_short, true) {
             self.refusal = Some((error, now + BLOB_PAUSE));
@@ -119,7 +98,7 @@ impl Uploads {
 }
 
 impl Saving<'_, '_, '_> {
-    /// Finds the last entry that is worth a save. Ticks and presence aren't, so an idle room sends nothing.
+    /// Finds the last entry that is worth a save. Ticks and presence aren't, so an idle room saves nothing.
     pub(super) fn follow_log(&mut self) {
         let node = &self.room.node.0;
         let uploads = &mut self.saver.uploads;
@@ -137,12 +116,12 @@ impl Saving<'_, '_, '_> {
             }
         }
         if uploads.changed_at != changed_before {
-            uploads.changed_time = self.now;
+            uploads.pace.note_change(self.now);
         }
         if std::mem::take(&mut self.saver.setting.is_page_hidden) && self.saver.led.is_some() {
             // A phone may end a hidden page without a word, so what timers have done is saved now.
             uploads.changed_at = commit.index;
-            uploads.is_urgent = true;
+            uploads.pace.hurry();
         }
         if self.room.shutdown.asked_at.is_some() && self.saver.led.is_some() && uploads.left_at.is_none() {
             uploads.left_at = Some(node.last());
@@ -181,10 +160,10 @@ impl Saving<'_, '_, '_> {
         let uploads = &mut self.saver.uploads;
         if blobs.is_empty() {
             if saved >= Some(uploads.changed_at) && !has_to_tidy {
-                uploads.is_urgent = false;
+                uploads.pace.rest();
                 return None;
             }
-            if !uploads.is_due(self.now) {
+            if uploads.goal.is_none() && uploads.left_at.is_none() && !uploads.pace.is_due(self.now) {
                 return None;
             }
             // A busy room is always ahead of its patches, so this waits only for what had changed when the save was due.
@@ -228,7 +207,7 @@ impl Saving<'_, '_, '_> {
             let uploads = &mut self.saver.uploads;
             uploads.saved = Some(adopted);
             uploads.same_until = commit;
-            uploads.due = None;
+            uploads.pace.rest();
             uploads.goal = None;
         }
         is_enough
@@ -289,10 +268,8 @@ impl Saving<'_, '_, '_> {
 
     fn begin_upload(&mut self, save: Save) -> Job {
         let uploads = &mut self.saver.uploads;
-        uploads.due = None;
+        uploads.pace.begin_save(self.now);
         uploads.goal = None;
-        uploads.began = Some(self.now);
-        uploads.is_urgent = false;
         uploads.is_awaiting = true;
         self.saver.names.present.job(Task::Save(Box::new(save)))
     }

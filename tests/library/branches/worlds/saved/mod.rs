@@ -10,4 +10,5 @@ mod opening;
 mod restores;
 mod rights;
 mod seasons;
+mod sizes;
 mod watching;
