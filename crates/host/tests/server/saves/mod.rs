@@ -10,4 +10,5 @@ mod bucket;
 #[cfg(target_os = "linux")]
 mod deployment;
 mod folder;
+mod proxy;
 mod trouble;
