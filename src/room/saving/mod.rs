@@ -5,6 +5,7 @@ mod failure;
 mod heads;
 mod names;
 mod opening;
+mod pace;
 mod setting;
 mod status;
 mod uploading;

@@ -175,7 +175,9 @@ impl Saving<'_, '_, '_> {
             }
             let has_same_name = word.epoch == self.saver.names.present.keys.invitation.epoch;
             self.saver.setting.learn(word.switch, word.pass.filter(|_| has_same_name));
-            self.saver.uploads.is_urgent |= word.is_urgent && self.leads();
+            if word.is_urgent && self.leads() {
+                self.saver.uploads.pace.hurry();
+            }
             if self.node().leader() == Some(*from) {
                 // A follower's listing is from its start.
                 let has_deleted = !self.switch().is_on() && word.coverage.is_some_and(|it| it.until.is_some());
