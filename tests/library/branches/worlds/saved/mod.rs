@@ -2,10 +2,13 @@
 
 mod visits;
 
+mod bad_days;
 mod costs;
 mod failures;
 mod merging;
 mod opening;
+mod restores;
 mod rights;
 mod seasons;
 mod sizes;
+mod watching;
