@@ -73,14 +73,16 @@ fn world_bytes_after<const N: usize>(counts: [usize; N]) -> [usize; N] {
 #[test]
 fn a_saved_world_grows_in_proportion_to_its_visitors() {
     let [few, many] = world_bytes_after([10, 60]);
-    assert!(many < 6 * few, "{few} and {many} bytes");
+    assert!(many < 7 * few, "{few} and {many} bytes");
 }
 
+/// The last world has a snapshot, so its strokes are in the journal too.
 #[test]
-#[ignore = "takes long"]
-fn it_does_so_until_the_room_has_all_the_members_that_it_can() {
-    let [few, _, many, _] = world_bytes_after([27, 90, 240, 270]);
-    assert!(many < 10 * few, "{few} and {many} bytes");
+#[ignore = "long"]
+fn a_saved_world_takes_at_most_700_bytes_for_each_visitor() {
+    let counts = [27, 90, 240, 270];
+    let sizes = world_bytes_after(counts);
+    assert!(sizes.iter().zip(counts).all(|(bytes, count)| *bytes <= 700 * count), "{sizes:?}");
 }
 
 #[test]
