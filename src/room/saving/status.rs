@@ -86,7 +86,8 @@ impl super::Saver {
 
 impl Saving<'_, '_, '_> {
     pub(super) fn report_status(&mut self) {
-        let is_silent = self.node().leader().is_some() && self.switch().is_on() && !self.is_saver();
+        let has_slept = self.now >= self.saver.reviewed_at + CURRENT_FOR;
+        let is_silent = self.node().leader().is_some() && self.switch().is_on() && !self.is_saver() && !has_slept;
         let silent_since = &mut self.saver.status.silent_since;
         *silent_since = is_silent.then(|| silent_since.unwrap_or(self.now));
 
@@ -120,11 +121,14 @@ impl Saving<'_, '_, '_> {
         let epoch = self.room.sessions.lock().invitation().epoch;
         let carrier = &self.room.branches.carrier;
         let deeds = Deeds { last_command: carrier.last, next_sign: carrier.next_sign, epoch, switch: self.switch() };
+        // The outbox may have commands before the first step ends.
+        let starts_with_work = self.saver.status.deeds.is_none() && !carrier.own_outbox().is_empty();
         let before = self.saver.status.deeds.replace(deeds).unwrap_or(deeds);
-        let has_played = deeds.last_command != before.last_command || deeds.next_sign != before.next_sign;
+        let has_played =
+            starts_with_work || deeds.last_command != before.last_command || deeds.next_sign != before.next_sign;
         let has_acted = has_played || (deeds != before && self.is_owner());
         let own_branch = self.node().term().branch();
-        let is_saved = |index| self.coverage().is_some_and(|it| it.until >= Some(index)) && !self.owes_any_lock();
+        let is_saved = |index| self.own_work_saved_until() >= Some(index) && !self.owes_any_lock();
         self.saver.status.debt = match self.saver.status.debt {
             _ if has_nothing_to_upload(status) => Debt::Nothing,
             _ if has_acted => Debt::Undecided,
@@ -135,6 +139,14 @@ impl Saving<'_, '_, '_> {
             Debt::Until { index, .. } if is_saved(index) => Debt::Nothing,
             debt => debt,
         };
+    }
+
+    /// Returns up to where the host has all that this node can give it. A leader doesn't owe the blobs that it lacks itself.
+    fn own_work_saved_until(&self) -> Option<LogIndex> {
+        let coverage = self.coverage()?;
+        let uploads = &self.saver.uploads;
+        let has_given_all = self.leads() && uploads.refusal.is_none() && self.blobs_to_upload().is_empty();
+        coverage.until.max(self.saved_until().filter(|_| has_given_all))
     }
 
     /// Returns whether a leaving node waits, because the host is about to get more.
@@ -187,18 +199,18 @@ impl Saving<'_, '_, '_> {
                 problem.map_or(SaveStatus::Deleting, SaveStatus::NotDeleted)
             }
             _ if !self.switch().is_on() => SaveStatus::Off,
-            _ if is_unheard => SaveStatus::Failed(SavingError::NoSaver),
             Some(SavingError::Renewed) => SaveStatus::Failed(SavingError::Renewed),
             _ if has_all && !self.owes_any_lock() => {
                 let is_recent = self.leads() || self.now < self.saver.status.heard_at + CURRENT_FOR;
                 coverage.filter(|_| is_recent).map_or(SaveStatus::Checking, |it| it.outlook.status())
             }
+            _ if is_unheard => SaveStatus::Failed(SavingError::NoSaver),
             problem => problem.map_or(SaveStatus::Saving, SaveStatus::Failed),
         }
     }
 
     fn status_while_opening(&self) -> Option<SaveStatus> {
-        let failure = self.saver.failure.map(|it| SaveStatus::Failed(it.error));
+        let failure = self.read_error().map(SaveStatus::Failed);
         if self.better_head().is_some() || self.room.branches.waits_for_host {
             return failure.or(Some(SaveStatus::Loading { percent: self.saver.client.percent }));
         }

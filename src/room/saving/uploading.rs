@@ -1,12 +1,18 @@
-//! Decides when a leader saves, and what.
+//! Decides whether a leader has to save, and what.
 
-use super::{Saving, heads::Fate, world::SavedWorld};
+use super::{
+    Saving,
+    heads::{Fate, WAITING_MAX},
+    names::Name,
+    pace::Pace,
+    world::SavedWorld,
+};
 use crate::{
     blobs::BlobKey,
     raft::{Entry, Founding, Kept, LogIndex, LogPosition, Membership, Moment, Node, Payload, Ruling, Stretch},
     saved::{
-        Contents, FileId, Head, Job, Keys, Label, Listing, Save, SavingError, Section, Summary, Switch, Task,
-        WorldLabel,
+        Contents, FileId, Head, Job, Keys, Label, Listing, Rank, Save, SavingError, Section, Summary, Switch, Task,
+        WorkId, WorldLabel,
     },
 };
 use bytes::Bytes;
@@ -16,12 +22,6 @@ use std::{
     time::Duration,
 };
 
-/// How long a change waits for further ones, and the shortest time between two saves.
-const DELAY: Duration = Duration::from_millis(800);
-const INTERVAL: Duration = Duration::from_secs(3);
-/// While changes keep coming, a save waits for a pause of this length, but only until this long after the last save.
-const PAUSE: Duration = Duration::from_secs(2);
-const BUSY_INTERVAL: Duration = Duration::from_secs(12);
 /// A save takes no further blob once it has this many bytes of them, so that the next change needn't wait long.
 const BLOB_BYTES: usize = 2 * 1024 * 1024;
 /// The pause after the host has refused blobs.
@@ -36,21 +36,17 @@ pub(super) struct Uploads {
     pub carried_at: LogIndex,
     /// The last entry with work that was done on this branch.
     pub worked_at: LogIndex,
-    /// When `changed_at` has last changed.
-    changed_time: Moment,
     /// The last head that the host has confirmed in this term.
     pub saved: Option<Label>,
+    /// If another node has saved that head, this leader's log had no more work up to here.
+    same_until: LogIndex,
     /// Whether the host no longer has that head, or another one with the same work.
     pub is_lost: bool,
     /// Whether the running job belongs to this term and this name.
     is_awaiting: bool,
-    /// When the next save is due, and then the entry that it has to include.
-    due: Option<Moment>,
+    pub pace: Pace,
+    /// The entry that the next save has to include, once that save is due.
     goal: Option<LogIndex>,
-    /// When the last save of this term has begun.
-    began: Option<Moment>,
-    /// Whether a player is about to go, so that the next save shouldn't wait.
-    pub is_urgent: bool,
     /// The last entry when the app asked this leader to leave.
     pub left_at: Option<LogIndex>,
     /// The blobs that the host lacks, and since when they are these.
@@ -94,16 +90,6 @@ impl Uploads {
         self.is_lost
     }
 
-    fn is_due(&mut self, now: Moment) -> bool {
-        let earliest = *self.due.get_or_insert(now + DELAY);
-        let may_follow =
-            |last: Moment| now >= last + INTERVAL && now >= (self.changed_time + PAUSE).min(last + BUSY_INTERVAL);
-        self.is_urgent
-            || self.left_at.is_some()
-            || self.goal.is_some()
-            || (now >= earliest && self.began.is_none_or(may_follow))
-    }
-
     pub fn postpone_blobs(&mut self, now: Moment, error: SavingError) {
         if std::mem::replace(&mut self.is_space_short, true) {
             self.refusal = Some((error, now + BLOB_PAUSE));
@@ -112,7 +98,7 @@ impl Uploads {
 }
 
 impl Saving<'_, '_, '_> {
-    /// Finds the last entry that is worth a save. Ticks and presence aren't, so an idle room sends nothing.
+    /// Finds the last entry that is worth a save. Ticks and presence aren't, so an idle room saves nothing.
     pub(super) fn follow_log(&mut self) {
         let node = &self.room.node.0;
         let uploads = &mut self.saver.uploads;
@@ -130,12 +116,12 @@ impl Saving<'_, '_, '_> {
             }
         }
         if uploads.changed_at != changed_before {
-            uploads.changed_time = self.now;
+            uploads.pace.note_change(self.now);
         }
         if std::mem::take(&mut self.saver.setting.is_page_hidden) && self.saver.led.is_some() {
             // A phone may end a hidden page without a word, so what timers have done is saved now.
             uploads.changed_at = commit.index;
-            uploads.is_urgent = true;
+            uploads.pace.hurry();
         }
         if self.room.shutdown.asked_at.is_some() && self.saver.led.is_some() && uploads.left_at.is_none() {
             uploads.left_at = Some(node.last());
@@ -149,7 +135,7 @@ impl Saving<'_, '_, '_> {
     /// Returns the last entry of this leader's log that the host has.
     pub(super) fn saved_until(&self) -> Option<LogIndex> {
         let label = self.saver.uploads.saved.filter(|label| label.switch == self.switch())?;
-        Some(label.world?.last.index)
+        Some(label.world?.last.index.max(self.saver.uploads.same_until))
     }
 
     /// Returns whether the host has all that it should have, and nothing else.
@@ -170,13 +156,14 @@ impl Saving<'_, '_, '_> {
         let end = self.room.patches.end();
         let saved = self.saved_until();
         let blobs = self.blobs_to_upload();
+        let has_to_tidy = self.has_to_tidy();
         let uploads = &mut self.saver.uploads;
         if blobs.is_empty() {
-            if saved >= Some(uploads.changed_at) {
-                uploads.is_urgent = false;
+            if saved >= Some(uploads.changed_at) && !has_to_tidy {
+                uploads.pace.rest();
                 return None;
             }
-            if !uploads.is_due(self.now) {
+            if uploads.goal.is_none() && uploads.left_at.is_none() && !uploads.pace.is_due(self.now) {
                 return None;
             }
             // A busy room is always ahead of its patches, so this waits only for what had changed when the save was due.
@@ -185,8 +172,45 @@ impl Saving<'_, '_, '_> {
                 return None;
             }
         }
+        if self.rely_on_adopted_head() {
+            return None;
+        }
         let save = self.prepare_save(end, &blobs)?;
         Some(self.begin_upload(save))
+    }
+
+    /// Returns whether this leader should save only to replace needless heads. Of several groups, that with the best head does it.
+    fn has_to_tidy(&self) -> bool {
+        let Listing { heads, has_more_heads, .. } = &self.saver.names.present.listing;
+        let best = || heads.iter().max_by_key(|head| self.order(&head.label)).map(|head| head.label.nonce);
+        heads.len() > WAITING_MAX
+            && self.saver.uploads.saved.is_some_and(|saved| *has_more_heads || Some(saved.nonce) == best())
+            && self.replaced_by(self.node().commit()).len() > WAITING_MAX
+    }
+
+    /// Counts the head that this leader has gone on from as its own save, if the leader has added nothing. Returns whether it does.
+    fn rely_on_adopted_head(&mut self) -> bool {
+        let Some(adopted) = self.saver.opening.adopted.take() else { return false };
+        let node = self.node();
+        let commit = node.commit();
+        let rank = Rank::of(node.committed_membership().1, node.ledger());
+        let Name { keys, listing, .. } = &self.saver.names.present;
+        let has_all = |head: &Arc<Head>| {
+            head.label.nonce == adopted.nonce && self.continues(head) && head.is_whole_in(&listing.parts, keys, &[])
+        };
+        let is_enough = adopted.world.is_some_and(|world| world.rank == rank)
+            && adopted.switch == self.switch()
+            && listing.heads.iter().any(has_all)
+            && self.room.branches.carrier.is_idle()
+            && self.saver.uploads.left_at.is_none();
+        if is_enough {
+            let uploads = &mut self.saver.uploads;
+            uploads.saved = Some(adopted);
+            uploads.same_until = commit;
+            uploads.pace.rest();
+            uploads.goal = None;
+        }
+        is_enough
     }
 
     fn prepare_save(&mut self, end: LogIndex, uploads: &[BlobKey]) -> Option<Save> {
@@ -233,7 +257,7 @@ impl Saving<'_, '_, '_> {
     fn label(&mut self, world: Option<WorldLabel>) -> Label {
         let nonce = self.room.branches.dice.roll();
         let with_same_work = self.own_labels().find(|own| own.world.map(|it| it.rank) == world.map(|it| it.rank));
-        let work_id = with_same_work.map_or(nonce, |own| own.work_id);
+        let work_id = with_same_work.map_or(WorkId { time: world.unwrap_or_default().time, nonce }, |own| own.work_id);
         Label { nonce, switch: self.switch(), pass: self.pass(), world, work_id }
     }
 
@@ -244,10 +268,8 @@ impl Saving<'_, '_, '_> {
 
     fn begin_upload(&mut self, save: Save) -> Job {
         let uploads = &mut self.saver.uploads;
-        uploads.due = None;
+        uploads.pace.begin_save(self.now);
         uploads.goal = None;
-        uploads.began = Some(self.now);
-        uploads.is_urgent = false;
         uploads.is_awaiting = true;
         self.saver.names.present.job(Task::Save(Box::new(save)))
     }
@@ -271,7 +293,7 @@ impl Saving<'_, '_, '_> {
         chosen
     }
 
-    /// Returns how much of the new blobs the host has, if it lacks any.
+    /// Returns how much of the new blobs the host has, if this leader has any left to upload.
     pub(super) fn upload_percent(&self) -> Option<u8> {
         let uploads = &self.saver.uploads;
         let running = match self.saver.client.running() {
@@ -280,7 +302,7 @@ impl Saving<'_, '_, '_> {
         };
         let all = uploads.blob_bytes_sent + bytes_of(&uploads.missing_blobs);
         let percent = (100 * (uploads.blob_bytes_sent + running)).checked_div(all)?;
-        (!uploads.missing_blobs.is_empty()).then_some(percent.min(99) as u8)
+        (!self.blobs_to_upload().is_empty()).then_some(percent.min(99) as u8)
     }
 
     pub(super) fn receive_receipt(
@@ -318,6 +340,7 @@ impl Saving<'_, '_, '_> {
         present.listing.heads.push(head);
         let knows_all = present.listing.heads.len() == heads.len();
         present.listing.summary = knows_all.then_some(summary);
+        present.listing.has_more_heads &= !knows_all;
         present.is_stale |= !knows_all;
         present.checked_at = saver.job_began;
     }

@@ -30,7 +30,7 @@ impl<F: Files> SavedRoom<'_, F> {
         };
         match answer {
             Ok(answer) => Reply { status: 200, body: [FIRST_GREETING, &answer].concat().into(), error: None },
-            Err(error) => Reply { status: error.http_status(), body: error.to_string().into(), error: Some(error) },
+            Err(error) => Reply::refusal(&[], error),
         }
     }
 
