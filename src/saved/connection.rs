@@ -61,10 +61,11 @@ async fn send(client: &mut Client, route: Route, body: Bytes) -> Result<Bytes, S
     Err(match answer {
         Ok(bytes) if bytes.starts_with(GREETING) => return Ok(bytes),
         Ok(bytes) if bytes.is_empty() => SavingError::NotOffered,
-        Err(FeedError::Missing | FeedError::Status(405)) => identify(client).await,
+        // An earlier host without pages answers every unknown path with its one page.
+        Ok(_) | Err(FeedError::Missing | FeedError::Status(405)) => identify(client).await,
         Err(FeedError::Status(413)) => SavingError::ProxyLimit,
         Err(FeedError::Status(429)) => SavingError::Busy,
-        Ok(_) | Err(FeedError::Status(_) | FeedError::NoSpace | FeedError::Forged) => {
+        Err(FeedError::Status(_) | FeedError::NoSpace | FeedError::Forged) => {
             tracing::debug!("something other than a host has answered: {:?}", answer.map(|page| page.len()));
             SavingError::Intercepted
         }

@@ -54,6 +54,7 @@ impl Saving<'_, '_, '_> {
             (Task::Load { head, sections, .. }, Damaged) => return self.give_up_on(head, sections),
             (Task::LoadBlob(blob), Damaged) => return self.saver.blobs.give_up_on(&job.keys, *blob),
             (Task::Save(save), DailyLimit | HostFull | ProxyLimit | RoomFull) if !save.uploads.is_empty() => {
+                self.saver.failure = None;
                 return self.saver.uploads.postpone_blobs(self.now, error);
             }
             // A removed member can make a former name refuse everything. That mustn't stop saving.

@@ -38,20 +38,24 @@ pub(super) struct Notes {
     token: Option<String>,
     /// Those under whose names the host may have a world or a lock, the latest first.
     pub invitations: Vec<Invitation>,
-    /// An owner's forward for each former name. They follow the other notes, and a store may end before them.
+    /// An owner's forward for each former name. This and the next field follow the other notes, and a store may end before them.
     #[serde(skip)]
     pub forwards: BTreeMap<[u8; 32], Forward>,
+    /// Whether this player has left the room, or has failed to save, with work that the host lacks.
+    #[serde(skip)]
+    pub has_unsaved_work: bool,
 }
 
 impl Notes {
     fn encode(&self) -> Vec<u8> {
-        wire::encode(&(self, &self.forwards)).expect("numbers and text always encode")
+        wire::encode(&(self, &self.forwards, self.has_unsaved_work)).expect("numbers and text always encode")
     }
 
     fn decode(bytes: &[u8]) -> Option<Self> {
         let (notes, rest): (Self, _) = wire::decode_front(bytes)?;
-        let forwards = if rest.is_empty() { BTreeMap::new() } else { wire::decode_prefix(rest)? };
-        Some(Self { forwards, ..notes })
+        let (forwards, has_unsaved_work) =
+            if rest.is_empty() { (BTreeMap::new(), false) } else { wire::decode_prefix(rest)? };
+        Some(Self { forwards, has_unsaved_work, ..notes })
     }
 }
 

@@ -122,7 +122,8 @@ impl Saving<'_, '_, '_> {
         let carrier = &self.room.branches.carrier;
         let deeds = Deeds { last_command: carrier.last, next_sign: carrier.next_sign, epoch, switch: self.switch() };
         // The outbox may have commands before the first step ends.
-        let starts_with_work = self.saver.status.deeds.is_none() && !carrier.own_outbox().is_empty();
+        let starts_with_work = self.saver.status.deeds.is_none()
+            && (self.saver.setting.notes.has_unsaved_work || !carrier.own_outbox().is_empty());
         let before = self.saver.status.deeds.replace(deeds).unwrap_or(deeds);
         let has_played =
             starts_with_work || deeds.last_command != before.last_command || deeds.next_sign != before.next_sign;
@@ -139,6 +140,10 @@ impl Saving<'_, '_, '_> {
             Debt::Until { index, .. } if is_saved(index) => Debt::Nothing,
             debt => debt,
         };
+        // Noting each command would double the writes to the store.
+        let may_remain = matches!(status, SaveStatus::Failed(_)) || self.room.shutdown.asked_at.is_some();
+        let is_noted = &mut self.saver.setting.notes.has_unsaved_work;
+        *is_noted = self.saver.status.debt != Debt::Nothing && (*is_noted || may_remain);
     }
 
     /// Returns up to where the host has all that this node can give it. A leader doesn't owe the blobs that it lacks itself.

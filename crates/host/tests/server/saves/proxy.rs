@@ -24,8 +24,8 @@ enum Rule {
     Answer(u16),
     /// Refuses bodies of more than a megabyte, as nginx does by default.
     LimitSize,
-    /// Knows only the routes of the protocol's first version.
-    LackWatch,
+    /// Knows only the routes of the protocol's first version, and answers others with this status.
+    LackWatch(u16),
 }
 
 struct State {
@@ -60,7 +60,7 @@ fn serve(mut stream: TcpStream, state: &Mutex<State>, host: &str) -> io::Result<
         _ if !is_for_saves => page(403),
         Rule::Answer(status) => page(status),
         Rule::LimitSize if body.len() > 1_000_000 => page(413),
-        Rule::LackWatch if request.ends_with("/watch") => page(404),
+        Rule::LackWatch(status) if request.ends_with("/watch") => page(status),
         _ => ask(host, request, "", &body),
     };
     write!(stream, "HTTP/1.1 {status} -\r\nconnection: close\r\ncontent-length: {}\r\n\r\n", body.len())?;
@@ -101,8 +101,9 @@ fn a_proxys_answer_is_not_taken_for_the_hosts() {
         (Rule::Answer(500), SavingError::Intercepted),
         (Rule::Answer(502), SavingError::Unreachable),
         (Rule::Answer(429), SavingError::Busy),
+        (Rule::LackWatch(200), SavingError::HostOutdated),
         (Rule::Answer(403), SavingError::Intercepted),
-        (Rule::LackWatch, SavingError::HostOutdated),
+        (Rule::LackWatch(404), SavingError::HostOutdated),
     ] {
         proxy.lock().unwrap().rule = rule;
         apps.shows(ada, SaveStatus::Unchecked(error));

@@ -127,6 +127,22 @@ fn an_upload_shows_its_progress_and_counts_as_unsaved_work() {
 }
 
 #[test]
+fn unsaved_work_is_remembered_after_a_restart_until_it_is_saved() {
+    let mut party = saved(valley);
+    let (ada, _) = party.found();
+    party.come_back(ada);
+    party.host().is_down = true;
+    party.act(ada, Do::Build(1));
+    party.wait(5);
+    for (is_down, has_unsaved_work) in [(true, true), (false, false), (true, false)] {
+        party.quit(ada);
+        party.host().is_down = is_down;
+        party.start(&[ada]);
+        assert_eq!(party.progress(ada).has_unsaved_work, has_unsaved_work);
+    }
+}
+
+#[test]
 fn a_full_disk_is_named_and_does_not_keep_a_room_from_being_read_or_deleted() {
     let mut party = saved(valley);
     let (ada, link) = party.found();
