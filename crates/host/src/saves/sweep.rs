@@ -47,13 +47,13 @@ impl Saves {
             loop {
                 let bookkeeping = sleep_until(Instant::now() + BOOKKEEPING_INTERVAL);
                 tokio::select! {
-                                   biased;
-                                   () = sleep_until(next_sweep) => break,
-                                   () = self.wants_sweep.notified() => break,
-                                   () = bookkeeping, if expiry.len() > 0 => {
+                    biased;
+                    () = sleep_until(next_sweep) => break,
+                    () = self.wants_sweep.notified() => break,
+                    () = bookkeeping, if expiry.len() > 0 => {}
+                }
                 // A failure has been logged.
-                let _ = expiry.update(&self.storage, None).await; }
-                               }
+                let _ = expiry.update(&self.storage, None).await;
             }
         }
     }

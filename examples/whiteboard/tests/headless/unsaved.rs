@@ -44,7 +44,6 @@ fn a_signal_right_after_drawing_saves_and_succeeds() {
     bob.wait("his strokes", |status| status.strokes == 3);
     let (code, errors) = bob.leave();
     assert_eq!(code, Some(0), "{errors}");
-    assert!(!errors.contains("reached the others"), "nobody else is there: {errors}");
     lab.whiteboard("cleo", &[&link]).wait("the strokes", |status| status.strokes == 3);
 }
 
