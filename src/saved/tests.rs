@@ -200,12 +200,13 @@ fn release_5_refuses_todays_heads_and_the_commands_in_its_own_get_their_weight()
     assert_ne!(version, 1);
 
     let world = WorldLabel { rank: Rank { work: 2, ..Rank::default() }, ..WorldLabel::default() };
-    let sealed = keys.seal(&encode(&(Label { world: Some(world), ..todays.label }, &todays.sections)));
-    let work_in = |version: u16| {
-        let file = keys.sign(Kind::Head, todays.id, &[encode(&(&todays.inventory, version)), sealed.clone()].concat());
+    let plain = encode(&(Label { world: Some(world), ..todays.label }, &todays.sections));
+    let work_in = |version: u16, ending: &[u8]| {
+        let sealed = keys.seal(&[&plain, ending].concat());
+        let file = keys.sign(Kind::Head, todays.id, &[encode(&(&todays.inventory, version)), sealed].concat());
         Head::open(&keys, verify(keys.name, file).unwrap()).unwrap().label.world.unwrap().rank.work
     };
-    assert_eq!([work_in(1), work_in(version)], [120, 2]);
+    assert_eq!([work_in(1, &[]), work_in(version, &encode(&WorkId::default()))], [120, 2]);
 }
 
 #[test]

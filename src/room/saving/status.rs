@@ -9,10 +9,10 @@ use super::{
 use crate::{
     raft::{KeptId, LogIndex, Moment, Serial},
     room::Update,
-    saved::{Head, Rank, SaveProgress, SaveStatus, SavingError, Switch},
+    saved::{Rank, SaveProgress, SaveStatus, SavingError, Switch},
 };
 use serde::{Deserialize, Serialize};
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 /// How long "saving" is shown while the leader says nothing, or while it lacks a blob.
 const PATIENCE: Duration = Duration::from_secs(15);
@@ -236,19 +236,23 @@ impl Saving<'_, '_, '_> {
                 (is_blank && !is_stale && self.has_searched()).then_some(SaveStatus::Failed(SavingError::NotFound))
             }
             _ if is_reading && has_fate(Fate::Apart).next().is_some() => Some(SaveStatus::Incomplete),
-            _ if is_reading && self.lacks_shown_world() => Some(SaveStatus::Failed(SavingError::NotFound)),
-            _ if is_reading => Some(self.outlook().status()),
+            _ if is_reading => Some(self.gap_at_host().map_or(self.outlook().status(), SaveStatus::Failed)),
             _ => is_blank.then_some(SaveStatus::Failed(SavingError::NotFound)),
         }
     }
 
-    /// Returns whether the host has lost the world that a viewer shows. Only an editor can upload it again.
-    fn lacks_shown_world(&self) -> bool {
-        let listing = &self.saver.names.present.listing;
+    /// Returns what the host lacks of the world that a viewer shows. Only an editor can upload that.
+    fn gap_at_host(&self) -> Option<SavingError> {
+        let Name { keys, listing, .. } = &self.saver.names.present;
         let own = Rank::of(self.node().committed_membership().1, self.node().ledger());
-        let has_it =
-            |head: &Arc<Head>| head.label.world.is_some_and(|it| it.rank == own) && head.has_world_in(&listing.parts);
-        !listing.heads.iter().any(has_it)
+        let heads = || listing.heads.iter().filter(|head| head.label.world.is_some_and(|world| world.rank == own));
+        if heads().any(|head| head.is_whole_in(&listing.parts, keys, &[])) {
+            None
+        } else if heads().any(|head| head.has_world_in(&listing.parts)) {
+            Some(SavingError::MissingBlobs)
+        } else {
+            Some(SavingError::NotFound)
+        }
     }
 
     pub(super) fn own_coverage(&self) -> Coverage {

@@ -106,6 +106,21 @@ fn a_viewer_is_told_that_more_work_waits_until_an_editor_has_merged_it() {
 }
 
 #[test]
+fn a_viewer_does_not_say_saved_about_what_the_host_has_lost() {
+    let mut party = saved(valley);
+    let [ada] = party.gather();
+    let link = party.link(ada);
+    party.hang(ada, noise(1_000));
+    party.build_and_go(ada, 0);
+    let viewer = party.visit(&link.with_permission(Permission::Viewer).unwrap());
+    party.until(viewer, SaveStatus::Saved);
+    for (word, error) in [("parts", SavingError::MissingBlobs), ("head", SavingError::NotFound)] {
+        party.host().files.retain(|path, _| !path.contains(word));
+        party.until(viewer, SaveStatus::Failed(error));
+    }
+}
+
+#[test]
 fn an_upload_shows_its_progress_and_counts_as_unsaved_work() {
     let mut party = saved(valley);
     let [ada, bob] = party.friends();
