@@ -138,7 +138,7 @@ pub(in crate::sync) fn open(
     let decode = |id: SharedId| Some((id, wire::decode_prefix::<Unread>(store.get_ref(id, UNREAD)?.bytes)?));
     let mut all = Vec::from_iter(store.ids().filter_map(decode));
     all.sort_by_key(|(_, unread)| unread.index);
-    let follows_own_run = former.is_some_and(|(node, _)| is_own(node));
+    let follows_own_run = is_own(trial.director().0);
     let mut inbox = Inbox { log_number: log_number(component), follows_own_run, ..Inbox::default() };
     for (id, Unread { sender, post, .. }) in all {
         let letter = Letter { id, sender, post };
@@ -318,7 +318,7 @@ pub(in crate::sync) fn announce_suspects(world: &mut World, stamp: Stamp, direct
         Trial::Announced(_) if goes_on && inbox.suspects > 0 => return,
         _ if !goes_on || inbox.suspects == 0 => {
             inbox.trial = Trial::None;
-            SyncedTrial::default()
+            SyncedTrial::new(std::iter::empty(), director, false)
         }
         _ => {
             inbox.trial = Trial::Announced(stamp);

@@ -8,7 +8,7 @@ pub(super) mod post;
 pub(super) mod posting;
 mod trial;
 
-use super::{SyncAppExt, SyncedValue, values::codec};
+use super::{SyncedValue, values::codec};
 use crate::state::{EncodedEvent, StateRegistry};
 use bevy_app::App;
 use bevy_ecs::prelude::*;
@@ -51,9 +51,8 @@ pub(super) fn plugin(app: &mut App) {
         .init_resource::<events::SyncedEvents>()
         .init_resource::<posting::Outbox>()
         .init_resource::<inbox::Readers>()
-        .init_resource::<inbox::Inbox>()
-        .init_resource::<trial::SyncedTrial>()
-        .sync_resource::<trial::SyncedTrial>();
+        .init_resource::<inbox::Inbox>();
+    super::rules::clockwork::sync_bookkeeping::<trial::SyncedTrial>(app);
     effects::plugin(app);
 }
 

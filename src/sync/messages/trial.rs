@@ -13,11 +13,11 @@ use bevy_reflect::Reflect;
 /// The number of posts that are read one by one. The director that has vanished can only have begun with the oldest.
 pub(super) const SUSPECTS_MAX: usize = 8;
 
-/// The posts that a director is about to read. Usually, there are none.
+/// The posts that the director is about to read one by one. Usually, there are none.
 #[derive(Resource, Reflect, Default, PartialEq)]
 pub(super) struct SyncedTrial {
     posts: Vec<u64>,
-    /// That director, and the run of its streams.
+    /// The last director, and the run of its streams. A stored world has no other trace of it.
     node: u64,
     run: u16,
     /// Whether the director before that one was the same player, before a restart.

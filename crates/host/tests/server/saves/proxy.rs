@@ -22,7 +22,7 @@ enum Rule {
     Pass,
     /// Answers everything with this status and a page.
     Answer(u16),
-    /// Refuses bodies of more than a megabyte, as nginx does by default.
+    /// Refuses bodies of more than a megabyte, as the default of nginx's `client_max_body_size` does.
     LimitSize,
     /// Knows only the routes of the protocol's first version, and answers others with this status.
     LackWatch(u16),
