@@ -25,7 +25,7 @@ const MISTAKES_MAX: usize = 256;
 
 /// The mistakes that this app has found in a game that [syncs](super), and how many bytes each type takes.
 ///
-/// The log has a warning for each mistake too. [`keep_local`](SyncAppExt::keep_local) says that a type is local on purpose.
+/// The log has a warning for each mistake too. [`keep_local`](super::SyncAppExt::keep_local) says that a type is local on purpose.
 /// A build without debug assertions reports only the few that it can't help noticing.
 #[derive(Resource, Default)]
 pub struct SyncReport {
