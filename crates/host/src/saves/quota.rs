@@ -17,7 +17,7 @@ const BYTES_PER_DAY: u64 = 2 * 1024 * 1024 * 1024;
 const ROOMS_PER_DAY: u64 = 200;
 /// The number of addresses that are counted. If there are more in a day, the count begins again.
 const ADDRESSES_MAX: usize = 100_000;
-/// The number of rooms whose changes during a sweep are told apart. Further changes may count twice until the next sweep.
+/// The number of changed rooms that a sweep tracks. Changes to further rooms may count twice until the next sweep.
 const CHANGED_ROOMS_MAX: usize = 100_000;
 
 /// A total, or a change of one.
