@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { click, locate } from "./controls.mjs";
 import { choose } from "./input.mjs";
 import { Board, Host, Native, chromium, cleanUp, folder, settle, strokes, until } from "./lab.mjs";
@@ -51,6 +52,36 @@ test("a page asks before it closes during an upload, although the browser stores
     await board.wait("the upload", (status) => status.upload_percent !== undefined && status.pending === 0 && status.unsaved);
     await board.page.goto(`${host.url}/health`);
     assert.deepEqual(board.dialogs, ["beforeunload"]);
+});
+
+test("a page that is hidden saves without waiting for a pause, in a request that would outlast it", async () => {
+    const host = await Host.start(["--saves", await folder()]);
+    const board = await Board.open(await chromium(), host.url, { query: "&name=Ada" });
+    await board.wait("a saved board", (status) => status.saving === "saved");
+    await board.page.evaluate(() => {
+        const send = window.fetch;
+        window.saves = [];
+        window.fetch = (address, options) => {
+            if (String(address).endsWith("/order")) window.saves.push(options?.keepalive);
+            return send(address, options);
+        };
+    });
+    const saves = () => board.page.evaluate(() => window.saves);
+    /** Draws a stroke twice a second until there is another save. Returns the number of strokes. */
+    const drawUntilSave = async () => {
+        const before = (await saves()).length;
+        let count = 0;
+        for (; (await saves()).length === before; count++) {
+            await board.draw(strokes(count, 1));
+            await sleep(500);
+        }
+        return count;
+    };
+    await drawUntilSave();
+    await board.hide();
+    // While somebody draws, a visible page would save after 30 strokes.
+    assert.ok((await drawUntilSave()) < 15);
+    assert.equal((await saves()).at(-1), true);
 });
 
 test("an owner enters the token, is warned of unsaved work, and turns saving off", async () => {

@@ -23,9 +23,10 @@ pub(super) struct Failure {
     pub is_of_write: bool,
 }
 
-/// Returns whether a request hasn't got as far as the host.
-fn is_on_the_way(error: SavingError) -> bool {
-    matches!(error, SavingError::Unreachable | SavingError::Certificate | SavingError::Intercepted)
+/// Returns whether the host or its storage can't be reached, which can end at any moment.
+fn is_outage(error: SavingError) -> bool {
+    use SavingError::{Certificate, Intercepted, Storage, Unreachable};
+    matches!(error, Certificate | Intercepted | Storage | Unreachable)
 }
 
 impl Saving<'_, '_, '_> {
@@ -79,7 +80,7 @@ impl Saving<'_, '_, '_> {
         let is_of_write = job.task.is_write();
         let pause_max = match was_offered {
             false => UNKNOWN_PAUSE_MAX,
-            true if (is_on_the_way(error) && !is_of_write) || error == SavingError::Busy => WATCH_INTERVAL,
+            true if (is_outage(error) && !is_of_write) || error == SavingError::Busy => WATCH_INTERVAL,
             true => RETRY_PAUSE_MAX,
         };
         let pause = self.saver.failure.map_or(RETRY_PAUSE_MIN, |it| (2 * it.pause).min(pause_max));

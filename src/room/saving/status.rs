@@ -91,8 +91,9 @@ impl Saving<'_, '_, '_> {
         let silent_since = &mut self.saver.status.silent_since;
         *silent_since = is_silent.then(|| silent_since.unwrap_or(self.now));
 
-        let status = self.status();
-        self.follow_debt(status);
+        let coverage = self.coverage();
+        let status = self.status(coverage);
+        self.follow_debt(status, coverage);
         // A node that has never heard from the host is "saving" too, until its request fails.
         let has_listed = !self.saver.names.present.is_stale;
         let is_confirmed = &mut self.room.branches.meeting.company.is_confirmed_by_host;
@@ -103,21 +104,21 @@ impl Saving<'_, '_, '_> {
             _ => false,
         };
         self.room.shutdown.is_uploading = self.room.shutdown.asked_at.is_some() && self.has_to_stay(status);
-        let progress = self.progress(status);
+        let progress = self.progress(status, coverage);
         if self.saver.status.shown.replace((status, progress)) != Some((status, progress)) {
             self.room.bridge.0.shared.notify(Update::Saving(status, progress));
         }
     }
 
-    fn progress(&self, status: SaveStatus) -> SaveProgress {
+    fn progress(&self, status: SaveStatus, coverage: Option<Coverage>) -> SaveProgress {
         let is_uploading = self.leads() && self.switch().is_on() && !self.blobs_to_upload().is_empty();
         SaveProgress {
             has_unsaved_work: self.saver.status.debt != Debt::Nothing || is_uploading,
-            upload_percent: self.coverage().filter(|_| status == SaveStatus::Saving).and_then(|it| it.upload_percent),
+            upload_percent: coverage.filter(|_| status == SaveStatus::Saving).and_then(|it| it.upload_percent),
         }
     }
 
-    fn follow_debt(&mut self, status: SaveStatus) {
+    fn follow_debt(&mut self, status: SaveStatus, coverage: Option<Coverage>) {
         let epoch = self.room.sessions.lock().invitation().epoch;
         let carrier = &self.room.branches.carrier;
         let deeds = Deeds { last_command: carrier.last, next_sign: carrier.next_sign, epoch, switch: self.switch() };
@@ -129,7 +130,7 @@ impl Saving<'_, '_, '_> {
             starts_with_work || deeds.last_command != before.last_command || deeds.next_sign != before.next_sign;
         let has_acted = has_played || (deeds != before && self.is_owner());
         let own_branch = self.node().term().branch();
-        let is_saved = |index| self.own_work_saved_until() >= Some(index) && !self.owes_any_lock();
+        let is_saved = |index| self.own_work_saved_until(coverage) >= Some(index) && !self.owes_any_lock();
         self.saver.status.debt = match self.saver.status.debt {
             _ if has_nothing_to_upload(status) => Debt::Nothing,
             _ if has_acted => Debt::Undecided,
@@ -147,8 +148,8 @@ impl Saving<'_, '_, '_> {
     }
 
     /// Returns up to where the host has all that this node can give it. A leader doesn't owe the blobs that it lacks itself.
-    fn own_work_saved_until(&self) -> Option<LogIndex> {
-        let coverage = self.coverage()?;
+    fn own_work_saved_until(&self, coverage: Option<Coverage>) -> Option<LogIndex> {
+        let coverage = coverage?;
         let uploads = &self.saver.uploads;
         let has_given_all = self.leads() && uploads.refusal.is_none() && self.blobs_to_upload().is_empty();
         coverage.until.max(self.saved_until().filter(|_| has_given_all))
@@ -188,14 +189,13 @@ impl Saving<'_, '_, '_> {
         matches!(self.saver.status.shown, Some((SaveStatus::Saved, _))).then_some(confirmed_at + CURRENT_FOR)
     }
 
-    fn status(&self) -> SaveStatus {
+    fn status(&self, coverage: Option<Coverage>) -> SaveStatus {
         if !self.saver.setting.notes.was_offered {
             return SaveStatus::Unavailable;
         }
         if let Some(status) = self.status_while_opening() {
             return status;
         }
-        let coverage = self.coverage();
         let until = coverage.and_then(|it| it.until);
         let is_unheard = self.saver.status.silent_since.is_some_and(|since| self.now >= since + PATIENCE);
         let has_all = until >= Some(self.saver.uploads.changed_at) && self.room.branches.carrier.is_idle();

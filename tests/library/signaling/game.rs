@@ -5,6 +5,7 @@ use bevy_app::{App, AppExit};
 use bevy_ecs::prelude::*;
 use bevy_quorum::prelude::*;
 use std::{
+    io::{BufRead, BufReader, Write},
     net::TcpStream,
     thread,
     time::{Duration, Instant},
@@ -128,7 +129,16 @@ fn the_signaling_server_stops_with_its_room() {
     until_open(&mut [&mut game]);
     let invitation = game.room().invitation().unwrap().clone();
     let address = invitation.rendezvous()[0].strip_prefix("ws://").unwrap().to_owned();
-    assert!(TcpStream::connect(&address).is_ok());
+    // Other tests' servers prefer the same port, so only a connection tells whether this one has stopped.
+    let mut connection = TcpStream::connect(&address).unwrap();
+    connection.set_read_timeout(Some(TIMEOUT)).unwrap();
+    let mut is_answered = || {
+        let request = connection.write_all(b"HEAD / HTTP/1.1\r\nHost: test\r\n\r\n");
+        let lines = BufReader::new(&connection).lines();
+        request.is_ok() && lines.map_while(Result::ok).any(|line| line.is_empty())
+    };
+    assert!(is_answered());
+    assert!(is_answered(), "the connection stays open");
     game.app.world_mut().despawn(game.room);
-    assert!(TcpStream::connect(&address).is_err());
+    assert!(!is_answered());
 }

@@ -57,7 +57,9 @@ fn a_tutor_sees_the_answer_soon_after_her_laptop_wakes() {
 
 fn a_window_that_is_closed_during_an_upload_finishes_it() {
     let (screen, lab) = (VirtualScreen::start(), Lab::new());
-    let host = SavingHost::start(&lab.path("saves"));
+    // `.ci/saves` repeats this test with a bucket.
+    let saves = std::env::var_os("WHITEBOARD_SAVES").map_or(lab.path("saves"), Into::into);
+    let host = SavingHost::start(&saves);
     host.set_line(SLOW);
     let mut ada = tutor(&screen, &lab, &host, &["--open", &write_scan(lab.path("scan.pdf"), 6)]);
     let link = ada.window.invitation();
