@@ -6,7 +6,7 @@
 use super::{
     post::{Post, Unread},
     posting,
-    trial::{SUSPECTS_MAX, SyncedTrial, Trial},
+    trial::{Predecessor, SUSPECTS_MAX, SyncedTrial, Trial},
 };
 use crate::{
     raft::NodeId,
@@ -80,8 +80,7 @@ pub(in crate::sync) struct Inbox {
     /// How many of the oldest posts may have crashed that director. The inherited ones count as one.
     suspects: usize,
     trial: Trial,
-    /// Whether the last director was this player.
-    follows_own_run: bool,
+    predecessor: Predecessor,
     /// All that have been read, until the room has removed them.
     read: BTreeSet<SharedId>,
     /// Those that the next fixed step has yet to read, and how many of them the room has been told about.
@@ -131,15 +130,22 @@ pub(in crate::sync) fn open(
     let is_own = |node: NodeId| Some(node) == component.status().node;
     // A world may have been saved in the middle of a trial, after which its director or a successor has read the post safely. So
     // a stored world proves the post's guilt only to a player who was both of the directors that have vanished.
-    let is_third_start = is_own(trial.director().0) && trial.follows_own_run;
-    let knows_ending = has_watched || is_third_start;
-    let is_convicted = |id: SharedId| knows_ending && trial.names(id) && has_vanished(trial.director());
+    let has_crashed_twice = match trial.predecessor {
+        Predecessor::Unknown => false,
+        Predecessor::OwnRun => is_own(trial.director().0),
+        Predecessor::Vanished => has_watched,
+    };
+    let is_convicted = |id: SharedId| has_crashed_twice && trial.names(id) && has_vanished(trial.director());
 
     let decode = |id: SharedId| Some((id, wire::decode_prefix::<Unread>(store.get_ref(id, UNREAD)?.bytes)?));
     let mut all = Vec::from_iter(store.ids().filter_map(decode));
     all.sort_by_key(|(_, unread)| unread.index);
-    let follows_own_run = is_own(trial.director().0);
-    let mut inbox = Inbox { log_number: log_number(component), follows_own_run, ..Inbox::default() };
+    let predecessor = match former {
+        _ if is_own(trial.director().0) => Predecessor::OwnRun,
+        Some(former) if has_watched && has_vanished(former) => Predecessor::Vanished,
+        _ => Predecessor::Unknown,
+    };
+    let mut inbox = Inbox { log_number: log_number(component), predecessor, ..Inbox::default() };
     for (id, Unread { sender, post, .. }) in all {
         let letter = Letter { id, sender, post };
         if is_convicted(id) {
@@ -318,16 +324,12 @@ pub(in crate::sync) fn announce_suspects(world: &mut World, stamp: Stamp, direct
         Trial::Announced(_) if goes_on && inbox.suspects > 0 => return,
         _ if !goes_on || inbox.suspects == 0 => {
             inbox.trial = Trial::None;
-            SyncedTrial::new(std::iter::empty(), director, false)
+            SyncedTrial::new(std::iter::empty(), director, Predecessor::Unknown)
         }
         _ => {
             inbox.trial = Trial::Announced(stamp);
             let oldest = inbox.committed.front().filter(|_| inbox.inherited.is_empty());
-            SyncedTrial::new(
-                inbox.inherited.iter().chain(oldest).map(|letter| letter.id),
-                director,
-                inbox.follows_own_run,
-            )
+            SyncedTrial::new(inbox.inherited.iter().chain(oldest).map(|letter| letter.id), director, inbox.predecessor)
         }
     };
     world.resource_mut::<SyncedTrial>().set_if_neq(trial);

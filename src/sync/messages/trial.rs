@@ -20,8 +20,18 @@ pub(super) struct SyncedTrial {
     /// The last director, and the run of its streams. A stored world has no other trace of it.
     node: u64,
     run: u16,
-    /// Whether the director before that one was the same player, before a restart.
-    pub follows_own_run: bool,
+    pub predecessor: Predecessor,
+}
+
+/// What a director knows about the end of the one before it. Unread posts alone prove no crash: their sender may have quit.
+#[derive(Clone, Copy, Default, PartialEq, Reflect)]
+pub(super) enum Predecessor {
+    #[default]
+    Unknown,
+    /// It was the same player, before a restart.
+    OwnRun,
+    /// The director has seen it vanish.
+    Vanished,
 }
 
 /// How far the director has come with its next suspects.
@@ -36,8 +46,8 @@ pub(super) enum Trial {
 }
 
 impl SyncedTrial {
-    pub fn new(posts: impl Iterator<Item = SharedId>, (node, run): (NodeId, u16), follows_own_run: bool) -> Self {
-        Self { posts: posts.map(|id| id.0).collect(), node: node.0, run, follows_own_run }
+    pub fn new(posts: impl Iterator<Item = SharedId>, (node, run): (NodeId, u16), predecessor: Predecessor) -> Self {
+        Self { posts: posts.map(|id| id.0).collect(), node: node.0, run, predecessor }
     }
 
     pub fn director(&self) -> (NodeId, u16) {

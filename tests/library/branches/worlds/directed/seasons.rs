@@ -352,6 +352,12 @@ fn a_post_is_not_blamed_for_a_crash_that_only_a_saved_world_suggests() {
     Season::play(76, true);
 }
 
+/// A player quits before any director has read their posts. A friend reads those one by one, and the network splits just then.
+#[test]
+fn a_post_is_not_blamed_for_one_split_after_its_sender_has_quit() {
+    Season::play(153, true);
+}
+
 #[test]
 fn without_a_host_every_missing_house_is_in_a_copy_whose_player_was_told() {
     play_seasons(false);
