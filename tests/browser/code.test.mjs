@@ -12,7 +12,7 @@ async function openField(host) {
     const browser = await chromium({ args: [`--host-resolver-rules=MAP board.test ${new URL(host.url).host}`] });
     const board = await Board.open(browser, "http://board.test", { viewport: { width: 400, height: 800 }, query: "&name=Bob" });
     await board.wait("a board", (status) => status.role === "leader");
-    for (const name of ["Invite other people", "Join another board with a link or a code…"]) await click(board.page, name);
+    for (const name of ["Invite other people", "More", "Join another board…"]) await click(board.page, name);
     return board;
 }
 
@@ -38,13 +38,14 @@ test("a phone on plain http joins with a program's code, and makes one for a vie
     await bob.wait("the other board", (status) => status.voters.length === 2);
     await bob.draw(strokes(1, 2));
 
-    for (const name of ["Invite other people", "Code to watch"]) await click(bob.page, name);
+    for (const name of ["Invite other people", "Can only watch", "Code to watch"]) await click(bob.page, name);
     const controls = () => bob.page.evaluate(() => document.documentElement.dataset.controls);
     const cleo = await start("--relay-only", await until("a code", async () => (await controls()).match(/to watch: ([\w-]+)/)?.[1]));
     await agreed(2, ada, bob, cleo);
     await bob.picture("two codes");
     assert.equal((await cleo.status()).permission, "viewer");
-    assert.ok((await controls()).includes(`Code to draw: ${code}`));
+    await click(bob.page, "Can draw");
+    await until("the code to draw", async () => (await controls()).includes(`Code to draw: ${code}`));
 });
 
 test("a page that the host doesn't accept says so", async () => {

@@ -62,7 +62,7 @@ test("work that can't be added opens as a copy, which can be deleted", async () 
     await close(guest);
 
     await owner.go(link);
-    for (const control of ["Share", "Renew the links…", "Renew the links"]) await click(owner.page, control);
+    for (const control of ["Share", "More", "Renew the links…", "Renew the links"]) await click(owner.page, control);
     await until("a new link", async () => (await owner.link()) !== link);
     await guest.go(link);
     for (const control of ["Status", "A copy was kept…", "Open the copy"]) await click(guest.page, control);

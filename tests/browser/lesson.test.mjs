@@ -74,7 +74,8 @@ for (const browser of [chromium, firefox]) {
     test(`${browser.name}: a teacher writes on a PDF, presents it, and exports it`, async () => {
         const ada = await sitDown(browser);
         await drop(ada, "support/first_hour/encrypted.pdf");
-        await isTold(ada, "is encrypted");
+        await ada.page.waitForSelector("input#text-field[type=password]");
+        await act(ada, "choose Cancel");
         await drop(ada, "support/first_hour/worksheet.pdf");
         await act(ada, "choose Add");
         await ada.wait("the pages", ({ elements }) => elements.frame === 3 && elements.picture === 3);

@@ -15,6 +15,7 @@ async function field(board) {
     await board.page.keyboard.down("Control");
     await board.page.keyboard.press("i");
     await board.page.keyboard.up("Control");
+    await click(board.page, "More");
     return board.page.waitForSelector("#text-field");
 }
 

@@ -110,7 +110,7 @@ test("an owner enters the token, is warned of unsaved work, and turns saving off
 
     const hasOneBlock = async () => (await (await fetch(`${host.url}/metrics`)).text()).includes("saved_bytes 4096\n");
     assert.equal(await hasOneBlock(), false);
-    await click(board.page, "Save online");
+    for (const control of ["More", "Save online", "Delete the online copy"]) await click(board.page, control);
     await board.wait("saving to be off", (status) => status.saving === "off");
     await until("the files to be gone", hasOneBlock);
 });

@@ -37,18 +37,20 @@ fn start_reader() -> io::Result<impl Fn(Request) -> Option<Answer>> {
 fn measure(path: &str) -> Result<(), Box<dyn Error>> {
     let ask = start_reader()?;
     let start = Instant::now();
-    let Some(Answer::Sizes(sizes)) = ask(Request::Open(std::fs::read(path)?.into())) else {
+    let Some(Answer::Opened { sizes, .. }) =
+        ask(Request::Open { file: std::fs::read(path)?.into(), password: String::new() })
+    else {
         return Err(format!("{path} doesn't open").into());
     };
     let added = sizes.len().min(ADDED_MAX);
-    let Some(Answer::File(chosen)) = ask(Request::Extract((0..added as u16).collect())) else {
+    let Some(Answer::Written(chosen)) = ask(Request::Extract((0..added as u16).collect())) else {
         return Err(format!("the pages of {path} can't be copied").into());
     };
     let adding = start.elapsed();
 
     let drawn = sizes.len().min(DRAWN_MAX);
     let start = Instant::now();
-    ask(Request::Open(chosen));
+    ask(Request::Open { file: chosen.file, password: String::new() });
     for (page, points) in (0..).zip(&sizes[..drawn]) {
         let size = points.map(|side| (side * DOTS_PER_INCH / 72.0).ceil() as u16);
         let drawing = Drawing { page, page_size: size.map(u32::from), size, ..Drawing::default() };

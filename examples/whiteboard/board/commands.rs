@@ -1,8 +1,8 @@
 //! The commands that add elements or take back actions, and the handlers of all commands.
 
 use super::{
-    AddPicture, Adopt, Area, Connection, Content, ElementId, Holds, KeepFields, Look, MoreFields, Picture, PutPicture,
-    Route, ShapeKind, Stroke,
+    AddPicture, Adopt, Area, Connection, Content, ElementId, Holds, KeepFields, Look, MoreFields, Picture,
+    PlacePicture, PutPicture, Route, ShapeKind, Stroke,
     editor::{BoardParams, Editor},
     edits::Edit,
     sheets::AddSheets,
@@ -89,11 +89,15 @@ pub(super) fn add_shape(add: In<Decided<AddShape>>, board: BoardParams) -> Resul
 }
 
 pub(super) fn add_picture(add: In<Decided<AddPicture>>, board: BoardParams) -> Result<(), Reject> {
-    Editor::new(board, &add).add_picture(&add, Picture::STORED_COST)
+    Editor::new(board, &add).add_picture(&add, Picture::STORED_COST, usize::MAX)
 }
 
 pub(super) fn put_picture(put: In<Decided<PutPicture>>, board: BoardParams) -> Result<(), Reject> {
-    Editor::new(board, &put).add_picture(&put.value.0, Picture::COST)
+    Editor::new(board, &put).add_picture(&put.value.0, Picture::COST, Picture::STORED_FILES_MAX)
+}
+
+pub(super) fn place_picture(place: In<Decided<PlacePicture>>, board: BoardParams) -> Result<(), Reject> {
+    Editor::new(board, &place).add_picture(&place.value.0, Picture::COST, Picture::FILES_MAX)
 }
 
 pub(super) fn add_sheets(add: In<Decided<AddSheets>>, board: BoardParams) -> Result<(), Reject> {

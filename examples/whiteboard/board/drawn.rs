@@ -355,6 +355,12 @@ impl Drawn {
         matches!(self.kind, Kind::Shape(kind) if kind.is_line())
     }
 
+    /// Returns whether this is a stroke with the highlighter's width and opacity.
+    pub fn is_highlight(&self) -> bool {
+        let Look { width, opacity, .. } = Look::highlighter(self.look.color);
+        self.kind == Kind::Stroke && self.look.width == width && self.look.opacity == opacity
+    }
+
     pub fn is_frame(&self) -> bool {
         self.kind == Kind::Shape(ShapeKind::Frame)
     }

@@ -204,12 +204,12 @@ impl<'w, 's> Editor<'w, 's> {
     }
 
     /// Adds a picture beneath everything that is drawn.
-    pub fn add_picture(&mut self, add: &AddPicture, cost: u32) -> Result<(), Reject> {
+    pub fn add_picture(&mut self, add: &AddPicture, cost: u32, files_max: usize) -> Result<(), Reject> {
         if !Picture::is_valid_area(add.area) || !Picture::KINDS.contains(&add.file.kind()) {
             return Err(Reject::because("the board can't show this picture"));
         }
-        if cost == Picture::COST && !self.elements.has_space_for(add.file.id()) {
-            return Err(Reject::because(format!("a board can show at most {} different pictures", Picture::FILES_MAX)));
+        if !self.elements.has_space_for(add.file.id(), files_max) {
+            return Err(Reject::because(format!("a board can show at most {files_max} different pictures")));
         }
         let picture = Picture { author: self.author, index: self.index, area: add.area, cost };
         self.add(add.id, cost.into(), add.continued, (picture, add.file.clone())).map(drop)

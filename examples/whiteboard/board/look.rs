@@ -10,6 +10,10 @@ use bevy_quorum::{prelude::Portable, raft::LogIndex};
 use serde::{Deserialize, Serialize};
 use std::mem::discriminant;
 
+/// The opacity of the highlighter in percent, and its width in board pixels.
+const HIGHLIGHTER_OPACITY: u8 = 40;
+const HIGHLIGHTER_WIDTH_PX: f32 = 20.0;
+
 /// What people can choose about an element's appearance. Strokes use only the colour, the width and the opacity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Look {
@@ -125,6 +129,10 @@ pub enum Head {
 }
 
 impl Look {
+    pub fn highlighter(color: Rgb) -> Self {
+        Self { opacity: HIGHLIGHTER_OPACITY, ..Self::plain(color, super::steps(HIGHLIGHTER_WIDTH_PX)) }
+    }
+
     /// The look of a picture, of which only the opacity matters.
     pub const PICTURE: Self = Self::plain([0; 3], 1);
     pub const PARTS: usize = 17;

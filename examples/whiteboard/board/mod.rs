@@ -66,7 +66,7 @@ pub use person::Introduce;
 #[cfg(not(target_arch = "wasm32"))]
 pub use person::recall_my_name;
 pub use person::{BrowserId, Member, MyPerson, Myself, NAME_BYTES_MAX, Person, PersonName, WasAsked, introduce_myself};
-pub use picture::{AddPicture, Picture, PutPicture};
+pub use picture::{AddPicture, Picture, PlacePicture, PutPicture};
 pub use pressure::Pressure;
 pub use preview::Preview;
 pub use record::{Rank, Record};
@@ -141,6 +141,7 @@ impl Plugin for BoardPlugin {
             .add_command(commands::edit::<Append>)
             .add_command(commands::edit::<Reroute>)
             .add_command(commands::put_picture)
+            .add_command(commands::place_picture)
             .add_command(commands::add_sheets)
             .add_command(commands::edit::<sheets::EditSheets>)
             .add_command(commands::more_fields)

@@ -33,7 +33,9 @@ impl Picture {
     pub const COST: u32 = 40_000;
     pub const STORED_COST: u32 = 2_000_000;
     /// The maximum number of different files that a board shows. Copies share their memory.
-    pub const FILES_MAX: usize = 100;
+    pub const FILES_MAX: usize = 1_000;
+    /// The same for [`PutPicture`].
+    pub const STORED_FILES_MAX: usize = 100;
 
     /// Returns whether a picture fits into an area.
     pub fn is_valid_area(area: Area) -> bool {
@@ -42,6 +44,10 @@ impl Picture {
 }
 
 /// Adds a picture whose copies hardly count towards the board's limits.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
+pub struct PlacePicture(pub AddPicture);
+
+/// The same with a lower limit on the board's files. It is only in stored boards, whose histories have to come out as they did.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Portable)]
 pub struct PutPicture(pub AddPicture);
 

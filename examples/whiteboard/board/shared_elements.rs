@@ -116,11 +116,11 @@ impl SharedElements<'_, '_> {
     }
 
     /// Returns whether the board has space for a picture with this file.
-    pub fn has_space_for(&self, file: BlobId) -> bool {
+    pub fn has_space_for(&self, file: BlobId, files_max: usize) -> bool {
         let shown = self.files.iter().filter(|(entity, _)| self.marks.get(*entity).is_ok_and(|mark| mark.shown));
         let mut others = BTreeSet::new();
         shown.map(|(_, other)| other.id()).any(|other| others.insert(other) && other == file)
-            || others.len() < Picture::FILES_MAX
+            || others.len() < files_max
     }
 
     /// Returns what an element costs to draw if `change` is made. Returns `None` if it can't be drawn then.

@@ -1,6 +1,6 @@
 //! Groups the elements that share a mesh: those in the same part of the board.
 
-use super::depth::Depth;
+use super::{depth::Depth, ink::Blending};
 use crate::board::{ElementId, Rank};
 use bevy::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,8 +20,10 @@ pub enum Region {
     /// The opaque elements with their centre in a square of the board.
     Cell(i32, i32),
     /// The translucent elements on neighbouring levels. They blend with what lies beneath, so their order counts. Each
-    /// picture on these levels starts another run.
+    /// picture or highlight on these levels starts another run.
     Run(i64, Option<Rank>),
+    /// One stroke of the highlighter.
+    Highlight(Rank),
 }
 
 /// A batch's region, and its number there. Crowded cells have several batches.
@@ -34,7 +36,7 @@ pub struct Member {
     /// The area that the element covers, in board pixels.
     pub area: Rect,
     pub cost: u64,
-    pub is_translucent: bool,
+    pub blending: Blending,
 }
 
 /// Elements that share a mesh.
@@ -68,7 +70,7 @@ pub struct BatchMesh {
 pub struct Batches {
     pub all: BTreeMap<BatchKey, Batch>,
     homes: BTreeMap<ElementId, (BatchKey, Rank)>,
-    pictures: BTreeSet<Rank>,
+    dividers: BTreeSet<Rank>,
 }
 
 fn run((level, _): Rank) -> i64 {
@@ -76,9 +78,12 @@ fn run((level, _): Rank) -> i64 {
 }
 
 impl Member {
-    fn region(&self, pictures: &BTreeSet<Rank>) -> Region {
-        if self.is_translucent {
-            let beneath = pictures.range(..self.rank).next_back().filter(|picture| run(**picture) == run(self.rank));
+    fn region(&self, dividers: &BTreeSet<Rank>) -> Region {
+        if self.blending == Blending::Highlight {
+            return Region::Highlight(self.rank);
+        }
+        if self.blending == Blending::Translucent {
+            let beneath = dividers.range(..self.rank).next_back().filter(|divider| run(**divider) == run(self.rank));
             return Region::Run(run(self.rank), beneath.copied());
         }
         let cell = (self.area.center() / CELL_PX).floor().as_ivec2();
@@ -91,12 +96,20 @@ impl Region {
     pub fn origin(self) -> Vec2 {
         match self {
             Self::Cell(x, y) => IVec2::new(x, y).as_vec2() * CELL_PX,
-            Self::Run(..) => Vec2::ZERO,
+            Self::Run(..) | Self::Highlight(_) => Vec2::ZERO,
+        }
+    }
+
+    pub fn blending(self) -> Blending {
+        match self {
+            Self::Cell(..) => Blending::Opaque,
+            Self::Run(..) => Blending::Translucent,
+            Self::Highlight(_) => Blending::Highlight,
         }
     }
 
     pub fn is_translucent(self) -> bool {
-        matches!(self, Self::Run(..))
+        self.blending() != Blending::Opaque
     }
 }
 
@@ -121,7 +134,7 @@ impl Batch {
 impl Batches {
     /// Adds an element, or updates it. Its batch is outdated then.
     pub fn put(&mut self, member: Member, frame: u64, is_urgent: bool) {
-        let (id, region) = (member.rank.1, member.region(&self.pictures));
+        let (id, region) = (member.rank.1, member.region(&self.dividers));
         let home = self.homes.get(&id).filter(|((old, _), rank)| *old == region && *rank == member.rank);
         let key = match home {
             Some((key, _)) => *key,
@@ -138,10 +151,10 @@ impl Batches {
         self.homes.insert(id, (key, member.rank));
     }
 
-    /// Sets the places of all pictures. Returns the elements that may belong to another run now.
-    pub fn split_at(&mut self, pictures: BTreeSet<Rank>) -> Vec<Rank> {
-        let runs: BTreeSet<_> = self.pictures.symmetric_difference(&pictures).copied().map(run).collect();
-        self.pictures = pictures;
+    /// Sets the places of all pictures and highlights. Returns the elements that may belong to another run now.
+    pub fn split_at(&mut self, dividers: BTreeSet<Rank>) -> Vec<Rank> {
+        let runs: BTreeSet<_> = self.dividers.symmetric_difference(&dividers).copied().map(run).collect();
+        self.dividers = dividers;
         let first = |run| (Region::Run(run, None), 0);
         let batches = runs.into_iter().flat_map(|run| self.all.range(first(run)..first(run + 1)));
         batches.flat_map(|(_, batch)| batch.elements.keys().copied()).collect()
@@ -189,14 +202,14 @@ mod tests {
 
     fn member(index: u64, x: f32) -> Member {
         let rank = (Level::new(LogIndex(index)), ElementId(index));
-        Member { rank, area: Rect::new(x, 0.0, x + 10.0, 10.0), cost: 300, is_translucent: false }
+        Member { rank, area: Rect::new(x, 0.0, x + 10.0, 10.0), cost: 300, blending: Blending::Opaque }
     }
 
     #[test]
     fn an_element_belongs_to_the_cell_of_its_centre() {
         let regions = [-7.0, -3.0, 1018.0, 1020.0].map(|x| member(1, x).region(&default()));
         assert_eq!(regions, [-1, 0, 0, 1].map(|x| Region::Cell(x, 0)));
-        let translucent = Member { is_translucent: true, ..member(130, 5_000.0) };
+        let translucent = Member { blending: Blending::Translucent, ..member(130, 5_000.0) };
         assert_eq!(translucent.region(&default()), Region::Run(2, None));
     }
 
@@ -225,7 +238,7 @@ mod tests {
     #[test]
     fn translucent_elements_above_and_beneath_a_picture_have_separate_meshes() {
         let mut batches = Batches::default();
-        let translucent = |index| Member { is_translucent: true, ..member(index, 0.0) };
+        let translucent = |index| Member { blending: Blending::Translucent, ..member(index, 0.0) };
         [1, 3, 4, 100].into_iter().for_each(|index| batches.put(translucent(index), 0, false));
         for (_, id) in batches.split_at([member(2, 0.0).rank].into()) {
             batches.put(translucent(id.0), 1, false);

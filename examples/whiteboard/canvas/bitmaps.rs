@@ -34,8 +34,8 @@ pub fn upload_in_renderer(app: &mut App) {
 }
 
 /// Returns the image for the asset at `path`. It receives its pixels before it is first drawn.
-pub async fn load(file: &[u8], path: AssetPath<'static>) -> Result<Image, PictureError> {
-    let levels = picture_file::bitmaps(file, SIDE_MAX.get()).await?;
+pub async fn load(file: &[u8], side_px: u32, path: AssetPath<'static>) -> Result<Image, PictureError> {
+    let levels = picture_file::bitmaps(file, SIDE_MAX.get().min(side_px)).await?;
     let (size, format) = (dimensions(&levels[0]).to_extents(), TextureFormat::Rgba8UnormSrgb);
     let mut image = Image::new_uninit(size, TextureDimension::D2, format, RenderAssetUsages::default());
     image.texture_descriptor.mip_level_count = levels.len() as u32;

@@ -1,7 +1,7 @@
 //! Draws the committed strokes, shapes and texts that are in sight. Each batch of them has a mesh, which is built for the
 //! present zoom, a few in each frame.
 
-use super::paint::{Setting, is_translucent, paint};
+use super::paint::{Setting, blending, paint};
 use super::{
     Depths,
     batches::{Batch, BatchKey, BatchMesh, Batches, Member, Region},
@@ -114,7 +114,7 @@ pub fn draw_committed(
             entity.take().into_iter().for_each(|entity| commands.entity(entity).despawn());
         } else {
             let place = mesh.place(batch.bottom(|rank| depths.of(rank)));
-            let bundle = (mesh.footprint(), Mesh2d(meshes.add(mesh.finish())), inks.get(key.0.is_translucent()), place);
+            let bundle = (mesh.footprint(), Mesh2d(meshes.add(mesh.finish())), inks.get(key.0.blending()), place);
             entity = Some(match entity {
                 Some(entity) => commands.entity(entity).insert(bundle).id(),
                 None => commands.spawn(bundle).id(),
@@ -166,7 +166,8 @@ impl Committed {
         let marked = hidden.chain(self.erasing.symmetric_difference(&shown.erasing));
         changed.extend(marked.filter_map(|id| Some((board.get(*id)?.level, *id))));
         if std::mem::replace(&mut self.version, board.version()) != board.version() {
-            changed.extend(self.batches.split_at(board.pictures().map(|(id, record)| (record.level, id)).collect()));
+            let dividers = board.shown().filter(|(_, record)| record.is_picture() || record.drawn.is_highlight());
+            changed.extend(self.batches.split_at(dividers.map(|(id, record)| (record.level, id)).collect()));
         }
         if self.hidden != shown.hidden {
             self.hidden.clone_from(&shown.hidden);
@@ -182,8 +183,7 @@ impl Committed {
                     let rank = (record.level, id);
                     depths.of(rank);
                     let (area, cost) = (bounds(&record.drawn), record.drawn.cost());
-                    let member =
-                        Member { rank, area, cost, is_translucent: is_translucent(&record.drawn, shown.opacity(id)) };
+                    let member = Member { rank, area, cost, blending: blending(&record.drawn, shown.opacity(id)) };
                     self.batches.put(member, self.frame, is_urgent);
                 }
                 None => self.batches.remove(id, self.frame, is_urgent),

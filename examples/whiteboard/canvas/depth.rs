@@ -25,6 +25,8 @@ pub struct Depth(pub f32);
 
 impl Depth {
     pub const GRID: Self = Self(0.25);
+    /// Between the grid and the first sheet.
+    pub const BEHIND_PICTURES: Self = Self(Self::GRID.0 + 64.0 / STEPS as f32);
 
     /// The depth of the `nth` element that isn't in the stack yet: above the stack and those before it.
     pub fn new_element(nth: usize) -> Self {

@@ -4,7 +4,7 @@ use super::{
     cache::Plan,
     depth::Depth,
     footprint::Footprint,
-    ink::{InkMesh, Inks, Shade},
+    ink::{Blending, InkMesh, Inks, Shade},
 };
 use crate::{
     board::Rgb,
@@ -63,7 +63,13 @@ pub fn switch_grid(mut commands: MessageReader<Command>, mut grid: Single<&mut G
 }
 
 pub fn spawn_grid(mut commands: Commands, inks: Res<Inks>) {
-    commands.spawn((Grid::default(), Mesh2d::default(), inks.get(false), Transform::default(), Footprint::NOWHERE));
+    commands.spawn((
+        Grid::default(),
+        Mesh2d::default(),
+        inks.get(Blending::Opaque),
+        Transform::default(),
+        Footprint::NOWHERE,
+    ));
 }
 
 /// Chooses the mesh for the zoom and the window's size.

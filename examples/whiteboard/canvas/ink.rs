@@ -5,14 +5,17 @@
 //! first one at a place is drawn: a translucent line that crosses itself has an even tone.
 
 use super::{depth::Depth, footprint::Footprint};
-use crate::drawing::{Triangles, letters::Stems, paper::Paper, theme::Theme};
+use crate::drawing::{Triangles, letters::Stems, theme::Theme};
 use bevy::{
     asset::{RenderAssetUsages, uuid_handle},
     mesh::{
         Indices, MeshVertexAttribute, MeshVertexBufferLayoutRef, PrimitiveTopology, VertexAttributeValues, VertexFormat,
     },
     prelude::*,
-    render::render_resource::{AsBindGroup, CompareFunction, RenderPipelineDescriptor, SpecializedMeshPipelineError},
+    render::render_resource::{
+        AsBindGroup, BlendComponent, BlendFactor, BlendState, CompareFunction, RenderPipelineDescriptor,
+        SpecializedMeshPipelineError,
+    },
     shader::ShaderRef,
     sprite_render::{AlphaMode2d, Material2d, Material2dKey, Material2dPlugin},
 };
@@ -24,6 +27,8 @@ const LIGHT: MeshVertexAttribute = MeshVertexAttribute::new("LightColor", 0x71_0
 const DARK: MeshVertexAttribute = MeshVertexAttribute::new("DarkColor", 0x71_0002, VertexFormat::Unorm8x4);
 /// The code of a corner that never moves.
 const NO_STEM: u8 = 4;
+/// The maximum number of areas that keep the light theme. `ink.wgsl` has twice this number.
+pub const LIGHT_AREAS_MAX: usize = 500;
 
 pub struct InkPlugin;
 
@@ -37,12 +42,31 @@ impl Plugin for InkPlugin {
     }
 }
 
+/// How ink mixes with what lies beneath it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Blending {
+    Opaque,
+    Translucent,
+    /// Multiplies, so that print stays dark. The renderer mixes in linear light, where translucent ink would wash it out.
+    Highlight,
+}
+
 #[derive(Asset, TypePath, AsBindGroup, Clone, Debug)]
+#[bind_group_data(Blending)]
 pub struct Ink {
-    /// Whether to draw the colours of the dark theme: zero or one. Browsers need 16 bytes.
+    /// Whether to draw the colours of the dark theme, as zero or one, and the number of light areas. Browsers need 16 bytes.
     #[uniform(0)]
-    darkness: Vec4,
-    is_translucent: bool,
+    theme: Vec4,
+    /// Two entries for each: its middle and half of its size, and then the direction of its width. In the mesh's coordinates.
+    #[uniform(0)]
+    light_areas: [Vec4; 2 * LIGHT_AREAS_MAX],
+    blending: Blending,
+}
+
+impl From<&Ink> for Blending {
+    fn from(ink: &Ink) -> Self {
+        ink.blending
+    }
 }
 
 impl Material2d for Ink {
@@ -55,19 +79,26 @@ impl Material2d for Ink {
     }
 
     fn alpha_mode(&self) -> AlphaMode2d {
-        if self.is_translucent { AlphaMode2d::Blend } else { AlphaMode2d::Opaque }
+        if self.blending == Blending::Opaque { AlphaMode2d::Opaque } else { AlphaMode2d::Blend }
     }
 
     fn specialize(
         descriptor: &mut RenderPipelineDescriptor,
         layout: &MeshVertexBufferLayoutRef,
-        _: Material2dKey<Self>,
+        key: Material2dKey<Self>,
     ) -> Result<(), SpecializedMeshPipelineError> {
         let attributes = [Mesh::ATTRIBUTE_POSITION, LIGHT, DARK];
         let attributes = [0, 1, 2].map(|location| attributes[location].at_shader_location(location as u32));
         descriptor.vertex.buffers = vec![layout.0.get_layout(&attributes)?];
         if descriptor.multisample.count == 1 {
             descriptor.vertex.shader_defs.push("ALIASED".into());
+        }
+        if let Some(fragment) = descriptor.fragment.as_mut().filter(|_| key.bind_group_data == Blending::Highlight) {
+            descriptor.vertex.shader_defs.push("HIGHLIGHT".into());
+            let color = BlendComponent { src_factor: BlendFactor::SrcAlpha, dst_factor: BlendFactor::Src, ..default() };
+            for target in fragment.targets.iter_mut().flatten() {
+                target.blend = Some(BlendState { color, alpha: BlendComponent::OVER });
+            }
         }
         if let Some(depth) = &mut descriptor.depth_stencil {
             depth.depth_write_enabled = Some(true);
@@ -77,36 +108,42 @@ impl Material2d for Ink {
     }
 }
 
-/// The two materials that all elements share.
+/// The materials that all elements share, in the order of [`Blending`].
 #[derive(Resource)]
-pub struct Inks {
-    opaque: Handle<Ink>,
-    translucent: Handle<Ink>,
-}
+pub struct Inks([Handle<Ink>; 3]);
 
 impl FromWorld for Inks {
     fn from_world(world: &mut World) -> Self {
         let mut inks = world.resource_mut::<Assets<Ink>>();
-        let [opaque, translucent] =
-            [false, true].map(|is_translucent| inks.add(Ink { darkness: Vec4::ZERO, is_translucent }));
-        Self { opaque, translucent }
+        Self([Blending::Opaque, Blending::Translucent, Blending::Highlight].map(|blending| {
+            inks.add(Ink { theme: Vec4::ZERO, light_areas: [Vec4::ZERO; 2 * LIGHT_AREAS_MAX], blending })
+        }))
     }
 }
 
 impl Inks {
-    pub fn get(&self, is_translucent: bool) -> MeshMaterial2d<Ink> {
-        MeshMaterial2d(if is_translucent { &self.translucent } else { &self.opaque }.clone())
+    pub fn get(&self, blending: Blending) -> MeshMaterial2d<Ink> {
+        MeshMaterial2d(self.0[blending as usize].clone())
     }
-}
 
-/// Shows the colours of the chosen theme.
-pub fn follow_theme(paper: Res<Paper>, inks: Res<Inks>, mut materials: ResMut<Assets<Ink>>) {
-    let darkness = Vec4::splat(if paper.ink_theme() == Theme::Dark { 1.0 } else { 0.0 });
-    for ink in [&inks.opaque, &inks.translucent] {
-        if materials.get(ink).is_some_and(|ink| ink.darkness != darkness)
-            && let Some(mut ink) = materials.get_mut(ink)
-        {
-            ink.darkness = darkness;
+    /// `light_areas` are in board pixels, each with the angle by which it is turned.
+    pub fn set_theme(&self, is_dark: bool, light_areas: &[(Rect, f32)], materials: &mut Assets<Ink>) {
+        let theme = Vec4::new(is_dark.into(), light_areas.len() as f32, 0.0, 0.0);
+        let entries = light_areas.iter().flat_map(|(area, angle)| {
+            let half = area.half_size();
+            [
+                Vec4::new(area.center().x, -area.center().y, half.x, half.y),
+                Vec4::new(angle.cos(), -angle.sin(), 0.0, 0.0),
+            ]
+        });
+        let entries: Vec<Vec4> = entries.collect();
+        for ink in &self.0 {
+            if materials.get(ink).is_some_and(|ink| ink.theme != theme || !ink.light_areas.starts_with(&entries))
+                && let Some(mut ink) = materials.get_mut(ink)
+            {
+                ink.theme = theme;
+                ink.light_areas[..entries.len()].copy_from_slice(&entries);
+            }
         }
     }
 }

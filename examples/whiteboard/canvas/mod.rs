@@ -11,6 +11,7 @@ pub mod footprint;
 mod grid;
 mod ink;
 mod layers;
+mod light_areas;
 mod paint;
 mod picture_loader;
 mod pictures;
@@ -57,7 +58,7 @@ impl Plugin for CanvasPlugin {
                 (
                     update_shown,
                     paint_background,
-                    ink::follow_theme,
+                    light_areas::follow_theme,
                     grid::lay_out_grid,
                     committed::draw_committed,
                     uncommitted::draw_uncommitted,

@@ -2,7 +2,7 @@
 
 use super::{
     depth::Depth,
-    ink::{InkMesh, Shade},
+    ink::{Blending, InkMesh, Shade},
 };
 use crate::{
     board::{Drawn, Rgb},
@@ -30,7 +30,13 @@ pub fn paint(mesh: &mut InkMesh, drawn: &Drawn, opacity: f32, depth: Depth, Sett
     }
 }
 
-/// Returns whether some of an element blends with what lies beneath it.
-pub fn is_translucent(drawn: &Drawn, opacity: f32) -> bool {
-    opacity * drawn.look.opacity() * fill_opacity(drawn) < 1.0
+/// Returns how an element mixes with what lies beneath it.
+pub fn blending(drawn: &Drawn, opacity: f32) -> Blending {
+    if drawn.is_highlight() {
+        Blending::Highlight
+    } else if opacity * drawn.look.opacity() * fill_opacity(drawn) < 1.0 {
+        Blending::Translucent
+    } else {
+        Blending::Opaque
+    }
 }

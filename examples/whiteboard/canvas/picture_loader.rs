@@ -6,15 +6,25 @@ use bevy::{
 };
 use bevy_quorum::prelude::Blob;
 
-const EXTENSION: &str = "picture";
+/// The sizes at which a picture can be loaded: the limit for its longer side, in pixels. Each has an extension of its own.
+const SIDES_PX: [u32; 4] = [64, 256, 1_024, WHOLE_PX];
+const EXTENSIONS: [&str; 4] = ["picture64", "picture256", "picture1024", "picture"];
+/// No picture on the board is larger.
+pub const WHOLE_PX: u32 = 4_096;
 
 #[derive(TypePath)]
 pub struct PictureLoader;
 
 impl PictureLoader {
-    /// Returns a path that selects this loader, whatever kind of file the blob claims to be.
-    pub fn path(file: &Blob) -> String {
-        format!("blob://{}.{EXTENSION}", file.id())
+    /// Returns a path that selects this loader, whatever kind of file the blob claims to be. The loaded picture's longer side has at
+    /// least `side_px` pixels, if the file does.
+    pub fn path(file: &Blob, side_px: u32) -> String {
+        format!("blob://{}.{}", file.id(), EXTENSIONS[Self::size_for(side_px)])
+    }
+
+    /// Returns the same number for all sides that load the same pixels.
+    pub fn size_for(side_px: u32) -> usize {
+        SIDES_PX.partition_point(|side| *side < side_px.min(WHOLE_PX))
     }
 }
 
@@ -23,24 +33,31 @@ impl AssetLoader for PictureLoader {
     type Settings = ();
     type Error = BevyError;
 
-    async fn load(&self, reader: &mut dyn Reader, (): &(), _context: &mut LoadContext<'_>) -> Result<Image> {
+    async fn load(&self, reader: &mut dyn Reader, (): &(), context: &mut LoadContext<'_>) -> Result<Image> {
         let mut file = Vec::new();
         reader.read_to_end(&mut file).await?;
+        let extension = context.path().path().extension().unwrap_or_default();
+        let side_px = EXTENSIONS.iter().position(|known| extension == *known).map_or(WHOLE_PX, |size| SIDES_PX[size]);
         #[cfg(not(target_arch = "wasm32"))]
-        let image = with_mipmaps(crate::formats::picture_file::decode(&file).await?);
+        let image = with_mipmaps(crate::formats::picture_file::decode(&file).await?, side_px);
         #[cfg(target_arch = "wasm32")]
-        let image = super::bitmaps::load(&file, _context.path().clone()).await?;
+        let image = super::bitmaps::load(&file, side_px, context.path().clone()).await?;
         Ok(image)
     }
 
     fn extensions(&self) -> &[&str] {
-        &[EXTENSION]
+        &EXTENSIONS
     }
 }
 
 /// Without smaller copies, thin lines would vanish from a picture that is shown small.
 #[cfg(not(target_arch = "wasm32"))]
-fn with_mipmaps(picture: image::RgbaImage) -> Image {
+fn with_mipmaps(mut picture: image::RgbaImage, side_px: u32) -> Image {
+    let longer = picture.width().max(picture.height());
+    if longer > side_px {
+        let [width, height] = [picture.width(), picture.height()].map(|side| (side * side_px).div_ceil(longer));
+        picture = image::imageops::thumbnail(&picture, width, height);
+    }
     let smaller = crate::formats::mipmaps(picture.clone());
     let mut image = Image::from_dynamic(picture.into(), true, default());
     image.texture_descriptor.mip_level_count += smaller.len() as u32;

@@ -1,14 +1,19 @@
 //! Draws the pictures in sight. The others aren't in memory, because a picture needs much more of it than its file.
 
 use super::{
-    Depths, depth::Depth, footprint::Footprint, picture_loader::PictureLoader, sprite::Sprite, uncommitted::Uncommitted,
+    Depths,
+    depth::Depth,
+    footprint::Footprint,
+    picture_loader::{PictureLoader, WHOLE_PX},
+    sprite::Sprite,
+    uncommitted::Uncommitted,
 };
 use crate::editor::SeenBoard;
 use crate::{
     board::{Board, Crop, Drawn, ElementId, FileFields, Record},
-    drawing::{bounds, clip, paper::Paper},
+    drawing::{bounds, clip},
     editor::{Shown, View},
-    formats::{brightness, shown_part},
+    formats::shown_part,
 };
 use bevy::{
     asset::LoadState,
@@ -20,6 +25,8 @@ use std::collections::BTreeMap;
 
 /// No further pictures are loaded while those in sight have more pixels than this. Each pixel takes four bytes.
 const PIXELS_MAX: f32 = 64e6;
+/// With more pictures in sight, each is loaded only as large as the screen shows it.
+const WHOLE_PICTURES_MAX: usize = 15;
 
 /// The sprite of a picture in sight. It stays the same when the room commits the picture.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -43,12 +50,16 @@ impl Part {
 
 /// The pixels of a picture, which gets its [`Sprite`] once they are loaded.
 #[derive(Component)]
-pub struct Pixels(Handle<Image>);
+pub struct Pixels {
+    /// See [`PictureLoader::size_for`].
+    size: usize,
+    image: Handle<Image>,
+}
 
 pub fn draw_pictures(
     sprites: Query<(&SpriteOf, (Entity, &Part, &Pixels, Option<(&Sprite, &Transform)>))>,
     rooms: Query<&Room>,
-    (view, paper, window): (Res<View>, Res<Paper>, Single<&Window, With<PrimaryWindow>>),
+    (view, window): (Res<View>, Single<&Window, With<PrimaryWindow>>),
     (board, shown, uncommitted): (SeenBoard, Res<Shown>, Res<Uncommitted>),
     (assets, images): (Res<AssetServer>, Res<Assets<Image>>),
     mut depths: ResMut<Depths>,
@@ -59,20 +70,38 @@ pub fn draw_pictures(
     let downloads = rooms.iter().flat_map(Room::downloads).map(|(blob, _)| blob).collect::<Vec<_>>();
     let mut sprites: BTreeMap<_, _> = sprites.iter().collect();
     let (mut pixels, mut is_loading) = (0.0, false);
-    for (of @ SpriteOf { id, .. }, record) in in_sight(sight, &board, &shown) {
-        let Some((entity, part, Pixels(handle), old)) = sprites.remove(&of) else {
-            let may_load = !is_loading && pixels < PIXELS_MAX;
-            if let Some(file) = record.file.as_ref().filter(|file| may_load && !downloads.contains(&file.id())) {
-                let image = assets.load(PictureLoader::path(file));
-                commands.spawn((of, Part::of(record), Pixels(image), Footprint::NOWHERE));
+    let pictures = in_sight(sight, &board, &shown);
+    let is_crowded = pictures.len() > WHOLE_PICTURES_MAX;
+    for (of @ SpriteOf { id, .. }, record) in pictures {
+        let Some(file) = &record.file else { continue };
+        let side_px = |part: Rect| match is_crowded {
+            true => {
+                ((record.drawn.area.px().size() / part.size()).max_element() * view.zoom * window.scale_factor()) as u32
+            }
+            false => WHOLE_PX,
+        };
+        let load = |side_px| Pixels {
+            size: PictureLoader::size_for(side_px),
+            image: assets.load(PictureLoader::path(file, side_px)),
+        };
+        let may_load = !is_loading && pixels < PIXELS_MAX && !downloads.contains(&file.id());
+        let Some((entity, part, Pixels { size, image: latest }, old)) = sprites.remove(&of) else {
+            if may_load {
+                let part = Part::of(record);
+                commands.spawn((of, load(side_px(part.0)), part, Footprint::NOWHERE));
                 is_loading = true;
             }
             continue;
         };
-        let Some(image) = images.get(handle) else {
-            is_loading |= !matches!(assets.load_state(handle), LoadState::Failed(_));
-            continue;
-        };
+        if !images.contains(latest) {
+            is_loading |= !matches!(assets.load_state(latest), LoadState::Failed(_));
+        } else if *size != PictureLoader::size_for(side_px(part.0)) && !is_loading {
+            commands.entity(entity).insert(load(side_px(part.0)));
+            is_loading = true;
+        }
+        // The sprite keeps its pixels until those of another size have arrived.
+        let mut handles = [Some(latest), old.and_then(|(sprite, _)| sprite.image.as_ref())].into_iter().flatten();
+        let Some((handle, image)) = handles.find_map(|handle| Some((handle, images.get(handle)?))) else { continue };
         pixels += image.size_f32().element_product();
         let depth = uncommitted.pictures.get(&id).copied().unwrap_or_else(|| depths.of((record.level, id)));
         let mut visible = part.0;
@@ -82,8 +111,7 @@ pub fn draw_pictures(
             visible = part.0;
             commands.entity(entity).insert(part);
         }
-        let color = Srgba::gray(f32::from(brightness(record.fields.as_ref(), *paper)) / 100.0).into();
-        let sprite = Sprite { image: Some(handle.clone()), part: visible, color };
+        let sprite = Sprite { part: visible, ..Sprite::from_image(handle.clone()) };
         let (new, place, footprint) = placed(sprite, &record.drawn, depth);
         if old != Some((&new, &place)) {
             commands.entity(entity).insert((place, footprint)).insert_if_neq(new);

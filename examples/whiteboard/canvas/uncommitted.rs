@@ -1,7 +1,7 @@
 //! Draws what isn't committed yet, each element as its own mesh: the one under this person's pen, those waiting to be
 //! committed, and those that somebody is drawing or dragging.
 
-use super::paint::{Setting, is_translucent, paint};
+use super::paint::{Setting, blending, paint};
 use super::{
     Depths,
     depth::{Depth, is_new},
@@ -87,7 +87,7 @@ pub fn draw_uncommitted(
             drawn => {
                 let mut mesh = look.mesh();
                 paint(&mut mesh, &look.drawn, look.opacity, look.depth, look.setting);
-                let (place, ink) = (mesh.place(look.depth), inks.get(is_translucent(&look.drawn, look.opacity)));
+                let (place, ink) = (mesh.place(look.depth), inks.get(blending(&look.drawn, look.opacity)));
                 let footprint = mesh.footprint();
                 // Bevy logs an error for each empty mesh.
                 let mesh = if mesh.is_empty() { Mesh2d::default() } else { Mesh2d(meshes.add(mesh.finish())) };

@@ -25,6 +25,11 @@ impl Paper {
         if self.has_dark_background() { Theme::Light } else { self.theme }
     }
 
+    /// Returns the paper for pages and pictures, which keep their colours in the dark theme.
+    pub fn light(self) -> Self {
+        Self { theme: Theme::Light, ..self }
+    }
+
     pub fn color(self) -> Color {
         match (self.background, self.ink_theme()) {
             (None, _) => from_egui(self.theme.tokens().canvas),

@@ -30,7 +30,11 @@ const ROWS: &[Row] = &[
         "",
     ),
     Row("A line point by point", &[], "click, click, Enter"),
-    Row("Pen", &[Action(C::Take(Tool::Pen), "Pen", &["P", "7"])], ""),
+    Row(
+        "Pen, highlighter",
+        &[Action(C::Take(Tool::Pen), "Pen", &["P", "7"]), Action(C::Take(Tool::Highlighter), "Highlighter", &["M"])],
+        "",
+    ),
     Row("Text", &[Action(C::Take(Tool::Text), "Text", &["T", "8"])], "double click"),
     Row("Write in the selection", &[Action(C::Write, "Write", &["Enter"])], ""),
     Row("Finish a text", &[], "Esc or Ctrl Enter"),

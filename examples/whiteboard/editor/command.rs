@@ -102,6 +102,8 @@ impl Command {
     pub fn is_for_drawing(self) -> bool {
         match self {
             Self::Take(tool) => tool != Tool::Hand,
+            #[cfg(not(target_arch = "wasm32"))]
+            Self::Toggle(Open::Ask(super::Question::Host)) => false,
             Self::Toggle(Open::Ask(_) | Open::Library | Open::Palette) => true,
             Self::SaveSelected(_) | Self::SaveAs | Self::Slideshow | Self::TurnSlide(_) => false,
             Self::ZoomIn | Self::ZoomOut | Self::ZoomReset | Self::ZoomToFit | Self::ZoomToSelection => false,

@@ -29,6 +29,8 @@ pub enum Open {
     Remove(NodeId),
     /// Asks whether to replace the board's links.
     RenewLinks,
+    /// Asks whether to delete the server's copy.
+    StopSaving,
     /// Asks whether to continue without the people who are missing.
     Continue,
     /// Offers the latest copy with work that a meeting has left out.
@@ -44,8 +46,8 @@ pub enum Open {
     Ask(Question),
     /// Asks for the link or the code of another board.
     Join,
-    /// Asks which pages of a document to add.
-    ChoosePages,
+    /// Asks about a document that is being added.
+    Document,
     /// The list of pages and slides.
     Slides,
     /// Asks whether to leave a board whose server lacks this person's work.
@@ -61,12 +63,15 @@ pub enum Question {
     Fill,
     /// The name of a new shape in the library.
     ShapeName,
+    /// The host for new boards. A page always uses its own.
+    #[cfg(not(target_arch = "wasm32"))]
+    Host,
 }
 
 impl Open {
     /// Returns whether this has a text field that takes all keys.
     pub fn takes_keys(self) -> bool {
-        matches!(self, Self::Search | Self::Commands | Self::Library | Self::Ask(_) | Self::Join | Self::ChoosePages)
+        matches!(self, Self::Search | Self::Commands | Self::Library | Self::Ask(_) | Self::Join | Self::Document)
     }
 
     /// Returns whether this dialog dims the board and takes all clicks.

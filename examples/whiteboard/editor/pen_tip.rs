@@ -31,7 +31,7 @@ impl Drawing {
     pub fn begin(toolbox: &Toolbox, at: Vec2, pressure: Pressure) -> Self {
         Self {
             id: ElementId::random(),
-            look: toolbox.look,
+            look: toolbox.stroke_look(),
             presses: vec![((at.x, at.y), pressure)],
             tip: at,
             tip_pressure: pressure.share(),

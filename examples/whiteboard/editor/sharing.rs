@@ -31,6 +31,35 @@ impl Sharing {
     }
 }
 
+/// The signaling server of the boards that this person starts. Without one, their own machine is the server.
+#[cfg(not(target_arch = "wasm32"))]
+#[derive(Resource, Clone, Debug, Default, PartialEq)]
+pub struct NewBoardHost(pub Option<String>);
+
+#[cfg(not(target_arch = "wasm32"))]
+impl NewBoardHost {
+    /// Also takes the address of the host's page, or only its name.
+    pub fn typed(text: &str) -> Result<Self, &'static str> {
+        let text = text.trim().split(['#', '?']).next().unwrap_or_default();
+        let (scheme, address) = match text.split_once("://") {
+            None if text.is_empty() => return Ok(Self(None)),
+            None => ("wss", text),
+            Some(("ws" | "http", address)) => ("ws", address),
+            Some(("wss" | "https", address)) => ("wss", address),
+            Some(_) => ("", ""),
+        };
+        let url = format!("{scheme}://{}", address.trim_end_matches('/'));
+        let is_valid = address.starts_with(|first: char| first.is_alphanumeric() || first == '[')
+            && !address.contains(char::is_whitespace)
+            && Invitation::new([&url], Permission::Editor).is_ok();
+        if is_valid {
+            Ok(Self(Some(url)))
+        } else {
+            Err("That isn't a host's address. Write for example https://board.example.org.")
+        }
+    }
+}
+
 /// Starts or stops the broadcast, at the first signaling server in the board's link.
 pub fn set_broadcast(room: &Room, is_on: bool, notice: &mut Notice) {
     let result = match room.invitation().and_then(|invitation| invitation.signaling_servers().next()) {

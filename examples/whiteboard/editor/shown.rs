@@ -2,6 +2,7 @@
 
 use super::SeenBoard;
 use super::{People, Writing, elbows};
+use crate::drawing::paper::Paper;
 use crate::{
     board::{Area, Board, Content, Drafts, Drawn, ElementId, Preview, Record, Rgb, Version},
     drawing::theme::ERASING_OPACITY,
@@ -100,6 +101,12 @@ impl Shown {
     /// Returns the pictures that this person sees, in any order.
     pub fn pictures<'a>(&'a self, board: &'a Board) -> impl Iterator<Item = (ElementId, &'a Record)> {
         self.with_changes(board.pictures()).filter(|(_, record)| record.is_picture())
+    }
+
+    /// Returns the paper at a point of the board. Pages and pictures have the light one.
+    pub fn paper_at(&self, board: &Board, point: Vec2, paper: Paper) -> Paper {
+        let mut areas = self.sheets(board).chain(self.pictures(board)).map(|(_, record)| record.drawn.area);
+        if areas.any(|area| area.px().contains(area.turn_back(point))) { paper.light() } else { paper }
     }
 
     /// Returns the sheets that this person sees, in any order.

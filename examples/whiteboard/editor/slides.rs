@@ -11,6 +11,10 @@ use bevy::prelude::*;
 #[derive(Resource, Default)]
 pub struct Slideshow(pub Option<Slide>);
 
+/// The slide that this person presents or follows, in board pixels. Everything else is covered.
+#[derive(Resource, Default, PartialEq)]
+pub struct Curtain(pub Option<Rect>);
+
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Slide {
     pub frame: ElementId,

@@ -1,15 +1,19 @@
 //! The tools, which one is selected, and what new elements look like.
 
 use crate::{
-    board::{Look, ShapeKind, Typeface, steps},
+    board::{Look, LookChange, Rgb, ShapeKind, Typeface, steps},
     drawing::theme::{PALETTE, WIDTHS},
 };
 use bevy::prelude::*;
+
+const HIGHLIGHTER_YELLOW: Rgb = [0xfc, 0xc4, 0x19];
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Tool {
     #[default]
     Pen,
+    /// A wide, translucent pen with a colour of its own.
+    Highlighter,
     /// Erases whole strokes.
     Eraser,
     /// Moves the board.
@@ -46,6 +50,7 @@ pub struct Toolbox {
     /// The shape that was used last.
     pub shape: ShapeKind,
     pub look: Look,
+    pub highlighter_color: Rgb,
     /// The tool before the [dropper](Tool::Dropper).
     pub previous: Tool,
     /// Whether a shape's tool stays selected after drawing one.
@@ -68,6 +73,7 @@ impl Default for Toolbox {
             tool: Tool::Pen,
             shape: ShapeKind::Rectangle,
             look: Look { typeface: Some(Typeface::Matching), ..Look::plain(PALETTE[0].0, steps(WIDTHS[1].0)) },
+            highlighter_color: HIGHLIGHTER_YELLOW,
             previous: Tool::Pen,
             keeps_tool: false,
             snaps: false,
@@ -83,6 +89,22 @@ impl Toolbox {
     /// Returns the tool that the next press will use.
     pub fn active(&self) -> Tool {
         if self.space_held || self.only_watches { Tool::Hand } else { self.tool }
+    }
+
+    /// Returns the look of the next stroke.
+    pub fn stroke_look(&self) -> Look {
+        match self.tool {
+            Tool::Highlighter => Look::highlighter(self.highlighter_color),
+            _ => self.look,
+        }
+    }
+
+    /// Changes the look of what the selected tool adds.
+    pub fn change_look(&mut self, change: LookChange) {
+        match (self.tool, change) {
+            (Tool::Highlighter, LookChange::Color(color)) => self.highlighter_color = color,
+            _ => self.look = change.apply(self.look),
+        }
     }
 
     /// Returns the font size of new texts, in board pixels.

@@ -23,7 +23,6 @@ pub use image_options::ImageOptions;
 pub use open::{Contents, OpenError, open};
 #[cfg(not(target_arch = "wasm32"))]
 pub use open::{FILE_BYTES_MAX, read_file};
-pub use pdf::brightness;
 #[cfg(not(target_arch = "wasm32"))]
 pub use png::mipmaps;
 pub use scene::{Item, Scene, counted, renumber};
@@ -39,6 +38,19 @@ const PREVIEW_PAGES_MAX: usize = 30;
 /// Reads a drawing in Excalidraw's format.
 pub fn read(file: &[u8]) -> Result<Scene, OpenError> {
     excalidraw::read(&open::decode(file).map_err(|line| OpenError::Encoding { line })?)
+}
+
+/// A saved board.
+pub struct Written {
+    pub file: Vec<u8>,
+    /// What people should know about the file, without a full stop.
+    pub remark: Option<String>,
+}
+
+impl From<Vec<u8>> for Written {
+    fn from(file: Vec<u8>) -> Self {
+        Self { file, remark: None }
+    }
 }
 
 /// The formats in which boards can be saved.
@@ -83,7 +95,7 @@ impl Format {
         items: &[Item],
         background: Option<Rgb>,
         options: ImageOptions,
-    ) -> Result<Vec<u8>, String> {
+    ) -> Result<Written, String> {
         if self == Self::Pdf {
             return write_pdf(items, background, options).await;
         }
@@ -93,47 +105,43 @@ impl Format {
             None
         };
         if self == Self::Excalidraw {
-            return Ok(drawing.unwrap_or_default().into_bytes());
+            return Ok(drawing.unwrap_or_default().into_bytes().into());
         }
         let scale =
             (self == Self::Png).then(|| fitting_scale(items, options.scale.unwrap_or(png::SCALE), png::SIDE_MAX_PX));
-        let items = PagePictures { scale, is_dark: options.is_dark }.replace_sheets(items).await?;
+        let items = PagePictures { scale }.replace_sheets(items).await?;
         let (items, paper) = options.apply(&items, background);
         if self == Self::Svg {
-            return Ok(svg::write(&items, paper, options.scale.unwrap_or(1.0), drawing.as_deref()).into_bytes());
+            return Ok(svg::write(&items, paper, options.scale.unwrap_or(1.0), drawing.as_deref()).into_bytes().into());
         }
         let image = png::write(&items, paper, options.scale.unwrap_or(png::SCALE), png::SIDE_MAX_PX).await?;
-        Ok(match drawing {
+        let file = match drawing {
             Some(drawing) => embedded::add_to_png(image, &drawing),
             None => image,
-        })
-    }
-
-    /// Returns what people should know about a file with these elements, without a full stop.
-    pub fn remark(self, items: &[Item], options: ImageOptions) -> Option<String> {
-        match self {
-            Self::Png => png::shrinkage(items, options.scale),
-            Self::Pdf => pdf::omissions(items),
-            Self::Excalidraw | Self::Svg => None,
-        }
+        };
+        Ok(Written { file, remark: png::shrinkage(&items, options.scale) })
     }
 
     #[cfg(test)]
     pub async fn write(self, items: &[Item]) -> Result<Vec<u8>, String> {
-        self.write_on(items, None, ImageOptions::default()).await
+        self.write_on(items, None, ImageOptions::default()).await.map(|written| written.file)
     }
 }
 
-async fn write_pdf(items: &[Item], background: Option<Rgb>, options: ImageOptions) -> Result<Vec<u8>, String> {
+async fn write_pdf(items: &[Item], background: Option<Rgb>, options: ImageOptions) -> Result<Written, String> {
     let scale = options.scale.unwrap_or(1.0);
-    // Original pages have their own colours and size.
-    let (items, paper) = if options.is_dark || scale != 1.0 {
-        options.apply(&PagePictures { scale: None, is_dark: options.is_dark }.replace_sheets(items).await?, background)
+    // Original pages have their own size.
+    let (shown, paper) = if scale != 1.0 {
+        options.apply(&PagePictures::default().replace_sheets(items).await?, background)
     } else {
         options.apply(items, background)
     };
-    let file = pdf::write(&items, paper, scale).await?;
-    if options.is_flat { pdf::flatten(file).await } else { Ok(file) }
+    let mut written = pdf::write(&shown, paper, scale).await?;
+    if options.is_flat {
+        written = pdf::flatten(written.file).await?.into();
+    }
+    let remarks = written.remark.into_iter().chain(pdf::omissions(items));
+    Ok(Written { remark: remarks.reduce(|first, second| format!("{first}. {second}")), ..written })
 }
 
 /// Returns a small PNG picture of these elements, without the drawing inside.
@@ -148,7 +156,7 @@ pub async fn preview(
     let is_crowded = items.iter().filter(|item| item.document.is_some()).count() > PREVIEW_PAGES_MAX;
     let (mut items, paper) = options.apply(items, background);
     if !is_crowded {
-        items = PagePictures { scale, is_dark: options.is_dark }.replace_sheets(&items).await?;
+        items = PagePictures { scale }.replace_sheets(&items).await?;
     }
     png::write(&items, paper, png::SCALE, side_px).await
 }

@@ -93,6 +93,9 @@ pub struct Arguments {
     /// Adds only these pages of a PDF document, such as 1-3,7. The others never leave this machine
     #[arg(long, value_name = "LIST", requires = "open")]
     pub pages: Option<String>,
+    /// Adds pictures of the PDF pages that have more than they show, such as a cropped scan or comments
+    #[arg(long, requires = "open")]
+    pub page_pictures: bool,
 
     /// Saves the board, then exits. The ending decides on the format: .excalidraw, .png, .svg or .pdf
     #[arg(long, value_name = "FILE", value_parser = export, conflicts_with = "screenshot")]

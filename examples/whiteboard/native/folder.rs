@@ -1,6 +1,6 @@
 //! The folder that stores a board, with the address at which its signaling server last listened.
 
-use super::errors::Failure;
+use super::{board_id, errors::Failure};
 use crate::recent;
 use bevy_quorum::{storage::DiskStorage, wire::ClusterId};
 use std::{
@@ -98,7 +98,7 @@ impl fmt::Display for Folder {
 fn default_path(joined: Option<ClusterId>) -> Result<PathBuf, Failure> {
     let boards = crate::platform::own_folder().ok_or(Failure::NoFolder)?;
     Ok(match joined {
-        Some(cluster) => boards.join(cluster.to_string()),
+        Some(cluster) => board_id::folder_of(cluster, &boards),
         None => boards.join("mine"),
     })
 }

@@ -6,10 +6,11 @@ use crate::{
     editor::Opened,
     formats::{
         self, Contents, FILE_BYTES_MAX, OpenError, Scene,
-        pdf::{Document, Reader, page_ranges, page_warning},
+        pdf::{Document, DocumentFile, Reader, page_warning},
     },
-    platform::pdf_worker::messages::Drawing,
+    platform::pdf_worker::{PdfError, messages::Drawing},
     transfer::{
+        documents::DocumentQuestion,
         draw_queue::DrawQueue,
         pictures::{self, PictureQueue},
     },
@@ -37,9 +38,11 @@ impl Inputs {
         let draw = |path: &PathBuf| strokes(path).map_err(|error| Failure::DrawFile { path: path.clone(), error });
         let paste =
             |path: &PathBuf| pictures::read(path).map_err(|error| Failure::Picture { path: path.clone(), error });
-        let open = |path: &PathBuf| scene(path, args).map_err(|error| Failure::Scene { path: path.clone(), error });
         let mut elements = DrawQueue::of_strokes(args.draw.as_ref().map(draw).transpose()?.unwrap_or_default());
         let pictures = args.paste.iter().map(paste).collect::<Result<_, _>>()?;
+        let open = |path: &PathBuf| {
+            scene(path, args, &mut elements).map_err(|error| Failure::Scene { path: path.clone(), error })
+        };
         let (scene, library) = args.open.as_ref().map(open).transpose()?.unwrap_or_default();
         let (opened, warning) = (Opened(scene.bounds().filter(|_| !scene.is_document)), scene.warning());
         if let Some((path, warning)) = args.open.as_ref().zip(warning.as_ref()) {
@@ -53,10 +56,10 @@ impl Inputs {
 }
 
 /// Returns what goes onto the board, and what goes into the library. Scripts get a library's shapes side by side.
-fn scene(path: &Path, args: &Arguments) -> Result<(Scene, Option<Vec<u8>>), OpenError> {
+fn scene(path: &Path, args: &Arguments, queue: &mut DrawQueue) -> Result<(Scene, Option<Vec<u8>>), OpenError> {
     let file = formats::read_file(path, FILE_BYTES_MAX)?;
     let scene = match formats::open(&file) {
-        Ok(Contents::Pdf) => bevy::tasks::block_on(pages(path, file, args))?,
+        Ok(Contents::Pdf) => bevy::tasks::block_on(pages(path, file, args, queue))?,
         Ok(_) if args.pages.is_some() => return Err(OpenError::OtherKind("not a PDF document; leave out --pages")),
         Ok(Contents::Library(_)) if !args.headless && !args.is_for_script() => {
             return Ok((Scene::default(), Some(file)));
@@ -72,13 +75,39 @@ fn scene(path: &Path, args: &Arguments) -> Result<(Scene, Option<Vec<u8>>), Open
     Ok((scene, None))
 }
 
-async fn pages(path: &Path, file: Vec<u8>, args: &Arguments) -> Result<Scene, OpenError> {
-    let document = Document::open(&path.file_name().unwrap_or_default().to_string_lossy(), file).await?;
-    let chosen =
-        page_ranges::parse(args.pages.as_deref().unwrap_or("1-"), document.sizes.len()).map_err(OpenError::Pages)?;
-    let scene = document.take(chosen.into_iter().collect()).await?;
+/// Returns no pages if the window first has to ask about them.
+async fn pages(path: &Path, file: Vec<u8>, args: &Arguments, queue: &mut DrawQueue) -> Result<Scene, OpenError> {
+    let can_ask = !args.headless && !args.is_for_script();
+    let mut ask = |question| {
+        queue.documents.ask(question);
+        Ok(Scene::default())
+    };
+    let file = DocumentFile {
+        name: path.file_name().unwrap_or_default().to_string_lossy().into_owned(),
+        contents: file.into(),
+        password: String::new(),
+        pages: Some(args.pages.clone().unwrap_or_else(|| "1-".to_owned())),
+    };
+    let pages = match Document::open(file.clone()).await {
+        Err(OpenError::Pdf(PdfError::NeedsPassword)) if can_ask => return ask(DocumentQuestion::Password(file)),
+        document => document?.take_listed(file.pages.as_deref()).await?,
+    };
+    let warnings = pages.warnings();
+    let scene = if args.page_pictures {
+        pages.with_pictures().await?
+    } else if can_ask && !warnings.is_empty() {
+        return ask(DocumentQuestion::Hidden(pages));
+    } else {
+        for warning in warnings {
+            eprintln!(
+                "whiteboard: {}: {warning}. With --page-pictures, the board gets only what you see.",
+                path.display()
+            );
+        }
+        pages.with_hidden_parts()
+    };
     // A window reports what a page lacks when it shows that page.
-    if args.headless || args.is_for_script() {
+    if !can_ask {
         let mut reader = Reader::default();
         for (page, item) in (0..).zip(&scene.items) {
             let Some(file) = &item.document else { continue };

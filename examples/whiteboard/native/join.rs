@@ -1,7 +1,9 @@
 //! Finds the board whose link or code this person has given in the window. That can take seconds, and the open board goes on
 //! meanwhile.
 
-use super::{cli::Arguments, continuation::Continuation, errors::Failure, session::CommandLine, setup::Setup};
+use super::{
+    board_id, cli::Arguments, continuation::Continuation, errors::Failure, session::CommandLine, setup::Setup,
+};
 use crate::{
     editor::{
         Open,
@@ -68,7 +70,7 @@ fn prepare(mut args: Arguments, current: Option<Invitation>, folder: &Path) -> R
         return Err(Failure::Room("you are on that board already".to_owned()));
     }
     // The flags were meant for the first board. This one's link says where it is.
-    let data = Some(folder.with_file_name(board.to_string()));
+    let data = Some(board_id::folder_of(board, folder.parent().unwrap_or(folder)));
     let args = Arguments { data, continue_as_new: None, listen: None, signal: Vec::new(), online: false, ..args };
     Ok((Setup { required_server: None, ..Setup::prepare(&args)? }, args.sharing()))
 }

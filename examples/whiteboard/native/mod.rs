@@ -1,5 +1,6 @@
 //! The whiteboard as a native program, with or without a window.
 
+pub mod board_id;
 pub mod check_connection;
 pub mod cli;
 pub mod closing;
@@ -8,6 +9,7 @@ pub mod errors;
 pub mod export;
 pub mod folder;
 pub mod headless;
+pub mod host_file;
 pub mod inputs;
 pub mod join;
 pub mod measure;

@@ -2,11 +2,13 @@
 //! an error message if the board can't be opened.
 
 use super::{
+    board_id,
     cli::Arguments,
     continuation::{Continuation, ContinuationPlugin, ContinuationSystems, OwnServer, Successor},
     errors::Failure,
     export::ExportPlugin,
     folder::Folder,
+    host_file::keep_host,
     join::{Found, find_board},
     name_file::keep_name,
     output::Output,
@@ -20,7 +22,7 @@ use crate::{
         Notice, People, View,
         leaving::{Gate, Leaving, Way},
         loading::StartOwnBoard,
-        sharing::{self, Sharing},
+        sharing::{self, NewBoardHost, Sharing},
     },
     panels::controls::{self, Controls},
     recent::OpenBoard,
@@ -36,6 +38,7 @@ use bevy_quorum::{
     link::{NetworkReport, Obstacle, Rendezvous, ServerKind},
     prelude::*,
     replicate::Upgraded,
+    wire::ClusterId,
 };
 use std::{
     path::{Path, PathBuf},
@@ -65,10 +68,13 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
             |controls: Res<Controls>, output: Res<Output>| output.line(format!("controls: {}", controls.json()));
         app.add_plugins(controls::plugin).add_systems(Last, print.run_if(resource_changed::<Controls>));
     }
+    // With `--data`, the surrounding folder isn't ours.
+    let boards = setup.continuation.folder.path().parent().filter(|_| args.data.is_none());
+    app.insert_resource(NewBoardHost(args.signal.first().cloned()));
+    boards.into_iter().for_each(|boards| keep_host(app, boards));
     match (&args.name, args.headless) {
         (None, false) => {
-            // With `--data`, the surrounding folder isn't ours.
-            if let Some(boards) = setup.continuation.folder.path().parent().filter(|_| args.data.is_none()) {
+            if let Some(boards) = boards {
                 keep_name(app, boards);
             }
             let recall = board::recall_my_name.run_if(not(resource_exists::<board::WasAsked>));
@@ -110,7 +116,7 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
         .add_systems(
             Update,
             (
-                remember_address,
+                (remember_address, remember_id),
                 (print_invitation, print_audience),
                 (draw_next, pictures::adding()).after(DroppedFilesSystems),
                 exit_if_failed,
@@ -152,6 +158,7 @@ fn switch_boards(
     mut notice: ResMut<Notice>,
     (mut found, mut sharing): (ResMut<Found>, ResMut<Sharing>),
     mut gate: Gate<Destination>,
+    host: Res<NewBoardHost>,
 ) {
     let chosen = openings.read().last().map(|opening| Path::new(&opening.0));
     let request = match chosen {
@@ -161,7 +168,7 @@ fn switch_boards(
         _ => None,
     };
     let setup = match gate.pass(Way::OtherBoard, request) {
-        Some(Destination::New) => Setup::own_board(&args.0, &continuation.folder),
+        Some(Destination::New) => Setup::own_board(&args.0, host.0.as_ref(), &continuation.folder),
         Some(Destination::Folder(folder)) => Setup::in_folder(&args.0, &folder),
         Some(Destination::Found(board)) => {
             let (setup, links) = *board;
@@ -210,6 +217,21 @@ fn remember_address(
         eprintln!("whiteboard: the board's address changed from {previous} to {address}; send people the new link");
     }
     Ok(folder.remember_address(address, &server.0.url())?)
+}
+
+/// Notes which board the folder has, so that its link leads there.
+fn remember_id(rooms: Query<&Room>, continuation: Res<Continuation>, mut written: Local<Option<(Folder, ClusterId)>>) {
+    let Some(invitation) = rooms.single().ok().filter(|room| room.status().node.is_some()).and_then(Room::invitation)
+    else {
+        return;
+    };
+    let folder = &continuation.folder;
+    if written.as_ref().is_none_or(|(known, board)| known != folder || *board != invitation.cluster) {
+        *written = Some((folder.clone(), invitation.cluster));
+        if let Err(error) = board_id::write(folder.path(), invitation.cluster) {
+            warn!("the board's id can't be stored in {folder}: {error}");
+        }
+    }
 }
 
 /// Prints the link once people can join with it, and again when the board gets a new one.

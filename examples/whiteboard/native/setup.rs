@@ -63,7 +63,10 @@ impl Setup {
     /// Prepares a new board of this person's own instead of the one in `current`.
     ///
     /// It gets a new folder next to the current one.
-    pub fn own_board(args: &Arguments, current: &Folder) -> Result<Self, Failure> {
+    pub fn own_board(args: &Arguments, host: Option<&String>, current: &Folder) -> Result<Self, Failure> {
+        let signal =
+            if host == args.signal.first() { args.signal.clone() } else { host.cloned().into_iter().collect() };
+        let args = &Arguments { signal, ..args.clone() };
         let failed = |error| Failure::Folder { folder: current.path().to_owned(), error };
         Self::in_folder(args, current.new_sibling().map_err(failed)?.path())
     }
@@ -97,7 +100,9 @@ fn open(args: &Arguments) -> Result<Prepared, Failure> {
     };
     let room = others.iter().fold(Room::open(first), Room::also_at);
     let Some(address) = args.listen else {
-        return Ok((room, None, Some(first_reachable(&args.signal)?)));
+        // A window opens the board without its server, and says that nobody can join yet.
+        let is_required = args.headless || args.is_for_script();
+        return Ok((room, None, is_required.then(|| first_reachable(&args.signal)).transpose()?));
     };
     let signaling = listen(address)?;
     Ok((room.also_at(signaling.url()), Some(signaling), None))

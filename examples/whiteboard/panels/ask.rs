@@ -22,6 +22,9 @@ use std::error::Error;
 
 const COLOR_BYTES_MAX: usize = 80;
 const COLORS: &str = "For example #1971c2, teal or rgb(25 113 194).";
+#[cfg(not(target_arch = "wasm32"))]
+const HOST: &str =
+    "People anywhere can join boards at a host, and it can save them. Leave it empty for boards on your own network.";
 
 pub fn show(
     mut contexts: EguiContexts,
@@ -47,6 +50,8 @@ pub fn show(
         Question::Color => ("Colour", COLOR_BYTES_MAX, COLORS),
         Question::Fill => ("Fill", COLOR_BYTES_MAX, COLORS),
         Question::ShapeName => ("Name in your library", NAME_BYTES_MAX, "Only you see your library."),
+        #[cfg(not(target_arch = "wasm32"))]
+        Question::Host => ("Host for new boards", ADDRESS_BYTES_MAX, HOST),
     };
     let (tokens, mut typed, mut answer) = (theme.tokens(), String::new(), None);
     let stays = widgets::dialog(contexts.ctx_mut()?, tokens, label, 400.0, |ui| {
@@ -78,6 +83,8 @@ pub struct Subject<'w, 's> {
     library: ResMut<'w, OwnLibrary>,
     commands: MessageWriter<'w, Command>,
     saves: MessageWriter<'w, Save>,
+    #[cfg(not(target_arch = "wasm32"))]
+    host: ResMut<'w, crate::editor::sharing::NewBoardHost>,
 }
 
 impl Subject<'_, '_> {
@@ -90,6 +97,8 @@ impl Subject<'_, '_> {
             Question::BoardName => self.titles.iter().next().map(|title| title.0.clone()),
             Question::Link => formats::fields_of(self.linked()?.1).as_ref().and_then(Link::of).map(|link| link.address),
             Question::Color | Question::Fill | Question::ShapeName => None,
+            #[cfg(not(target_arch = "wasm32"))]
+            Question::Host => self.host.0.clone(),
         };
         Ok(value.unwrap_or_default())
     }
@@ -116,6 +125,11 @@ impl Subject<'_, '_> {
                     (_, (color, u8::MAX)) => LookChange::Color(color),
                     _ => return Err("Type an opaque colour, and then choose an opacity.".into()),
                 }))
+            }
+            #[cfg(not(target_arch = "wasm32"))]
+            Question::Host => {
+                *self.host = crate::editor::sharing::NewBoardHost::typed(typed)?;
+                self.commands.write(Command::Toggle(Open::Boards));
             }
             Question::ShapeName => {
                 self.library.next_name = typed.to_owned();

@@ -35,7 +35,7 @@ pub struct List {
 
 enum Choice {
     New,
-    Rename,
+    Ask(Question),
     Duplicate,
     Open(String),
     Delete(Card),
@@ -88,7 +88,7 @@ pub fn show(
     }
     match choice {
         Some(Choice::New) => _ = starts.write(StartOwnBoard),
-        Some(Choice::Rename) => _ = commands.write(RENAME),
+        Some(Choice::Ask(question)) => _ = commands.write(Command::Toggle(Open::Ask(question))),
         Some(Choice::Duplicate) => {
             duplicates.write(ContinueAsNew::Duplicate);
             notice.show("Opening a duplicate. Only you have it");
@@ -105,12 +105,22 @@ fn buttons(ui: &mut Ui, tokens: &Tokens, room: Option<&Room>) -> Option<Choice> 
     let mut is_clicked = |label| widgets::secondary_button(ui, tokens, label).clicked();
     let rename = room.is_some_and(may_draw) && is_clicked(RENAME.label());
     let duplicate = room.is_some_and(Room::can_be_continued) && is_clicked("Duplicate this board");
-    new.then_some(Choice::New).or(rename.then_some(Choice::Rename)).or(duplicate.then_some(Choice::Duplicate))
+    #[cfg(not(target_arch = "wasm32"))]
+    if is_clicked("Host for new boards…") {
+        return Some(Choice::Ask(Question::Host));
+    }
+    new.then_some(Choice::New)
+        .or(rename.then_some(Choice::Ask(Question::BoardName)))
+        .or(duplicate.then_some(Choice::Duplicate))
 }
 
 /// Nobody knows whether the others still have their copies, so this asks in any case.
 fn confirm_deletion(context: &Context, tokens: &Tokens, card: &Card) -> Option<bool> {
     let (button, consequence) = match card.is_shared {
+        _ if card.is_saved_online => (
+            "Delete my copy",
+            "The server keeps its copy, and the links go on working. If you own the board, you lose that role.",
+        ),
         false => ("Delete the only copy", "Nobody else seems to have this board, so it will be gone for good."),
         true => (
             "Delete my copy",
@@ -159,18 +169,31 @@ fn show_card(ui: &mut Ui, theme: Theme, card: &Card, is_closed: bool) -> Option<
 fn draw(ui: &Ui, theme: Theme, card: &Card, area: Rect) {
     let Tokens { canvas, .. } = theme.tokens();
     ui.painter().rect_filled(area, 4.0, *canvas);
-    let points = card.lines.iter().flat_map(|line| &line.points);
+    let points = card.lines.iter().flat_map(|line| &line.points).chain(card.pages.iter().flatten());
     let (right, bottom) = points.fold((1, 1), |(x, y), point| (x.max(point.0), y.max(point.1)));
     let size = vec2(f32::from(right), f32::from(bottom));
     let scale = ((area.width() - 8.0) / size.x).min((area.height() - 8.0) / size.y);
     let corner = area.center() - size * scale / 2.0;
+    let at = |&(x, y): &(u8, u8)| pos2(f32::from(x), f32::from(y)).to_vec2() * scale + corner.to_vec2();
+    for [min, max] in &card.pages {
+        draw_page(ui, theme, Rect::from_min_max(at(min).to_pos2(), at(max).to_pos2()));
+    }
     for line in &card.lines {
-        let at = |&(x, y): &(u8, u8)| pos2(f32::from(x), f32::from(y)).to_vec2() * scale + corner.to_vec2();
         let points: Vec<_> = line.points.iter().map(|point| at(point).to_pos2()).collect();
         let color: Color32 = theme.swatch(line.color);
         match points[..] {
             [dot] => _ = ui.painter().circle_filled(dot, 1.0, color),
             _ => _ = ui.painter().line(points, Stroke::new(1.2, color)),
         }
+    }
+}
+
+/// Draws a sheet with a few lines of print.
+fn draw_page(ui: &Ui, theme: Theme, page: Rect) {
+    let tokens = theme.tokens();
+    ui.painter().rect(page, 0.0, tokens.hover, Stroke::new(1.0, tokens.grid), StrokeKind::Inside);
+    let print = page.shrink2(page.size() * 0.18);
+    for share in [0.0, 0.2, 0.4, 0.6] {
+        ui.painter().hline(print.x_range(), print.top() + share * print.height(), Stroke::new(1.0, tokens.weak_text));
     }
 }

@@ -1,4 +1,4 @@
-//! The dialogs that ask before somebody is removed, the board's links are replaced, or a kept copy is deleted.
+//! The dialogs that ask before somebody is removed, the board's links are replaced, or a copy of the board is deleted.
 
 use super::{
     icons::Icon,
@@ -34,6 +34,7 @@ pub fn show(
     let question = match *open {
         Open::Remove(node) => removal(&participants, node),
         Open::RenewLinks => renewal(),
+        Open::StopSaving => end_of_saving(),
         Open::DeleteCopy(_) => deletion(),
         _ => return Ok(()),
     };
@@ -53,6 +54,7 @@ pub fn show(
                 room.copies().iter().filter(|copy| copy.number() == number).for_each(|copy| room.delete_copy(copy));
                 Ok(())
             }
+            Open::StopSaving => room.set_saved(false),
             _ => room.renew_invitation(),
         };
         report(requested, room, &mut notice);
@@ -82,6 +84,16 @@ fn renewal() -> Question {
         text: "Everybody who is on the board stays, even if they are away.".to_owned(),
         consequence: "The old links stop working. Send the new ones to people who should join.",
         button: "Renew the links",
+        next: Command::Toggle(Open::Share),
+    }
+}
+
+fn end_of_saving() -> Question {
+    Question {
+        title: "Stop saving online",
+        text: "The board stays on this device, and on those of the people who have opened it.".to_owned(),
+        consequence: "The server deletes its copy. The links then work only while somebody has the board open.",
+        button: "Delete the online copy",
         next: Command::Toggle(Open::Share),
     }
 }

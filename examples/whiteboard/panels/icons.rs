@@ -7,6 +7,7 @@ use std::f32::consts::TAU;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Icon {
     Pen,
+    Highlighter,
     Eraser,
     Hand,
     Select,
@@ -52,6 +53,10 @@ pub fn paint(painter: &Painter, center: Pos2, icon: Icon, color: Color32) {
     let pen = Pen { painter, center, stroke: Stroke::new(1.6, color) };
     match icon {
         Icon::Pen => pen.pencil(),
+        Icon::Highlighter => {
+            pen.closed(&[(-4.4, 0.6), (2.8, -7.0), (7.2, -2.8), (-0.2, 4.6)]);
+            pen.lines(&[&[(-4.0, 1.4), (-6.4, 4.6), (-1.0, 4.4)], &[(-7.4, 7.6), (7.4, 7.6)]]);
+        }
         Icon::Eraser => pen.eraser(),
         Icon::Hand => pen.hand(),
         Icon::Select => pen.closed(&[(-5.0, -7.0), (6.4, -0.6), (0.8, 1.2), (-2.0, 6.6)]),

@@ -25,6 +25,8 @@ pub struct LineField {
     typed: String,
     /// Which of the [`KEYS`] this person has just pressed.
     pub key: Option<Key>,
+    /// Shows dots instead of letters.
+    pub is_secret: bool,
 }
 
 #[cfg(not(target_arch = "wasm32"))]
@@ -59,7 +61,8 @@ impl LineField {
             .find(|key| has_focus && ui.input_mut(|input| input.consume_key(egui::Modifiers::NONE, *key)));
         let field =
             TextEdit::singleline(&mut self.typed).id(id).char_limit(purpose.length_max).desired_width(f32::INFINITY);
-        let response = ui.add(field.margin(egui::Margin::symmetric(10, 8)).background_color(tokens.hover));
+        let response = ui
+            .add(field.password(self.is_secret).margin(egui::Margin::symmetric(10, 8)).background_color(tokens.hover));
         super::controls::name(&response, purpose.label);
         if self.key == Some(Key::Enter) && !purpose.holds_focus {
             response.surrender_focus();
@@ -90,6 +93,9 @@ impl LineField {
         let is_new = self.label.replace(purpose.label).is_none() || !text_field::is_open(purpose.label);
         if is_new {
             text_field::open(Lines::One, purpose.label, first, purpose.length_max, waker);
+            if self.is_secret {
+                text_field::hide_letters();
+            }
         }
         if text_field::has_focus() && !ui.clip_rect().contains_rect(rect) {
             ui.scroll_to_rect(rect, None);

@@ -1,27 +1,24 @@
 //! The badges of elements with links. A click on a badge opens its link, or goes to the element that it names.
 
 use super::{
-    icons::{self, Icon},
+    badges::{self, BADGE_PX, Badges},
+    icons::Icon,
+    page_notes::PageNotes,
     widgets,
 };
 use crate::{
     board::{Board, ElementId, Extras, FileFields},
     drawing::{self, theme::Theme},
-    editor::{Notice, Shown, View, free_area},
+    editor::{Notice, Shown, View, free_area, slides::Curtain},
     formats::{Link, fields_of, had_id},
-    platform::open_link,
-    tools::fit,
+    tools::{fit, fit_page},
 };
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
-    egui::{self, Area, CursorIcon, FontId, Id, LayerId, Order, Sense, text::LayoutJob, vec2},
+    egui::{FontId, LayerId, text::LayoutJob},
 };
 use std::collections::BTreeMap;
-
-const BADGE_PX: f32 = 22.0;
-/// The maximum number of badges in the window.
-const BADGES_MAX: usize = 100;
 
 pub fn show(
     mut contexts: EguiContexts,
@@ -29,6 +26,8 @@ pub fn show(
     changed: Query<&ElementId, Or<(Changed<FileFields>, Changed<Extras>)>>,
     mut links: Local<BTreeMap<ElementId, Link>>,
     mut notice: ResMut<Notice>,
+    curtain: Res<Curtain>,
+    mut page_notes: PageNotes,
 ) -> Result {
     for id in &changed {
         links.remove(id);
@@ -40,46 +39,32 @@ pub fn show(
     let (context, tokens) = (&*contexts.ctx_mut()?, theme.tokens());
     let window = context.content_rect();
     let seen = *view;
+    let free = free_area(Vec2::new(window.width(), window.height()));
+    let sight = curtain.0.map_or(window, |slide| window.intersect(seen.area_on_screen(slide)));
     let in_sight = links.iter().filter_map(|(id, link)| {
         let area = seen.area_on_screen(drawing::bounds(&shown.get(&board, *id)?.drawn));
-        (window.intersects(area) && area.size().max_elem() >= BADGE_PX).then_some((link, area))
+        (sight.intersects(area) && area.size().max_elem() >= BADGE_PX).then_some((link, area))
     });
-    let id = |number: usize| Id::new(("link", number));
-    let is_under_panel = |at| {
-        let layer = context.layer_id_at(at).filter(|layer| layer.order == Order::Middle);
-        layer.is_some_and(|layer| (0..BADGES_MAX).all(|number| id(number) != layer.id))
-    };
-    for (number, (link, area)) in in_sight.take(BADGES_MAX).enumerate() {
-        // The corner itself has a handle while the element is selected.
-        let corner = area.right_top() + vec2(0.5, -1.0) * BADGE_PX;
-        // A badge would otherwise cover the panels that are older than it.
-        if [-1.0, BADGE_PX + 1.0].into_iter().any(|by| is_under_panel(corner + vec2(by, by))) {
-            continue;
+    let mut badges = Badges::new(context, tokens, sight);
+    for (link, area) in in_sight {
+        let Some(badge) = badges.show(Badges::place_beside(area), Icon::Link, "Open the link") else { continue };
+        if link.is_embedded {
+            let font = FontId::proportional(widgets::TEXT_PX);
+            let text = LayoutJob::simple_singleline(link.address.clone(), font, tokens.weak_text);
+            let text = widgets::shortened_in(context, text, area.width() - widgets::PANEL_GAP_PX);
+            let painter = context.layer_painter(LayerId::background());
+            painter.galley(area.center() - text.size() / 2.0, text, tokens.weak_text);
         }
-        let badge = Area::new(id(number)).order(Order::Middle).fixed_pos(corner).constrain(false);
-        badge.fade_in(false).show(context, |ui| {
-            let (rect, response) = ui.allocate_exact_size(egui::Vec2::splat(BADGE_PX), Sense::click());
-            ui.painter().rect_filled(rect, 6.0, tokens.selected);
-            icons::paint(ui.painter(), rect.center(), Icon::Link, tokens.accent);
-            super::controls::name(&response, "Open the link");
-            if link.is_embedded {
-                let font = FontId::proportional(widgets::TEXT_PX);
-                let text = LayoutJob::simple_singleline(link.address.clone(), font, tokens.weak_text);
-                let text = widgets::shortened(ui, text, area.width() - widgets::PANEL_GAP_PX);
-                let painter = context.layer_painter(LayerId::background());
-                painter.galley(area.center() - text.size() / 2.0, text, tokens.weak_text);
+        if badge.on_hover_text(&link.address).clicked() {
+            match link.element().and_then(|id| area_of(id, &board, &shown)) {
+                Some(area) => *view = fit(&[area], free),
+                None => badges::open(link, &mut notice),
             }
-            if response.on_hover_cursor(CursorIcon::PointingHand).on_hover_text(&link.address).clicked() {
-                if let Some(area) = link.element().and_then(|id| area_of(id, &board, &shown)) {
-                    *view = fit(&[area], free_area(Vec2::new(window.width(), window.height())));
-                    return;
-                }
-                let target = link.target().ok_or_else(|| "it isn't a web page or a mail address".to_owned());
-                if let Err(reason) = target.and_then(|target| open_link(&target)) {
-                    notice.show(format!("This link can't be opened: {reason}"));
-                }
-            }
-        });
+        }
+    }
+    if let Some(page) = page_notes.show(&mut badges, seen, &board, &shown, &mut notice).filter(|_| curtain.0.is_none())
+    {
+        *view = fit_page(page, free);
     }
     Ok(())
 }

@@ -49,7 +49,8 @@ const SELECTED: Groups = &[
 ];
 /// The entries for the board itself.
 const BOARD: Groups = &[
-    &[Command::ChooseFile, Command::Paste, Command::Take(Tool::Frame), Command::Take(Tool::Laser), Command::SelectAll],
+    &[Command::ChooseFile, Command::Paste, Command::SelectAll],
+    &[Command::Take(Tool::Highlighter), Command::Take(Tool::Frame), Command::Take(Tool::Laser)],
     &[Command::Save(Format::Excalidraw), Command::Save(Format::Png), Command::Save(Format::Svg)],
     &[Command::ZoomToFit],
 ];

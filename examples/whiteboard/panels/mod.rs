@@ -4,16 +4,18 @@ mod arrow_targets;
 mod ask;
 mod ask_name;
 mod avatars;
+mod badges;
 mod boards;
 mod bring_back;
 #[cfg(target_arch = "wasm32")]
 pub mod browser;
-mod choose_pages;
 mod commands;
 mod confirm;
 mod continue_board;
 pub mod controls;
 mod cursors;
+mod curtain;
+mod documents;
 mod drop_hint;
 mod export;
 #[cfg(not(target_arch = "wasm32"))]
@@ -35,6 +37,8 @@ mod new_links;
 mod not_open_yet;
 mod notice;
 mod numbers;
+mod page_notes;
+mod page_thumbnails;
 mod participants;
 mod people;
 mod properties;
@@ -45,6 +49,7 @@ mod selection;
 #[cfg(not(target_arch = "wasm32"))]
 mod shaped_field;
 mod share;
+mod slide_thumbnails;
 mod slides;
 mod status;
 mod status_text;
@@ -114,6 +119,7 @@ impl Plugin for PanelsPlugin {
                     (apply_theme, close_when_drawing, switch_panels),
                     (
                         (missing_files::show, links::show).chain().run_if(is_present),
+                        curtain::show,
                         arrow_targets::show,
                         selection::show,
                         cursors::show,
@@ -139,15 +145,7 @@ impl Plugin for PanelsPlugin {
                     // Closes its text field before another panel opens one.
                     (ask_name::show, writing::show).chain(),
                     (people::show, boards::show, share::show, help::show, export::show, menu::show),
-                    (
-                        search::show,
-                        commands::show,
-                        library::show,
-                        ask::show,
-                        join::show,
-                        choose_pages::show,
-                        slides::show,
-                    ),
+                    (search::show, commands::show, library::show, ask::show, join::show, documents::show, slides::show),
                     (confirm::show, continue_board::show, kept_copy::show, not_open_yet::show, failure::show),
                     unsaved::show,
                 )

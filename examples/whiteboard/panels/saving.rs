@@ -108,24 +108,29 @@ pub struct SavingSwitch {
 }
 
 impl SavingSwitch {
-    pub fn show(&mut self, ui: &mut Ui, tokens: &Tokens, room: &Room, status: SaveStatus, notice: &mut Notice) {
+    /// Returns whether this person wants to turn saving off, which another dialog has to confirm.
+    pub fn show(ui: &mut Ui, tokens: &Tokens, room: &Room, status: SaveStatus, notice: &mut Notice) -> bool {
         let is_owner = room.status().permission == Some(Permission::Owner);
         let mut is_on = is_on(status);
         let switch = ui.add_enabled(is_owner, Checkbox::new(&mut is_on, "Save online, so that the links always work"));
         controls::name(&switch, "Save online");
-        if switch.changed() {
-            member_action::report(room.set_saved(is_on), room, notice);
+        if switch.changed() && is_on {
+            member_action::report(room.set_saved(true), room, notice);
         }
-        let hint =
-            if is_owner { "Turning this off deletes the server's copy." } else { "The board's owner decides this." };
-        ui.label(RichText::new(hint).size(12.0).color(tokens.weak_text));
+        if !is_owner {
+            ui.label(RichText::new("The board's owner decides this.").size(12.0).color(tokens.weak_text));
+        }
+        ui.add_space(6.0);
+        switch.changed() && !is_on
+    }
+
+    pub fn show_problem(&mut self, ui: &mut Ui, tokens: &Tokens, status: SaveStatus) {
         if needs_attention(status) {
             fact(ui, tokens, Icon::Alert, &format!("{status}."));
             if status == SaveStatus::Failed(SavingError::NeedsToken) && !self.asks_for_token {
                 self.asks_for_token = widgets::secondary_button(ui, tokens, "Enter the token…").clicked();
             }
         }
-        ui.add_space(6.0);
     }
 
     pub fn show_token_field(&mut self, ui: &mut Ui, tokens: &Tokens, room: &Room, waker: Option<&AppWaker>) {

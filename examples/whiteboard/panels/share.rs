@@ -1,4 +1,4 @@
-//! The dialog with the links that invite others, and the field for this person's name.
+//! The dialog that invites others with a link or a code. Its settings and this person's name appear on request.
 
 use super::{
     icons::Icon,
@@ -36,6 +36,8 @@ const ONLINE: &str = "The public servers are Nostr relays and STUN servers, whic
 const PUBLIC_SERVERS: &str = "Strangers run them. They see who meets whom, but not what you draw.";
 const CODES: &str = "A code works for ten minutes. People type it in the menu, under Join a board.";
 
+const ONLY_LOCAL: &str = "This link works on your own network. For people elsewhere, choose More.";
+
 const PEER_TO_PEER: &str = "Strokes travel encrypted from device to device. No server stores them.";
 
 const ON_SERVER: &str = "The server gets only an encrypted copy of the board. It can't read or change it.";
@@ -51,6 +53,13 @@ const TOO_FEW_HERE: &str = "Nobody new can join until more of the people who sto
 const BROWSER_BLOCKED: &str = "This browser can't connect to other people, so nobody can join here. Reload the page. \
     If that doesn't help, allow WebRTC in the browser's settings or extensions.";
 
+/// What this person has chosen in the open dialog.
+#[derive(Default)]
+pub struct Choices {
+    invites_to_watch: bool,
+    shows_more: bool,
+}
+
 pub fn show(
     mut contexts: EguiContexts,
     (rooms, audiences): (Query<&Room>, Query<&Audience>),
@@ -59,18 +68,22 @@ pub fn show(
     (mut name, waker, sharing): (Local<NameField>, Option<Res<AppWaker>>, Res<Sharing>),
     mut commands: MessageWriter<Command>,
     save_status: Query<&SaveStatus>,
-    mut saving: Local<SavingSwitch>,
+    (mut saving, mut choices): (Local<SavingSwitch>, Local<Choices>),
 ) -> Result {
     if *open != Open::Share {
         name.hide();
         saving.hide();
+        // These dialogs lead back here.
+        if !matches!(*open, Open::RenewLinks | Open::StopSaving) {
+            *choices = Choices::default();
+        }
         return Ok(());
     }
     let tokens = theme.tokens();
     let (room, audience) = (rooms.iter().next(), audiences.iter().next());
     let links = room.and_then(|room| Links::of(room.invitation()?, board::may_draw(room), &sharing));
     let save_status = save_status.iter().copied().find(|status| *status != SaveStatus::Unavailable);
-    let (mut renews, mut continues) = (false, false);
+    let mut next = None;
     let stays = widgets::dialog(contexts.ctx_mut()?, tokens, "Draw together", 430.0, |ui| {
         if let Some(audience) = audience.filter(|_| room.is_some_and(Room::is_watcher)) {
             ui.label("Anybody with this link can watch with you:");
@@ -81,80 +94,93 @@ pub fn show(
             ui.label("This server saves only the boards of people who have its token:");
             return saving.show_token_field(ui, tokens, room, waker.as_deref());
         }
-        match &links {
-            Some(links) => links.show(ui, tokens, &mut notice),
+        match links.as_ref().zip(room) {
+            Some((links, room)) => links.show(ui, tokens, room, &mut choices.invites_to_watch, &mut notice),
             None => drop(ui.label(RichText::new("The link appears once the board is open.").color(tokens.weak_text))),
         }
-        let editing = room.filter(|_| links.as_ref().is_some_and(|links| links.to_draw.is_some()));
-        editing.into_iter().for_each(|room| codes(ui, tokens, room, &mut notice));
-        match editing.map(board::may_manage) {
-            Some(true) => renews = widgets::quiet_button(ui, tokens, "Renew the links…").clicked(),
-            Some(false) => continues = widgets::quiet_button(ui, tokens, "Continue on a board of your own…").clicked(),
-            None => {}
+        ui.add_space(8.0);
+        room.into_iter().for_each(|room| problems(ui, tokens, room));
+        save_status.into_iter().for_each(|status| saving.show_problem(ui, tokens, status));
+        if majority_loss.is_long() {
+            fact(ui, tokens, Icon::Alert, TOO_FEW_HERE);
+            next = widgets::secondary_button(ui, tokens, "Continue without them…").clicked().then_some(Open::Continue);
         }
-        if widgets::quiet_button(ui, tokens, "Join another board with a link or a code…").clicked() {
-            commands.write(Command::Toggle(Open::Join));
+        if !choices.shows_more {
+            choices.shows_more = widgets::secondary_button(ui, tokens, "More").clicked();
+            return;
         }
-        ui.add_space(6.0);
-        room.zip(save_status).into_iter().for_each(|(room, status)| saving.show(ui, tokens, room, status, &mut notice));
+
+        ui.separator();
+        if room.zip(save_status).is_some_and(|(room, status)| SavingSwitch::show(ui, tokens, room, status, &mut notice))
+        {
+            next = Some(Open::StopSaving);
+        }
         room.into_iter().for_each(|room| online_switch(ui, tokens, room, &sharing, &mut notice));
         if let Some(room) = room.filter(|room| board::may_draw(room) && links.is_some()) {
             broadcast_switch(ui, tokens, (room, audience), &sharing, &mut notice);
         }
         ui.add_space(10.0);
         name.show(ui, tokens, &mut myself, waker.as_deref());
-        ui.add_space(12.0);
-        facts(ui, tokens, room, audience.is_some() || save_status.is_some_and(involves_server));
-        if majority_loss.is_long() {
-            fact(ui, tokens, Icon::Alert, TOO_FEW_HERE);
-            continues |= widgets::secondary_button(ui, tokens, "Continue without them…").clicked();
-        }
+        ui.add_space(10.0);
+        let editing = room.filter(|_| links.as_ref().is_some_and(|links| links.to_draw.is_some()));
+        next = next.or(other_dialogs(ui, tokens, editing));
+        ui.add_space(10.0);
+        facts(ui, tokens, audience.is_some() || save_status.is_some_and(involves_server));
     });
-    if continues {
-        commands.write(Command::Toggle(Open::Continue));
-    } else if renews {
-        commands.write(Command::Toggle(Open::RenewLinks));
-    } else if !stays {
-        commands.write(Command::Close);
-    }
+    commands.write_batch(next.map(Command::Toggle).or((!stays).then_some(Command::Close)));
     Ok(())
 }
 
-/// Shows the board's codes, or the buttons that make them.
-fn codes(ui: &mut Ui, tokens: &Tokens, room: &Room, notice: &mut Notice) {
-    let kinds = [(Permission::Editor, "Code to draw"), (Permission::Viewer, "Code to watch")];
-    ui.add_space(6.0);
-    ui.columns(kinds.len(), |columns| {
-        for (ui, (permission, label)) in columns.iter_mut().zip(kinds) {
-            if let Some(code) = room.code(permission) {
-                ui.small(label);
-                let shown = ui.label(RichText::new(code).size(19.0).color(tokens.accent));
-                super::controls::name(&shown.interact(Sense::click()), &format!("{label}: {code}"));
-            } else if widgets::secondary_button(ui, tokens, label).clicked()
-                && let Err(error) = room.open_code(permission)
-            {
-                notice.show(format!("That didn't work: {error}."));
-            }
+/// Returns the dialog whose button was clicked. `editing` is the room, if this person can invite others to draw.
+fn other_dialogs(ui: &mut Ui, tokens: &Tokens, editing: Option<&Room>) -> Option<Open> {
+    let for_editors = editing.map(|room| match board::may_manage(room) {
+        true => ("Renew the links…", Open::RenewLinks),
+        false => ("Continue on a board of your own…", Open::Continue),
+    });
+    let mut clicked = None;
+    ui.horizontal_wrapped(|ui| {
+        for (label, dialog) in for_editors.into_iter().chain([("Join another board…", Open::Join)]) {
+            clicked = clicked.or(widgets::secondary_button(ui, tokens, label).clicked().then_some(dialog));
         }
     });
-    if kinds.iter().any(|(permission, _)| room.code(*permission).is_some()) {
+    clicked
+}
+
+/// Shows the board's code for a permission, or the button that makes it.
+fn code(ui: &mut Ui, tokens: &Tokens, room: &Room, permission: Permission, notice: &mut Notice) {
+    let label = if permission.may_edit() { "Code to draw" } else { "Code to watch" };
+    ui.add_space(6.0);
+    if let Some(code) = room.code(permission) {
+        let shown = ui.label(RichText::new(code).size(19.0).color(tokens.accent));
+        super::controls::name(&shown.interact(Sense::click()), &format!("{label}: {code}"));
         ui.label(RichText::new(CODES).size(12.0).color(tokens.weak_text));
         ui.ctx().request_repaint_after_secs(1.0);
+    } else if widgets::secondary_button(ui, tokens, label).clicked()
+        && let Err(error) = room.open_code(permission)
+    {
+        notice.show(format!("That didn't work: {error}."));
     }
 }
 
-/// Says what servers see, and whether anybody can join.
-fn facts(ui: &mut Ui, tokens: &Tokens, room: Option<&Room>, is_on_server: bool) {
+/// Says who can't join.
+fn problems(ui: &mut Ui, tokens: &Tokens, room: &Room) {
+    match room.status().rendezvous {
+        RendezvousState::Lost(_) => fact(ui, tokens, Icon::Alert, SERVER_LOST),
+        RendezvousState::Full(_) => fact(ui, tokens, Icon::Alert, SERVER_FULL),
+        RendezvousState::Blocked(_) => fact(ui, tokens, Icon::Alert, BROWSER_BLOCKED),
+        _ if room.invitation().is_some_and(|it| it.is_local() && !it.is_online()) => {
+            fact(ui, tokens, Icon::Help, ONLY_LOCAL)
+        }
+        _ => {}
+    }
+}
+
+/// Says what servers see.
+fn facts(ui: &mut Ui, tokens: &Tokens, is_on_server: bool) {
     fact(ui, tokens, Icon::Check, "No server sees the key after the #.");
     fact(ui, tokens, Icon::Check, if is_on_server { ON_SERVER } else { PEER_TO_PEER });
     let details = ui.collapsing("Details", |ui| [SIGNALING, ONLINE].map(|text| fact(ui, tokens, Icon::Help, text)));
     super::controls::name(&details.header_response, "Details");
-    match room.map(|room| &room.status().rendezvous) {
-        Some(RendezvousState::Lost(_)) => fact(ui, tokens, Icon::Alert, SERVER_LOST),
-        Some(RendezvousState::Full(_)) => fact(ui, tokens, Icon::Alert, SERVER_FULL),
-        Some(RendezvousState::Blocked(_)) => fact(ui, tokens, Icon::Alert, BROWSER_BLOCKED),
-        _ => {}
-    }
 }
 
 fn broadcast_switch(
@@ -211,14 +237,23 @@ impl Links {
         Some(Self { to_draw, to_watch })
     }
 
-    fn show(&self, ui: &mut Ui, tokens: &Tokens, notice: &mut Notice) {
-        if let Some(link) = &self.to_draw {
-            ui.label("Anybody with this link can draw on the board:");
-            link_row(ui, tokens, link, notice);
-            ui.add_space(8.0);
-        }
-        ui.label("Anybody with this link can only watch:");
-        link_row(ui, tokens, &self.to_watch, notice);
+    fn show(&self, ui: &mut Ui, tokens: &Tokens, room: &Room, invites_to_watch: &mut bool, notice: &mut Notice) {
+        let Some(to_draw) = &self.to_draw else {
+            ui.label("Anybody with this link can watch:");
+            return link_row(ui, tokens, &self.to_watch, notice);
+        };
+        ui.label("Anybody with this link or a code:");
+        ui.horizontal(|ui| {
+            ui.spacing_mut().item_spacing.x = 12.0;
+            ui.spacing_mut().interact_size.y = widgets::button_px(ui.ctx());
+            for (watches, label) in [(false, "Can draw"), (true, "Can only watch")] {
+                super::controls::name(&ui.radio_value(invites_to_watch, watches, label), label);
+            }
+        });
+        let (link, permission) =
+            if *invites_to_watch { (&self.to_watch, Permission::Viewer) } else { (to_draw, Permission::Editor) };
+        link_row(ui, tokens, link, notice);
+        code(ui, tokens, room, permission, notice);
     }
 }
 

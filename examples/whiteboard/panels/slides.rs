@@ -4,6 +4,7 @@ use super::{
     controls,
     icons::{self, Icon},
     search::beside,
+    slide_thumbnails::SlideThumbnails,
     widgets::{self, ButtonState, Face},
 };
 use crate::{
@@ -15,18 +16,23 @@ use crate::{
         slides::{Slide, in_sight, slides},
     },
     tools::{SlideEdit, fit_page},
-    transfer::document_files::SourcePage,
+    transfer::document_files::{DocumentFiles, SourcePage},
 };
 use bevy::prelude::*;
 use bevy_egui::{
     EguiContexts,
-    egui::{FontId, Response, Sense, StrokeKind, Ui, text::LayoutJob, vec2},
+    egui::{self, FontId, Response, Sense, StrokeKind, Ui, text::LayoutJob, vec2},
 };
+use bevy_quorum::prelude::{AppWaker, Room};
 use std::collections::BTreeSet;
 
 /// The list takes this share of the window's height.
 const HEIGHT_SHARE: f32 = 0.55;
 const PHONE_HEIGHT_SHARE: f32 = 0.25;
+/// The space for a thumbnail, and its distance from the edges of its row.
+const THUMBNAIL_PX: egui::Vec2 = vec2(64.0, 56.0);
+const PADDING_PX: f32 = 4.0;
+const INDENT_PX: f32 = 10.0;
 
 /// A slide, or the heading of a document's pages.
 struct Row<'a> {
@@ -42,6 +48,10 @@ impl Row<'_> {
     fn ids(&self) -> BTreeSet<ElementId> {
         self.slides.iter().map(|slide| slide.frame).collect()
     }
+
+    fn height(&self, ui: &Ui) -> f32 {
+        if self.is_heading { widgets::button_px(ui.ctx()) } else { THUMBNAIL_PX.y + 2.0 * PADDING_PX }
+    }
 }
 
 pub fn show(
@@ -51,15 +61,20 @@ pub fn show(
     (mut open, mut view, mut selection): (ResMut<Open>, ResMut<View>, ResMut<Selection>),
     mut edits: MessageWriter<SlideEdit>,
     mut followed: Local<Option<ElementId>>,
+    mut thumbnails: Local<Option<SlideThumbnails>>,
+    (mut files, rooms, waker): (ResMut<DocumentFiles>, Query<&Room>, Option<Res<AppWaker>>),
 ) -> Result {
     if *open != Open::Slides {
         *followed = None;
+        *thumbnails = None;
         return Ok(());
     }
     let context = contexts.ctx_mut()?;
     let tokens = theme.tokens();
     let window = Vec2::new(context.content_rect().width(), context.content_rect().height());
     let slides = slides(&board, &shown);
+    let thumbnails = thumbnails.get_or_insert_default();
+    let elements: Vec<_> = shown.unsorted(&board).map(|(_, record)| record).collect();
     let rows = rows(&slides, &board, &shown, &sheets);
     // The buttons apply to the selected slides, or else to the one in sight.
     let mut chosen: Vec<_> = slides.iter().filter(|slide| selection.ids().contains(&slide.frame)).collect();
@@ -80,18 +95,26 @@ pub fn show(
             ui.small("Add a PDF document, or draw a frame (F).");
         }
         ui.spacing_mut().item_spacing.y = 0.0;
-        let row_px = widgets::button_px(ui.ctx());
         let height = window.y * if widgets::is_phone(ui.ctx()) { PHONE_HEIGHT_SHARE } else { HEIGHT_SHARE };
         let mut list = widgets::scroll_area(height);
         let first = chosen.first().map(|slide| slide.frame);
         if ui.is_enabled() && std::mem::replace(&mut *followed, first) != first {
             let index = rows.iter().position(|row| Some(row.slides[0].frame) == first).unwrap_or(0);
-            list = list.vertical_scroll_offset((index as f32 * row_px - height / 2.0).max(0.0));
+            let top: f32 = rows[..index].iter().map(|row| row.height(ui)).sum();
+            list = list.vertical_scroll_offset((top + THUMBNAIL_PX.y - height / 2.0).max(0.0));
         }
         let mut clicked = None;
-        list.show_rows(ui, row_px, rows.len(), |ui, range| {
-            for row in &rows[range] {
-                let response = show_row(ui, tokens, row, row.ids().is_subset(&chosen_ids));
+        list.show(ui, |ui| {
+            for row in &rows {
+                let (_, rect) = ui.allocate_space(vec2(ui.available_width(), row.height(ui)));
+                if !ui.is_rect_visible(rect) {
+                    continue;
+                }
+                let response = show_row(ui, tokens, row, rect, row.ids().is_subset(&chosen_ids));
+                if let Some(slide) = shown.get(&board, row.slides[0].frame).filter(|_| !row.is_heading) {
+                    let space = egui::Rect::from_min_size(rect.min + vec2(INDENT_PX, PADDING_PX), THUMBNAIL_PX);
+                    thumbnails.paint(ui, *theme, space, slide, &elements);
+                }
                 clicked = clicked.or(response.clicked().then_some(row));
                 if !row.is_heading && !toolbox.only_watches {
                     edits.write_batch(drag_and_drop(ui, tokens, &response, row.slides[0].frame));
@@ -104,6 +127,7 @@ pub fn show(
             selection.replace(row.ids());
         }
     });
+    rooms.iter().take(1).for_each(|room| thumbnails.update(context, &mut files, room, waker.as_deref()));
     if !stays {
         *open = Open::Nothing;
     }
@@ -132,11 +156,12 @@ fn buttons(ui: &mut Ui, tokens: &Tokens, slides: &[Slide], chosen: &[&Slide]) ->
     let only = chosen.first().filter(|_| chosen.len() == 1);
     let step =
         |by| Some(SlideEdit::Move { slide: only?.frame, to: slides.get(only?.index.checked_add_signed(by)?)?.frame });
+    let turn = (!chosen.is_empty()).then(|| SlideEdit::Turn(chosen.iter().map(|slide| slide.frame).collect()));
     let delete = (!chosen.is_empty()).then(|| SlideEdit::Delete(chosen.iter().map(|slide| slide.frame).collect()));
     let buttons = [
         (Icon::Up, "Move earlier", step(-1)),
         (Icon::Down, "Move later", step(1)),
-        (Icon::Redo, "Turn the page", only.map(|slide| SlideEdit::Turn(slide.frame))),
+        (Icon::Redo, if chosen.len() > 1 { "Turn the pages" } else { "Turn the page" }, turn),
         (Icon::Plus, "Insert an empty page", Some(SlideEdit::InsertAfter(chosen.last().map(|slide| slide.frame)))),
         (Icon::Bin, "Delete with the writing", delete),
     ];
@@ -149,22 +174,21 @@ fn buttons(ui: &mut Ui, tokens: &Tokens, slides: &[Slide], chosen: &[&Slide]) ->
     clicked
 }
 
-fn show_row(ui: &mut Ui, tokens: &Tokens, row: &Row, is_chosen: bool) -> Response {
+fn show_row(ui: &mut Ui, tokens: &Tokens, row: &Row, rect: egui::Rect, is_chosen: bool) -> Response {
     // A finger scrolls the list instead of dragging a row.
     let sense = if ui.input(|input| input.has_touch_screen()) { Sense::click() } else { Sense::click_and_drag() };
-    let (_, rect) = ui.allocate_space(vec2(ui.available_width(), widgets::button_px(ui.ctx())));
     let response = ui.interact(rect, ui.id().with((row.slides[0].frame, row.is_heading)), sense);
     if is_chosen || response.hovered() {
         ui.painter().rect_filled(rect, 7.0, if is_chosen { tokens.selected } else { tokens.hover });
     }
-    let indent = if row.is_heading { 10.0 } else { 26.0 };
+    let indent = if row.is_heading { INDENT_PX } else { 2.0 * INDENT_PX + THUMBNAIL_PX.x };
     let color = if row.is_heading { tokens.accent } else { tokens.text };
     let text = LayoutJob::simple_singleline(row.text.to_owned(), FontId::proportional(widgets::TEXT_PX), color);
-    let text = widgets::shortened(ui, text, rect.width() - indent - rect.height());
+    let text = widgets::shortened(ui, text, rect.width() - indent - widgets::BUTTON_PX);
     ui.painter().galley(rect.left_center() + vec2(indent, -text.size().y / 2.0), text, color);
     controls::name(&response, row.name);
     let Some(warning) = row.warning else { return response };
-    icons::paint(ui.painter(), rect.right_center() - vec2(rect.height() / 2.0, 0.0), Icon::Alert, tokens.warning);
+    icons::paint(ui.painter(), rect.right_center() - vec2(widgets::BUTTON_PX / 2.0, 0.0), Icon::Alert, tokens.warning);
     response.on_hover_text(warning)
 }
 

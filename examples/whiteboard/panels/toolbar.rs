@@ -22,7 +22,8 @@ pub const PANEL: &str = "toolbar";
 pub const WIDTH_PX: f32 = TOOLS.len() as f32 * (widgets::BUTTON_PX + GAP_PX) - GAP_PX + widgets::FRAME_WIDTH_PX;
 const GAP_PX: f32 = 4.0;
 /// Narrower windows offer these only in the menu.
-const FURTHER: [(Command, Icon); 3] = [
+const FURTHER: [(Command, Icon); 4] = [
+    (Command::Take(Tool::Highlighter), Icon::Highlighter),
     (Command::ChooseFile, Icon::Picture),
     (Command::Take(Tool::Frame), Icon::Frame),
     (Command::Toggle(Open::Library), Icon::Library),

@@ -244,9 +244,13 @@ pub fn quiet_button(ui: &mut Ui, tokens: &Tokens, label: &str) -> Response {
 }
 
 /// Lays out text in a single line. Text that is too long ends with "…".
-pub fn shortened(ui: &Ui, mut text: LayoutJob, width: f32) -> Arc<Galley> {
+pub fn shortened(ui: &Ui, text: LayoutJob, width: f32) -> Arc<Galley> {
+    shortened_in(ui.ctx(), text, width)
+}
+
+pub fn shortened_in(context: &Context, mut text: LayoutJob, width: f32) -> Arc<Galley> {
     text.wrap = TextWrapping::truncate_at_width(width);
-    ui.ctx().fonts_mut(|fonts| fonts.layout_job(text))
+    context.fonts_mut(|fonts| fonts.layout_job(text))
 }
 
 /// Returns black or white, whichever is easier to read on this background.

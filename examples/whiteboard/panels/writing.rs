@@ -29,6 +29,7 @@ pub fn show(mut contexts: EguiContexts, (paper, view): (Res<Paper>, Res<View>), 
     let Some(draft) = writer.writing.bypass_change_detection().0.as_mut() else { return Ok(()) };
     let context = contexts.ctx_mut()?;
     let Field { corner, width, align, is_opaque } = draft.field();
+    let paper = writer.shown.paper_at(&writer.board, corner, *paper);
     let corner = view.to_screen(corner);
     let font = FontId::new((draft.font_size * view.zoom).max(FONT_MIN_PX), family(Font::of(&draft.look)));
     let id = Id::new(("writing", draft.id.0));

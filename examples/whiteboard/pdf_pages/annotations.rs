@@ -7,8 +7,10 @@ use crate::{
     appearances,
     copier::{self, Copier, Names, name_in},
     fields::Field,
+    layers::Layers,
     links::Destinations,
-    output::NewPage,
+    messages::Hidden,
+    output::{NewPage, rectangle},
 };
 use hayro::{
     hayro_interpret::RectExt,
@@ -22,32 +24,33 @@ use lopdf::{Object, dictionary};
 
 /// The flags `Hidden` and `NoView`.
 const INVISIBLE: u32 = 1 << 1 | 1 << 5;
-/// What is kept of a comment. Other entries can lead to other pages or to attached files.
-const KEPT: [&str; 17] = [
-    "Type",
-    "Subtype",
-    "Rect",
-    "Contents",
-    "T",
-    "M",
-    "F",
-    "C",
-    "CA",
-    "Name",
-    "OC",
-    "QuadPoints",
-    "InkList",
-    "L",
-    "Vertices",
-    "BS",
-    "DA",
-];
+/// What is kept of a mark. Other entries can lead to other pages or to attached files.
+const KEPT: [&str; 14] =
+    ["Type", "Subtype", "Rect", "M", "F", "C", "CA", "Name", "QuadPoints", "InkList", "L", "Vertices", "BS", "DA"];
+/// The comment itself, and its author. For a form field, these are a description and its name.
+const COMMENT: [&str; 2] = ["Contents", "T"];
 
 pub fn visible<'a>(page: &Page<'a>) -> impl Iterator<Item = Dict<'a>> + use<'a> {
     let all: Vec<Dict> = page.raw().get::<Array>("Annots").unwrap_or_default().filter_iter().collect();
     all.into_iter().filter(|annotation| {
         annotation.get::<u32>("F").unwrap_or(0) & INVISIBLE == 0 && name_in(annotation, "Subtype") != "Popup"
     })
+}
+
+/// Returns the annotations that are on the page and in no hidden layer.
+pub fn shown<'a>(page: &Page<'a>, layers: &Layers) -> Vec<Dict<'a>> {
+    let crop_box = crate::shown_area(page);
+    let is_shown = |annotation: &Dict| {
+        let area =
+            if stored_appearance(annotation).is_some() { area(annotation) } else { appearances::extent(annotation) };
+        !crop_box.intersect(area).is_zero_area() && !layers.hides(annotation, "OC")
+    };
+    visible(page).filter(is_shown).collect()
+}
+
+pub fn has_comment(annotation: &Dict) -> bool {
+    annotation.get::<source::String>("Contents").is_some_and(|text| !text.as_bytes().is_empty())
+        && !matches!(&*name_in(annotation, "Subtype"), "Widget" | "FreeText" | "Link")
 }
 
 pub fn area(annotation: &Dict) -> Rect {
@@ -66,27 +69,42 @@ pub fn inherited_names(page: &Page) -> Names {
     forms.map(Source::Stream).flat_map(copier::inherited_names).collect()
 }
 
-/// `form` has the settings of the document's fields.
-pub fn copy<'a>(
-    original: &Page<'a>,
-    form: &Dict<'a>,
-    destinations: &Destinations<'a>,
-    page: &mut NewPage,
-    copier: &mut Copier<'a, '_>,
-) {
-    for annotation in visible(original) {
-        let kind = name_in(&annotation, "Subtype");
-        if kind == "Link" {
-            let link = destinations.copy_link(&annotation, copier);
+/// What the annotations of all of a document's pages refer to.
+pub struct Surroundings<'a> {
+    /// The settings of the document's fields.
+    pub form: Dict<'a>,
+    pub destinations: Destinations<'a>,
+    pub layers: Layers,
+}
+
+pub fn copy<'a>(original: &Page<'a>, around: &Surroundings<'a>, page: &mut NewPage, copier: &mut Copier<'a, '_>) {
+    for annotation in shown(original, &around.layers) {
+        if name_in(&annotation, "Subtype") == "Link" {
+            let link = around.destinations.copy_link(&annotation, copier);
             page.annotations.extend(link.map(|link| copier.output.add_object(link).into()));
             continue;
         }
-        let has_comment = annotation.get::<source::String>("Contents").is_some_and(|text| !text.as_bytes().is_empty());
-        let stays = has_comment && !matches!(&*kind, "Widget" | "FreeText") || annotation.contains_key("OC");
-        match appearance(&annotation, form, copier) {
-            Some((appearance, transform)) if !stays => page.stamp(appearance, transform),
+        let field = Field::new(&annotation, &around.form);
+        let stored = stored_appearance(&annotation).filter(|stored| !field.is_outdated(stored, original));
+        let appearance = match &stored {
+            Some(stored) => placed(stored, area(&annotation), copier),
+            None => {
+                page.report.values.extend(field.value_for_other_fonts(area(&annotation), original));
+                appearances::draw(&annotation, &field)
+                    .map(|form| (copier.output.add_object(form).into(), Affine::IDENTITY))
+            }
+        };
+        match appearance {
+            Some((appearance, transform)) if !has_comment(&annotation) => page.stamp(appearance, transform),
             appearance => {
                 let mut copy = copier.entries(&annotation, &KEPT);
+                if has_comment(&annotation) {
+                    copy.extend(&copier.entries(&annotation, &COMMENT));
+                    page.report.hidden.insert(Hidden::Comment);
+                }
+                if stored.is_none() {
+                    copy.set("Rect", rectangle(appearances::extent(&annotation)));
+                }
                 if let Some((appearance, _)) = appearance {
                     copy.set("AP", dictionary! { "N" => appearance });
                 }
@@ -96,20 +114,14 @@ pub fn copy<'a>(
     }
 }
 
-/// Returns a form that shows an annotation, and the transform that puts it in its place.
-fn appearance<'a>(annotation: &Dict<'a>, form: &Dict<'a>, copier: &mut Copier<'a, '_>) -> Option<(Object, Affine)> {
-    let field = Field::new(annotation, form);
-    let Some(stored) = stored_appearance(annotation).filter(|_| !field.has_outdated_appearance()) else {
-        let drawn = appearances::draw(annotation, &field)?;
-        return Some((copier.output.add_object(drawn).into(), Affine::IDENTITY));
-    };
+/// Returns the copy of a stored appearance, and the transform that puts it in an area.
+fn placed<'a>(stored: &Stream<'a>, to: Rect, copier: &mut Copier<'a, '_>) -> Option<(Object, Affine)> {
     let matrix = stored.dict().get("Matrix").map_or(Affine::IDENTITY, Affine::new);
     let from = matrix.transform_rect_bbox(stored.dict().get::<source::Rect>("BBox")?.to_kurbo());
-    let to = area(annotation);
     let transform = Affine::translate(to.origin().to_vec2())
         * Affine::scale_non_uniform(to.width() / from.width(), to.height() / from.height())
         * Affine::translate(-from.origin().to_vec2());
-    Some((copier.form(&stored), transform))
+    Some((copier.form(stored), transform))
 }
 
 fn stored_appearance<'a>(annotation: &Dict<'a>) -> Option<Stream<'a>> {

@@ -9,6 +9,10 @@ use lopdf::{Stream, dictionary};
 
 /// How far a curve may be from its exact shape, in points.
 const TOLERANCE: f64 = 0.05;
+/// The smallest side of a comment's icon, in points.
+const NOTE_SIDE_MIN: f64 = 18.0;
+/// The length of an arrowhead, as a multiple of the line's width.
+const BARB_LENGTH: f64 = 6.0;
 const YELLOW: &str = "1 1 0 rg";
 
 /// Returns a form in the page's coordinates, or `None` for an unknown kind of annotation.
@@ -33,7 +37,7 @@ pub fn draw(annotation: &Dict, field: &Field) -> Option<Stream> {
         "Polygon" => format!("{} {paint}", polyline(&points(annotation.get("Vertices")?))),
         "Square" => format!("{} {paint}", path(inside)),
         "Circle" => format!("{} {paint}", path(Ellipse::from_rect(inside))),
-        "Text" => format!("{marker} 0.3 G {}", note(inside)),
+        "Text" => format!("{marker} 0.3 G {}", note(extent(annotation).inset(-width / 2.0))),
         "FreeText" | "Widget" => field.draw(area, &mut resources),
         _ => return None,
     };
@@ -43,7 +47,22 @@ pub fn draw(annotation: &Dict, field: &Field) -> Option<Stream> {
     resources
         .set("ExtGState", dictionary! { "Mark" => dictionary! { "CA" => opacity, "ca" => opacity, "BM" => blending } });
     let colors = [line_color(annotation, "C"), fill_color(annotation, "IC")].map(Option::unwrap_or_default).join(" ");
-    Some(output::form(area, resources, format!("/Mark gs {width} w 1 J 1 j {colors}\n{shape}").into()))
+    Some(output::form(extent(annotation), resources, format!("/Mark gs {width} w 1 J 1 j {colors}\n{shape}").into()))
+}
+
+/// Returns the area that [`draw`] needs. Some programs write a wrong one, and readers draw the mark all the same.
+pub fn extent(annotation: &Dict) -> Rect {
+    let stated = annotations::area(annotation);
+    let lists = match &*name_in(annotation, "Subtype") {
+        "Text" => {
+            return stated.union(Rect::new(stated.x0, stated.y1 - NOTE_SIDE_MIN, stated.x0 + NOTE_SIDE_MIN, stated.y1));
+        }
+        "Ink" => annotation.get::<Array>("InkList").unwrap_or_default().iter().collect(),
+        _ => ["QuadPoints", "L", "Vertices"].iter().filter_map(|key| annotation.get::<Array>(key)).collect::<Vec<_>>(),
+    };
+    let around = lists.into_iter().flat_map(points).map(|point| Rect::from_points(point, point));
+    let reach = line_width(annotation) * if annotation.contains_key("LE") { BARB_LENGTH } else { 1.0 };
+    around.reduce(|all, one| all.union(one)).map_or(stated, |all| all.inflate(reach, reach))
 }
 
 /// Returns the instruction that chooses the colour in an entry, unless that is transparent.
@@ -93,7 +112,7 @@ fn line_with_ends(annotation: &Dict, points: &[Point], width: f64) -> Option<Str
     let kinds = annotation.get::<Array>("LE").unwrap_or_default();
     for (kind, (tip, from)) in kinds.iter::<Name>().zip([(first, second), (last, last_but_one)]) {
         if kind.as_str().ends_with("Arrow") {
-            let barb = |turn: f64| tip + Vec2::from_angle((from - tip).angle() + turn) * 6.0 * width;
+            let barb = |turn: f64| tip + Vec2::from_angle((from - tip).angle() + turn) * BARB_LENGTH * width;
             line += &polyline(&[barb(0.5), tip, barb(-0.5)]);
         }
     }

@@ -93,26 +93,22 @@ impl<'a, 'output> Copier<'a, 'output> {
         copy
     }
 
-    pub fn finish(mut self) -> Result<(), Refusal> {
+    /// Returns the copy of each object.
+    pub fn finish(mut self) -> Result<BTreeMap<ObjectIdentifier, ObjectId>, Refusal> {
         while let Some((original, id)) = self.waiting.pop() {
             let copy = self.source.get(original).map_or(Object::Null, |object| self.object(object));
             self.output.set_object(id, copy);
         }
-        self.problem.map_or(Ok(()), Err)
+        self.problem.map_or(Ok(self.copies), Err)
     }
 
     fn object(&mut self, object: Source<'a>) -> Object {
         match object {
-            Source::Null(_) => Object::Null,
-            Source::Boolean(value) => value.into(),
-            Source::Number(number) if number.as_f64().fract() == 0.0 => number.as_i64().into(),
-            Source::Number(number) => number.as_f64().into(),
-            Source::String(text) => Object::string_literal(text.as_bytes()),
-            Source::Name(name) => Object::Name(name.to_vec()),
             Source::Array(array) => Object::Array(array.raw_iter().map(|item| self.value(item)).collect()),
             Source::Dict(entries) if leads_to_other_pages(&entries) => Object::Null,
             Source::Dict(entries) => self.dictionary(&entries, || names_in_glyphs(&entries)).into(),
             Source::Stream(stream) => self.stream(&stream).into(),
+            other => plain_value(&other),
         }
     }
 
@@ -136,6 +132,18 @@ impl<'a, 'output> Copier<'a, 'output> {
             }
         }
         copy
+    }
+}
+
+/// Converts an object that contains no others.
+pub fn plain_value(object: &Source) -> Object {
+    match object {
+        Source::Boolean(value) => (*value).into(),
+        Source::Number(number) if number.as_f64().fract() == 0.0 => number.as_i64().into(),
+        Source::Number(number) => number.as_f64().into(),
+        Source::String(text) => Object::string_literal(text.as_bytes()),
+        Source::Name(name) => Object::Name(name.to_vec()),
+        _ => Object::Null,
     }
 }
 

@@ -2,16 +2,17 @@
 
 use crate::{
     annotations,
-    messages::{Answer, DARK_PAPER, Drawing, Gap},
+    messages::{Answer, Drawing, Gap},
+    notes,
     open::Refusal,
     text,
 };
 use bytes::Bytes;
 use hayro::{
     RenderCache, RenderSettings,
-    hayro_interpret::{InterpreterSettings, InterpreterWarning, TransformExt, font::FontData},
-    hayro_syntax::page::Page,
-    kurbo::Affine,
+    hayro_interpret::{InterpreterSettings, InterpreterWarning, RenderContent, TransformExt, font::FontData},
+    hayro_syntax::{Pdf, page::Page},
+    kurbo::{Affine, Rect},
     vello_cpu::{Pixmap, RasterizerSettings, RenderContext, Resources, TargetInit, color::palette::css::WHITE},
 };
 use std::{
@@ -26,8 +27,10 @@ use std::{
 /// A page that takes more space as PNG probably has photos.
 const PNG_BYTES_MAX: usize = 500_000;
 const JPEG_QUALITY: u8 = 80;
-/// How much lighter than its paper black print is in the dark theme.
-const DARK_CONTRAST: u16 = 200;
+/// Two pages are compared with this many pixels on their longer side.
+const COMPARED_SIDE_PX: f32 = 1_400.0;
+/// A smaller difference in a colour's channel can't be seen.
+const VISIBLE_DIFFERENCE: u8 = 3;
 
 struct Pixels(Pixmap);
 
@@ -37,7 +40,8 @@ impl AsRef<[u8]> for Pixels {
     }
 }
 
-pub fn draw(page: &Page, drawing: &Drawing) -> Result<Answer, Refusal> {
+pub fn draw(document: &Pdf, drawing: &Drawing) -> Result<Answer, Refusal> {
+    let page = crate::page(document, drawing.page)?;
     let lacks_fonts = Arc::new(AtomicBool::new(false));
     let (sender, warnings) = mpsc::channel();
     let fallback_font = drawing.fallback_font.clone().map(|font| Arc::new(font) as FontData);
@@ -50,7 +54,7 @@ pub fn draw(page: &Page, drawing: &Drawing) -> Result<Answer, Refusal> {
         warning_sink: Arc::new(move |warning| _ = sender.send(warning)),
         ..Default::default()
     };
-    let mut picture = render(page, drawing, &settings);
+    let picture = render(page, drawing, &settings);
 
     let mut gaps: BTreeSet<_> = warnings.try_iter().filter_map(gap_of).collect();
     gaps.extend(annotations::has_undrawable(page).then_some(Gap::Mark));
@@ -62,25 +66,57 @@ pub fn draw(page: &Page, drawing: &Drawing) -> Result<Answer, Refusal> {
         gaps.extend(reading.lacks_letters.then_some(Gap::Letters));
     }
 
-    if drawing.is_dark {
-        darken(&mut picture);
-    }
     let bytes = if drawing.is_packed {
         pack(&picture).ok_or(Refusal::damaged_page(drawing.page))?.into()
     } else {
         Bytes::from_owner(Pixels(picture))
     };
-    Ok(Answer::Picture { bytes, gaps })
+    Ok(Answer::Picture { bytes, gaps, notes: notes::read(document, page) })
 }
 
-fn render(page: &Page, drawing: &Drawing, settings: &InterpreterSettings) -> Pixmap {
+/// Where the contents of two pages of the same size look different.
+pub struct Difference {
+    pictures: [Pixmap; 2],
+    to_pixels: Affine,
+}
+
+impl Difference {
+    pub fn between(one: &Page, other: &Page) -> Self {
+        let (width, height) = one.render_dimensions();
+        let size = [width, height].map(|side| (side / width.max(height) * COMPARED_SIDE_PX).max(1.0) as u16);
+        let drawing = Drawing { page_size: size.map(u32::from), size, ..Drawing::default() };
+        let settings = InterpreterSettings { render_content: RenderContent::PAGE, ..Default::default() };
+        Self {
+            pictures: [one, other].map(|page| render(page, &drawing, &settings)),
+            to_pixels: to_pixels(one, &drawing),
+        }
+    }
+
+    /// Takes an area in the page's coordinates.
+    pub fn touches(&self, area: Rect) -> bool {
+        let [one, other] = &self.pictures;
+        let area = self.to_pixels.transform_rect_bbox(area).expand();
+        let width = usize::from(one.width());
+        let columns = (area.x0 as usize).min(width)..(area.x1 as usize).min(width);
+        (area.y0 as usize..(area.y1 as usize).min(one.height().into())).any(|row| {
+            let bytes = 4 * (row * width + columns.start)..4 * (row * width + columns.end);
+            let pairs = one.data_as_u8_slice()[bytes.clone()].iter().zip(&other.data_as_u8_slice()[bytes]);
+            pairs.into_iter().any(|(one, other)| one.abs_diff(*other) >= VISIBLE_DIFFERENCE)
+        })
+    }
+}
+
+fn to_pixels(page: &Page, drawing: &Drawing) -> Affine {
     let (page_width, page_height) = page.render_dimensions();
     let [left, top] = drawing.corner.map(f64::from);
     let [width, height] = drawing.page_size.map(f64::from);
-    let transform = Affine::translate((-left, -top))
+    Affine::translate((-left, -top))
         * Affine::scale_non_uniform(width / f64::from(page_width), height / f64::from(page_height))
-        * page.initial_transform(true).to_kurbo();
+        * page.initial_transform(true).to_kurbo()
+}
 
+fn render(page: &Page, drawing: &Drawing, settings: &InterpreterSettings) -> Pixmap {
+    let transform = to_pixels(page, drawing);
     let mut context = RenderContext::new(drawing.size[0], drawing.size[1]);
     hayro::render_into(page, &RenderCache::new(), settings, &RenderSettings::default(), &mut context, transform);
     context.flush();
@@ -96,18 +132,6 @@ fn gap_of(warning: InterpreterWarning) -> Option<Gap> {
         // An empty checkbox causes this too. `annotations` knows which ones matter.
         InterpreterWarning::UnresolvedAnnotationAppearance => None,
         _ => Some(Gap::Picture),
-    }
-}
-
-/// Inverts the lightness and keeps the hue, so that red print stays red.
-fn darken(picture: &mut Pixmap) {
-    for pixel in picture.data_mut() {
-        let brightest = u16::from(pixel.r.max(pixel.g).max(pixel.b));
-        let darkest = u16::from(pixel.r.min(pixel.g).min(pixel.b));
-        for channel in [&mut pixel.r, &mut pixel.g, &mut pixel.b] {
-            let inverted = u16::from(*channel) + 255 - brightest - darkest;
-            *channel = DARK_PAPER + (inverted * DARK_CONTRAST / 255) as u8;
-        }
     }
 }
 

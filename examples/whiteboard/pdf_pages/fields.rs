@@ -3,9 +3,15 @@
 use crate::{
     appearances::{fill_color, line_color, path, polyline, within},
     copier::name_in,
+    messages::FieldValue,
+    output::share_of_page,
+    text,
 };
 use hayro::{
-    hayro_syntax::object::{self as source, Array, Dict},
+    hayro_syntax::{
+        object::{self as source, Array, Dict, Stream},
+        page::Page,
+    },
     kurbo::Rect,
 };
 use lopdf::{Dictionary, Object, dictionary};
@@ -30,9 +36,23 @@ impl<'a> Field<'a> {
         Self(family.take(PARENTS_MAX).chain([form.clone()]).collect())
     }
 
-    /// Returns whether the program that has filled in the form asks readers to draw its texts again.
-    pub fn has_outdated_appearance(&self) -> bool {
-        self.owner("NeedAppearances").get("NeedAppearances") == Some(true) && self.value().is_some()
+    /// Returns whether the program that has filled in the form has left it to readers to draw the value.
+    pub fn is_outdated(&self, appearance: &Stream<'a>, page: &Page<'a>) -> bool {
+        self.owner("NeedAppearances").get("NeedAppearances") == Some(true)
+            && self.value().is_some_and(|value| !text::shows(page, appearance, &value))
+    }
+
+    /// Returns the text that [`Self::draw`] leaves out, because Helvetica lacks some of its letters.
+    pub fn value_for_other_fonts(&self, area: Rect, page: &Page) -> Option<FieldValue> {
+        let Text { text, wraps, size, color, alignment } = self.text_to_write().filter(|it| !is_western(&it.text))?;
+        Some(FieldValue {
+            text,
+            area: share_of_page(page, area.inflate(-PADDING, 0.0)),
+            size: size as f32 / page.render_dimensions().1,
+            color: color.map(|channel| (channel * 255.0) as u8),
+            alignment: alignment as f32,
+            wraps,
+        })
     }
 
     /// Returns the content, and adds its font to the resources.
@@ -44,14 +64,12 @@ impl<'a> Field<'a> {
         content.extend(fill_color(&look, "BG").map(|color| format!("{color} {outline} f\n")));
         content.extend(line_color(&look, "BC").map(|color| format!("{color} {outline} s\n")));
 
-        let flags: u32 = self.owner("Ff").get("Ff").unwrap_or(0);
-        if name_in(annotation, "Subtype") == "FreeText" {
-            content += &self.write(&self.text("Contents").unwrap_or_default(), area, true, resources);
-        } else if self.is_ticked() {
+        if self.is_ticked() {
             let tick = [within(area, 0.2, 0.5), within(area, 0.4, 0.25), within(area, 0.8, 0.8)];
             content += &format!("0 G 1.5 w {} S", polyline(&tick));
-        } else if let Some(value) = self.value().filter(|_| flags & PASSWORD == 0) {
-            content += &self.write(&value, area, flags & MULTILINE != 0, resources);
+        } else if let Some(text) = self.text_to_write().filter(|it| is_western(&it.text)) {
+            resources.set("Font", dictionary! { "Value" => helvetica() });
+            content += &text.write(area);
         }
         content
     }
@@ -79,7 +97,13 @@ impl<'a> Field<'a> {
         self.is_button() && !matches!(&*name_in(self.owner(key), key), "" | "Off")
     }
 
-    fn write(&self, text: &str, area: Rect, wraps: bool, resources: &mut Dictionary) -> String {
+    fn text_to_write(&self) -> Option<Text> {
+        let flags: u32 = self.owner("Ff").get("Ff").unwrap_or(0);
+        let (text, wraps) = match &*name_in(&self.0[0], "Subtype") {
+            "FreeText" => (self.text("Contents")?, true),
+            "Widget" if flags & PASSWORD == 0 => (self.value()?, flags & MULTILINE != 0),
+            _ => return None,
+        };
         // The field's default appearance is a piece of content, such as `/Helv 12 Tf 0 g`.
         let style = self.text("DA").unwrap_or_default();
         let words: Vec<_> = style.split_whitespace().collect();
@@ -87,9 +111,29 @@ impl<'a> Field<'a> {
             let end = words.iter().position(|word| *word == operator)?;
             words[end.checked_sub(count)?..end].iter().map(|word| word.parse().ok()).collect()
         };
-        let color = operands("rg", 3).unwrap_or(vec![0.0; 3]);
-        let wanted_size = operands("Tf", 1).map(|size| size[0]).filter(|size| size.is_normal()).unwrap_or(FONT_SIZE);
+        Some(Text {
+            text: text.replace("\r\n", "\n").replace('\r', "\n"),
+            wraps,
+            size: operands("Tf", 1).map(|size| size[0]).filter(|size| size.is_normal()).unwrap_or(FONT_SIZE),
+            color: operands("rg", 3).and_then(|color| color.try_into().ok()).unwrap_or_default(),
+            alignment: self.owner("Q").get::<f64>("Q").unwrap_or(0.0).clamp(0.0, 2.0) / 2.0,
+        })
+    }
+}
 
+struct Text {
+    text: String,
+    wraps: bool,
+    /// The font size, if the text fits.
+    size: f64,
+    color: [f64; 3],
+    /// From 0 for the left to 1 for the right.
+    alignment: f64,
+}
+
+impl Text {
+    fn write(&self, area: Rect) -> String {
+        let Self { ref text, wraps, size: wanted_size, color, alignment } = *self;
         let width = area.width() - 2.0 * PADDING;
         let lines_at = |size: f64| wrapped(text, if wraps { width / size } else { f64::INFINITY });
         let fits = |size: &f64| {
@@ -101,16 +145,10 @@ impl<'a> Field<'a> {
         let size = sizes.take_while(|size| *size > FONT_SIZE_MIN).find(fits).unwrap_or(FONT_SIZE_MIN);
 
         let lines = lines_at(size);
-        let is_western = lines.iter().flat_map(|line| line.chars()).all(|letter| windows_code(letter).is_some());
-        resources.set("Font", dictionary! { "Value" => if is_western { helvetica() } else { east_asian_font(text) } });
-        let alignment = self.owner("Q").get::<f64>("Q").unwrap_or(0.0) / 2.0;
         let mut baseline = if wraps || lines.len() > 1 { area.y1 - size } else { area.center().y - 0.3 * size };
         let mut content = format!("BT /Value {size} Tf {} {} {} rg\n", color[0], color[1], color[2]);
         for line in lines {
-            let codes: String = match is_western {
-                true => line.chars().filter_map(windows_code).map(|code| format!("{code:02x}")).collect(),
-                false => line.encode_utf16().map(|code| format!("{code:04x}")).collect(),
-            };
+            let codes: String = line.chars().filter_map(windows_code).map(|code| format!("{code:02x}")).collect();
             let left = area.x0 + PADDING + alignment * (width - measure(&line) * size);
             content += &format!("1 0 0 1 {left:.3} {baseline:.3} Tm <{codes}> Tj\n");
             baseline -= LINE_HEIGHT * size;
@@ -119,7 +157,7 @@ impl<'a> Field<'a> {
     }
 }
 
-fn decoded(text: source::String) -> Option<String> {
+pub fn decoded(text: source::String) -> Option<String> {
     match text.as_bytes() {
         // The decoder would drop line breaks.
         plain if plain.is_ascii() => String::from_utf8(plain.to_vec()).ok(),
@@ -132,18 +170,17 @@ fn measure(text: &str) -> f64 {
     let width = |letter: char| match letter {
         ' ' | '.' | ',' | 'f' | 'i' | 'j' | 'l' | 'r' | 't' | 'I' => 0.3,
         'A'..='Z' | 'm' | 'w' => 0.76,
-        '\0'..='ÿ' => 0.56,
-        _ => 1.0,
+        '—' | '…' | '‰' | 'Œ' | 'œ' | '™' => 1.0,
+        _ => 0.56,
     };
     text.chars().map(width).sum()
 }
 
 fn wrapped(text: &str, width_max: f64) -> Vec<String> {
     let mut lines = Vec::new();
-    for paragraph in text.replace("\r\n", "\n").split(['\r', '\n']) {
+    for paragraph in text.split('\n') {
         let mut line = String::new();
-        // East Asian text can break after any letter.
-        for word in paragraph.split_inclusive(|letter| letter == ' ' || letter >= '\u{3000}') {
+        for word in paragraph.split_inclusive(' ') {
             if !line.is_empty() && measure(&line) + measure(word) > width_max {
                 lines.push(std::mem::take(&mut line));
             }
@@ -154,31 +191,14 @@ fn wrapped(text: &str, width_max: f64) -> Vec<String> {
     lines
 }
 
+fn is_western(text: &str) -> bool {
+    text.chars().all(|letter| windows_code(letter).is_some())
+}
+
 fn windows_code(letter: char) -> Option<u8> {
     u8::try_from(letter).ok().or_else(|| Some(128 + WINDOWS_LETTERS.chars().position(|known| known == letter)? as u8))
 }
 
 fn helvetica() -> Dictionary {
     dictionary! { "Type" => "Font", "Subtype" => "Type1", "BaseFont" => "Helvetica", "Encoding" => "WinAnsiEncoding" }
-}
-
-/// Names a font that readers supply themselves. These also have Greek and Cyrillic letters.
-fn east_asian_font(text: &str) -> Dictionary {
-    let [name, encoding, ordering] = match text.contains(|letter| matches!(letter, '가'..='힣')) {
-        true => ["HYGoThic-Medium", "UniKS-UTF16-H", "Korea1"],
-        false => ["STSong-Light", "UniGB-UTF16-H", "GB1"],
-    };
-    let collection = dictionary! {
-        "Registry" => Object::string_literal("Adobe"), "Ordering" => Object::string_literal(ordering), "Supplement" => 2,
-    };
-    let glyphs = dictionary! {
-        "Type" => "Font", "Subtype" => "CIDFontType0", "BaseFont" => name, "CIDSystemInfo" => collection,
-        "FontDescriptor" => dictionary! { "Type" => "FontDescriptor", "FontName" => name, "Flags" => 4 },
-        // The first glyphs are those of ASCII.
-        "W" => [1, 95, 500].map(Object::from).to_vec(),
-    };
-    dictionary! {
-        "Type" => "Font", "Subtype" => "Type0", "BaseFont" => name, "Encoding" => encoding,
-        "DescendantFonts" => vec![glyphs.into()],
-    }
 }

@@ -8,15 +8,24 @@ mod appearances;
 mod copier;
 mod draw;
 mod fields;
+mod labels;
+mod layers;
 mod links;
 #[allow(missing_docs, reason = "the whiteboard is the only user")]
 pub mod messages;
+mod notes;
 mod open;
+mod outline;
 mod output;
+mod reading_order;
 mod text;
+mod trim;
 
-use hayro::hayro_syntax::{Pdf, page::Page};
-use messages::{Answer, Request};
+use hayro::{
+    hayro_syntax::{Pdf, page::Page},
+    kurbo::Rect,
+};
+use messages::{Answer, PageText, Request};
 use open::Refusal;
 
 /// Answers requests, and keeps one document open between them.
@@ -28,22 +37,32 @@ pub struct Reader {
 impl Reader {
     /// Carries out a request, or says why it can't.
     pub fn answer(&mut self, request: Request) -> Answer {
-        self.try_answer(request).unwrap_or_else(|reason| Answer::Refused(reason.to_string()))
+        match self.try_answer(request) {
+            Ok(answer) => answer,
+            Err(Refusal::NeedsPassword) => Answer::NeedsPassword,
+            Err(reason) => Answer::Refused(reason.to_string()),
+        }
     }
 
     fn try_answer(&mut self, request: Request) -> Result<Answer, Refusal> {
         match request {
-            Request::Open(file) => {
+            Request::Open { file, password } => {
                 self.document = None;
-                let document = self.document.insert(open::open(file)?);
-                Ok(Answer::Sizes(document.pages().iter().map(open::size_in_points).collect()))
+                let document = self.document.insert(open::open(file, &password)?);
+                let sizes = document.pages().iter().map(open::size_in_points).collect();
+                Ok(Answer::Opened { sizes, labels: labels::read(document) })
             }
-            Request::Extract(pages) => output::extract(self.document()?, &pages).map(Answer::File),
-            Request::Draw(drawing) => draw::draw(page(self.document()?, drawing.page)?, &drawing),
-            Request::Read(index) => Ok(Answer::Text(text::read(page(self.document()?, index)?).text)),
+            Request::Extract(pages) => output::extract(self.document()?, &pages).map(Answer::Written),
+            Request::Draw(drawing) => draw::draw(self.document()?, &drawing),
+            Request::Read(index) => {
+                let document = self.document()?;
+                let page = page(document, index)?;
+                Ok(Answer::Text(PageText { lines: text::read(page).lines, notes: notes::read(document, page) }))
+            }
             Request::Underlay { documents, originals } => {
-                let documents = documents.into_iter().map(open::open).collect::<Result<Vec<_>, _>>()?;
-                output::underlay(self.document()?, &documents, &originals).map(Answer::File)
+                let documents =
+                    documents.into_iter().map(|file| open::open(file, "")).collect::<Result<Vec<_>, _>>()?;
+                output::underlay(self.document()?, &documents, &originals).map(Answer::Written)
             }
         }
     }
@@ -51,6 +70,13 @@ impl Reader {
     fn document(&self) -> Result<&Pdf, Refusal> {
         self.document.as_ref().ok_or(Refusal::Damaged)
     }
+}
+
+/// Returns the part of a page that is shown. A page whose boxes are empty has the size of A4.
+fn shown_area(page: &Page) -> Rect {
+    let crop_box = page.intersected_crop_box();
+    let (width, height) = page.base_dimensions();
+    Rect::from_origin_size((crop_box.x0, crop_box.y0), (f64::from(width), f64::from(height)))
 }
 
 fn page(document: &Pdf, index: u16) -> Result<&Page<'_>, Refusal> {

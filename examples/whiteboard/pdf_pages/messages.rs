@@ -9,28 +9,30 @@ use std::{collections::BTreeSet, time::Duration};
 /// The maximum size of an encoded request or answer.
 pub const MESSAGE_BYTES_MAX: usize = 512 << 20;
 
-/// The grey level of white paper in the dark theme.
-pub const DARK_PAPER: u8 = 36;
-
 /// Pages are counted from zero, in the document that was opened last.
 #[derive(Serialize, Deserialize)]
 pub enum Request {
-    /// Opens a document. The answer is [`Answer::Sizes`].
-    Open(Bytes),
-    /// Makes a document with only these pages. The answer is [`Answer::File`].
+    /// Opens a document. The answer is [`Answer::Opened`] or [`Answer::NeedsPassword`].
+    Open { file: Bytes, password: String },
+    /// Makes a document with only what these pages show, and without a password. The answer is [`Answer::Written`].
     Extract(Vec<u16>),
     /// The answer is [`Answer::Picture`] or [`Answer::NeedsFont`].
     Draw(Drawing),
-    /// Reads a page's text. The answer is [`Answer::Text`].
+    /// Reads a page's text, comments and links. The answer is [`Answer::Text`].
     Read(u16),
-    /// Puts original pages beneath those of the open document. The answer is [`Answer::File`].
+    /// Puts original pages beneath those of the open document. The answer is [`Answer::Written`].
     Underlay { documents: Vec<Bytes>, originals: Vec<Option<Original>> },
 }
 
 impl Request {
     /// Returns after how much time the reader is stopped. Other pages wait while one is drawn.
     pub fn time_max(&self) -> Duration {
-        Duration::from_secs(if matches!(self, Self::Draw(_) | Self::Read(_)) { 30 } else { 120 })
+        Duration::from_secs(match self {
+            Self::Draw(_) | Self::Read(_) => 30,
+            Self::Open { .. } => 120,
+            Self::Extract(pages) => 120 + pages.len() as u64,
+            Self::Underlay { originals, .. } => 120 + originals.len() as u64,
+        })
     }
 }
 
@@ -41,8 +43,6 @@ pub struct Drawing {
     pub page_size: [u32; 2],
     pub corner: [u32; 2],
     pub size: [u16; 2],
-    /// Makes the paper dark and the print light.
-    pub is_dark: bool,
     /// Asks for a PNG or JPEG file instead of four bytes for each pixel.
     pub is_packed: bool,
     /// A TrueType font with the letters that [`Answer::NeedsFont`] has named.
@@ -60,17 +60,65 @@ pub struct Original {
 
 #[derive(Serialize, Deserialize)]
 pub enum Answer {
-    /// The width and height of each page, in points.
-    Sizes(Vec<[f32; 2]>),
-    File(Bytes),
+    Opened {
+        /// The width and height of each page, in points.
+        sizes: Vec<[f32; 2]>,
+        /// The number that is printed on each page. Empty if the document doesn't say.
+        labels: Vec<String>,
+    },
+    /// The password is missing or wrong.
+    NeedsPassword,
+    Written(Written),
     Picture {
         bytes: Bytes,
         gaps: BTreeSet<Gap>,
+        /// Those of the whole page.
+        notes: Vec<Note>,
     },
     /// The page has these letters in East Asian fonts that the document doesn't contain.
     NeedsFont(BTreeSet<char>),
     Text(PageText),
     Refused(String),
+}
+
+/// A new document.
+#[derive(Serialize, Deserialize)]
+pub struct Written {
+    pub file: Bytes,
+    pub pages: Vec<WrittenPage>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+pub struct WrittenPage {
+    pub hidden: BTreeSet<Hidden>,
+    /// The page lacks these, because the reader has no fonts for them.
+    pub values: Vec<FieldValue>,
+}
+
+/// Something that a page has, although a look at it doesn't show that.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Hidden {
+    /// A part of a picture is cut off.
+    CutPicture,
+    /// A white or black rectangle lies on a scan.
+    CoveredPicture,
+    /// Text is covered in the renderer's drawing, but other readers may show it.
+    CoveredText,
+    Comment,
+}
+
+/// The text in a form field.
+#[derive(Serialize, Deserialize)]
+pub struct FieldValue {
+    pub text: String,
+    /// Left, top, right and bottom, as shares of the page's sides.
+    pub area: [f32; 4],
+    /// The font size, as a share of the page's height. A text that doesn't fit has to be smaller.
+    pub size: f32,
+    pub color: [u8; 3],
+    /// From 0 for the left to 1 for the right.
+    pub alignment: f32,
+    pub wraps: bool,
 }
 
 /// Something on a page that can't be drawn.
@@ -84,6 +132,23 @@ pub enum Gap {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct PageText {
     pub lines: Vec<TextLine>,
+    pub notes: Vec<Note>,
+}
+
+/// A comment or a link.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Note {
+    pub kind: NoteKind,
+    /// Left, top, right and bottom, as shares of the page's sides.
+    pub area: [f32; 4],
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum NoteKind {
+    Comment(String),
+    Address(String),
+    /// Leads to this page of the same document.
+    Page(u16),
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use hayro::hayro_syntax::{
-    LoadPdfError, Pdf,
+    DecryptionError, LoadPdfError, Pdf,
     object::{Name, Stream},
     page::Page,
 };
@@ -22,8 +22,10 @@ pub enum Refusal {
     Damaged,
     #[error("page {0} of the PDF document is damaged")]
     DamagedPage(usize),
-    #[error("the PDF document is encrypted; print it to a new PDF file without a password")]
+    #[error("the PDF document is encrypted in an unknown way; print it to a new PDF file without a password")]
     Encrypted,
+    #[error("the PDF document needs a password")]
+    NeedsPassword,
     #[error("the PDF document has {0} pages, but the limit is {PAGES_MAX}; print the ones you need to a new PDF file")]
     TooLong(usize),
     #[error("a part of the PDF document unpacks to more than {} MB, which is the limit", STREAM_BYTES_MAX >> 20)]
@@ -36,11 +38,12 @@ impl Refusal {
     }
 }
 
-pub fn open(file: Bytes) -> Result<Pdf, Refusal> {
+pub fn open(file: Bytes, password: &str) -> Result<Pdf, Refusal> {
     // The parser would show the missing pages of an interrupted download as blank ones.
     let tail = file.windows(5).rev().skip_while(|bytes| bytes[4] <= b' ');
     tail.take(TRAILING_BYTES_MAX).find(|bytes| *bytes == b"%%EOF").ok_or(Refusal::Incomplete)?;
-    let document = Pdf::new(Vec::from(file)).map_err(|error| match error {
+    let document = Pdf::new_with_password(Vec::from(file), password).map_err(|error| match error {
+        LoadPdfError::Decryption(DecryptionError::PasswordProtected) => Refusal::NeedsPassword,
         LoadPdfError::Decryption(_) => Refusal::Encrypted,
         LoadPdfError::Invalid => Refusal::Damaged,
     })?;

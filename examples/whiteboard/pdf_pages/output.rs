@@ -1,11 +1,14 @@
 //! Writes a new document from the pages of others.
 
 use crate::{
-    annotations,
-    copier::{Copier, name_in, names_in},
+    annotations::{self, Surroundings},
+    copier::{Copier, names_in},
+    layers::Layers,
     links::Destinations,
-    messages::Original,
+    messages::{Original, Written, WrittenPage},
     open::{self, Refusal},
+    outline,
+    trim::{Trimmed, Trimmer},
 };
 use bytes::Bytes;
 use hayro::{
@@ -19,22 +22,37 @@ use hayro::{
 };
 use lopdf::{Dictionary, Document, Object, ObjectId, Stream, dictionary};
 
-/// Returns a document with these pages, and nothing of the others.
-pub fn extract(document: &Pdf, pages: &[u16]) -> Result<Bytes, Refusal> {
+/// Returns a document with what these pages show, and nothing else.
+pub fn extract(document: &Pdf, pages: &[u16]) -> Result<Written, Refusal> {
+    // The first copy makes marks and form fields a part of the content, so that the second can trim them and what they cover.
+    let mut whole = Output::new(pages.len());
+    whole.copy_pages(document, &Vec::from_iter(pages.iter().copied().enumerate()), Content::Whole)?;
+    let whole = whole.finish()?;
     let mut output = Output::new(pages.len());
-    let wanted: Vec<_> = pages.iter().copied().enumerate().collect();
-    output.copy_pages(document, &wanted)?;
+    let all: Vec<(usize, u16)> = (0..pages.len()).zip(0..).collect();
+    output.copy_pages(&open::open(whole.file, "")?, &all, Content::Trimmed)?;
+    output.pages.iter_mut().zip(whole.pages).for_each(|(page, first)| page.report.values = first.values);
     output.finish()
 }
 
+/// Returns a document with one page, which has this content and no annotations.
+pub fn single_page<'a>(original: &Page<'a>, content: Trimmed<'a>) -> Result<Bytes, Refusal> {
+    let mut output = Output::new(1);
+    let mut copier = Copier::new(original.xref(), &mut output.document);
+    output.pages[0].copy_content(original, Some(content), &mut copier);
+    copier.finish()?;
+    Ok(output.finish()?.file)
+}
+
 /// Returns the pages of `writing`, each on top of its original if it has one.
-pub fn underlay(writing: &Pdf, documents: &[Pdf], originals: &[Option<Original>]) -> Result<Bytes, Refusal> {
+pub fn underlay(writing: &Pdf, documents: &[Pdf], originals: &[Option<Original>]) -> Result<Written, Refusal> {
     let mut output = Output::new(originals.len());
     for (index, document) in documents.iter().enumerate() {
         let wanted = originals.iter().enumerate().filter_map(|(place, original)| {
             original.filter(|original| original.document == index).map(|original| (place, original.page))
         });
-        output.copy_pages(document, &wanted.collect::<Vec<_>>())?;
+        // Earlier versions of the whiteboard have stored pages without trimming them.
+        output.copy_pages(document, &wanted.collect::<Vec<_>>(), Content::Trimmed)?;
     }
     let mut copier = Copier::new(writing.xref(), &mut output.document);
     for ((page, layer), original) in output.pages.iter_mut().zip(writing.pages().iter()).zip(originals) {
@@ -48,71 +66,79 @@ pub fn underlay(writing: &Pdf, documents: &[Pdf], originals: &[Option<Original>]
     output.finish()
 }
 
+#[derive(Clone, Copy, PartialEq)]
+enum Content {
+    Whole,
+    Trimmed,
+}
+
 struct Output {
     document: Document,
     pages: Vec<NewPage>,
-    /// The optional content groups, and those of them that are switched off.
+    /// The layers that the pages use, and those of them that are switched off.
     layers: Vec<Object>,
     hidden_layers: Vec<Object>,
+    outline: Vec<outline::Entry>,
 }
 
 impl Output {
     fn new(pages: usize) -> Self {
         let mut document = Document::with_version("1.7");
         let pages = (0..pages).map(|_| NewPage { id: document.new_object_id(), ..NewPage::default() }).collect();
-        Self { document, pages, layers: Vec::new(), hidden_layers: Vec::new() }
+        Self { document, pages, layers: Vec::new(), hidden_layers: Vec::new(), outline: Vec::new() }
     }
 
     /// `wanted` has places in the output, each with the index of its page in the source.
-    fn copy_pages(&mut self, source: &Pdf, wanted: &[(usize, u16)]) -> Result<(), Refusal> {
+    fn copy_pages(&mut self, source: &Pdf, wanted: &[(usize, u16)], content: Content) -> Result<(), Refusal> {
         let catalog: Dict = source.xref().get(source.xref().root_id()).unwrap_or_default();
-        let form: Dict = catalog.get("AcroForm").unwrap_or_default();
         let copies = wanted.iter().filter_map(|&(place, index)| {
             Some((crate::page(source, index).ok()?.raw().obj_id()?, self.pages[place].id))
         });
-        let destinations = Destinations::new(&catalog, copies.collect());
+        let around = Surroundings {
+            form: catalog.get("AcroForm").unwrap_or_default(),
+            destinations: Destinations::new(&catalog, copies.collect()),
+            layers: Layers::of(source.xref()),
+        };
+        let trimmer = Trimmer::new(&around.layers);
         let mut copier = Copier::new(source.xref(), &mut self.document);
         for &(place, index) in wanted {
             let original = crate::page(source, index)?;
+            verify_content(original, index)?;
+            let (trimmed, hidden) =
+                if content == Content::Trimmed { trimmer.trim(original)? } else { Default::default() };
             let page = &mut self.pages[place];
-            page.copy_content(original, index, &mut copier)?;
-            annotations::copy(original, &form, &destinations, page, &mut copier);
+            page.report.hidden = hidden;
+            page.copy_content(original, trimmed, &mut copier);
+            annotations::copy(original, &around, page, &mut copier);
         }
+        self.outline.extend(outline::copy(&catalog, &around.destinations, &mut copier));
 
-        let layers: Dict = catalog.get("OCProperties").unwrap_or_default();
-        let settings: Dict = layers.get("D").unwrap_or_default();
-        let mut list = |owner: &Dict, key: &str| -> Vec<Object> {
-            let references = owner.get::<Array>(key).into_iter().flat_map(|list| list.raw_iter());
-            references.filter_map(|layer| Some(copier.reference(layer.as_obj_ref()?.into()))).collect()
-        };
-        let all = list(&layers, "OCGs");
-        if name_in(&settings, "BaseState") == "OFF" {
-            let shown = list(&settings, "ON");
-            self.hidden_layers.extend(all.iter().filter(|layer| !shown.contains(layer)).cloned());
-        }
-        self.hidden_layers.extend(list(&settings, "OFF"));
-        self.layers.extend(all);
-        copier.finish()
+        let copies = copier.finish()?;
+        let copy_of = |layer| Some(Object::Reference(*copies.get(layer)?));
+        self.layers.extend(around.layers.all.iter().filter_map(copy_of));
+        self.hidden_layers.extend(around.layers.hidden.iter().filter_map(copy_of));
+        Ok(())
     }
 
-    fn finish(mut self) -> Result<Bytes, Refusal> {
+    fn finish(mut self) -> Result<Written, Refusal> {
         let kids: Vec<Object> = self.pages.iter().map(|page| page.id.into()).collect();
         let tree =
             self.document.add_object(dictionary! { "Type" => "Pages", "Count" => kids.len() as i64, "Kids" => kids });
-        for page in self.pages {
-            page.write(tree, &mut self.document);
-        }
+        let pages = self.pages.into_iter().map(|page| page.write(tree, &mut self.document)).collect();
         let mut catalog = dictionary! { "Type" => "Catalog", "Pages" => tree };
         if !self.layers.is_empty() {
             let settings = dictionary! { "OFF" => self.hidden_layers, "Order" => self.layers.clone() };
             catalog.set("OCProperties", dictionary! { "OCGs" => self.layers, "D" => settings });
+        }
+        if !self.outline.is_empty() {
+            catalog.set("Outlines", outline::write(self.outline, &mut self.document));
         }
         let catalog = self.document.add_object(catalog);
         self.document.trailer.set("Root", catalog);
         self.document.compress();
         let mut file = Vec::new();
         self.document.save_modern(&mut file).map_err(|_| Refusal::Damaged)?;
-        Ok(file.into())
+        Ok(Written { file: file.into(), pages })
     }
 }
 
@@ -123,7 +149,7 @@ pub struct NewPage {
     quarter_turns: u16,
     /// Maps the unit square to the page as it was shown.
     from_unit_square: Affine,
-    /// The original's streams, which are copied without being unpacked.
+    /// Unless the page was trimmed, these are the original's streams, which are copied without being unpacked.
     contents: Vec<Object>,
     /// How many graphics states the original saves and doesn't restore.
     open_states: usize,
@@ -131,6 +157,7 @@ pub struct NewPage {
     /// The forms that are drawn on top, each with its transform.
     stamps: Vec<(Object, Affine)>,
     pub annotations: Vec<Object>,
+    pub report: WrittenPage,
 }
 
 impl NewPage {
@@ -155,23 +182,7 @@ impl NewPage {
         self.from_unit_square = from_unit_square(original);
     }
 
-    fn copy_content<'a>(
-        &mut self,
-        original: &Page<'a>,
-        index: u16,
-        copier: &mut Copier<'a, '_>,
-    ) -> Result<(), Refusal> {
-        let entries = original.raw();
-        let list = entries.get::<Array>("Contents");
-        let single = entries.get::<source::Stream>("Contents");
-        for stream in single.into_iter().chain(list.iter().flat_map(Array::filter_iter)) {
-            // This limits the size before the parser unpacks the stream.
-            open::verify(&stream)?;
-            self.contents.push(copier.reference(stream.obj_id()));
-        }
-        if entries.contains_key("Contents") && original.page_stream().is_none() {
-            return Err(Refusal::damaged_page(index));
-        }
+    fn copy_content<'a>(&mut self, original: &Page<'a>, trimmed: Option<Trimmed<'a>>, copier: &mut Copier<'a, '_>) {
         let mut instructions = original.operations();
         while let Some(instruction) = instructions.next() {
             match &**instruction.operator {
@@ -180,12 +191,17 @@ impl NewPage {
                 _ => {}
             }
         }
-        let mut names = names_in(original.page_stream().unwrap_or_default());
-        names.extend(annotations::inherited_names(original));
-        self.resources = copier.resources(original.resources(), names);
-        self.entries = copier.entries(entries, &["Group", "UserUnit", "BleedBox", "TrimBox", "ArtBox"]);
+        let of_annotations = annotations::inherited_names(original);
+        if let Some(trimmed) = trimmed {
+            self.resources = trimmed.copy_resources(of_annotations, copier);
+            self.contents = vec![copier.output.add_object(Stream::new(Dictionary::new(), trimmed.content)).into()];
+        } else {
+            self.contents = content_streams(original).iter().map(|stream| copier.reference(stream.obj_id())).collect();
+            let names = &names_in(original.page_stream().unwrap_or_default()) | &of_annotations;
+            self.resources = copier.resources(original.resources(), names);
+        }
+        self.entries = copier.entries(original.raw(), &["Group", "UserUnit", "BleedBox", "TrimBox", "ArtBox"]);
         self.take_size_of(original);
-        Ok(())
     }
 
     /// Stretches a page of the whiteboard's over this one, with its links.
@@ -205,7 +221,7 @@ impl NewPage {
         }
     }
 
-    fn write(mut self, parent: ObjectId, document: &mut Document) {
+    fn write(mut self, parent: ObjectId, document: &mut Document) -> WrittenPage {
         if !self.stamps.is_empty() {
             let mut forms = self.resources.get(b"XObject").and_then(Object::as_dict).cloned().unwrap_or_default();
             let mut on_top = "\nQ".repeat(self.open_states + 1);
@@ -232,7 +248,28 @@ impl NewPage {
             }
         }
         document.set_object(self.id, entries);
+        self.report
     }
+}
+
+fn content_streams<'a>(page: &Page<'a>) -> Vec<source::Stream<'a>> {
+    let list = page.raw().get::<Array>("Contents");
+    page.raw().get("Contents").into_iter().chain(list.iter().flat_map(Array::filter_iter)).collect()
+}
+
+fn verify_content(page: &Page, index: u16) -> Result<(), Refusal> {
+    // This limits the size before the parser unpacks a stream.
+    content_streams(page).iter().try_for_each(open::verify)?;
+    if page.raw().contains_key("Contents") && page.page_stream().is_none() {
+        return Err(Refusal::damaged_page(index));
+    }
+    Ok(())
+}
+
+/// Returns the left, top, right and bottom of an area, as shares of the sides of the page as it is shown.
+pub fn share_of_page(page: &Page, area: Rect) -> [f32; 4] {
+    let Rect { x0, y0, x1, y1 } = from_unit_square(page).inverse().transform_rect_bbox(area);
+    [x0, y0, x1, y1].map(|share| share.clamp(0.0, 1.0) as f32)
 }
 
 fn from_unit_square(page: &Page) -> Affine {
@@ -246,6 +283,6 @@ pub fn form(bounds: Rect, resources: Dictionary, content: Vec<u8>) -> Stream {
     Stream::new(entries, content)
 }
 
-fn rectangle(area: Rect) -> Vec<Object> {
+pub fn rectangle(area: Rect) -> Vec<Object> {
     [area.x0, area.y0, area.x1, area.y1].map(Object::Real).into()
 }

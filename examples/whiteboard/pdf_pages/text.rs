@@ -1,16 +1,23 @@
-//! Reads a page's text, and finds the letters whose fonts the document doesn't contain.
+//! Reads the text that a page shows, and finds the letters whose fonts the document doesn't contain.
 
-use crate::messages::{PageText, TextLine};
+use crate::{
+    messages::TextLine,
+    reading_order::{self, Cluster},
+};
 use hayro::{
     hayro_interpret::{
         BlendMode, ClipPath, Context, Device, DrawMode, DrawProps, Image, ImageDrawProps, InterpreterCache,
         InterpreterSettings, SoftMask, TransformExt,
         font::{FontData, FontQuery, Glyph, GlyphId, GlyphRun, StandardFont},
         hayro_cmap::BfString,
-        interpret_page,
+        interpret, interpret_page,
     },
-    hayro_syntax::page::Page,
-    kurbo::{Affine, BezPath, Point, Rect, Size},
+    hayro_syntax::{
+        content::TypedIter,
+        object::Stream,
+        page::{Page, Resources},
+    },
+    kurbo::{Affine, BezPath, Point, Rect, Shape, Size},
 };
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -20,12 +27,10 @@ const LINES_MAX: usize = 1_000;
 const FALLBACK_LETTERS_MAX: usize = 10_000;
 /// The font size in a glyph's own coordinates.
 const EM: f64 = 1_000.0;
-/// A wider gap between two letters is a space.
-const SPACE_MIN: f64 = 0.15 * EM;
 
 #[derive(Default)]
 pub struct Reading {
-    pub text: PageText,
+    pub lines: Vec<TextLine>,
     /// The letters that need the whiteboard's fonts.
     pub fallback_letters: BTreeSet<char>,
     /// Whether there are letters that no font can be found for.
@@ -42,6 +47,36 @@ pub fn resolve_font(query: &FontQuery, fallback: Option<&FontData>) -> (FontData
 }
 
 pub fn read(page: &Page) -> Reading {
+    let (width, height) = page.render_dimensions();
+    let size = Size::new(width.into(), height.into());
+    collect(page, page.initial_transform(true).to_kurbo(), size, |context, collector| {
+        interpret_page(page, context, collector)
+    })
+}
+
+/// Returns whether the stored appearance of a form field has exactly these letters, in any order.
+pub fn shows<'a>(page: &Page<'a>, appearance: &Stream<'a>, text: &str) -> bool {
+    let Some(resources) = appearance.dict().get("Resources").map(Resources::new) else { return false };
+    let content = appearance.decoded_data().unwrap_or_default();
+    let (width, height) = page.render_dimensions();
+    let reading = collect(page, Affine::IDENTITY, Size::new(width.into(), height.into()), |context, collector| {
+        interpret(TypedIter::new(&content), &resources, context, collector);
+    });
+    let sorted = |text: &str| {
+        let mut letters: Vec<char> = text.chars().filter(|letter| !letter.is_whitespace()).collect();
+        letters.sort_unstable();
+        letters
+    };
+    !reading.lacks_letters
+        && sorted(&String::from_iter(reading.lines.into_iter().map(|line| line.text))) == sorted(text)
+}
+
+fn collect<'a>(
+    page: &Page<'a>,
+    transform: Affine,
+    page_size: Size,
+    interpret: impl FnOnce(&mut Context<'a>, &mut Collector),
+) -> Reading {
     // The interpreter shares fonts with equal contents, so an additional byte keeps this one apart.
     let (helvetica, _) = StandardFont::Helvetica.get_font_data();
     let marker: FontData = Arc::new([(*helvetica).as_ref(), &[0]].concat());
@@ -50,13 +85,18 @@ pub fn read(page: &Page) -> Reading {
         font_resolver: Arc::new(move |query| Some(resolve_font(query, Some(&fallback)))),
         ..Default::default()
     };
-    let (width, height) = page.render_dimensions();
-    let page_size = Size::new(width.into(), height.into());
     let cache = InterpreterCache::new();
-    let transform = page.initial_transform(true).to_kurbo();
     let mut context = Context::new(transform, page_size.to_rect(), &cache, page.xref(), settings);
-    let mut collector = Collector { reading: Reading::default(), marker, page_size, pen: None, bytes: 0 };
-    interpret_page(page, &mut context, &mut collector);
+    let mut collector = Collector {
+        reading: Reading::default(),
+        marker,
+        page: page_size.to_rect(),
+        clips: Vec::new(),
+        line: None,
+        bytes: 0,
+    };
+    interpret(&mut context, &mut collector);
+    collector.end_line();
     collector.reading
 }
 
@@ -64,10 +104,21 @@ struct Collector {
     reading: Reading,
     /// The font that glyphs have if they need the fallback.
     marker: FontData,
-    page_size: Size,
-    /// Where the previous letter has ended.
-    pen: Option<Point>,
+    page: Rect,
+    /// The boxes around the clipping paths.
+    clips: Vec<Rect>,
+    line: Option<Line>,
     bytes: usize,
+}
+
+/// The line that is being read.
+struct Line {
+    clusters: Vec<Cluster>,
+    area: Rect,
+    /// Leads from the page to the first glyph's coordinates. There, text runs along the x axis however it is turned.
+    from_page: Affine,
+    /// Where the previous letter has ended.
+    pen: Point,
 }
 
 impl Collector {
@@ -92,28 +143,28 @@ impl Collector {
         }
     }
 
-    fn append(&mut self, letters: &str, advance: f64, to_page: Affine) {
-        let lines = &mut self.reading.text.lines;
+    fn append(&mut self, letters: String, advance: f64, to_page: Affine, area: Rect) {
         self.bytes += letters.len() + 1;
-        if self.bytes > TEXT_BYTES_MAX || lines.len() >= LINES_MAX {
+        if self.bytes > TEXT_BYTES_MAX || self.reading.lines.len() >= LINES_MAX {
             return;
         }
-        let to_shares = Affine::scale_non_uniform(self.page_size.width.recip(), self.page_size.height.recip());
-        let area = (to_shares * to_page).transform_rect_bbox(Rect::new(0.0, -0.2 * EM, advance, 0.8 * EM));
-        let [left, top, right, bottom] = [area.x0, area.y0, area.x1, area.y1].map(|edge| edge as f32);
-        // In the glyph's own coordinates, text runs along the x axis however it is turned.
-        let previous = self.pen.replace(to_page * Point::new(advance, 0.0)).map(|pen| to_page.inverse() * pen);
-        match lines.last_mut().zip(previous) {
-            Some((line, previous)) if previous.y.abs() < 0.7 * EM => {
-                if previous.x < -SPACE_MIN {
-                    line.text.push(' ');
-                }
-                line.text.push_str(letters);
-                let known = line.area;
-                line.area = [known[0].min(left), known[1].min(top), known[2].max(right), known[3].max(bottom)];
-            }
-            _ => lines.push(TextLine { text: letters.to_owned(), area: [left, top, right, bottom] }),
+        if !self.line.as_ref().is_some_and(|line| (to_page.inverse() * line.pen).y.abs() < 0.7 * EM) {
+            self.end_line();
         }
+        let pen = to_page * Point::new(advance, 0.0);
+        let line =
+            self.line.get_or_insert_with(|| Line { clusters: Vec::new(), area, from_page: to_page.inverse(), pen });
+        let [start, end, em] = [0.0, advance, EM].map(|x| (line.from_page * to_page * Point::new(x, 0.0)).x);
+        line.clusters.push(Cluster { letters, start, end, size: (em - start).abs() });
+        line.area = line.area.union(area);
+        line.pen = pen;
+    }
+
+    fn end_line(&mut self) {
+        let Some(Line { clusters, area, .. }) = self.line.take() else { return };
+        let Size { width, height } = self.page.size();
+        let area = [area.x0 / width, area.y0 / height, area.x1 / width, area.y1 / height].map(|share| share as f32);
+        self.reading.lines.push(TextLine { text: reading_order::join(clusters), area });
     }
 }
 
@@ -121,6 +172,16 @@ impl<'a> Device<'a> for Collector {
     fn draw_glyph_run(&mut self, run: &GlyphRun<'_, 'a>, properties: DrawProps<'a>, mode: &DrawMode) {
         let uses_fallback = run.glyphs().first().is_some_and(|glyph| self.uses_fallback(glyph));
         for glyph in run.glyphs() {
+            let advance = match &**glyph {
+                Glyph::Outline(glyph) => glyph.advance_width(),
+                Glyph::Type3(glyph) => glyph.advance_width(),
+            };
+            let advance = advance.map_or(EM / 2.0, f64::from);
+            let to_page = properties.transform * glyph.transform();
+            let area = to_page.transform_rect_bbox(Rect::new(0.0, -0.2 * EM, advance, 0.8 * EM));
+            if !self.clips.iter().chain([&self.page]).all(|clip| clip.overlaps(area)) {
+                continue;
+            }
             let letters = match glyph.as_unicode() {
                 Some(BfString::Char(letter)) => letter.to_string(),
                 Some(BfString::String(letters)) => letters,
@@ -130,18 +191,20 @@ impl<'a> Device<'a> for Collector {
             if !matches!(mode, DrawMode::Invisible) {
                 self.check(glyph, &letters, uses_fallback);
             }
-            let advance = match &**glyph {
-                Glyph::Outline(glyph) => glyph.advance_width(),
-                Glyph::Type3(glyph) => glyph.advance_width(),
-            };
-            self.append(&letters, advance.map_or(EM / 2.0, f64::from), properties.transform * glyph.transform());
+            self.append(letters, advance, to_page, area);
         }
+    }
+
+    fn push_clip_path(&mut self, clip: &ClipPath) {
+        self.clips.push(clip.path.bounding_box());
+    }
+
+    fn pop_clip(&mut self) {
+        self.clips.pop();
     }
 
     fn draw_path(&mut self, _: &BezPath, _: DrawProps<'a>, _: &DrawMode) {}
     fn draw_image(&mut self, _: Image<'a, '_>, _: ImageDrawProps<'a>) {}
-    fn push_clip_path(&mut self, _: &ClipPath) {}
-    fn pop_clip(&mut self) {}
     fn push_transparency_group(&mut self, _: f32, _: Option<SoftMask<'a>>, _: BlendMode, _: bool, _: bool) {}
     fn pop_transparency_group(&mut self) {}
 }

@@ -9,7 +9,10 @@ use crate::{
         ElementId, may_draw,
         together::{Outlook, Sight},
     },
-    editor::{Command, Notice, People, Pointer, View, ZOOM_RANGE, slides::Slideshow},
+    editor::{
+        Command, Notice, People, Pointer, View, ZOOM_RANGE,
+        slides::{Curtain, Slideshow},
+    },
 };
 use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_quorum::prelude::*;
@@ -152,6 +155,16 @@ pub fn follow(
     following.part = Part::Follows { leader, was_asked, view: Some(*view) };
 }
 
+pub fn close_curtain(
+    show: Res<Slideshow>,
+    following: Res<Following>,
+    people: Res<People>,
+    mut curtain: ResMut<Curtain>,
+) {
+    let followed = following.leader().and_then(|leader| people.get(*chain(&people, leader).last()?)?.outlook.slide);
+    curtain.set_if_neq(Curtain(show.0.map(|slide| slide.area).or(followed.map(Sight::rect))));
+}
+
 /// Returns the view in which a window shows all of `sight`, as far as the zoom allows.
 pub fn fitted(sight: Rect, window: Vec2) -> View {
     let zoom = (window / sight.size().max(Vec2::ONE)).min_element().clamp(ZOOM_RANGE.0, ZOOM_RANGE.1);
@@ -171,6 +184,7 @@ pub fn send(
     pacer.keep_repeating(Outlook {
         sight: is_watched
             .then(|| Sight::of(slide.unwrap_or(Rect::from_corners(view.corner, view.to_board(window.size()))))),
+        slide: show.0.filter(|_| is_watched).map(|slide| Sight::of(slide.area)),
         follows: following.leader(),
         request: if let Part::Presents(request) = following.part { Some(request) } else { None },
     });

@@ -45,6 +45,7 @@ impl Plugin for PresencePlugin {
         app.init_resource::<People>()
             .init_resource::<Following>()
             .init_resource::<crate::editor::slides::Slideshow>()
+            .init_resource::<crate::editor::slides::Curtain>()
             .add_observer(following::receive)
             .add_observer(selections::receive)
             .add_observer(receive_cursor)
@@ -57,7 +58,7 @@ impl Plugin for PresencePlugin {
             .add_systems(
                 Update,
                 (
-                    (clean_up, following::present, slideshow::present, following::follow)
+                    (clean_up, following::present, slideshow::present, following::follow, following::close_curtain)
                         .chain()
                         .after(ToolSystems::Act)
                         .before(CanvasSystems::Draw),

@@ -12,18 +12,19 @@ use in_browser as store;
 #[cfg(not(target_arch = "wasm32"))]
 use on_disk as store;
 #[cfg(not(target_arch = "wasm32"))]
-pub use on_disk::{BoardFolder, last_opened};
+pub use on_disk::{BoardFolder, card, last_opened};
 pub use store::{Here, delete, list, place};
 
 use crate::{
-    board::{Board, Kind, Rgb, ShapeKind, Stroke, Title, Version},
+    board::{Board, Kind, Rgb, ShapeKind, Stroke, Title, Version, sheets::Sheet},
     drawing::font_size,
-    editor::{CanvasSystems, Open, People, ToolSystems, View, loading::Loading},
+    editor::{CanvasSystems, Open, People, ToolSystems, View, loading::Loading, saving},
 };
 use bevy::prelude::*;
 use bevy_quorum::{
     feed::WatchLink,
     prelude::*,
+    saved::SaveStatus,
     wire::{ClusterId, InvitationError, OutdatedLink},
 };
 use serde::{Deserialize, Serialize};
@@ -78,9 +79,14 @@ pub struct Card {
     /// Whether one of them is a member. A duplicate remembers only their names.
     #[serde(default)]
     pub is_shared: bool,
+    #[serde(default)]
+    pub is_saved_online: bool,
     /// When the board was last open, in seconds since 1970.
     pub opened: u64,
     pub lines: Vec<Line>,
+    /// The opposite corners of pages and pictures, in the coordinates of the lines.
+    #[serde(default)]
+    pub pages: Vec<[(u8, u8); 2]>,
     #[serde(default)]
     pub view: Option<last_view::LastView>,
 }
@@ -107,6 +113,7 @@ impl Plugin for BoardsPlugin {
 
 fn remember(
     rooms: Query<&Room>,
+    save_status: Query<&SaveStatus>,
     (here, titles): (store::Here, Query<&Title>),
     (board, people, loading, open): (Res<Board>, Res<People>, Res<Loading>, Res<Open>),
     mut saved: Local<Option<(String, Option<Title>, Version, Instant)>>,
@@ -131,14 +138,17 @@ fn remember(
     }
     let mut names = people.names_without(room.status().node);
     names.truncate(NAMES_MAX);
+    let (lines, pages) = small_picture(&lines(&board), &pages(&board));
     let card = Card {
         place: place.clone(),
+        is_saved_online: save_status.iter().copied().any(saving::is_on),
         is_shared: !names.is_empty() && room.status().voters.len() + room.status().learners.len() > 1,
         people: names,
         opened: now(),
         view: Some((*view).into()),
         title: name.map(|name| name.0.clone()).or_else(|| title(&board)),
-        lines: small_picture(&lines(&board)),
+        lines,
+        pages,
     };
     if let Err(error) = store::save(&card) {
         warn!("can't add this board to the list of boards: {error}");
@@ -150,25 +160,38 @@ fn now() -> u64 {
     SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_or(0, |time| time.as_secs())
 }
 
-/// Returns the first line of the largest text.
+/// Returns the name of the first document, or else the first line of the largest text.
 fn title(board: &Board) -> Option<String> {
+    let mut documents = board.shown().filter(|(_, record)| record.drawn.sheet.is_some());
+    let document =
+        documents.find_map(|(_, sheet)| Some(Sheet::split_name(sheet.drawn.name()).1).filter(|name| !name.is_empty()));
     let texts = board.shown().filter_map(|(_, record)| Some((font_size(&record.drawn)?, record.drawn.text.as_ref()?)));
-    let (_, largest) = texts.reduce(|a, b| if b.0 > a.0 { b } else { a })?;
-    Some(largest.as_str().trim().lines().next()?.chars().take(TITLE_LETTERS_MAX).collect())
+    let largest = || Some(texts.reduce(|a, b| if b.0 > a.0 { b } else { a })?.1.as_str());
+    Some(document.or_else(largest)?.trim().lines().next()?.chars().take(TITLE_LETTERS_MAX).collect())
 }
 
-/// Returns the lines of the latest elements, except for texts.
+/// Returns the areas of the latest pages and pictures.
+fn pages(board: &Board) -> Vec<Rect> {
+    let sheets = board.shown().filter(|(_, record)| record.drawn.sheet.is_some());
+    let areas: Vec<Rect> = board.pictures().chain(sheets).map(|(_, record)| record.drawn.area.bounds()).collect();
+    areas[areas.len().saturating_sub(LINES_MAX)..].to_vec()
+}
+
+/// Returns the lines of the latest elements, except for texts and pages.
 fn lines(board: &Board) -> Vec<Cow<'_, Stroke>> {
     let drawn = board.shown().map(|(_, record)| &record.drawn);
-    let drawn: Vec<_> = drawn.filter(|drawn| drawn.kind != Kind::Shape(ShapeKind::Text)).collect();
+    let drawn: Vec<_> =
+        drawn.filter(|drawn| drawn.kind != Kind::Shape(ShapeKind::Text) && drawn.sheet.is_none()).collect();
     drawn[drawn.len().saturating_sub(LINES_MAX)..].iter().map(|drawn| drawn.turned_line()).collect()
 }
 
-/// Simplifies strokes.
-fn small_picture(strokes: &[Cow<'_, Stroke>]) -> Vec<Line> {
+/// Simplifies strokes, and fits them into one picture with the pages.
+fn small_picture(strokes: &[Cow<'_, Stroke>], pages: &[Rect]) -> (Vec<Line>, Vec<[(u8, u8); 2]>) {
     let points = strokes.iter().flat_map(|stroke| stroke.points()).map(Vec2::from);
-    let Some(area) = points.map(|point| Rect::from_corners(point, point)).reduce(|a, b| a.union(b)) else {
-        return Vec::new();
+    let Some(area) =
+        points.map(|point| Rect::from_corners(point, point)).chain(pages.iter().copied()).reduce(|a, b| a.union(b))
+    else {
+        return default();
     };
     let scale = 255.0 / area.size().max_element().max(1.0);
     let small = |point: Vec2| {
@@ -177,7 +200,10 @@ fn small_picture(strokes: &[Cow<'_, Stroke>]) -> Vec<Line> {
     };
     let line =
         |stroke: &Stroke| Line { color: stroke.color(), points: corners(stroke).into_iter().map(small).collect() };
-    strokes.iter().map(|stroke| line(stroke)).collect()
+    (
+        strokes.iter().map(|stroke| line(stroke)).collect(),
+        pages.iter().map(|page| [page.min, page.max].map(small)).collect(),
+    )
 }
 
 /// Returns the points that matter most for a stroke's shape, with Visvalingam's algorithm.
@@ -227,11 +253,11 @@ mod tests {
 
     #[test]
     fn a_small_picture_shows_the_whole_drawing_in_its_colors() {
-        assert!(small_picture(&[]).is_empty());
+        assert!(small_picture(&[], &[]).0.is_empty());
         let long = (0..=500).map(|x| (x as f32 * 2.0 - 300.0, 0.0));
         let strokes = [Stroke::new([9, 0, 0], 2.0, long), Stroke::new([0, 9, 0], 2.0, [(0.0, 500.0)])];
         let strokes = strokes.map(Result::unwrap);
-        let lines = small_picture(&strokes.map(Cow::Owned));
+        let (lines, _) = small_picture(&strokes.map(Cow::Owned), &[]);
         assert!(lines[0].points.len() <= POINTS_MAX + 1, "{}", lines[0].points.len());
         assert_eq!((lines[0].points[0], *lines[0].points.last().unwrap()), ((0, 0), (255, 0)));
         assert_eq!((lines[1].color, lines[1].points[0]), ([0, 9, 0], (77, 128)));

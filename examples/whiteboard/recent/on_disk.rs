@@ -13,8 +13,16 @@ const CARD_FILE: &str = "card.json";
 /// The file in a board's folder that is locked while the board is open.
 const LOCK_FILE: &str = "room.lock";
 /// What else a board keeps in its folder. With `--data`, people may have their own files there.
-const FILES: [&str; 7] =
-    ["room.redb", "version-2/room.redb", "version-2/room.lock", "blobs/unfinished", "listen", "continued", CARD_FILE];
+const FILES: [&str; 8] = [
+    "room.redb",
+    "version-2/room.redb",
+    "version-2/room.lock",
+    "blobs/unfinished",
+    "listen",
+    "continued",
+    "id",
+    CARD_FILE,
+];
 /// Larger files aren't read.
 const CARD_BYTES_MAX: u64 = 256 * 1024;
 

@@ -9,6 +9,7 @@ use crate::{
     },
     formats::{self, Difference, Scene, library::Library},
     transfer::{
+        draw_queue::DrawQueue,
         dropped_files::{FileDrag, Inbox, check_size},
         pictures::SceneQueue,
     },
@@ -18,7 +19,9 @@ use bevy_quorum::{blobs::BlobId, prelude::*};
 use std::collections::BTreeSet;
 
 const COPIED_PAGES: &str = "Copied. Other windows get empty pages; export a PDF for them";
-
+const COPIED_CROPPED: &str = "Copied. The copy of a cropped picture has the whole picture";
+const PAGES_MISSING: &str = "These pages hadn't arrived when you copied them. Copy them again";
+const ONLY_WATCHING: &str = "You can't paste while you only watch";
 const DENIED: &str = "The board can't read the clipboard. Press Ctrl V, or add a file instead.";
 
 /// What this person has copied.
@@ -49,7 +52,14 @@ impl Clipboard {
         let items = self.copies.items();
         let text = formats::write_clipboard(&items);
         let has_pages = items.iter().any(|item| item.drawn.sheet.is_some());
-        notice.copy(&text, if has_pages { COPIED_PAGES } else { "Copied" });
+        let is_cropped =
+            items.iter().flat_map(|item| &item.fields).any(|fields| formats::visible_part(fields).is_some());
+        let message = match (is_cropped, has_pages) {
+            (true, _) => COPIED_CROPPED,
+            (false, true) => COPIED_PAGES,
+            (false, false) => "Copied",
+        };
+        notice.copy(&text, message);
         self.texts.push(text);
     }
 
@@ -93,18 +103,13 @@ pub fn paste(
     (pointer, inbox, waker): (Res<Pointer>, Option<Res<Inbox>>, Option<Res<AppWaker>>),
     mut joining: ResMut<Joining>,
     mut open: ResMut<Open>,
+    mut queue: ResMut<DrawQueue>,
 ) {
-    let Some(room) = rooms.iter().next().filter(|_| !toolbox.only_watches) else { return pasted.clear() };
+    let Some(room) = rooms.iter().next() else { return pasted.clear() };
     let mut ready = Vec::new();
     for event in pasted.read() {
         clipboard.place = if let FileDrag::Placed(_, at) = event { Some(*at) } else { None };
         match event {
-            FileDrag::Pasted(text)
-                if let Some(inbox) = &inbox
-                    && !matches!(Library::read(text), Ok(None)) =>
-            {
-                inbox.push(FileDrag::Dropped(Ok(text.clone().into_bytes().into())));
-            }
             FileDrag::Pasted(text)
                 if !text.starts_with('{')
                     && let Some(link) = invitation_in(text) =>
@@ -112,18 +117,36 @@ pub fn paste(
                 joining.pasted = Some(link.to_owned());
                 *open = Open::Join;
             }
+            FileDrag::Pasted(_) | FileDrag::Placed(..) | FileDrag::PasteDenied if toolbox.only_watches => {
+                notice.show(ONLY_WATCHING)
+            }
+            FileDrag::Pasted(text)
+                if let Some(inbox) = &inbox
+                    && !matches!(Library::read(text), Ok(None)) =>
+            {
+                inbox.push(FileDrag::Dropped(Ok(text.clone().into_bytes().into())));
+            }
             FileDrag::Pasted(text) | FileDrag::Placed(text, _) if !clipboard.texts.contains(text) => {
                 if let Some(scene) = Clipboard::elements(text, &toolbox, &mut notice) {
                     clipboard.pasted.push(scene);
                 }
             }
             FileDrag::PasteDenied if clipboard.texts.is_empty() => notice.show(DENIED),
+            FileDrag::Pasted(_) | FileDrag::PasteDenied if clipboard.copies.has_pages_from_elsewhere(room) => {
+                match clipboard.copies.with_whole_documents() {
+                    Some(items) => queue.documents.push_pasted(items),
+                    None => notice.show(PAGES_MISSING),
+                }
+            }
             FileDrag::Pasted(_) | FileDrag::PasteDenied => ready.push(clipboard.copies.clone()),
             _ => {}
         }
     }
     while let Some(scene) = clipboard.pasted.pop(&mut notice, waker.as_deref()) {
         ready.push(scene.items.into_iter().collect());
+    }
+    if !queue.documents.pasted.is_empty() {
+        ready.extend(queue.documents.pasted.drain(..).map(|scene| scene.items.into_iter().collect()));
     }
     for copies in ready {
         let middle = view.to_board(clipboard.place.or(pointer.position).unwrap_or(window.size() / 2.0));

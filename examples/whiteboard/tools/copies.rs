@@ -3,8 +3,9 @@
 use crate::{
     board::{
         AddPicture, Board, Drafts, ElementId, Kind, Record,
-        sheets::{AddSheets, DOCUMENT_KIND, NewSheet},
+        sheets::{AddSheets, DOCUMENT_KIND, NewSheet, SheetChange},
     },
+    drawing::in_reading_order,
     editor::{Locked, Notice, Selection, Shown, with_contents},
     formats::{Item, picture_file::extension, renumber},
 };
@@ -22,11 +23,13 @@ struct Copied {
     item: Item,
     /// The file of a picture, or the document of a sheet.
     file: Option<Blob>,
+    /// The bytes of that document. It may have other pages, so no other board gets it as it is.
+    whole_document: Option<Bytes>,
 }
 
 impl FromIterator<Item> for Copies {
     fn from_iter<T: IntoIterator<Item = Item>>(items: T) -> Self {
-        Self(items.into_iter().map(|item| Copied { item, file: None }).collect())
+        Self(items.into_iter().map(|item| Copied { item, file: None, whole_document: None }).collect())
     }
 }
 
@@ -39,8 +42,11 @@ impl Copies {
 
     /// Copies elements that are ordered from bottom to top.
     pub fn of_elements<'a>(elements: impl IntoIterator<Item = (ElementId, &'a Record)>) -> Self {
-        let copy =
-            |(id, record): (_, &Record)| Copied { item: Item { id, ..record.into() }, file: record.file.clone() };
+        let copy = |(id, record): (_, &Record)| Copied {
+            item: Item { id, ..record.into() },
+            file: record.file.clone(),
+            whole_document: None,
+        };
         Self(elements.into_iter().map(copy).collect())
     }
 
@@ -49,10 +55,12 @@ impl Copies {
         self.0.iter().filter_map(|copied| copied.file.as_ref().map(Blob::id))
     }
 
-    /// Keeps the bytes of a picture, which other boards and programs need.
+    /// Keeps the bytes of a picture or a document, which other boards and programs need.
     pub fn keep_picture(&mut self, blob: BlobId, bytes: &Bytes) {
         for copied in self.0.iter_mut().filter(|copied| copied.file.as_ref().is_some_and(|file| file.id() == blob)) {
-            copied.item.attach(bytes.clone());
+            let kept =
+                if copied.item.drawn.sheet.is_some() { &mut copied.whole_document } else { &mut copied.item.picture };
+            *kept = Some(bytes.clone());
         }
     }
 
@@ -62,6 +70,25 @@ impl Copies {
             copied.file.is_none() || copied.item.picture.is_some() || copied.item.drawn.sheet.is_some()
         });
         complete.map(|copied| copied.item.clone()).collect()
+    }
+
+    /// Returns whether some sheets have documents that a room doesn't know.
+    pub fn has_pages_from_elsewhere(&self, room: &Room) -> bool {
+        let downloads = room.downloads();
+        let mut documents =
+            self.0.iter().filter(|copied| copied.item.drawn.sheet.is_some()).flat_map(|copied| &copied.file);
+        documents.any(|file| !room.has_blob(file) && !downloads.contains_key(&file.id()))
+    }
+
+    /// Returns the elements with their sheets' whole documents, or `None` if one of those hasn't been loaded.
+    pub fn with_whole_documents(&self) -> Option<Vec<Item>> {
+        let mut items = self.items();
+        for item in items.iter_mut().filter(|item| item.drawn.sheet.is_some()) {
+            if let Some(copied) = self.0.iter().find(|copied| copied.item.id == item.id && copied.file.is_some()) {
+                item.attach(copied.whole_document.clone()?);
+            }
+        }
+        Some(items)
     }
 
     /// Returns the smallest rectangle around the elements, in board pixels.
@@ -94,7 +121,7 @@ impl Copies {
 
     /// Returns the new elements. What would be off the board is left out. An end whose shape isn't copied becomes loose.
     fn try_add(&self, by: Vec2, room: &Room, drafts: &mut Drafts) -> Result<Vec<ElementId>, Box<dyn Error>> {
-        let moved = self.0.iter().filter_map(|Copied { item, file }| {
+        let moved = self.0.iter().filter_map(|Copied { item, file, .. }| {
             let mut item = item.clone();
             item.shift(by).map(|()| (item, file.clone()))
         });
@@ -102,8 +129,12 @@ impl Copies {
         // Writing is pinned to the sheets that are there already.
         moved.sort_by_key(|(item, _)| item.drawn.sheet.is_none());
         let (items, files): (Vec<_>, Vec<_>) = moved.into_iter().unzip();
+        let items: Vec<Item> = renumber(items).collect();
+        let sheets = items.iter().filter(|item| item.drawn.sheet.is_some());
+        let sheets = in_reading_order(sheets.map(|item| ((item.id, item.drawn.area), item.drawn.area.bounds())));
+        let in_the_way = sheets.iter().find_map(|((_, area), _)| drafts.sheet_in_the_way(*area));
         let (mut added, mut kept, mut shared) = (Vec::new(), Vec::new(), HashMap::new());
-        for (Item { id, drawn, groups, fields, picture, document, .. }, mut file) in renumber(items).zip(files) {
+        for (Item { id, drawn, groups, fields, picture, document, .. }, mut file) in items.into_iter().zip(files) {
             let continued = !added.is_empty();
             // The picture may come from another board. Its copies share their bytes, which are hashed only once.
             if let Some(bytes) = picture.or(document) {
@@ -128,6 +159,14 @@ impl Copies {
             kept.extend(fields.map(|fields| (id, fields)));
         }
         drafts.keep_fields(room, kept)?;
+        // The room has put covering sheets below all others, out of sight. They belong in the row where this person wanted them.
+        if let Some((mut neighbour, mut is_after)) = in_the_way {
+            for ((moved, _), _) in sheets {
+                drafts.change_sheets(room, [SheetChange::Reorder { moved, neighbour, is_after }], true)?;
+                neighbour = moved;
+                is_after = true;
+            }
+        }
         Ok(added)
     }
 }

@@ -1,6 +1,6 @@
 //! The commands that change the selected elements.
 
-use super::{Write, clipboard::Clipboard, copies::Copies, restyle::style_of};
+use super::{Write, clipboard::Clipboard, copies::Copies, restyle::style_of, slide_edits::warn_of_kept_pages};
 use crate::editor::Direction;
 use crate::{
     board::{
@@ -64,7 +64,10 @@ pub fn edit_selection(
                 }
                 Ok(())
             }
-            Command::Delete => edit.erase(),
+            Command::Delete => {
+                warn_of_kept_pages(&edit.unlocked().map(|(id, _)| id).collect(), &board, &shown, &mut notice);
+                edit.erase()
+            }
             Command::Duplicate => {
                 copies(edit).add(edit.duplicate_offset(), room, edit.drafts, edit.selection, &mut notice);
                 Ok(())

@@ -36,7 +36,8 @@ pub fn read_keys(
             && (!typing.is_active() || press.key_code == KeyCode::Escape)
             && (Modifiers::of(&keys).control || !stray.swallows(press.key_code == KeyCode::Escape, time.elapsed()))
             && let Some(command) = command_of(press, Modifiers::of(&keys)).map(in_slideshow)
-            && !((toolbox.only_watches || open.covers_board()) && command.is_for_drawing())
+            // A pasted link offers a viewer to join its board.
+            && !((toolbox.only_watches && command != Command::Paste || open.covers_board()) && command.is_for_drawing())
         {
             commands.write(command);
         }
@@ -140,7 +141,7 @@ pub fn run_commands(
                     selection.replace([]);
                 }
             }
-            Command::Look(change) => toolbox.look = change.apply(toolbox.look),
+            Command::Look(change) => toolbox.change_look(change),
             Command::TextSize(size) => toolbox.look.text_size = steps(size),
             Command::SwitchTheme => *theme = theme.other(),
             Command::SwitchReadOnly => {

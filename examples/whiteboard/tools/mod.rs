@@ -72,6 +72,7 @@ impl Plugin for ToolsPlugin {
             .add_message::<SlideEdit>()
             .init_resource::<select::Gesture>()
             .init_resource::<clipboard::Clipboard>()
+            .init_resource::<crate::transfer::draw_queue::DrawQueue>()
             .add_observer(clipboard::add_picture)
             .add_message::<Command>()
             .configure_sets(Update, (ToolSystems::Choose, ToolSystems::Act).chain().before(CanvasSystems::Draw))

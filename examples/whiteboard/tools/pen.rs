@@ -21,7 +21,8 @@ pub fn draw(
     (pointer, toolbox, view): (Res<Pointer>, Res<Toolbox>, Res<View>),
 ) {
     let distance_min = POINT_DISTANCE_MIN_PX / view.zoom;
-    for (motion, pressure) in pointer.pressed_motions_of(Tool::Pen) {
+    let highlights = pointer.motions_of(Tool::Highlighter).map(|motion| (motion, Pressure::EVEN));
+    for (motion, pressure) in pointer.pressed_motions_of(Tool::Pen).chain(highlights) {
         match (motion, &mut tip.0) {
             (Motion::Press(at), _) => tip.0 = Some(Drawing::begin(&toolbox, view.to_board(at), pressure)),
             (Motion::Drag(to), Some(drawing)) => {

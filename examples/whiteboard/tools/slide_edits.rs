@@ -3,7 +3,7 @@
 use crate::{
     board::{
         Area, Board, Drafts, Drawn, ElementId,
-        sheets::{AddSheets, NewSheet, QUARTER_TURN, Sheet, SheetChange, SheetMove},
+        sheets::{AddSheets, NewSheet, Sheet, SheetChange},
     },
     editor::{
         Locked, Notice, Opened, Shown,
@@ -26,13 +26,11 @@ const A4: Vec2 = Vec2::new(793.75, 1_122.5);
 #[derive(Message, Clone, Debug)]
 pub enum SlideEdit {
     /// Gives a slide the place of another one in the order.
-    Move {
-        slide: ElementId,
-        to: ElementId,
-    },
+    Move { slide: ElementId, to: ElementId },
     /// Adds an empty page after a sheet, and otherwise at the end.
     InsertAfter(Option<ElementId>),
-    Turn(ElementId),
+    /// Turns pages by a quarter.
+    Turn(Vec<ElementId>),
     /// Deletes slides with everything on them.
     Delete(BTreeSet<ElementId>),
 }
@@ -51,10 +49,19 @@ pub fn edit_slides(
         let result = match request {
             SlideEdit::Move { slide, to } => editor.reorder(*slide, *to),
             SlideEdit::InsertAfter(slide) => editor.insert_after(*slide).map(|area| opened.0 = area),
-            SlideEdit::Turn(slide) => editor.turn(*slide),
-            SlideEdit::Delete(slides) => editor.delete(slides),
+            SlideEdit::Turn(slides) => editor.turn(slides),
+            SlideEdit::Delete(slides) => {
+                editor.delete(slides).map(|()| warn_of_kept_pages(slides, &board, &shown, &mut notice))
+            }
         };
         result.unwrap_or_else(|error| notice.show(error.to_string()));
+    }
+}
+
+/// Deleting a page doesn't take it out of its file, which everybody on the board has.
+pub fn warn_of_kept_pages(deleted: &BTreeSet<ElementId>, board: &Board, shown: &Shown, notice: &mut Notice) {
+    if shown.sheets(board).any(|(id, sheet)| deleted.contains(&id) && sheet.file.is_some()) {
+        notice.show("People on this board can still get at deleted pages. To keep a page secret, copy the others to a new board");
     }
 }
 
@@ -116,10 +123,11 @@ impl<'a> SlideEditor<'a> {
         Ok(preview.shown.get(&id).map(|(record, _)| record.drawn.area.px()))
     }
 
-    fn turn(&mut self, id: ElementId) -> Result<(), Box<dyn Error>> {
-        let from = self.sheet(id).ok_or("Only pages can be turned")?.area;
-        let to = Area { turn: from.turn.wrapping_add(QUARTER_TURN), ..from };
-        Ok(self.drafts.move_sheets(self.room, &[SheetMove { id, from, to }], false)?)
+    fn turn(&mut self, slides: &[ElementId]) -> Result<(), Box<dyn Error>> {
+        if slides.iter().all(|id| self.sheet(*id).is_none()) {
+            return Err("Only pages can be turned".into());
+        }
+        Ok(self.drafts.turn_sheets(self.room, slides)?)
     }
 
     fn delete(&mut self, slides: &BTreeSet<ElementId>) -> Result<(), Box<dyn Error>> {

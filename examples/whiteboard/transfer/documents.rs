@@ -1,10 +1,13 @@
-//! Reads PDF documents in the background, lets this person choose their pages, and finds space for those.
+//! Reads PDF documents in the background, asks this person what the board has to know about them, and finds space for their pages.
 
 use crate::{
     board::{Drawn, Record, sheets::SHEETS_MAX},
     editor::{Notice, slides::readable_part},
-    formats::{Item, OpenError, Scene, pdf::Document},
-    platform::job::Job,
+    formats::{
+        Item, OpenError, Scene,
+        pdf::{Document, DocumentFile, Reader, Shareable},
+    },
+    platform::{job::Job, pdf_worker::PdfError},
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
@@ -18,63 +21,107 @@ const READING: &str = "Reading the PDF document…";
 pub struct DocumentQueue {
     waiting: VecDeque<Step>,
     job: Job<Result<Progress, OpenError>>,
-    /// The document whose pages this person is asked to choose.
-    offered: Option<Document>,
+    /// Nothing goes on until this has an answer.
+    question: Option<DocumentQuestion>,
+    /// What was pasted from another board, and can now be added.
+    pub pasted: Vec<Scene>,
     /// The number of documents that couldn't be added.
     pub refused: usize,
 }
 
 #[derive(Debug)]
+pub enum DocumentQuestion {
+    /// The file's password is missing or wrong.
+    Password(DocumentFile),
+    Pages(Document),
+    /// Some pages have more than they show.
+    Hidden(Shareable),
+}
+
+pub enum DocumentAnswer {
+    Password(String),
+    Pages(Vec<u16>),
+    SharePictures,
+    ShareHiddenParts,
+    Cancel,
+}
+
+#[derive(Debug)]
 enum Step {
-    Open { name: String, file: Vec<u8> },
+    Open(DocumentFile),
     Take { document: Document, pages: Vec<u16> },
+    Paste(Vec<Item>),
+    DrawPictures(Shareable),
+    Add(Scene),
 }
 
 #[derive(Debug)]
 enum Progress {
-    Opened(Document),
+    Asks(DocumentQuestion),
     Ready(Scene),
 }
 
 impl DocumentQueue {
-    pub fn push(&mut self, name: String, file: Vec<u8>) {
-        self.waiting.push_back(Step::Open { name, file });
+    pub fn push(&mut self, file: DocumentFile) {
+        self.waiting.push_back(Step::Open(file));
     }
 
-    pub fn offered(&self) -> Option<&Document> {
-        self.offered.as_ref()
+    /// Takes elements from another board, whose sheets have that board's whole documents.
+    pub fn push_pasted(&mut self, items: Vec<Item>) {
+        self.waiting.push_back(Step::Paste(items));
     }
 
-    /// Adds these pages of the offered document, or drops it if there are none.
-    pub fn choose(&mut self, pages: Vec<u16>) {
-        if let Some(document) = self.offered.take().filter(|_| !pages.is_empty()) {
-            self.waiting.push_front(Step::Take { document, pages });
-        }
+    pub fn question(&self) -> Option<&DocumentQuestion> {
+        self.question.as_ref()
+    }
+
+    #[cfg(not(target_arch = "wasm32"))]
+    pub fn ask(&mut self, question: DocumentQuestion) {
+        self.question = Some(question);
+    }
+
+    pub fn answer(&mut self, answer: DocumentAnswer) {
+        use {DocumentAnswer as Answer, DocumentQuestion as Question};
+        let step = match (self.question.take(), answer) {
+            (Some(Question::Password(file)), Answer::Password(password)) => {
+                Step::Open(DocumentFile { password, ..file })
+            }
+            (Some(Question::Pages(document)), Answer::Pages(pages)) => Step::Take { document, pages },
+            (Some(Question::Hidden(pages)), Answer::SharePictures) => Step::DrawPictures(pages),
+            (Some(Question::Hidden(pages)), Answer::ShareHiddenParts) => Step::Add(pages.with_hidden_parts()),
+            _ => return,
+        };
+        self.waiting.push_front(step);
     }
 
     pub(super) fn len(&self) -> usize {
-        self.waiting.len() + usize::from(!self.job.is_idle()) + usize::from(self.offered.is_some())
+        self.waiting.len() + usize::from(!self.job.is_idle()) + usize::from(self.question.is_some())
     }
 
-    /// Returns the next pages for the board. Keeps the person informed.
+    /// Returns the next pages from a file. Keeps the person informed.
     pub(super) fn pop(&mut self, notice: &mut ResMut<Notice>, waker: Option<&AppWaker>) -> Option<Scene> {
         let mut ready = None;
         if let Some(result) = self.job.take() {
             notice.text.take_if(|(text, _)| text == READING);
             match result {
-                Ok(Progress::Opened(document)) => self.offered = Some(document),
-                Ok(Progress::Ready(scene)) => ready = Some(scene),
+                Ok(Progress::Asks(question)) => self.question = Some(question),
+                Ok(Progress::Ready(scene)) => {
+                    scene.warning().into_iter().for_each(|warning| notice.show(warning));
+                    if scene.is_document {
+                        ready = Some(scene)
+                    } else {
+                        self.pasted.push(scene)
+                    }
+                    waker.inspect(|waker| waker.wake());
+                }
                 Err(error) => {
                     self.refused += 1;
                     notice.show(format!("This file can't be opened: {error}."));
                 }
             }
         }
-        if self.offered.as_ref().is_some_and(|document| document.sizes.len() == 1) {
-            self.choose(vec![0]);
-        }
         if self.job.is_idle()
-            && self.offered.is_none()
+            && self.question.is_none()
             && let Some(step) = self.waiting.pop_front()
         {
             self.job.start(waker, step.carry_out());
@@ -88,10 +135,25 @@ impl DocumentQueue {
 
 impl Step {
     async fn carry_out(self) -> Result<Progress, OpenError> {
-        match self {
-            Self::Open { name, file } => Document::open(&name, file).await.map(Progress::Opened),
-            Self::Take { document, pages } => document.take(pages).await.map(Progress::Ready),
-        }
+        let pages = match self {
+            Self::Open(file) => match Document::open(file.clone()).await {
+                Err(OpenError::Pdf(PdfError::NeedsPassword)) => {
+                    return Ok(Progress::Asks(DocumentQuestion::Password(file)));
+                }
+                Ok(document) if document.sizes.len() > 1 && file.pages.is_none() => {
+                    return Ok(Progress::Asks(DocumentQuestion::Pages(document)));
+                }
+                document => document?.take_listed(file.pages.as_deref()).await?,
+            },
+            Self::Take { document, pages } => document.take(&pages).await?,
+            Self::Paste(items) => Shareable::new(Scene { items, ..default() }, &mut Reader::default()).await?,
+            Self::DrawPictures(pages) => return pages.with_pictures().await.map(Progress::Ready),
+            Self::Add(scene) => return Ok(Progress::Ready(scene)),
+        };
+        Ok(match pages.warnings().is_empty() {
+            true => Progress::Ready(pages.with_hidden_parts()),
+            false => Progress::Asks(DocumentQuestion::Hidden(pages)),
+        })
     }
 }
 

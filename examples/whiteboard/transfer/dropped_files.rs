@@ -108,10 +108,9 @@ impl Plugin for DroppedFilesPlugin {
         #[cfg(not(target_arch = "wasm32"))]
         app.add_systems(Update, native::read_events.before(DroppedFilesSystems)).add_systems(
             Update,
-            (native::choose, crate::transfer::pictures::paste)
+            (native::choose.run_if(can_draw), crate::transfer::pictures::paste)
                 .after(ToolSystems::Choose)
-                .before(ToolSystems::Act)
-                .run_if(can_draw),
+                .before(ToolSystems::Act),
         );
     }
 }
@@ -153,7 +152,11 @@ fn read_files(
             Ok(Contents::Strokes(strokes)) if strokes.len() == 1 => ("1 stroke".to_owned(), Scene::from_iter(strokes)),
             Ok(Contents::Strokes(strokes)) => (format!("{} strokes", strokes.len()), Scene::from_iter(strokes)),
             Ok(Contents::Pdf) => {
-                queue.documents.push(name.clone(), contents.clone());
+                queue.documents.push(formats::pdf::DocumentFile {
+                    name: name.clone(),
+                    contents: contents.clone().into(),
+                    ..default()
+                });
                 continue;
             }
             Ok(Contents::Library(new)) => {

@@ -9,7 +9,7 @@ use crate::{
         job::Job,
         pdf_worker::{
             PdfError,
-            messages::{PageText, TextLine},
+            messages::{Note, NoteKind, PageText, TextLine},
         },
     },
 };
@@ -104,7 +104,11 @@ async fn read_batch(
 impl SearchableText {
     fn new(page: PageText) -> Self {
         let mut text = Self::default();
-        for line in page.lines {
+        let comments = page.notes.into_iter().filter_map(|Note { kind, area }| match kind {
+            NoteKind::Comment(text) => Some(TextLine { text, area }),
+            NoteKind::Address(_) | NoteKind::Page(_) => None,
+        });
+        for line in page.lines.into_iter().chain(comments) {
             let start = text.folded.len();
             match folded(&line.text) {
                 blank if blank.is_empty() => continue,

@@ -151,6 +151,7 @@ pub fn paste(
     mut texts: MessageWriter<FileDrag>,
     inbox: Res<Inbox>,
     mut notice: ResMut<Notice>,
+    toolbox: Res<Toolbox>,
 ) {
     if commands.read().any(|command| *command == Command::Paste) {
         let files = arboard::Clipboard::new().and_then(|mut clipboard| clipboard.get().file_list()).unwrap_or_default();
@@ -166,6 +167,7 @@ pub fn paste(
         let text = arboard::Clipboard::new().and_then(|mut clipboard| clipboard.get_text());
         // Spreadsheets also offer a picture of their cells.
         if !text.as_ref().is_ok_and(|text| text.contains('\t'))
+            && !toolbox.only_watches
             && let Ok(file) = pasted()
         {
             return queue.push(file, true);

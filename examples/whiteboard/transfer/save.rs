@@ -188,12 +188,12 @@ fn finish(
         options.is_transparent.get_or_insert_with(|| formats::is_transparent(&all, background));
     }
     writer.0.start(waker.as_deref(), async move {
-        let file = match request.reason {
-            Reason::Preview => formats::preview(&items, background, options, PREVIEW_SIDE_PX).await,
+        let written = match request.reason {
+            Reason::Preview => formats::preview(&items, background, options, PREVIEW_SIDE_PX).await.map(Into::into),
             _ => request.format.write_on(&items, background, options).await,
         };
-        let remark = request.format.remark(&items, options);
-        Saved { file, request, missing, remark }
+        let remark = written.as_ref().ok().and_then(|written| written.remark.clone());
+        Saved { file: written.map(|written| written.file), request, missing, remark }
     });
     *saving = Saving::default();
 }

@@ -70,6 +70,7 @@ test("the switch in the Share dialog starts a broadcast, and the dialog copies i
     await teacher.wait("its servers", (status) => status.role === "leader" && status.rendezvous === "connected");
     await teacher.draw(strokes(0, 3));
     await click(teacher.page, "Share");
+    await click(teacher.page, "More");
     await click(teacher.page, "Broadcast");
     await teacher.wait("a broadcast", (status) => status.audience);
     await click(teacher.page, "Copy");

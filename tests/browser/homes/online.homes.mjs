@@ -60,7 +60,7 @@ test("a page in a frame opens a board online, and another joins it by pasting th
     await ada.draw(strokes(0, 3));
     assert.deepEqual(relay.events(), [], "going online is the person's choice");
     const offline = await ada.page.evaluate(() => location.href);
-    for (const name of ["Share", "Online"]) await click(ada.page, name);
+    for (const name of ["Share", "More", "Online"]) await click(ada.page, name);
     await becomes(ada, "a board that is online", (status) => status.rendezvous === "connected");
     const link = await ada.page.evaluate(() => location.href);
     assert.notEqual(link, offline);

@@ -5,8 +5,8 @@ mod sheets;
 
 use super::{
     AddPicture, AddShape, AddStroke, Append, Area, Assign, Board, Change, Content, Drawn, ElementId, FileFields,
-    Groups, KeepFields, Kind, LookChange, MoreFields, Place, PlaceEnd, PutPicture, Reapply, Record, Redo, Reroute,
-    Restack, Revert, Revise, Rewrite, Rgb, Undo,
+    Groups, KeepFields, Kind, LookChange, MoreFields, Place, PlaceEnd, PlacePicture, PutPicture, Reapply, Record, Redo,
+    Reroute, Restack, Revert, Revise, Rewrite, Rgb, Undo,
     apart::{EraseSeen, SpareText, TakeBack},
     append::PIECE_BYTES,
     edits::{self, Edit},
@@ -151,7 +151,7 @@ impl Drafts {
     /// Proposes a picture with an opacity in percent.
     pub fn add_picture(&mut self, room: &Room, add: AddPicture, opacity: u8) -> Result<(), ProposeError> {
         let AddPicture { id, area, .. } = add;
-        self.wait(propose(room, &PutPicture(add.clone()))?, Action::Picture(Arc::new(add)));
+        self.wait(propose(room, &PlacePicture(add.clone()))?, Action::Picture(Arc::new(add)));
         self.pin_new(room, id, area)?;
         let change = (opacity < 100).then_some(Change::Look(LookChange::Opacity(opacity)));
         self.edit(room, change.into_iter().flat_map(|change| Revise::also([id], change)))
@@ -365,6 +365,7 @@ pub(super) fn follow_proposals(app: &mut App) {
     restore(app, Action::Draw);
     restore(app, Action::Shape);
     restore(app, Action::Picture);
+    restore::<PlacePicture>(app, |place| Action::Picture(Arc::new(place.0.clone())));
     restore::<PutPicture>(app, |put| Action::Picture(Arc::new(put.0.clone())));
     restore::<TakeBack>(app, |take| Action::taking_back(&take));
     restore(app, Action::Sheets);

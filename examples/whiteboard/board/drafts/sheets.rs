@@ -6,7 +6,7 @@ use crate::board::{
     edits::{Areas, Ids},
     element::Elements,
     permission::propose,
-    sheets::{AddSheets, EditSheets, MOVED_MAX, SheetChange, SheetMove, sheet_beneath},
+    sheets::{AddSheets, EditSheets, MOVED_MAX, SheetChange, SheetMove, layout, sheet_beneath},
 };
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
@@ -23,6 +23,49 @@ impl Drafts {
     }
 
     pub fn move_sheets(&mut self, room: &Room, moves: &[SheetMove], continued: bool) -> Result<(), ProposeError> {
+        match *moves {
+            [SheetMove { id, from, to }] if from.turn != to.turn && self.sheets.contains_key(&id) => {
+                self.rearrange(room, |sheets| layout::turn(sheets, id, to), continued)
+            }
+            _ => self.propose_moves(room, moves, continued),
+        }
+    }
+
+    /// Turns each of these sheets by a quarter, and makes room for it.
+    pub fn turn_sheets(&mut self, room: &Room, ids: &[ElementId]) -> Result<(), ProposeError> {
+        let turn_all = |sheets: &mut BTreeMap<ElementId, Area>| {
+            for id in ids {
+                if let Some(area) = sheets.get(id).copied() {
+                    layout::turn(sheets, *id, layout::turned_in_corner(area));
+                }
+            }
+        };
+        self.rearrange(room, turn_all, false)
+    }
+
+    /// Returns the leftmost sheet that an area covers a part of, and whether the area begins after that sheet does.
+    pub fn sheet_in_the_way(&self, area: Area) -> Option<(ElementId, bool)> {
+        let new = area.bounds();
+        let covered =
+            self.sheets.iter().map(|(id, old)| (*id, old.bounds())).filter(|(_, old)| !old.intersect(new).is_empty());
+        let (id, old) = covered.min_by(|(_, one), (_, other)| one.min.x.total_cmp(&other.min.x))?;
+        Some((id, new.min.x >= old.min.x))
+    }
+
+    fn rearrange(
+        &mut self,
+        room: &Room,
+        change: impl FnOnce(&mut BTreeMap<ElementId, Area>),
+        continued: bool,
+    ) -> Result<(), ProposeError> {
+        let mut after = self.sheets.clone();
+        change(&mut after);
+        let moves = after.into_iter().map(|(id, to)| SheetMove { id, from: self.sheets[&id], to });
+        let moves: Vec<SheetMove> = moves.filter(|one| one.from != one.to).collect();
+        self.propose_moves(room, &moves, continued)
+    }
+
+    fn propose_moves(&mut self, room: &Room, moves: &[SheetMove], continued: bool) -> Result<(), ProposeError> {
         self.sheets.extend(moves.iter().map(|one| (one.id, one.to)));
         self.change_sheets(room, moves.chunks(MOVED_MAX).map(|moves| SheetChange::Move(moves.to_vec())), continued)
     }

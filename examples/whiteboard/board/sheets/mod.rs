@@ -3,7 +3,7 @@
 //! A sheet is a frame with a [`Sheet`]. Unless it is empty, it also has its document as a [`Blob`].
 
 mod edits;
-mod layout;
+pub(super) mod layout;
 mod pin;
 
 pub use edits::{EditSheets, MOVED_MAX, SheetChange, SheetMove};

@@ -17,6 +17,8 @@ pub fn plugin(app: &mut App) {
 pub struct Outlook {
     /// The part of the board in their window. Only people who are followed, and follow nobody, send it.
     pub sight: Option<Sight>,
+    /// The slide that they present. They send it together with their sight.
+    pub slide: Option<Sight>,
     pub follows: Option<NodeId>,
     /// Set while they ask everybody to follow them. Each request has another number.
     pub request: Option<u32>,

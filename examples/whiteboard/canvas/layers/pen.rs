@@ -4,9 +4,9 @@
 //! With this layer, WebGL has nothing to do until the stroke ends.
 
 use crate::{
-    board::Stroke,
+    board::{Board, Stroke},
     drawing::{brush, detail::Detail, paper::Paper, theme::Theme},
-    editor::{PenTip, View},
+    editor::{PenTip, Shown, View},
 };
 use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_egui::{EguiContexts, egui::Order};
@@ -29,11 +29,12 @@ pub struct Painted {
 
 pub fn paint_pen(
     (tip, view, paper): (Res<PenTip>, Res<View>, Res<Paper>),
+    (board, shown): (Res<Board>, Res<Shown>),
     window: Single<&Window, With<PrimaryWindow>>,
     mut contexts: EguiContexts,
     mut painted: Local<Option<Painted>>,
 ) -> Result {
-    let theme = paper.ink_theme();
+    let theme = tip.0.as_ref().map_or(*paper, |drawing| shown.paper_at(&board, drawing.tip, *paper)).ink_theme();
     let stroke = tip.0.as_ref().and_then(|drawing| Some((drawing.to_pointer()?, drawing.look.opacity())));
     let next = stroke.map(|(stroke, opacity)| Painted { stroke, opacity, view: *view, theme });
     if *painted == next {

@@ -10,12 +10,12 @@ use super::{
 };
 use crate::{
     board::{ElementId, sheets::SHEETS_MAX},
-    drawing::{hit, paper::Paper, theme::Theme},
+    drawing::hit,
     editor::{Notice, SeenBoard, Shown, View},
     formats::pdf::{PagePicture, Reader, page_warning},
     platform::{
         job::Job,
-        pdf_worker::{PdfError, messages::DARK_PAPER},
+        pdf_worker::{PdfError, messages::Note},
     },
     transfer::document_files::{DocumentFiles, RETRY_AFTER, SourcePage},
 };
@@ -46,6 +46,8 @@ pub struct Sheets {
     job: Job<Drawn>,
     /// What the pages lack, as far as they have been drawn.
     warnings: BTreeMap<SourcePage, String>,
+    /// The comments and links of the pages that have tiles.
+    notes: BTreeMap<SourcePage, Vec<Note>>,
     /// The pages that the reader has failed to draw, and when to try them again.
     failed: BTreeMap<SourcePage, Option<Instant>>,
 }
@@ -62,10 +64,7 @@ struct Drawn {
 pub enum Piece {
     /// The frame's own line can fall between two pixels.
     Edge(ElementId),
-    Paper {
-        sheet: ElementId,
-        is_dark: bool,
-    },
+    Paper(ElementId),
     Tile(Tile),
 }
 
@@ -90,6 +89,10 @@ impl Sheets {
         self.warnings.get(&page).map(String::as_str)
     }
 
+    pub fn notes(&self, page: SourcePage) -> &[Note] {
+        self.notes.get(&page).map_or(&[], Vec::as_slice)
+    }
+
     fn receive(&mut self, images: &mut Assets<Image>, notice: &mut ResMut<Notice>) {
         let Some(Drawn { reader, tile, warning, picture }) = self.job.take() else { return };
         self.reader = reader;
@@ -108,6 +111,8 @@ impl Sheets {
                 let image =
                     Image::new(size, TextureDimension::D2, picture.bytes.into(), TextureFormat::Rgba8UnormSrgb, usage);
                 self.drawn.push((tile, images.add(image)));
+                self.notes.retain(|page, _| self.drawn.iter().any(|(tile, _)| tile.source == *page));
+                self.notes.extend((!picture.notes.is_empty()).then_some((tile.source, picture.notes)));
             }
             Err(error) => {
                 let retry = matches!(error, PdfError::Unavailable(_)).then(|| Instant::now() + RETRY_AFTER);
@@ -141,7 +146,6 @@ pub struct Nearby<'w, 's> {
     board: SeenBoard<'w>,
     shown: Res<'w, Shown>,
     view: Res<'w, View>,
-    paper: Res<'w, Paper>,
     window: Single<'w, 's, &'static Window, With<PrimaryWindow>>,
 }
 
@@ -149,10 +153,6 @@ impl Nearby<'_, '_> {
     fn area(&self) -> Rect {
         let sight = self.view.sight(self.window.size());
         Rect::from_center_size(sight.center(), sight.size() * (1.0 + 2.0 * MARGIN))
-    }
-
-    fn is_dark(&self) -> bool {
-        self.paper.ink_theme() == Theme::Dark
     }
 
     /// Returns them from bottom to top.
@@ -169,7 +169,7 @@ impl Nearby<'_, '_> {
         let area = self.area();
         let mut tiles = Vec::new();
         for sheet in self.sheets().iter().rev() {
-            tiles.extend(sheet.tiles(area, self.is_dark()).into_iter().map(|tile| {
+            tiles.extend(sheet.tiles(area).into_iter().map(|tile| {
                 let bounds = sheet.bounds_of(tile.shares());
                 (
                     ((area.center().clamp(bounds.min, bounds.max) - area.center()) / area.size()).abs().max_element(),
@@ -218,11 +218,9 @@ pub fn place_sprites(
     mut redraw: MessageWriter<RequestRedraw>,
 ) {
     let mut unused: BTreeMap<_, _> = sprites.iter().map(|(entity, piece, place)| (*piece, (entity, *place))).collect();
-    let is_dark = nearby.is_dark();
-    let paper_color = if is_dark { Color::srgb_u8(DARK_PAPER, DARK_PAPER, DARK_PAPER) } else { Color::WHITE };
     for (nth, sheet) in nearby.sheets().iter().enumerate() {
         let edge = (Piece::Edge(sheet.id), sheet.with_edge(), Sprite::from_color(EDGE_COLOR));
-        let paper = (Piece::Paper { sheet: sheet.id, is_dark }, WHOLE, Sprite::from_color(paper_color));
+        let paper = (Piece::Paper(sheet.id), WHOLE, Sprite::from_color(Color::WHITE));
         let tiles = sheets
             .drawn
             .iter()

@@ -14,7 +14,6 @@ const TILE_PX: u32 = 1_536;
 pub struct Tile {
     pub sheet: ElementId,
     pub source: SourcePage,
-    is_dark: bool,
     /// In pixels.
     page_size: [u32; 2],
     corner: [u32; 2],
@@ -37,8 +36,8 @@ impl Tile {
     }
 
     pub fn drawing(&self) -> Drawing {
-        let Self { source, is_dark, page_size, corner, .. } = *self;
-        Drawing { page: source.page, page_size, corner, size: self.size().as_u16vec2().into(), is_dark, ..default() }
+        let Self { source, page_size, corner, .. } = *self;
+        Drawing { page: source.page, page_size, corner, size: self.size().as_u16vec2().into(), ..default() }
     }
 }
 
@@ -62,7 +61,7 @@ impl<'a> SheetOnScreen<'a> {
     }
 
     /// Returns the tiles in a part of the board.
-    pub fn tiles(&self, part: Rect, is_dark: bool) -> Vec<Tile> {
+    pub fn tiles(&self, part: Rect) -> Vec<Tile> {
         let Some(source) = SourcePage::of(self.record) else { return Vec::new() };
         let area = self.record.drawn.area;
         let corners =
@@ -73,9 +72,7 @@ impl<'a> SheetOnScreen<'a> {
         let last = index(shares.max);
         let corners =
             (first.y..=last.y).flat_map(|row| (first.x..=last.x).map(move |column| [column * TILE_PX, row * TILE_PX]));
-        corners
-            .map(|corner| Tile { sheet: self.id, source, is_dark, page_size: self.page_size.into(), corner })
-            .collect()
+        corners.map(|corner| Tile { sheet: self.id, source, page_size: self.page_size.into(), corner }).collect()
     }
 
     /// Returns the shares of the whole page with one more pixel at each side.

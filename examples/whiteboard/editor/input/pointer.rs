@@ -229,9 +229,10 @@ pub fn show_cursor(
         (None, _) if pointer.over_panel => SystemCursorIcon::Default,
         (Some(Tool::Hand), _) => SystemCursorIcon::Grabbing,
         (_, Tool::Hand) => SystemCursorIcon::Grab,
-        (_, Tool::Pen | Tool::Shape(_) | Tool::Frame | Tool::Note | Tool::Laser | Tool::Dropper) => {
-            SystemCursorIcon::Crosshair
-        }
+        (
+            _,
+            Tool::Pen | Tool::Highlighter | Tool::Shape(_) | Tool::Frame | Tool::Note | Tool::Laser | Tool::Dropper,
+        ) => SystemCursorIcon::Crosshair,
         (_, Tool::Select) => SystemCursorIcon::Default,
         (_, Tool::Text) => SystemCursorIcon::Text,
         (_, Tool::Eraser) => SystemCursorIcon::Cell,

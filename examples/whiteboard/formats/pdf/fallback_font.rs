@@ -69,6 +69,15 @@ pub async fn with_letters(letters: &BTreeSet<char>) -> Result<Vec<u8>, PdfError>
     ]))
 }
 
+/// Waits until the fonts for a plain text have arrived.
+pub async fn wait_for(text: &str) -> Result<(), PdfError> {
+    let faces: BTreeSet<Face> = text.chars().filter_map(find).map(|(face, _)| face).collect();
+    for face in faces {
+        file(face).await?;
+    }
+    Ok(())
+}
+
 fn find(letter: char) -> Option<(Face, GlyphId)> {
     Font::Plain.faces().into_iter().find_map(|face| Some((face, face.glyph(letter)?)))
 }

@@ -3,39 +3,40 @@
 mod fallback_font;
 mod file;
 mod fonts;
+mod overlay;
 mod page_pictures;
-pub mod page_ranges;
+mod page_ranges;
 mod paths;
 mod pictures;
 mod read;
 mod reader;
+mod shareable;
 mod writer;
 
-pub use page_pictures::{PagePictures, brightness};
-pub use read::{Document, is_pdf};
+pub use page_pictures::PagePictures;
+pub use page_ranges::PageNumbers;
+pub use read::{Document, DocumentFile, is_pdf};
 pub use reader::{PagePicture, Reader, page_warning};
+pub use shareable::Shareable;
 
-use super::{Item, counted, frame};
+use super::{Item, Written, counted, frame};
 use crate::{
     board::{ElementId, Rgb, sheets::QUARTER_TURN},
     drawing::{self, hit, in_reading_order},
     platform::pdf_worker::messages::Original,
 };
-use bevy::math::{Rect, Vec2};
+use bevy::math::Rect;
 use bytes::Bytes;
+use read::check_document_size;
 use writer::Writer;
 
 const POINTS_PER_PX: f32 = 0.75;
 const PAGES_MAX: usize = 1_000;
 /// Frames that overlap repeat what is inside them.
 const BYTES_MAX: usize = 256 << 20;
-/// The pixels of a flattened page for each of the board's. That makes 192 to an inch.
-const FLAT_SCALE: f32 = 2.0;
-/// A warning names at most this many pages.
-const NAMED_MAX: usize = 3;
 
 /// Returns a document with these elements, which are ordered from bottom to top. Without frames, it has one page.
-pub async fn write(items: &[Item], paper: Option<Rgb>, scale: f32) -> Result<Vec<u8>, String> {
+pub async fn write(items: &[Item], paper: Option<Rgb>, scale: f32) -> Result<Written, String> {
     let pages = pages(items);
     if pages.len() > PAGES_MAX {
         return Err(format!("a PDF document can have at most {PAGES_MAX} frames; export a selection"));
@@ -69,28 +70,17 @@ pub async fn write(items: &[Item], paper: Option<Rgb>, scale: f32) -> Result<Vec
     }
     let writing = writer.finish()?;
     if documents.is_empty() {
-        return Ok(writing);
+        return Ok(writing.into());
     }
     check_size(writing.len() + documents.iter().map(Bytes::len).sum::<usize>())?;
-    Ok(reader.underlay(&writing.into(), documents, originals).await?.into())
+    let written = reader.underlay(&writing.into(), documents, originals).await?;
+    let sheets = pages.iter().zip(&written.pages).filter_map(|(page, written)| Some((&page.frame?.drawn, written)));
+    Ok(Written { remark: shareable::export_warning(sheets), file: written.file.into() })
 }
 
 /// Replaces each page of a document with its picture, so that nothing covered is left.
 pub async fn flatten(file: Vec<u8>) -> Result<Vec<u8>, String> {
-    let file = Bytes::from(file);
-    let mut reader = Reader::default();
-    let sizes: Vec<_> = reader.open(&file).await?.into_iter().map(|points| points / POINTS_PER_PX).collect();
-    let all: Vec<_> = (0..sizes.len() as u16).collect();
-    let document = Document { name: String::new(), file, sizes };
-    let mut sheets = document.lay_out(&all, &document.file).map_err(|error| error.to_string())?;
-    let mut writer = Writer::default();
-    for (sheet, size) in sheets.iter_mut().zip(&document.sizes) {
-        // Far from the origin, the page's size would be rounded.
-        sheet.shift(-sheet.drawn.area.px().min);
-        let pictures = PagePictures { scale: Some(FLAT_SCALE), is_dark: false }.draw(sheet, &mut reader).await?;
-        writer.add_page(Rect { min: Vec2::ZERO, max: *size }, 0.0, &Vec::from_iter(&pictures), None, 1.0).await?;
-    }
-    writer.finish()
+    Ok(overlay::apply(&file.into(), |_| overlay::Overlay::Picture).await?.into())
 }
 
 /// Returns a warning without a full stop if some elements are on no page, or run over a sheet's edge.
@@ -113,9 +103,8 @@ pub fn omissions(items: &[Item]) -> Option<String> {
             .any(|(item, extent)| page.shows(item, *extent) && !hit::encloses(page.bounds.inflate(1.0), *extent))
     };
     let cutting = pages.iter().filter(|page| page.sheet().is_some()).filter(is_cutting).filter_map(|page| page.frame);
-    let mut names: Vec<_> = cutting.map(|sheet| format!("“{}”", sheet.drawn.name())).take(NAMED_MAX + 1).collect();
-    names.iter_mut().skip(NAMED_MAX).for_each(|name| "and others".clone_into(name));
-    let cut = (!names.is_empty()).then(|| format!("Writing is cut off at the edge of {}", names.join(", ")));
+    let names = shareable::names(cutting.map(|sheet| &sheet.drawn));
+    let cut = (!names.is_empty()).then(|| format!("Writing is cut off at the edge of {names}"));
     outside.into_iter().chain(cut).reduce(|first, second| format!("{first}. {second}"))
 }
 

@@ -2,15 +2,12 @@
 
 use super::{BYTES_MAX, Reader};
 use crate::{
-    board::{Area, Drawn, FileFields, Look, Ties},
-    drawing::{paper::Paper, theme::Theme},
+    board::{Area, Drawn, Look, Ties},
     formats::Item,
     platform::pdf_worker::messages::Drawing,
 };
 use bevy::math::{Rect, UVec2, Vec2};
 
-/// What the kept fields of a page's picture say.
-const PAGE_MARK: &str = r#""isPdfPage":true"#;
 /// A page's pixels for each of the board's, and the least that its longer side gets.
 const USUAL_SCALE: f32 = 1.5;
 const SIDE_MIN_PX: f32 = 1_600.0;
@@ -18,20 +15,10 @@ const SIDE_MIN_PX: f32 = 1_600.0;
 const PICTURE_SIDE_MAX_PX: u32 = 4_096;
 const PAGE_SIDE_MAX_PX: f32 = 32_000.0;
 
-/// Returns how bright to show a picture, in percent. Light ink would vanish on a white page, so that becomes grey.
-pub fn brightness(fields: Option<&FileFields>, paper: Paper) -> u8 {
-    if paper.ink_theme() == Theme::Dark && fields.is_some_and(|fields| fields.as_str().contains(PAGE_MARK)) {
-        45
-    } else {
-        100
-    }
-}
-
 #[derive(Clone, Copy, Default)]
 pub struct PagePictures {
     /// The pixels for each of the board's. Without a choice, small print can be read.
     pub scale: Option<f32>,
-    pub is_dark: bool,
 }
 
 impl PagePictures {
@@ -70,7 +57,6 @@ impl PagePictures {
             scale.min(PICTURE_SIDE_MAX_PX as f32 / page.min_element()).min(PAGE_SIDE_MAX_PX / page.max_element());
         let page_size = (page * scale).round().as_uvec2().max(UVec2::ONE);
         let along = if page_size.x > page_size.y { UVec2::X } else { UVec2::Y };
-        let mark = FileFields::try_from(format!(r#"{{"v":{{"customData":{{{PAGE_MARK}}}}}}}"#)).ok();
 
         let mut pictures = Vec::new();
         for start in (0..page_size.max_element()).step_by(PICTURE_SIDE_MAX_PX as usize) {
@@ -81,7 +67,6 @@ impl PagePictures {
                 page_size: page_size.into(),
                 corner: corner.into(),
                 size: size.as_u16vec2().into(),
-                is_dark: self.is_dark,
                 is_packed: true,
                 fallback_font: None,
             };
@@ -95,7 +80,6 @@ impl PagePictures {
             let drawn = item.drawn.area.part(shares).and_then(|area| Drawn::picture(area, Look::PICTURE).ok());
             pictures.extend(drawn.map(|drawn| Item {
                 ties: Ties { group: None, is_locked: true },
-                fields: mark.clone().filter(|_| !self.is_dark),
                 picture: Some(picture.bytes),
                 ..Drawn { lies_on: Some(item.id), ..drawn }.into()
             }));

@@ -3,7 +3,7 @@
 use super::fallback_font;
 use crate::platform::pdf_worker::{
     PdfError, Worker,
-    messages::{Answer, Drawing, Gap, Original, PageText, Request},
+    messages::{Answer, Drawing, Gap, Note, Original, PageText, Request, Written},
 };
 use bevy::math::Vec2;
 use bytes::Bytes;
@@ -15,27 +15,39 @@ pub struct Reader {
     worker: Option<Worker>,
     /// The document that the worker has.
     open: Option<Bytes>,
+    password: String,
+}
+
+/// What a document says about its pages.
+pub struct Opened {
+    /// In points.
+    pub sizes: Vec<Vec2>,
+    /// The numbers that are printed on them, if it says.
+    pub labels: Vec<String>,
 }
 
 /// What a [`Drawing`] has asked for.
 pub struct PagePicture {
     pub bytes: Bytes,
     pub gaps: BTreeSet<Gap>,
+    pub notes: Vec<Note>,
 }
 
 impl Reader {
-    /// Returns the size of each page, in points.
-    pub async fn open(&mut self, document: &Bytes) -> Result<Vec<Vec2>, PdfError> {
-        self.open = None;
-        let Answer::Sizes(sizes) = self.ask(&Request::Open(document.clone())).await? else {
-            return Err(PdfError::Stopped);
-        };
-        self.open = Some(document.clone());
-        Ok(sizes.into_iter().map(Vec2::from).collect())
+    pub fn with_password(password: &str) -> Self {
+        Self { password: password.to_owned(), ..Self::default() }
     }
 
-    pub async fn extract(&mut self, document: &Bytes, pages: Vec<u16>) -> Result<Bytes, PdfError> {
-        self.ask_for_file(document, &Request::Extract(pages)).await
+    pub async fn open(&mut self, document: &Bytes) -> Result<Opened, PdfError> {
+        self.open = None;
+        let request = Request::Open { file: document.clone(), password: self.password.clone() };
+        let Answer::Opened { sizes, labels } = self.ask(&request).await? else { return Err(PdfError::Stopped) };
+        self.open = Some(document.clone());
+        Ok(Opened { sizes: sizes.into_iter().map(Vec2::from).collect(), labels })
+    }
+
+    pub async fn extract(&mut self, document: &Bytes, pages: Vec<u16>) -> Result<Written, PdfError> {
+        self.ask_for_file(document, pages.len(), &Request::Extract(pages)).await
     }
 
     pub async fn underlay(
@@ -43,8 +55,8 @@ impl Reader {
         writing: &Bytes,
         documents: Vec<Bytes>,
         originals: Vec<Option<Original>>,
-    ) -> Result<Bytes, PdfError> {
-        self.ask_for_file(writing, &Request::Underlay { documents, originals }).await
+    ) -> Result<Written, PdfError> {
+        self.ask_for_file(writing, originals.len(), &Request::Underlay { documents, originals }).await
     }
 
     pub async fn draw(&mut self, document: &Bytes, mut drawing: Drawing) -> Result<PagePicture, PdfError> {
@@ -57,9 +69,9 @@ impl Reader {
         }
         let pixel_bytes = 4 * usize::from(drawing.size[0]) * usize::from(drawing.size[1]);
         match answer {
-            Answer::Picture { bytes, mut gaps } if drawing.is_packed || bytes.len() == pixel_bytes => {
+            Answer::Picture { bytes, mut gaps, notes } if drawing.is_packed || bytes.len() == pixel_bytes => {
                 gaps.extend(lacks_letters.then_some(Gap::Letters));
-                Ok(PagePicture { bytes, gaps })
+                Ok(PagePicture { bytes, gaps, notes })
             }
             _ => Err(PdfError::Stopped),
         }
@@ -72,9 +84,9 @@ impl Reader {
         }
     }
 
-    async fn ask_for_file(&mut self, document: &Bytes, request: &Request) -> Result<Bytes, PdfError> {
+    async fn ask_for_file(&mut self, document: &Bytes, pages: usize, request: &Request) -> Result<Written, PdfError> {
         match self.ask_about(document, request).await? {
-            Answer::File(file) => Ok(file),
+            Answer::Written(written) if written.pages.len() == pages => Ok(written),
             _ => Err(PdfError::Stopped),
         }
     }
@@ -91,8 +103,9 @@ impl Reader {
             Some(worker) => worker,
             none => none.insert(Worker::start()?),
         };
-        match worker.ask(request).await.inspect_err(|_| *self = Self::default())? {
+        match worker.ask(request).await.inspect_err(|_| *self = Self::with_password(&self.password))? {
             Answer::Refused(reason) => Err(PdfError::Refused(reason)),
+            Answer::NeedsPassword => Err(PdfError::NeedsPassword),
             answer => Ok(answer),
         }
     }

@@ -40,6 +40,12 @@ pub fn open(lines: Lines, label: &str, text: &str, length_max: usize, waker: Opt
     document::document().is_some_and(|page| create(&page, lines, label, text, length_max, waker.cloned()).is_ok())
 }
 
+/// Makes the open field one for a password.
+pub fn hide_letters() {
+    // This fails only for an invalid name.
+    field().inspect(|field| _ = field.set_attribute("type", "password"));
+}
+
 /// Moves the field to a position on the canvas, and hides the part that has scrolled out of `visible`.
 pub fn place(rect: Rect, visible: Rect, tokens: &Tokens) {
     let Some((field, canvas)) = field().zip(document::canvas()) else { return };

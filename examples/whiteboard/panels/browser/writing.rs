@@ -68,6 +68,8 @@ pub fn show(
     if *open != id && open.take().is_some() {
         text_field::close();
     }
+    let corner = writer.draft().map(|draft| draft.field().corner);
+    let paper = corner.map_or(*paper, |corner| writer.shown.paper_at(&writer.board, corner, *paper));
     let Some(draft) = writer.draft() else { return };
     // One more letter than fits, so that the draft notices and says so.
     if open.is_none() && !text_field::open(Lines::Many, LABEL, &draft.typed, TEXT_BYTES_MAX + 1, waker.as_deref()) {

@@ -32,6 +32,7 @@ impl Choices {
         let look = toolbox.look;
         Some(match toolbox.tool {
             Tool::Pen => Self::of(look, |part| applies(part, Kind::Stroke, &look, false)),
+            Tool::Highlighter => Self::of(toolbox.stroke_look(), |part| matches!(part, LookChange::Color(_))),
             Tool::Shape(kind) => Self::of_element(&Drawn::shape(kind, Area::default(), look, None).ok()?),
             Tool::Text => Self::of_text(ShapeKind::Text, look),
             Tool::Note => Self::of_text(ShapeKind::Rectangle, look)

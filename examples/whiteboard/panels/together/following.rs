@@ -84,7 +84,12 @@ fn slide_buttons(
     toolbox: &Toolbox,
     commands: &mut MessageWriter<Command>,
 ) {
-    let tools = [(Tool::Laser, Icon::Laser), (Tool::Pen, Icon::Pen), (Tool::Eraser, Icon::Eraser)];
+    let tools = [
+        (Tool::Laser, Icon::Laser),
+        (Tool::Pen, Icon::Pen),
+        (Tool::Highlighter, Icon::Highlighter),
+        (Tool::Eraser, Icon::Eraser),
+    ];
     for (tool, icon) in tools.into_iter().filter(|_| !toolbox.only_watches) {
         let state = if toolbox.tool == tool { ButtonState::Selected } else { ButtonState::Enabled };
         if widgets::icon_button(ui, tokens, Face::of(Command::Take(tool), icon), state) {

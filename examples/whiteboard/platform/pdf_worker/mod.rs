@@ -23,6 +23,8 @@ pub enum PdfError {
     Unavailable(String),
     #[error("the PDF document is damaged, or takes too much time or memory to draw")]
     Stopped,
+    #[error("the PDF document needs a password; add it in a window, which asks for that")]
+    NeedsPassword,
     #[error("{0}")]
     Refused(String),
 }

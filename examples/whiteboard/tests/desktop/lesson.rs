@@ -34,7 +34,8 @@ pub fn a_teacher_writes_on_a_pdf_presents_it_and_exports_it() {
     let (screens, lab) = ([VirtualScreen::start(), VirtualScreen::start()], Lab::new());
     let ada = Person::sit_down(&screens[0], &lab, None);
     DraggedFile::hold(&screens[0], &first_hour("encrypted.pdf")).release();
-    ada.is_told("is encrypted");
+    offers(&ada, "Password", true);
+    ada.choose("Cancel");
     DraggedFile::hold(&screens[0], &first_hour("worksheet.pdf")).release();
     ada.choose("Add");
     ada.sees(&[("frame", 3), ("picture", 3)]);
@@ -50,7 +51,8 @@ pub fn a_teacher_writes_on_a_pdf_presents_it_and_exports_it() {
     }
     bob.is_told("stopped presenting");
     bob.press("alt+shift+d");
-    bob.sees_pixel("a page on which light ink can be read", (900, 200), [36; 3]);
+    bob.sees_pixel("the dark theme", (10, 400), [0x12; 3]);
+    bob.sees_pixel("a page in its own colour", (900, 200), PAGES[2]);
 
     ada.press("ctrl+slash");
     offers(&ada, "Find a command", true);

@@ -13,6 +13,8 @@ mod apart;
 #[cfg(unix)]
 mod first_hour;
 #[cfg(unix)]
+mod homework;
+#[cfg(unix)]
 mod lesson;
 #[cfg(unix)]
 mod playtest;
@@ -22,6 +24,8 @@ mod relayed;
 mod released;
 #[cfg(unix)]
 mod saved;
+#[cfg(unix)]
+mod sharing;
 #[cfg(unix)]
 mod term;
 #[cfg(unix)]
@@ -40,7 +44,8 @@ use std::process::ExitCode;
 
 /// The tests that always run. `.ci/whiteboard` runs the others, with `--include-ignored`.
 #[cfg(unix)]
-const MAIN_PATHS: [&str; 7] = [
+const MAIN_PATHS: [&str; 8] = [
+    "homework::a_pasted_page_brings_only_what_it_shows",
     "term::people_choose_search_and_rearrange_pages_and_find_their_place_again",
     "released::a_board_has_its_name_and_a_library_its_shape",
     "released::a_kept_copy_opens",
@@ -77,6 +82,8 @@ fn trials() -> Vec<Trial> {
     };
     let mut trials: Vec<_> = tours::all().into_iter().map(tour).collect();
     trials.extend(together::TESTS.iter().map(|(name, test)| display.test(&format!("together::{name}"), *test)));
+    trials.extend(homework::TESTS.iter().map(|(name, test)| display.test(&format!("homework::{name}"), *test)));
+    trials.extend(sharing::TESTS.iter().map(|(name, test)| display.test(&format!("sharing::{name}"), *test)));
     trials.extend(saved::TESTS.iter().map(|(name, test)| display.test(&format!("saved::{name}"), *test)));
     trials.extend(tests! { display:
         tools::people_draw_change_and_delete_shapes_with_mouse_and_keyboard,

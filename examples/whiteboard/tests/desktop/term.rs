@@ -9,7 +9,7 @@ use image::{GrayImage, Luma};
 use std::{fs, process::Command};
 
 /// Fills the screen's clipboard. The program that serves it ends with the screen.
-fn copy(screen: &VirtualScreen, lab: &Lab, kind: &str, contents: &str) {
+pub fn copy(screen: &VirtualScreen, lab: &Lab, kind: &str, contents: &str) {
     fs::write(lab.path("clipboard"), contents).unwrap();
     let mut xclip = Command::new("xclip");
     xclip.args(["-display", screen.display(), "-selection", "clipboard", "-target", kind]).arg(lab.path("clipboard"));
@@ -21,7 +21,7 @@ pub fn people_choose_search_and_rearrange_pages_and_find_their_place_again() {
     let lab = Lab::new();
     let ada = Person::sit_down(&screen, &lab, None);
     DraggedFile::hold(&screen, &term("worksheet.pdf")).release();
-    ada.does(&["choose Page 2", "choose Add"]);
+    ada.does(&["choose Page 1", "choose Page 3", "choose Add"]);
     ada.sees(&[("frame", 2), ("picture", 2)]);
     ada.press("ctrl+f");
     ada.answer("Search the board", "tutor,");
@@ -94,7 +94,8 @@ pub fn people_join_with_a_code_and_a_viewer_gets_a_calm_window() {
     bob.does(&["key ctrl+v", "choose Join"]);
     offers(&bob, "You can watch", true);
     offers(&bob, "You can watch", false);
-    bob.choose("Menu");
+    bob.press("ctrl+v");
+    bob.does(&["choose Cancel", "choose Menu"]);
     offers(&bob, "Pages and slides", true);
     offers(&bob, "Add a PDF or picture", false);
     cleo.wait("Bob", |status| status.peers.len() == 1);

@@ -10,9 +10,11 @@ mod input_method;
 mod lab;
 mod likeness;
 mod on_failure;
+pub mod pdf_files;
 mod person;
 pub mod poppler;
 mod saving_host;
+pub mod secret_documents;
 mod strokes;
 mod virtual_screen;
 mod whiteboard;
@@ -95,4 +97,9 @@ pub fn first_hour(name: &str) -> std::path::PathBuf {
 /// Returns the path of a file in `term/`.
 pub fn term(name: &str) -> std::path::PathBuf {
     format!("{}/tests/support/term/{name}", env!("CARGO_MANIFEST_DIR")).into()
+}
+
+/// Returns the path of a file in `homework/`.
+pub fn homework(name: &str) -> std::path::PathBuf {
+    format!("{}/tests/support/homework/{name}", env!("CARGO_MANIFEST_DIR")).into()
 }

@@ -236,19 +236,19 @@ fn a_new_name_is_not_announced_as_work() {
 fn pictures_that_do_not_fit_stay_in_a_copy() {
     let mut lab = Lab::going_on(7);
     lab.isolate(&[BOB]).outwork(CLEO);
-    for number in 0..60 {
+    for number in 0..510 {
         lab.ada().paste_picture(number);
-        lab.bob().paste_picture(60 + number);
+        lab.bob().paste_picture(510 + number);
     }
     let bobs = lab.wait().work();
-    assert_eq!(lab.isolate(&[]).work().len(), 100);
+    assert_eq!(lab.isolate(&[]).work().len(), 1_000);
     let notice = lab.get::<Notice>().text().unwrap().to_owned();
-    assert!(notice.starts_with("20 changes") && notice.contains("at most 100 different pictures"), "{notice}");
+    assert!(notice.starts_with("20 changes") && notice.contains("at most 1000 different pictures"), "{notice}");
 
     let copy = lab.party.room(BOB).open_copy(&lab.party.room(BOB).copies()[0], "ws://in.process");
     lab.person = lab.party.enter(copy);
     lab.party.run_for(Duration::from_secs(3));
     assert_eq!(lab.work(), bobs);
     let count_held = |files: Query<&Blob>, room: Single<&Room>| files.iter().filter(|it| room.has_blob(it)).count();
-    assert!(lab.world().run_system_once(count_held).unwrap() >= 60);
+    assert!(lab.world().run_system_once(count_held).unwrap() >= 510);
 }

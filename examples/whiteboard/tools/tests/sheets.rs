@@ -90,12 +90,34 @@ fn undo_leaves_a_page_on_which_somebody_has_written() {
 }
 
 #[test]
-fn a_duplicate_gets_its_own_space_and_its_own_writing() {
-    let (mut lab, [page, ..]) = Lab::with_pages();
+fn a_duplicate_appears_beside_its_original_with_its_own_writing() {
+    let (mut lab, [page, second, third]) = Lab::with_pages();
     lab.add(ShapeKind::Text, ANSWER);
-    let copy = lab.select(&[page]).run(Command::Duplicate).pages()[3];
+    let pages = lab.select(&[page]).run(Command::Duplicate).pages();
+    let copy = pages[1];
+    assert_eq!(pages, [page, copy, second, third]);
     let writing = lab.get::<Board>().followers(copy).next().unwrap();
-    assert_eq!([copy, writing].map(|id| lab.bounds(id)), [[320, 580, 520, 880], [470, 630, 570, 650]]);
+    assert_eq!([copy, writing].map(|id| lab.bounds(id)), [[480, 100, 680, 400], [630, 150, 730, 170]]);
+    assert_eq!(lab.run(Command::Undo).pages(), [page, second, third]);
+    assert_eq!(lab.bounds(second), [480, 100, 680, 400]);
+}
+
+#[test]
+fn turned_pages_make_room_also_when_people_turn_them_apart() {
+    let (mut lab, pages) = Lab::with_pages();
+    let [below] = lab.propose_pages();
+    lab.wait().isolate(&[BOB]).edit_slides(SlideEdit::Turn(pages[..2].to_vec()));
+    lab.bob().edit_slides(SlideEdit::Turn(vec![pages[2]])).outwork(ADA).isolate(&[]);
+    assert_eq!(
+        pages.map(|page| lab.bounds(page)),
+        [[100, 100, 400, 300], [580, 100, 880, 300], [1_060, 100, 1_360, 300]]
+    );
+    lab.edit_slides(SlideEdit::Turn(pages.to_vec()));
+    assert_eq!(
+        pages.map(|page| lab.bounds(page)),
+        [[100, 100, 300, 400], [480, 100, 680, 400], [860, 100, 1_060, 400]]
+    );
+    assert_eq!(lab.pages().last(), Some(&below));
 }
 
 #[test]
@@ -128,7 +150,7 @@ fn answers_arrive_on_pages_that_were_reordered_or_deleted_apart() {
         lab.isolate(&[BOB]).edit_slides(SlideEdit::Move { slide: first, to: third });
         lab.edit_slides(SlideEdit::Delete([second].into()));
         let answers = [ANSWER, [500, 200, 600, 220]].map(|corners| lab.bob().add(ShapeKind::Text, corners));
-        lab.edit_slides(SlideEdit::Turn(third)).outwork(winner).isolate(&[]);
+        lab.edit_slides(SlideEdit::Turn(vec![third])).outwork(winner).isolate(&[]);
         for person in [ADA, BOB] {
             lab.person = person;
             assert_eq!(lab.pages(), [second, third, first]);

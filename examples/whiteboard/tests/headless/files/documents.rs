@@ -4,23 +4,11 @@ use super::{
     pdf::{first_page, first_picture},
     *,
 };
-use crate::support::{poppler, term, wait_for_agreement};
+use crate::support::{
+    pdf_files::{document, stream, unpacked, unpacked_blobs},
+    poppler, term, wait_for_agreement,
+};
 use image::RgbImage;
-
-/// Returns a document with these objects, which are numbered from 1. The first is its catalogue.
-fn document(objects: &[String]) -> Vec<u8> {
-    let mut file = "%PDF-1.7\n".to_owned();
-    let mut table = format!("xref\n0 {}\n0000000000 65535 f \n", objects.len() + 1);
-    for (number, object) in (1..).zip(objects) {
-        table += &format!("{:010} 00000 n \n", file.len());
-        file += &format!("{number} 0 obj\n{object}\nendobj\n");
-    }
-    format!("{file}{table}trailer<</Size {}/Root 1 0 R>>\nstartxref\n{}\n%%EOF", objects.len() + 1, file.len()).into()
-}
-
-fn stream(entries: &str, content: &str) -> String {
-    format!("<<{entries}/Length {}>>\nstream\n{content}\nendstream", content.len())
-}
 
 /// Returns a book whose pages say "Text 1." and so on. They share their resources, and link to the web and to the last page.
 pub fn book(pages: usize) -> Vec<u8> {
@@ -55,13 +43,6 @@ fn page_with(entries: &str, content: &str, more: &[String]) -> Vec<u8> {
     document(&[&objects, more].concat())
 }
 
-/// Returns all text in a file, including what is compressed.
-fn unpacked(file: &[u8]) -> String {
-    let starts = (0..file.len()).filter(|at| file[..*at].ends_with(b"stream\n"));
-    let streams = starts.filter_map(|at| miniz_oxide::inflate::decompress_to_vec_zlib(&file[at..]).ok());
-    streams.chain([file.to_vec()]).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).collect()
-}
-
 /// A board that several runs of the program work on.
 struct Desk(Lab);
 
@@ -87,7 +68,7 @@ fn red_box(width: u32, height: u32) -> Value {
 }
 
 /// Counts the pixels that aren't white between these shares of the width and height.
-fn ink(page: &RgbImage, [left, top, right, bottom]: [f32; 4]) -> usize {
+pub fn ink(page: &RgbImage, [left, top, right, bottom]: [f32; 4]) -> usize {
     let is_inside = |x: u32, y: u32| {
         (left..right).contains(&(x as f32 / page.width() as f32))
             && (top..bottom).contains(&(y as f32 / page.height() as f32))
@@ -99,7 +80,7 @@ fn ink(page: &RgbImage, [left, top, right, bottom]: [f32; 4]) -> usize {
 fn pages_come_back_with_their_sizes_and_words() {
     for name in ["worksheet.pdf", "sizes.pdf", "long-page.pdf", "cjk-not-embedded.pdf", "marked.pdf", "book.pdf"] {
         let original = fs::read(term(name)).unwrap();
-        let saved = Export::of("--open", &term(name), "pdf").flawless(name);
+        let saved = Export::of("--open", &term(name), "pdf").flawless_but_for_comments(name);
         assert_eq!(poppler::sizes(&saved), poppler::sizes(&original), "{name}");
         assert_eq!(poppler::texts(&saved), poppler::texts(&original), "{name}");
         assert!(saved.len() < original.len() + 2_000, "{name} has grown to {} bytes", saved.len());
@@ -111,9 +92,7 @@ fn pages_that_are_left_out_are_in_neither_the_store_nor_the_export() {
     let desk = Desk(Lab::new());
     let saved = desk.add("book.pdf", &book(5), &["--pages", "2,4"]).flawless("two pages");
     assert_eq!(poppler::texts(&saved), ["Text 2.", "Text 4."]);
-    let blobs =
-        fs::read_dir(desk.0.path("board/blobs")).unwrap().flat_map(|entry| fs::read(entry.unwrap().path()).unwrap());
-    for text in [unpacked(&saved), unpacked(&blobs.collect::<Vec<_>>())] {
+    for text in [unpacked(&saved), unpacked_blobs(&desk.0.path("board"))] {
         assert_eq!(
             [1, 2, 3, 4, 5].map(|page| text.contains(&format!("Text {page}."))),
             [false, true, false, true, false]

@@ -2,10 +2,12 @@
 
 mod documents;
 mod image_options;
+mod page_contents;
 mod pdf;
 mod pictures;
 mod refusals;
 mod saving;
+mod secrets;
 
 use crate::support::Lab;
 use serde_json::Value;
@@ -55,6 +57,13 @@ impl Export {
     fn flawless(self, name: &str) -> Vec<u8> {
         assert_eq!((self.code, self.messages.as_str()), (Some(0), ""), "{name}");
         self.file
+    }
+
+    /// Does the same, but allows the warning that a document's comments are shared.
+    #[track_caller]
+    fn flawless_but_for_comments(self, name: &str) -> Vec<u8> {
+        let messages = self.messages.lines().filter(|line| !line.contains("There are comments on")).collect();
+        Self { messages, ..self }.flawless(name)
     }
 }
 

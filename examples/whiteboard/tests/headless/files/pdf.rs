@@ -16,7 +16,7 @@ pub fn first_page(document: &[u8]) -> RgbImage {
 }
 
 pub fn first_picture(document: &[u8]) -> Vec<u8> {
-    let drawing = json(&Export::of_contents(document, "excalidraw").flawless("the document"));
+    let drawing = json(&Export::of_contents(document, "excalidraw").flawless_but_for_comments("the document"));
     let url = drawing["files"][drawing["elements"][0]["fileId"].as_str().unwrap()]["dataURL"].as_str().unwrap();
     STANDARD.decode(url.split_once(',').unwrap().1).unwrap()
 }
@@ -45,7 +45,7 @@ fn a_document_that_cannot_be_opened_says_why() {
     flipped[at + 30] ^= 1;
     for (file, reason) in [
         (flipped, "is damaged"),
-        (fs::read(first_hour("encrypted.pdf")).unwrap(), "is encrypted"),
+        (fs::read(first_hour("encrypted.pdf")).unwrap(), "needs a password"),
         (whole[..whole.len() / 2].to_vec(), "is incomplete"),
         (b"%PDF-1.7\nnothing\n%%EOF".to_vec(), "is damaged"),
         (without_contents, "page 3 of the PDF document is damaged"),
@@ -113,7 +113,7 @@ fn pictures_that_do_not_fit_at_a_meeting_stay_in_a_copy_and_their_author_learns_
     let names = ["ada", "bob"];
     lab.party(names).into_iter().for_each(|one| _ = one.leave());
     let has_pictures = |count| move |it: &Status| it.elements.get("picture") == Some(&count) && it.pending == 0;
-    for (name, numbers) in [("ada", 0..61), ("bob", 61..121)] {
+    for (name, numbers) in [("ada", 0..511), ("bob", 511..1_021)] {
         let file = lab.path("pictures");
         fs::write(&file, with_pictures(numbers.clone())).unwrap();
         let alone = lab.whiteboard(name, &["--open", file.to_str().unwrap()]);
@@ -122,8 +122,8 @@ fn pictures_that_do_not_fit_at_a_meeting_stay_in_a_copy_and_their_author_learns_
     }
 
     let [ada, bob] = names.map(|name| lab.whiteboard(name, &[]));
-    bob.wait_for_error("couldn't be added: a board can show at most 100 different pictures");
-    ada.wait("a full board", has_pictures(100));
+    bob.wait_for_error("couldn't be added: a board can show at most 1000 different pictures");
+    ada.wait("a full board", has_pictures(1_000));
     let (_, errors) = bob.leave();
     assert!(!errors.contains("erased"), "{errors}");
 }

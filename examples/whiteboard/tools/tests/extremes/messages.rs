@@ -6,8 +6,8 @@ use super::values::Extremes;
 use crate::board::{
     AddPicture, AddShape, AddStroke, Adopt, Append, Area, Assign, Change, Content, Crop, Cursor, DRAGGED_PART_MAX,
     Dragged, ElementId, End, Introduce, KeepFields, LivePiece, LiveText, Look, MoreFields, Person, Place, PlaceEnd,
-    Property, PutPicture, Reapply, Redo, Rename, Reroute, Restack, Revert, Revise, Rewrite, ShapeKind, StackPosition,
-    Undo,
+    PlacePicture, Property, PutPicture, Reapply, Redo, Rename, Reroute, Restack, Revert, Revise, Rewrite, ShapeKind,
+    StackPosition, Undo,
     apart::{EraseSeen, SpareText, TakeBack},
     history::AnnounceRestore,
     sheets::{AddSheets, EditSheets, MOVED_MAX, NewSheet, Pin, ROW_LENGTH, Sheet, SheetMove},
@@ -45,6 +45,7 @@ pub fn commands() -> Vec<MessageType> {
         command::<AddShape, 0>(short_text),
         command::<AddShape, 1>(|any| bytes((line(any, stored_look), any.maybe(Extremes::route)))),
         command::<AddShape, 2>(|any| bytes(shape(any, stored_look))),
+        command::<PlacePicture, 0>(|any| bytes((picture(any), any.flip()))),
         command::<PutPicture, 0>(|any| bytes((picture(any), any.flip()))),
         command::<AddPicture, 0>(|any| bytes((picture(any), any.flip()))),
         command::<AddPicture, 1>(|any| bytes(picture(any))),

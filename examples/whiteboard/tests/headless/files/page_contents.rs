@@ -1,0 +1,144 @@
+//! What pages have besides their print: marks, form values, comments, an outline, and text that runs from right to left.
+
+use super::{documents::ink, pdf::first_page, *};
+use crate::support::{
+    homework,
+    pdf_files::{document, stream, unpacked},
+    poppler, term,
+};
+use bevy_quorum_pdf_pages::{
+    Reader,
+    messages::{Answer, Hidden, NoteKind, PageText, Request},
+};
+
+fn read(file: Vec<u8>) -> PageText {
+    let mut reader = Reader::default();
+    reader.answer(Request::Open { file: file.into(), password: String::new() });
+    let Answer::Text(text) = reader.answer(Request::Read(0)) else { panic!("the page can't be read") };
+    text
+}
+
+fn lines(file: Vec<u8>) -> Vec<String> {
+    read(file).lines.into_iter().map(|line| line.text).collect()
+}
+
+/// Returns the shared copy of a page with the word "Answer" beneath a form, and what the person is warned of.
+fn word_beneath(media_box: &str, before_form: &str, form: &str) -> (Vec<u8>, Vec<Hidden>) {
+    let states = "/ExtGState<</Multiply<</BM/Multiply>>/Almost<</ca 0.999>>>>";
+    let font = "/Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>>>";
+    let file = document(&[
+        "<</Type/Catalog/Pages 2 0 R>>".into(),
+        "<</Type/Pages/Count 1/Kids[3 0 R]>>".into(),
+        format!(
+            "<</Type/Page/Parent 2 0 R/MediaBox[{media_box}]/Contents 4 0 R/Resources<<{font}{states}/XObject<</X 5 0 R>>>>>>"
+        ),
+        stream("", &format!("BT /F 30 Tf 20 40 Td (Answer) Tj ET {before_form} /X Do")),
+        stream(&format!("/Subtype/Form/BBox[0 0 200 100]/Group<</S/Transparency>>/Resources<<{states}>>"), form),
+    ]);
+    let mut reader = Reader::default();
+    reader.answer(Request::Open { file: file.into(), password: String::new() });
+    let Answer::Written(copy) = reader.answer(Request::Extract(vec![0])) else { panic!("the page can't be copied") };
+    (copy.file.into(), copy.pages[0].hidden.iter().copied().collect())
+}
+
+#[test]
+fn a_highlight_keeps_its_words_and_a_black_marker_does_not() {
+    const PAGE: &str = "0 0 200 100";
+    let marker = |color: &str| format!("/Multiply gs {color} rg 10 30 150 40 re f");
+    let (highlighted, warnings) = word_beneath(PAGE, "", &marker("1 1 0"));
+    assert_eq!((lines(highlighted.clone()), warnings), (vec!["Answer".to_owned()], vec![]));
+    assert!(first_page(&highlighted).pixels().any(|pixel| pixel[0] < 50), "the board shows the word");
+
+    let (blackened, warnings) = word_beneath(PAGE, "", &marker("0 0 0"));
+    assert!(!unpacked(&blackened).contains("Answer") && warnings.is_empty());
+
+    // The renderer can't tell what other readers show here.
+    let (doubtful, warnings) = word_beneath(PAGE, "/Almost gs", &marker("1 1 0"));
+    assert!(unpacked(&doubtful).contains("Answer"));
+    assert_eq!(warnings, [Hidden::CoveredText]);
+}
+
+#[test]
+fn a_page_without_a_size_keeps_its_words() {
+    assert!(unpacked(&word_beneath("0 0 0 0", "", "").0).contains("Answer"));
+}
+
+#[test]
+fn hebrew_and_arabic_are_read_as_people_type_them() {
+    assert_eq!(lines(fs::read(homework("hebrew.pdf")).unwrap()), ["Homework", "שיעורי בית"]);
+    let arabic = lines(Export::of("--open", &term("scripts.excalidraw"), "pdf").flawless("the words"));
+    assert!(arabic.iter().any(|line| line.replace('\u{200b}', "").contains("مرحبا بالعالم")), "{arabic:?}");
+}
+
+#[test]
+fn a_page_that_an_earlier_version_has_stored_whole_is_searched_only_where_it_is_shown() {
+    for name in ["split-spread.pdf", "hidden-layer.pdf"] {
+        assert_eq!(lines(fs::read(homework(name)).unwrap()), ["Exercise: 6 x 7 ="], "{name}");
+    }
+}
+
+#[test]
+fn comments_and_links_survive_an_export() {
+    let Export { messages, file, .. } = Export::of("--open", &homework("comments.pdf"), "pdf");
+    assert!(messages.contains("There are comments on “Page 1 · comments”"), "{messages}");
+    let notes = read(file).notes.into_iter().map(|note| match note.kind {
+        NoteKind::Comment(text) | NoteKind::Address(text) => text,
+        NoteKind::Page(page) => page.to_string(),
+    });
+    assert_eq!(Vec::from_iter(notes), ["Check this sum again", "Spelling: the", "https://example.org/video"]);
+}
+
+#[test]
+fn marks_outside_their_stated_area_are_shown_and_exported() {
+    let saved = Export::of("--open", &homework("loose-marks.pdf"), "pdf").file;
+    for page in [poppler::picture(&saved), first_page(&saved)] {
+        let pixels_per_point = page.width() as f32 / 420.0;
+        for (what, part, points) in [
+            ("the highlight", [0.1, 0.11, 0.52, 0.18], 2_000.0),
+            ("the tick", [0.1, 0.33, 0.34, 0.6], 50.0),
+            ("the comment", [0.61, 0.15, 0.67, 0.23], 150.0),
+        ] {
+            assert!(ink(&page, part) as f32 > points * pixels_per_point.powi(2), "{what}");
+        }
+    }
+}
+
+#[test]
+fn form_values_keep_their_letters() {
+    let saved = Export::of("--open", &homework("form-scripts.pdf"), "pdf").flawless("the form");
+    let text = &poppler::texts(&saved)[0];
+    for value in
+        ["Łódź, Dvořák, ığş", "Ответ: пять", "Απάντηση", "الجواب خمسة", "תשובה", "उत्तर पाँच", "x² ≤ √2 − π", "Trả lời"]
+    {
+        assert!(text.contains(value), "{text:?} lacks {value}");
+    }
+    assert_eq!(poppler::sizes(&saved), poppler::sizes(&fs::read(homework("form-scripts.pdf")).unwrap()));
+}
+
+#[test]
+fn an_export_has_the_outline_of_its_pages() {
+    let outline = |pages: &str| {
+        let saved = Export::with(&["--pages", pages], "--open", &homework("book.pdf"), "pdf").flawless(pages);
+        assert_eq!(unpacked(&saved).contains("Preface"), pages == "1-");
+        let xml = String::from_utf8(poppler::run("pdftohtml -xml -stdout FILE", &saved)).unwrap();
+        Vec::from_iter(xml.lines().filter(|line| line.starts_with("<item")).map(str::to_owned))
+    };
+    assert_eq!(outline("1-"), [r#"<item page="1">Preface</item>"#, r#"<item page="3">Chapter one</item>"#]);
+    assert_eq!(outline("2-3"), [r#"<item page="2">Chapter one</item>"#]);
+}
+
+#[test]
+fn a_dark_image_leaves_a_page_and_its_writing_in_their_colours() {
+    let lab = Lab::new();
+    let strokes = lab.path("strokes").display().to_string();
+    fs::write(&strokes, r##"[{"color":"#000000","width":8,"points":[[20,20],[90,20]]}]"##).unwrap();
+    let board = |more: &[&str]| lab.whiteboard("board", &[&["--signal", lab.url()], more].concat()).end();
+    let [light, dark] = ["light.png", "dark.png"].map(|name| lab.path(name).display().to_string());
+    board(&["--open", homework("moon.pdf").to_str().unwrap(), "--export", &light]);
+    board(&["--draw", &strokes, "--export", &light]);
+    board(&["--dark", "--export", &dark]);
+    let [light, dark] = [light, dark].map(|file| image::open(file).unwrap().into_rgb8());
+    let page = |image: &image::RgbImage| image::imageops::crop_imm(image, 70, 70, 1_090, 660).to_image();
+    assert!(page(&light) == page(&dark) && dark.get_pixel(0, 0).0 == [0x12; 3]);
+    assert_eq!(dark.get_pixel(120, 98).0, [0; 3]);
+}
