@@ -80,6 +80,8 @@ for (const browser of [chromium, firefox]) {
         await act(ada, "choose Add");
         await ada.wait("the pages", ({ elements }) => elements.frame === 3 && elements.picture === 3);
         await act(ada, "drag 500 320 600 330", "key t", "click 520 270", "write Forty-two");
+        await act(ada, "key m", "drag 650 200 750 200");
+        await showsPixel(ada, "the highlight", [700, 200], ([red, green, blue]) => red > 245 && green > 220 && blue < 180);
 
         const phone = { viewport: { width: 400, height: 800 }, query: "&name=Bob" };
         const bob = await Board.open(await chromium(), await ada.link(), phone);

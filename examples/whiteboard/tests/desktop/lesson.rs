@@ -51,8 +51,8 @@ pub fn a_teacher_writes_on_a_pdf_presents_it_and_exports_it() {
     }
     bob.is_told("stopped presenting");
     bob.press("alt+shift+d");
-    bob.sees_pixel("the dark theme", (10, 400), [0x12; 3]);
-    bob.sees_pixel("a page in its own colour", (900, 200), PAGES[2]);
+    bob.sees_on_screen("the dark theme", |screen| (1_170..1_180).any(|x| screen.get_pixel(x, 400).0 == [0x12; 3]));
+    bob.sees_pixel("a page in its own colour", (900, 500), PAGES[2]);
 
     ada.press("ctrl+slash");
     offers(&ada, "Find a command", true);
