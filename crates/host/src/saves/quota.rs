@@ -60,6 +60,8 @@ pub struct Quota {
     today: BTreeMap<IpAddr, Amount>,
     day_began: Instant,
     recount: Option<Recount>,
+    /// The space that is counted for each room in which a change has failed. The storage may have carried it out nevertheless.
+    doubtful: BTreeMap<FeedName, u64>,
 }
 
 /// A sweep's count. Its total is `found` and all `changes`.
@@ -83,6 +85,7 @@ impl Quota {
             today: BTreeMap::new(),
             day_began: Instant::now(),
             recount: None,
+            doubtful: BTreeMap::new(),
         }
     }
 
@@ -131,6 +134,20 @@ impl Quota {
         }
     }
 
+    /// Notes how much is counted for a room whose real size is unknown.
+    pub fn doubt(&mut self, room: FeedName, counted_bytes: u64) {
+        if self.doubtful.len() < CHANGED_ROOMS_MAX {
+            self.doubtful.insert(room, counted_bytes);
+        }
+    }
+
+    /// Corrects the count of a room that was in doubt.
+    pub fn confirm(&mut self, room: FeedName, listed_bytes: u64) {
+        if let Some(counted_bytes) = self.doubtful.remove(&room) {
+            self.change(room, Amount::of_room(listed_bytes) - Amount::of_room(counted_bytes));
+        }
+    }
+
     pub fn begin_recount(&mut self) {
         self.recount = Some(Recount::default());
     }
@@ -142,6 +159,7 @@ impl Quota {
 
     /// Counts a room as it is now.
     pub fn count(&mut self, room: FeedName, bytes: u64) {
+        self.doubtful.remove(&room);
         if let Some(recount) = &mut self.recount {
             recount.changes.remove(&room);
             recount.found = recount.found + Amount::of_room(bytes);

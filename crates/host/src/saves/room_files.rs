@@ -44,6 +44,7 @@ struct Ledger {
     growth: i64,
     reserved: Amount,
     written: Amount,
+    has_failed_change: bool,
 }
 
 impl<'a> RoomFiles<'a> {
@@ -64,6 +65,7 @@ impl<'a> RoomFiles<'a> {
         // A download deletes a damaged part without the lock, so a listing may have come in between.
         self.saves.summaries.forget(self.name);
         if result.is_err() {
+            lock(&self.ledger).has_failed_change = true;
             drop(self.changes.write().await);
         }
         result
@@ -138,6 +140,12 @@ impl Drop for RoomFiles<'_> {
             None => Amount { rooms: 0, bytes: ledger.growth },
         };
         let mut quota = self.saves.quota();
+        if let Some(before) = ledger.listed {
+            quota.confirm(self.name, before);
+            if ledger.has_failed_change {
+                quota.doubt(self.name, before.saturating_add_signed(ledger.growth));
+            }
+        }
         if ledger.growth != 0 || ledger.written != Amount::default() {
             quota.change(self.name, change);
         }

@@ -146,6 +146,20 @@ fn a_bucket_is_full_while_three_pupils_start() {
 }
 
 #[test]
+fn a_write_that_seemed_to_fail_is_counted() {
+    let store = Store::mock_bucket();
+    store.set_fault(Fault::DisownsWrites);
+    let host = store.host(&[]);
+    let mut apps = Apps::default();
+    let ada = apps.enter_saved(Room::open(host.url()));
+    apps.put(ada, 0..1);
+    apps.shows(ada, SaveStatus::Failed(SavingError::Storage));
+    store.set_fault(Fault::None);
+    apps.shows(ada, SaveStatus::Saved);
+    wait_for("the right count", || host.totals() == store.totals());
+}
+
+#[test]
 #[ignore = "needs the S3 server of `.ci/saves`"]
 fn s3_is_full_while_a_class_starts() {
     a_bucket_is_full_while_a_class_starts(&Store::s3(), 40);

@@ -20,6 +20,8 @@ pub enum Fault {
     Denies(&'static str),
     /// Takes this many more writes.
     FullAfter(usize),
+    /// Carries out writes, but reports a failure.
+    DisownsWrites,
     /// Dates all files a century back.
     WrongClock,
 }
@@ -75,6 +77,9 @@ fn serve(mut stream: TcpStream, state: &Mutex<State>, server: Option<&str>) -> i
         (_, Some(server)) => request.forward(server)?,
         (_, None) => state.lock().unwrap().answer(&request),
     };
+    if fault == Fault::DisownsWrites && is_write {
+        return stream.write_all(&response(504, b"GatewayTimeout"));
+    }
     if fault == Fault::WrongClock && request.line.contains('?') {
         let listing = String::from_utf8(answer).unwrap();
         return stream.write_all(listing.replace("<LastModified>20", "<LastModified>19").as_bytes());
