@@ -64,7 +64,7 @@ pub(super) struct Direction {
     awaited: Option<(Option<Stamp>, f64)>,
     /// The author of the last accepted delta, and the run of its streams.
     last_director: Option<(NodeId, u16)>,
-    /// Whether this app was in the room when that delta was decided.
+    /// Whether this app has been in the room with the last director.
     has_watched: bool,
     was_loading: bool,
 }
@@ -118,6 +118,10 @@ pub(super) fn begin_frame(world: &mut World, directors: &mut Directors) {
         return;
     }
 
+    // An idle director sends no deltas, so a newcomer may know it only by its link.
+    if room.is_some_and(|room| inbox::is_linked_to_last_director(world, room)) {
+        world.resource_mut::<Direction>().has_watched = true;
+    }
     let has_world = has_world(world);
     let was_loading = std::mem::replace(&mut world.resource_mut::<Direction>().was_loading, is_loading);
     if has_world {

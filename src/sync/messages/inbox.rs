@@ -140,9 +140,9 @@ pub(in crate::sync) fn open(
     let decode = |id: SharedId| Some((id, wire::decode_prefix::<Unread>(store.get_ref(id, UNREAD)?.bytes)?));
     let mut all = Vec::from_iter(store.ids().filter_map(decode));
     all.sort_by_key(|(_, unread)| unread.index);
-    let predecessor = match former {
-        _ if is_own(trial.director().0) => Predecessor::OwnRun,
-        Some(former) if has_watched && has_vanished(former) => Predecessor::Vanished,
+    let predecessor = match trial.director() {
+        (node, _) if is_own(node) => Predecessor::OwnRun,
+        last if has_watched && has_vanished(last) => Predecessor::Vanished,
         _ => Predecessor::Unknown,
     };
     let mut inbox = Inbox { log_number: log_number(component), predecessor, ..Inbox::default() };
@@ -161,6 +161,15 @@ pub(in crate::sync) fn open(
         inbox.suspects = inbox.committed.len().min(SUSPECTS_MAX) + usize::from(!inbox.inherited.is_empty());
     }
     world.insert_resource(inbox);
+}
+
+/// Returns whether the world's last director is in the room with this app.
+pub(in crate::sync) fn is_linked_to_last_director(world: &World, room: Entity) -> bool {
+    let Some((trial, streams)) = world.get_resource::<SyncedTrial>().zip(world.get::<Streams>(room)) else {
+        return false;
+    };
+    let (node, run) = trial.director();
+    streams.is_linked_to(node, run)
 }
 
 fn log_dropped(world: &World, letter: &Letter) {

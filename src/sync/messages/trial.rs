@@ -8,13 +8,14 @@ use crate::{
     state::{SharedId, Stamp},
 };
 use bevy_ecs::prelude::*;
-use bevy_reflect::Reflect;
+use bevy_reflect::{Reflect, std_traits::ReflectDefault};
 
 /// The number of posts that are read one by one. The director that has vanished can only have begun with the oldest.
 pub(super) const SUSPECTS_MAX: usize = 8;
 
 /// The posts that the director is about to read one by one. Usually, there are none.
 #[derive(Resource, Reflect, Default, PartialEq)]
+#[reflect(Default)]
 pub(super) struct SyncedTrial {
     posts: Vec<u64>,
     /// The last director, and the run of its streams. A stored world has no other trace of it.
