@@ -99,7 +99,7 @@ impl Plugin for PanelsPlugin {
         app.init_resource::<writing::OpenField>()
             .add_systems(PreUpdate, (writing::read, writing::keep_in_sight).chain());
         #[cfg(not(target_arch = "wasm32"))]
-        app.add_plugins(typing::TypingPlugin);
+        app.add_plugins(typing::TypingPlugin).init_resource::<crate::editor::sharing::NewBoardHost>();
         app.add_plugins(together::plugin)
             .init_resource::<Open>()
             .init_resource::<Hidden>()

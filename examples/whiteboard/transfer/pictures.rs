@@ -151,8 +151,9 @@ pub fn paste(
     mut texts: MessageWriter<FileDrag>,
     inbox: Res<Inbox>,
     mut notice: ResMut<Notice>,
-    toolbox: Res<Toolbox>,
+    toolbox: Option<Res<Toolbox>>,
 ) {
+    let can_draw = crate::editor::can_draw(toolbox);
     if commands.read().any(|command| *command == Command::Paste) {
         let files = arboard::Clipboard::new().and_then(|mut clipboard| clipboard.get().file_list()).unwrap_or_default();
         if !files.is_empty() {
@@ -167,7 +168,7 @@ pub fn paste(
         let text = arboard::Clipboard::new().and_then(|mut clipboard| clipboard.get_text());
         // Spreadsheets also offer a picture of their cells.
         if !text.as_ref().is_ok_and(|text| text.contains('\t'))
-            && !toolbox.only_watches
+            && can_draw
             && let Ok(file) = pasted()
         {
             return queue.push(file, true);
