@@ -133,8 +133,11 @@ pub fn whispers() -> Vec<MessageType> {
         }),
         whisper::<Person>(person),
         whisper::<Outlook>(|any| {
-            let sight = any.maybe(|any| ((any.integer(), any.integer()), (any.integer() as u32, any.integer() as u32)));
-            bytes((sight, any.maybe(|any| NodeId(any.long())), any.maybe(|any| any.integer() as u32)))
+            let area =
+                |any: &mut Extremes| ((any.integer(), any.integer()), (any.integer() as u32, any.integer() as u32));
+            let sight = any.maybe(area);
+            let slide = any.maybe(area);
+            bytes((sight, slide, any.maybe(|any| NodeId(any.long())), any.maybe(|any| any.integer() as u32)))
         }),
         whisper::<Selected>(|any| {
             let ids = any.list(&[0, SELECTED_MAX, SELECTED_MAX + 1], Extremes::id);
