@@ -59,6 +59,7 @@ pub struct Saves {
     locks: Vec<Arc<tokio::sync::Mutex<()>>>,
     hasher: RandomState,
     wants_sweep: Notify,
+    has_doubtful_rooms: Notify,
 }
 
 impl Saves {
@@ -96,12 +97,13 @@ impl Saves {
             locks: (0..LOCKS).map(|_| Arc::default()).collect(),
             hasher: RandomState::new(),
             wants_sweep: Notify::new(),
+            has_doubtful_rooms: Notify::new(),
         })
     }
 
     /// Probes the storage and sweeps it. Never returns.
     pub(crate) async fn maintain(&self) {
-        tokio::join!(self.storage.probe_while_failing(), self.sweep_daily());
+        tokio::join!(self.storage.probe_while_failing(), self.sweep_daily(), self.recount_after_failures());
     }
 
     pub(crate) fn health(&self) -> Health {

@@ -112,6 +112,10 @@ impl Monitor {
         let _ = self.is_failing.subscribe().wait_for(|is_failing| *is_failing).await;
     }
 
+    pub async fn until_working(&self) {
+        let _ = self.is_failing.subscribe().wait_for(|is_failing| !*is_failing).await;
+    }
+
     /// Takes an earlier result of [`failures`](Self::failures). Returns whether the storage now counts as working.
     pub fn recover_unless_failed_since(&self, failures: u64) -> bool {
         let mut counts = lock(&self.counts);

@@ -141,6 +141,10 @@ impl Quota {
         }
     }
 
+    pub fn doubtful_rooms(&self) -> Vec<FeedName> {
+        self.doubtful.keys().copied().collect()
+    }
+
     /// Corrects the count of a room that was in doubt.
     pub fn confirm(&mut self, room: FeedName, listed_bytes: u64) {
         if let Some(counted_bytes) = self.doubtful.remove(&room) {

@@ -144,6 +144,7 @@ impl Drop for RoomFiles<'_> {
             quota.confirm(self.name, before);
             if ledger.has_failed_change {
                 quota.doubt(self.name, before.saturating_add_signed(ledger.growth));
+                self.saves.has_doubtful_rooms.notify_one();
             }
         }
         if ledger.growth != 0 || ledger.written != Amount::default() {

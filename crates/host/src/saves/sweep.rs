@@ -10,7 +10,10 @@ use super::{
     room_files::SUBFOLDERS,
     storage::{Operation, Place},
 };
-use bevy_quorum::{feed::FeedName, saved::SavingError};
+use bevy_quorum::{
+    feed::FeedName,
+    saved::{SavingError, hosting::Files},
+};
 use futures::TryStreamExt;
 use object_store::ObjectStore;
 use std::{collections::BTreeMap, time::Duration};
@@ -54,6 +57,22 @@ impl Saves {
                 }
                 // A failure has been logged.
                 let _ = expiry.update(&self.storage, None).await;
+            }
+        }
+    }
+
+    /// Lists each room in which a change has failed, once the storage works again. The storage may have carried the change
+    /// out nevertheless, and the room's members may not return before the next sweep.
+    pub(super) async fn recount_after_failures(&self) {
+        loop {
+            self.has_doubtful_rooms.notified().await;
+            let rooms = self.quota().doubtful_rooms();
+            for name in rooms {
+                self.monitor.until_working().await;
+                let _turn = self.turn(name).await;
+                let files = RoomFiles::new(self, name, None);
+                // Dropping `files` corrects the count. A failure has been logged, and leaves the room to the next sweep.
+                let _ = (&files).list("").await;
             }
         }
     }

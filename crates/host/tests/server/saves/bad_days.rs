@@ -160,6 +160,23 @@ fn a_write_that_seemed_to_fail_is_counted() {
 }
 
 #[test]
+fn a_write_that_seemed_to_fail_is_counted_although_nobody_repeats_it() {
+    let store = Store::mock_bucket();
+    store.set_fault(Fault::DisownsWrites);
+    let host = store.host(&[]);
+    let mut apps = Apps::default();
+    let ada = apps.enter_saved(Room::open(host.url()));
+    apps.put(ada, 0..1);
+    apps.shows(ada, SaveStatus::Failed(SavingError::Storage));
+    // Without frames and without a connection, the app can't repeat the write.
+    drop(apps);
+    store.set_fault(Fault::None);
+    assert_eq!(store.totals()[0], 1);
+    host.becomes_healthy();
+    wait_for("the right count", || host.totals() == store.totals());
+}
+
+#[test]
 #[ignore = "needs the S3 server of `.ci/saves`"]
 fn s3_is_full_while_a_class_starts() {
     a_bucket_is_full_while_a_class_starts(&Store::s3(), 40);

@@ -143,10 +143,32 @@ impl Request {
         let mut stream = TcpStream::connect(server)?;
         let head = format!("{}\r\n{}\r\nconnection: close\r\n\r\n", self.line, self.headers.join("\r\n"));
         stream.write_all(&[head.as_bytes(), &self.body].concat())?;
-        let mut answer = Vec::new();
-        stream.read_to_end(&mut answer)?;
-        Ok(answer)
+        read_response(BufReader::new(stream))
     }
+}
+
+/// Reads as much as the headers announce. SeaweedFS sometimes keeps a connection open after `connection: close`.
+fn read_response(mut reader: impl BufRead) -> io::Result<Vec<u8>> {
+    let mut response = Vec::new();
+    read_through(&mut reader, b"\r\n\r\n", &mut response)?;
+    let head = String::from_utf8_lossy(&response).to_lowercase();
+    if head.contains("transfer-encoding: chunked") {
+        read_through(&mut reader, b"\r\n0\r\n\r\n", &mut response)?;
+    } else {
+        let length = head.lines().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
+        reader.take(length.unwrap_or(0)).read_to_end(&mut response)?;
+    }
+    Ok(response)
+}
+
+/// Appends lines to `bytes` until they end with `end`.
+fn read_through(reader: &mut impl BufRead, end: &[u8], bytes: &mut Vec<u8>) -> io::Result<()> {
+    while !bytes.ends_with(end) {
+        if reader.read_until(b'\n', bytes)? == 0 {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+    }
+    Ok(())
 }
 
 fn response(status: u16, body: &[u8]) -> Vec<u8> {
