@@ -162,14 +162,16 @@ fn a_write_that_seemed_to_fail_is_counted() {
 #[test]
 fn a_write_that_seemed_to_fail_is_counted_although_nobody_repeats_it() {
     let store = Store::mock_bucket();
-    store.set_fault(Fault::DisownsWrites);
     let host = store.host(&[]);
+    host.logs("swept the saved rooms");
+    store.set_fault(Fault::DisownsWrites);
     let mut apps = Apps::default();
     let ada = apps.enter_saved(Room::open(host.url()));
     apps.put(ada, 0..1);
     apps.shows(ada, SaveStatus::Failed(SavingError::Storage));
-    // Without frames and without a connection, the app can't repeat the write.
-    drop(apps);
+    // The app's last attempts mustn't reach the bucket.
+    store.set_fault(Fault::Down);
+    apps.exit(ada);
     store.set_fault(Fault::None);
     assert_eq!(store.totals()[0], 1);
     host.becomes_healthy();
