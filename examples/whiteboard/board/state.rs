@@ -30,6 +30,8 @@ pub struct Board {
     shown: BTreeSet<Rank>,
     /// The shown pictures, from bottom to top.
     pictures: BTreeSet<Rank>,
+    /// The shown strokes of the highlighter, which are in `shown` too.
+    highlights: BTreeSet<Rank>,
     /// The shown sheets, which are among the shapes too.
     sheets: BTreeSet<ElementId>,
     has_had_sheets: bool,
@@ -55,6 +57,11 @@ impl Board {
     /// Returns the shown pictures, from bottom to top.
     pub fn pictures(&self) -> impl DoubleEndedIterator<Item = (ElementId, &Record)> {
         self.pictures.iter().filter_map(|(_, id)| Some((*id, self.records.get(id)?)))
+    }
+
+    /// Returns the places of the shown pictures and highlights. What lies beneath one of them has to be drawn before it.
+    pub fn dividers(&self) -> BTreeSet<Rank> {
+        &self.pictures | &self.highlights
     }
 
     /// Returns the shown sheets, in any order.
@@ -222,6 +229,7 @@ impl Board {
         }
         *self.kinds.entry(record.drawn.kind.name()).or_default() += 1;
         self.sheets.extend(record.drawn.sheet.map(|_| id));
+        self.highlights.extend(record.drawn.is_highlight().then_some(rank));
         if record.is_picture() {
             self.pictures.insert(rank);
             return;
@@ -240,6 +248,7 @@ impl Board {
             self.kinds.entry(record.drawn.kind.name()).and_modify(|count| *count -= 1);
         }
         self.sheets.remove(&id);
+        self.highlights.remove(&rank);
         if record.is_picture() {
             self.pictures.remove(&rank);
         } else if self.shown.remove(&rank) {

@@ -9,7 +9,8 @@ mod large_actions;
 use super::*;
 use crate::board::{
     AddPicture, AddShape, AddStroke, Area, BoardPlugin, Change, Content, Level, Look, LookChange, Member, Person,
-    PersonName, Place, Redo, Restack, Revise, Rewrite, ShapeKind, StackPosition, Stroke, Ties, Undo, codec,
+    PersonName, Place, Redo, Restack, Revise, Rewrite, STEPS_PER_PX, ShapeKind, StackPosition, Stroke, Ties, Undo,
+    codec,
     editor::{ELEMENTS_MAX, PEOPLE_MAX, Totals},
     history::{Chapter, HISTORY_BYTES_MAX},
     person::{Introduce, NAMES_MAX},
@@ -86,6 +87,22 @@ fn undo_affects_only_the_authors_own_actions() {
     lab.redo(ADA).unwrap();
     assert_eq!(lab.shown(), [1, 2], "a stroke comes back where it was");
     assert_eq!(lab.redo(ADA), refused("there is nothing to redo"));
+}
+
+#[test]
+fn the_shown_pictures_and_highlights_divide_the_stack() {
+    let mut lab = Lab::new();
+    let area = Area::between(Vec2::ZERO, Vec2::new(300.0, 200.0)).unwrap();
+    let file = Blob::of(b"a picture", "png").unwrap();
+    let Look { width, opacity, .. } = Look::highlighter(Rgb::default());
+    let stroke = Stroke::new([255, 255, 0], f32::from(width) / STEPS_PER_PX, [(0.0, 0.0), (50.0, 0.0)]).unwrap();
+    lab.draw(ADA, 1).unwrap();
+    lab.play(ADA, &AddPicture { id: ElementId(2), area, file, continued: false }).unwrap();
+    lab.play(ADA, &AddStroke { id: ElementId(3), continued: false, stroke, opacity }).unwrap();
+    let dividers = |lab: &mut Lab| Vec::from_iter(lab.board().dividers().into_iter().map(|(_, id)| id.0));
+    assert_eq!(dividers(&mut lab), [2, 3]);
+    lab.undo(ADA).unwrap();
+    assert_eq!(dividers(&mut lab), [2]);
 }
 
 #[test]

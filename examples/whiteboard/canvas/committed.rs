@@ -166,8 +166,7 @@ impl Committed {
         let marked = hidden.chain(self.erasing.symmetric_difference(&shown.erasing));
         changed.extend(marked.filter_map(|id| Some((board.get(*id)?.level, *id))));
         if std::mem::replace(&mut self.version, board.version()) != board.version() {
-            let dividers = board.shown().filter(|(_, record)| record.is_picture() || record.drawn.is_highlight());
-            changed.extend(self.batches.split_at(dividers.map(|(id, record)| (record.level, id)).collect()));
+            changed.extend(self.batches.split_at(board.dividers()));
         }
         if self.hidden != shown.hidden {
             self.hidden.clone_from(&shown.hidden);
