@@ -5,6 +5,7 @@
 
 mod content;
 mod letters;
+mod objects;
 mod paths;
 mod survey;
 

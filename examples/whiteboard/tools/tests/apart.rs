@@ -155,6 +155,13 @@ fn a_notice_has_the_name_that_was_just_typed() {
 }
 
 #[test]
+fn the_only_person_who_drew_apart_learns_that_the_others_have_the_work() {
+    let mut lab = Lab::going_on(1);
+    lab.isolate(&[BOB]).outwork(CLEO).bob().add(ShapeKind::Ellipse, BOX);
+    assert_eq!(lab.isolate(&[]).bob().get::<Notice>().text(), Some("Your work has reached the others"));
+}
+
+#[test]
 fn everybody_learns_whose_work_has_arrived_and_undoes_only_their_own() {
     let mut lab = Lab::going_on(1);
     lab.person = CLEO;

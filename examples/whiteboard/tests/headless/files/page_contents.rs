@@ -24,6 +24,11 @@ fn lines(file: Vec<u8>) -> Vec<String> {
 
 /// Returns the shared copy of a page with the word "Answer" beneath a form, and what the person is warned of.
 fn word_beneath(media_box: &str, before_form: &str, form: &str) -> (Vec<u8>, Vec<Hidden>) {
+    word_beneath_group(media_box, before_form, "", form)
+}
+
+/// The same, with further entries for the form's transparency group.
+fn word_beneath_group(media_box: &str, before_form: &str, group: &str, form: &str) -> (Vec<u8>, Vec<Hidden>) {
     let states = "/ExtGState<</Multiply<</BM/Multiply>>/Almost<</ca 0.999>>>>";
     let font = "/Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>>>";
     let file = document(&[
@@ -33,7 +38,7 @@ fn word_beneath(media_box: &str, before_form: &str, form: &str) -> (Vec<u8>, Vec
             "<</Type/Page/Parent 2 0 R/MediaBox[{media_box}]/Contents 4 0 R/Resources<<{font}{states}/XObject<</X 5 0 R>>>>>>"
         ),
         stream("", &format!("BT /F 30 Tf 20 40 Td (Answer) Tj ET {before_form} /X Do")),
-        stream(&format!("/Subtype/Form/BBox[0 0 200 100]/Group<</S/Transparency>>/Resources<<{states}>>"), form),
+        stream(&format!("/Subtype/Form/BBox[0 0 200 100]/Group<</S/Transparency{group}>>/Resources<<{states}>>"), form),
     ]);
     let mut reader = Reader::default();
     reader.answer(Request::Open { file: file.into(), password: String::new() });
@@ -55,6 +60,17 @@ fn a_highlight_keeps_its_words_and_a_black_marker_does_not() {
     // The renderer can't tell what other readers show here.
     let (doubtful, warnings) = word_beneath(PAGE, "/Almost gs", &marker("1 1 0"));
     assert!(unpacked(&doubtful).contains("Answer"));
+    assert_eq!(warnings, [Hidden::CoveredText]);
+}
+
+#[test]
+fn words_beneath_a_knockout_group_are_kept_with_a_warning() {
+    let white_box = "1 1 1 rg 10 30 150 40 re f";
+    let (ordinary, warnings) = word_beneath_group("0 0 200 100", "", "", white_box);
+    assert!(!unpacked(&ordinary).contains("Answer") && warnings.is_empty());
+
+    let (knockout, warnings) = word_beneath_group("0 0 200 100", "", "/K true", white_box);
+    assert!(unpacked(&knockout).contains("Answer"));
     assert_eq!(warnings, [Hidden::CoveredText]);
 }
 
