@@ -40,9 +40,9 @@ pub const SIZE_PX: (u32, u32) = (1280, 800);
 /// The time per frame for applying other people's strokes. A window that was hidden for a long time catches up in a few
 /// slow frames instead of many smooth ones.
 const APPLY_BUDGET: Duration = Duration::from_millis(12);
-/// The same for a board that is loading. It may take half of the time, however slow the window is.
-const LOADING_BUDGET_MAX: Duration = Duration::from_millis(250);
-/// The same while somebody adds a large file. On pages, longer frames could delay consensus until the leader changes.
+/// The time per frame for a board that is loading. Each further frame would only delay the board.
+const LOADING_BUDGET: Duration = Duration::from_millis(200);
+/// The most time per frame while somebody adds a large file. On pages, longer frames could delay consensus until the leader changes.
 const BACKLOG_BUDGET_MAX: Duration = Duration::from_millis(80);
 /// How often the window updates when nothing wakes it.
 const IDLE_INTERVAL: Duration = Duration::from_secs(2);
@@ -131,15 +131,14 @@ impl WindowPlugin {
 
 /// Chooses how much of a frame the room's commands may take.
 fn choose_budget(rooms: Query<&Room>, time: Res<Time<Real>>, mut budget: ResMut<ApplyBudget>) {
-    let longest = if rooms.iter().any(|room| !room.is_caught_up()) {
-        LOADING_BUDGET_MAX
+    budget.0 = if rooms.iter().any(|room| !room.is_caught_up()) {
+        LOADING_BUDGET
     } else if rooms.iter().any(draw_queue::is_backed_up) {
-        BACKLOG_BUDGET_MAX
+        // The last frame's commands count, too. So this approaches the time that everything else takes.
+        (time.delta() / 2).clamp(APPLY_BUDGET, BACKLOG_BUDGET_MAX)
     } else {
         APPLY_BUDGET
     };
-    // The last frame's commands count, too. So this approaches the time that everything else takes.
-    budget.0 = (time.delta() / 2).clamp(APPLY_BUDGET, longest);
 }
 
 fn show_title(titles: Query<&Title>, mut window: Single<&mut Window, With<PrimaryWindow>>) {

@@ -24,7 +24,7 @@ use web_time::Instant;
 /// How long a frame may build meshes.
 const BUDGET: Duration = Duration::from_millis(4);
 /// While the view rests, a slow window may spend this share of a frame on them, up to the [`SLOW_BUDGET`].
-const SLOW_SHARE: u32 = 3;
+const SLOW_SHARE: f32 = 0.75;
 const SLOW_BUDGET: Duration = Duration::from_millis(100);
 /// How long it may show changes that somebody has just made, so that nothing flickers when an element is dragged.
 const URGENT_BUDGET: Duration = Duration::from_millis(12);
@@ -95,7 +95,7 @@ pub fn draw_committed(
     let began = Instant::now();
     // A window that isn't behind may have slept since the last frame.
     let may_be_slow = committed.is_behind && !view.is_changed();
-    let usual = if may_be_slow { (time.delta() / SLOW_SHARE).clamp(BUDGET, SLOW_BUDGET) } else { BUDGET };
+    let usual = if may_be_slow { time.delta().mul_f32(SLOW_SHARE).clamp(BUDGET, SLOW_BUDGET) } else { BUDGET };
     let mut done = 0;
     let jobs = committed.jobs(sight, detail);
     for (urgency, key) in &jobs {
