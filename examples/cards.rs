@@ -170,6 +170,7 @@ fn name() -> String {
     std::env::args().nth(1).unwrap_or("ada".into())
 }
 
+#[expect(deprecated, reason = "with `go_on`, a returning player misses the news of their own return")]
 fn enter(mut commands: Commands) {
     let room = std::env::args().nth(2).map_or_else(Room::open_here, |link| Room::join(link).serve_signaling());
     commands.spawn(

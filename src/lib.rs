@@ -1,18 +1,23 @@
 //! *Your players are the server.* Multiplayer state for [Bevy](https://bevy.org) without a game server: the players'
 //! own machines replicate it through Raft consensus over WebRTC.
 //!
-//! All peers in a room apply the same commands in the same order. When their leader leaves, the others elect a new one
-//! and play on. This suits turn-based games, lobbies, inventories, shared boards, and anything else where a change must
-//! happen exactly once and never be lost. For fast games, [`realtime`] adds smooth movement and prediction.
+//! All peers in a *room* apply the same changes in the same order. When their leader leaves, the others elect a new one
+//! and play on.
+//!
+//! **Begin with the [tutorial](guide::tutorial)**, which makes a single-player game multiplayer. [Choosing a room](guide::choosing)
+//! says what works together, and [`guide`] lists the whole manual.
 //!
 //! # Quick start
 //!
-//! Import [`game`]. A room has shared entities, and every app in it has replicas of them. There are two ways to change them.
-//! With [`sync`], one player's ordinary systems do: begin there if you have a single-player game.
+//! Import [`game`]. A room has shared entities and resources, and every app in the room has replicas of them. There are two
+//! ways to change them:
 //!
-//! For what is contested, predicted or merged, a peer proposes a command, whose handler then runs on every peer.
-//! This example plays a whole game in one process, with the feature
-//! `playtest`:
+//! - **The director's systems.** One player's app, the *director*, runs your ordinary systems, and the room commits what they
+//!   change. Choose this if you have a single-player game already. [`sync`] has an example.
+//! - **Handlers.** A player proposes a *command*, and every peer runs the command's *handler*. Choose this if players compete
+//!   for things, or if work that friends have done separately has to be merged.
+//!
+//! This example plays a whole game with handlers in one process. It needs the feature `playtest`:
 //!
 //! ```
 //! # #[cfg(feature = "playtest")] {
@@ -64,9 +69,20 @@
 //! `On<Add, Coin>`, and look for changes with `Changed<Coin>`. All components of an entity arrive at once. A player who
 //! joins late sees only what exists by then. What the app changes in its replicas doesn't reach the others.
 //!
-//! A real game adds [`QuorumPlugins`](replicate::QuorumPlugins) to its app and spawns a [`Room`](replicate::Room). The
-//! first player opens the room and sends its [invitation](replicate::Room::invitation) to the others, who use it to
-//! join:
+//! # Entering a room
+//!
+//! A real game adds [`QuorumPlugins`](replicate::QuorumPlugins) to its app and spawns a [`Room`](replicate::Room), in one of
+//! five ways:
+//!
+//! | To … | spawn … |
+//! |---|---|
+//! | play alone, and perhaps invite friends later | [`Room::solo()`](replicate::Room::solo) |
+//! | open a room for the local network | [`Room::open_here()`](replicate::Room::open_here) |
+//! | open a room for friends anywhere, without a server of your own | [`Room::open_online()`](replicate::Room::open_online) |
+//! | open a room at your own server | [`Room::open(server)`](replicate::Room::open) |
+//! | join a friend's room | [`Room::join(invitation)`](replicate::Room::join) |
+//!
+//! The first player opens the room and sends its [invitation](replicate::Room::invitation) to the others, who use it to join:
 //!
 //! ```no_run
 //! use bevy::{log::{DEFAULT_FILTER, LogPlugin}, prelude::*};
@@ -111,14 +127,12 @@
 //! | To … | use … |
 //! |---|---|
 //! | enter and leave a room | Spawn and despawn a [`Room`](replicate::Room). |
-//! | let friends join without an external server | [`Room::open_here`](replicate::Room::open_here), [`Room::open_online`](replicate::Room::open_online) |
-//! | return to a room after a restart | [`Room::open_or_resume`](replicate::Room::open_or_resume), [`Room::open_or_resume_here`](replicate::Room::open_or_resume_here) |
+//! | return to a room after a restart | [`Room::or_resume`](replicate::Room::or_resume) |
 //! | stay the same player in the next match | [`Room::profile`](replicate::Room::profile) |
 //! | limit a lobby | [`Room::max_players`](replicate::Room::max_players), [`Room::only_owners_remove`](replicate::Room::only_owners_remove) |
 //! | tell the player that the connection is lost | [`Connection`](replicate::Connection), [`Room::timeout`](replicate::Room::timeout) |
 //! | keep playing without a majority, with [weaker guarantees](#rooms-that-go-on-without-a-majority) | [`Room::go_on`](replicate::Room::go_on), [`GoOn`](replicate::GoOn), [`Rejoined`](replicate::Rejoined) |
 //! | share a world for weeks, save it and load it | [`Room::lasting`](replicate::Room::lasting), [`Room::save`](replicate::Room::save), [`Room::load`](replicate::Room::load) |
-//! | keep a duel going when its leader crashes | [`Room::go_on_alone_after`](replicate::Room::go_on_alone_after), [`Rejoined`](replicate::Rejoined) |
 //! | share components and resources | [`replicate`](replicate::QuorumAppExt::replicate), [`replicate_as`](replicate::QuorumAppExt::replicate_as) for those of other crates, [`replicate_resource`](replicate::QuorumAppExt::replicate_resource) |
 //! | change them | [`add_command`](replicate::QuorumAppExt::add_command), [`propose`](replicate::Room::propose) |
 //! | drop a command that comes too late | [`propose_within`](replicate::Room::propose_within) |
@@ -152,7 +166,6 @@
 //! | find out why a room isn't working | The log gives the reason, and so does [`RoomState::Failed`](replicate::RoomState::Failed). |
 //! | silence the WebRTC crates in the log | [`LOG_FILTER`] |
 //! | continue under a new invitation if too few players come back | [`Room::continue_as_new`](replicate::Room::continue_as_new) |
-//! | open what the first release has stored | [`Upgraded`](replicate::Upgraded), [`Upgrade`](replicate::Upgrade) |
 //! | keep a room alive while its players are away | [`Room::witness`](replicate::Room::witness) |
 //! | test the handlers | `playtest::Rehearsal`, with the feature `playtest` |
 //! | test a whole game with many players in one process | `playtest::Party`, with the same feature |
@@ -210,19 +223,15 @@
 //! groups reconnect, one group keeps its state, and the other group's state is replaced:
 //!
 //! - With [`GoOn::drop_commands`](replicate::GoOn::drop_commands), everything that the replaced group committed while
-//!   it was apart is discarded. The game that `cargo quorum new` creates uses this setting.
+//!   it was apart is discarded. `open_or_join`, `room_while` and the game that `cargo quorum new` creates use this setting.
 //! - Otherwise, the group that has done less gives way. Its commands are added to the remaining state, at most once each,
 //!   in order, and with their time, ticks and dice. **The room keeps the work that it has accepted. If it can't, it
 //!   [tells the player](replicate::CopyKept) and keeps a copy of that world.**
 //! - Until they reconnect, two groups can take the same coin, and a read sees only its own group's commands.
 //!
-//! [`Room::lasting`](replicate::Room::lasting) sets this rule for a world that friends share on any evening.
-//! `docs/lasting-worlds.md` says what can't be merged. That includes two directors' evenings, so a game that syncs should also
-//! save its world at a host, with `Room::saved`.
-//!
-//! [`Room::go_on_alone_after`](replicate::Room::go_on_alone_after) is a narrower rule for two players: the follower
-//! continues when its leader is gone. What the former leader has committed alone in the meantime is taken back and runs
-//! again, so it may be rejected.
+//! [`Room::lasting`](replicate::Room::lasting) sets this rule for a world that friends play in at different times.
+//! [Lasting worlds](guide::lasting_worlds) says what can't be merged. The worlds of two directors can't, so a game that syncs
+//! should also save its world at a host, with `Room::saved`.
 //!
 //! # Features
 //!
@@ -235,31 +244,36 @@
 //! | `transform` | yes | Adds [streams](realtime::Stream) for Bevy's `Transform`. |
 //! | `playtest` | no | Runs whole games and clusters in one process, reproducibly, for tests. |
 //!
-//! # For games, and internals
+//! # Modules
 //!
-//! Games use [`game`]. Its items and rarer ones are in [`sync`], [`replicate`], [`state`], [`realtime`], [`replay`] and `lobby`, and for tests `playtest::Party` and
-//! `playtest::Rehearsal`. A web page also uses `page`, a program that helps players meet uses `signaling`, and a tool
-//! uses [`inspect`].
+//! Most games import only [`game`], which re-exports the common items of these modules:
 //!
-//! The other modules are the internals. They are public for test tools and benchmarks, and a game needs only these of
-//! their items:
+//! | module | contains |
+//! |---|---|
+//! | [`replicate`] | Rooms, their events and their peers. |
+//! | [`sync`] | Sharing what the director's systems do. |
+//! | [`state`] | What handlers work with. |
+//! | [`realtime`] | Smooth movement, ownership, levels and prediction. |
+//! | `saved`, `lobby`, `feed`, [`replay`] | Saving at a host, codes and lists of rooms, broadcasts, and recordings. The first three need the feature `webrtc`. |
+//! | `playtest` | Whole games in one process, for tests. It needs the feature `playtest`. |
+//! | `page`, `signaling` | What a web page needs, and a signaling server inside your program. |
+//! | [`room`], [`link`], [`wire`], [`raft`], [`blobs`], [`storage`] | The errors, ids, settings and limits that the modules above mention. |
 //!
-//! | module | what it does | for games |
-//! |---|---|---|
-//! | [`room`] | Runs consensus as ECS systems, independent of the game's frames. | [`RoomStatus`](room::RoomStatus) and the errors |
-//! | [`blobs`] | Exchanges large data beside the log. | [`BlobProgress`](blobs::BlobProgress) |
-//! | [`link`] | Authenticates connections between peers. | [`IceServer`](link::IceServer), [`LinkStats`](link::LinkStats), [`Route`](link::Route), [`Obstacle`](link::Obstacle), [`NetworkReport`](link::NetworkReport) |
-//! | [`storage`] | Stores a node durably. | [`StorageError`](storage::StorageError) |
-//! | [`wire`] | Encodes frames and invitations. | [`Invitation`](wire::Invitation), [`BlobId`](wire::BlobId), [`decode`](wire::decode) for migrations, [`WHISPER_BYTES_MAX`](wire::WHISPER_BYTES_MAX) |
-//! | [`raft`] | Is the consensus algorithm, as a pure state machine. | the ids, [`Permission`](raft::Permission), [`Config`](raft::Config), [`Blocked`](raft::Blocked), [`NotAccepted`](raft::NotAccepted), [`COMMAND_BYTES_MAX`](raft::COMMAND_BYTES_MAX) |
-//!
-//! Each of them depends only on those below it in the table.
+//! The modules in the last row also contain the crate's internals, which this documentation leaves out. Programs that use them
+//! keep working. To see them, run `cargo doc` with `RUSTDOCFLAGS='--cfg with_internals'`.
+
+// On docs.rs, each item names the feature that it needs.
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 pub mod blobs;
 mod compat;
 #[cfg(feature = "webrtc")]
 pub mod feed;
 pub mod game;
+// `tests/library/docs/` compiles the manual's code, which has too little context for rustdoc's tests.
+#[cfg(all(doc, not(doctest)))]
+pub mod guide;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub mod inspect;
 pub mod lifecycle;
 pub mod link;

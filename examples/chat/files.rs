@@ -37,7 +37,7 @@ mod platform {
         match (links.first(), folders.first()) {
             (Some(link), None) => Room::join(link),
             (Some(link), Some(folder)) => Room::join(link).store(folder),
-            (None, Some(folder)) => Room::open_or_resume_here(folder),
+            (None, Some(folder)) => Room::open_here().or_resume(folder),
             (None, None) => Room::open_here(),
         }
     }

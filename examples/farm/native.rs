@@ -18,9 +18,9 @@ fn folder() -> PathBuf {
 
 pub fn stored_room() -> Room {
     match std::env::args().nth(2) {
-        Some(host) if host.starts_with("ws") => Room::open_or_resume(host, folder()),
+        Some(host) if host.starts_with("ws") => Room::open(host).or_resume(folder()),
         Some(link) => Room::join(link).store(folder()),
-        None => Room::open_or_resume_here(folder()),
+        None => Room::open_here().or_resume(folder()),
     }
 }
 

@@ -35,7 +35,7 @@ fn main() -> Result<AppExit, String> {
     let tcp = Tcp::new(arguments.peers.iter().map(connect).collect::<Result<_, _>>()?, Some(listener));
     let room = match &arguments.link {
         Some(link) => Room::join(link).over(tcp),
-        None => Room::open_over(tcp),
+        None => Room::solo().over(tcp),
     };
     let frames = MinimalPlugins.set(ScheduleRunnerPlugin::run_loop(Duration::from_millis(16)));
     let mut app = App::new();

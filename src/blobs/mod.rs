@@ -1,4 +1,10 @@
-//! *Internals.* Blobs: large data that travels beside the log.
+//! The progress of a blob's download.
+//!
+//! # Internals
+//!
+//! Games need nothing of what follows.
+//!
+//! Blobs: large data that travels beside the log.
 //!
 //! The log contains only the [id](BlobId) of a blob, which is a hash of its bytes. The bytes come from everybody who
 //! has them, over the bulk connections, and no commit waits for them.
@@ -47,8 +53,13 @@ mod tree;
 mod uploads;
 mod window;
 
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use crate::wire::{BLOB_BYTES_MAX, BlobId, BlobKey, BlobMessage};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use content::Content;
-pub use effect::{BlobEffect, BlobProblem, BlobProgress, Priority};
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use effect::{BlobEffect, Priority};
+pub use effect::{BlobProblem, BlobProgress};
 pub(crate) use store::{BlobStore, StoredPart};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use transfers::Transfers;

@@ -1,4 +1,10 @@
-//! *Internals.* Links carry frames between peers.
+//! How peers are connected: routes, STUN and TURN servers, reports of network problems, and transports of your own.
+//!
+//! # Internals
+//!
+//! Games need nothing of what follows.
+//!
+//! Links carry frames between peers.
 //!
 //! A [`Link`] is a transport with connections to many peers. Each connection has two lanes, one reliable and one
 //! unreliable. A link knows nothing about rooms: it opens and closes connections and carries frames. [`PeerSessions`]
@@ -12,8 +18,10 @@ mod error;
 mod forwarding;
 mod ice;
 #[cfg(any(test, feature = "playtest"))]
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub mod in_process;
 #[cfg(feature = "webrtc")]
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub mod matchbox;
 #[cfg(feature = "webrtc")]
 pub(crate) mod meet;
@@ -40,24 +48,37 @@ mod transport;
 #[cfg(feature = "webrtc")]
 mod tunnel;
 
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use crate::wire::{DATAGRAM_BYTES_MAX, FRAME_BYTES_MAX, Plane};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use authentication::Credentials;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use connection::UNPROVEN_BYTES_MAX;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use error::LinkError;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use forwarding::FORWARDED_BYTES_PER_SECOND;
 pub use ice::{IceServer, IceServerError};
 #[cfg(all(feature = "webrtc", not(target_arch = "wasm32")))]
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use net::tcp::reach_server;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use outstanding::UNANSWERED_BYTES_MAX;
-pub use peer::{LinkStats, NODE_LINKS_MAX};
+pub use peer::LinkStats;
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use peer::NODE_LINKS_MAX;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use refusal::{RefusalKind, RefusalReason, Refusals};
 pub use report::{NetworkReport, Obstacle, ServerKind, ServerReport};
 pub use route::Route;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use session_event::{SendError, SessionEvent, UnlinkReason};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use sessions::{
     FOREIGN_FRAMES_SHOWN, FRAMES_PER_POLL, LINKS_MAX, MISSING_MAX, PeerSessions, REFUSAL_PATIENCE, SIGNALS_MAX,
     SIGNALS_PER_SECOND, UNPROVEN_LINKS_MAX,
 };
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use timing::{
     ABANDONED_AFTER, ANNOUNCE_INTERVAL, HANDSHAKE_TIMEOUT, HELLO_INTERVAL, MISSING_GRACE, PING_INTERVAL,
     REVIEW_INTERVAL, SEEK_INTERVAL, SILENCE_MAX, SLOW_PING_INTERVAL, STALLED_AFTER,
@@ -82,6 +103,7 @@ fn parallel_max(plane: Plane) -> usize {
 
 /// One of the four channels to a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub enum Lane {
     /// Whispers, and consensus messages that fit in one packet. Lost packets aren't resent.
     Unreliable,
@@ -129,6 +151,7 @@ impl Lane {
 
 /// Identifies a connection. A link never uses an id twice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub struct LinkId(pub u64);
 
 /// Identifies the encrypted channel below a connection: a hash of the certificates that both ends use for it.
@@ -136,10 +159,12 @@ pub struct LinkId(pub u64);
 /// Both ends of a connection have the same value, and no two connections do. A proof of identity that includes it is
 /// worthless on any other connection, so nobody can pass it on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub struct ChannelBinding(pub [u8; 32]);
 
 /// An event of a [`Link`].
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub enum LinkEvent {
     /// A connection opened.
     Opened {
@@ -184,6 +209,7 @@ pub enum LinkEvent {
 
 /// Whether newcomers can find this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub enum Rendezvous {
     /// The link is connecting to the signaling servers.
     Connecting,
@@ -207,6 +233,7 @@ pub(crate) struct LocalServers {
 pub(crate) type LocalServersSink = Box<dyn Fn(LocalServers) + Send>;
 
 /// A transport that carries frames to the peers it finds at the rendezvous.
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub trait Link: Send + 'static {
     /// Returns the next event.
     fn poll(&mut self) -> Option<LinkEvent>;

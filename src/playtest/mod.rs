@@ -1,5 +1,10 @@
-//! Simulates whole clusters in one process and in virtual time, to test this crate and the games built on it.
+//! Tests games in one process, without a network and in virtual time. This module needs the feature `playtest`.
 //!
+//! A [`Party`] runs several complete apps, and can crash, restart and separate them. A [`Rehearsal`] tests handlers in one app.
+//!
+//! # Internals
+//!
+//! This crate's own tests also simulate bare Raft clusters.
 //! One seed determines everything: delays, losses and timeouts. After every event, a referee checks Raft's guarantees.
 //! A failure prints the seed and the last events.
 //!
@@ -45,15 +50,20 @@ mod trace;
 #[cfg(all(feature = "webrtc", not(target_arch = "wasm32")))]
 mod transport;
 
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use cluster::Cluster;
 #[cfg(feature = "webrtc")]
 pub use host::PartyHost;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use machine::{Answer, absorb};
 pub use network::Conditions;
 pub use party::{FRAME, Guest, Party};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use referee::Check;
 pub use rehearsal::Rehearsal;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use sim::{Action, Coverage, History, Operation, Outcome, Reply, Simulation};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use stepping::{InFlight, Observation};
 #[cfg(all(feature = "webrtc", not(target_arch = "wasm32")))]
 pub use transport::check_transport;

@@ -1,4 +1,10 @@
-//! *Internals.* Raft as a pure state machine: inputs in, effects out.
+//! The ids, permissions and settings of a room's members.
+//!
+//! # Internals
+//!
+//! Games need nothing of what follows.
+//!
+//! Raft as a pure state machine: inputs in, effects out.
 //!
 //! This module knows nothing about Bevy, the network, the disk or the clock. Time is an argument and randomness comes
 //! from a seed, so the same inputs give the same effects on every machine.
@@ -33,32 +39,57 @@ pub(crate) use branching::kept::{Kept, KeptId};
 pub(crate) use branching::kept_ids::{IdRange, KeptIds};
 pub(crate) use branching::ledger::{Founding, Ledger, Rule, Ruling};
 pub(crate) use branching::past::{Past, Verdict};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use clients::backpressure::Queue;
 pub use clients::blocked::Blocked;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use clients::sessions::{ClientSessions, Decision, RECENT_MAX, Rejection};
 pub use config::Config;
 pub(crate) use dice::Dice;
-pub use ids::{LogIndex, LogPosition, LogTime, NodeId, ReadId, Serial, Term, WriteId};
-pub use input_and_effect::{Applied, Batch, Effect, Input, Joiner, NotAccepted};
+pub use ids::{LogIndex, LogTime, NodeId, Serial, Term};
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use ids::{LogPosition, ReadId, WriteId};
+pub use input_and_effect::NotAccepted;
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use input_and_effect::{Applied, Batch, Effect, Input, Joiner};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use leadership::priority::PRIORITY_DEFAULT;
 #[cfg(feature = "webrtc")]
 pub(crate) use log_replication::replica::Replica;
 pub(crate) use log_replication::replica::Stretch;
-pub use members::membership::{InvitationKeys, MEMBERS_MAX, Member, Membership, Permission, Standing};
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use members::membership::{InvitationKeys, Member, Membership, Standing};
+pub use members::membership::{MEMBERS_MAX, Permission};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use members::membership_change::ChangeRefused;
-pub use members::membership_request::{ChangeForbidden, MemberChange, MembershipRequest};
+pub use members::membership_request::ChangeForbidden;
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use members::membership_request::{MemberChange, MembershipRequest};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use message::{Marked, Message, MessageBody};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use moment::Moment;
 #[cfg(feature = "playtest")]
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use mutant::{BranchMutant, Mutant};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use node::Node;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use persistence::entries::Entries;
-pub use persistence::entry::{COMMAND_BYTES_MAX, Command, Entry, Payload};
+pub use persistence::entry::COMMAND_BYTES_MAX;
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use persistence::entry::{Command, Entry, Payload};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use persistence::persistent_state::{Ballot, Durable, Write};
 pub(crate) use snapshots::snapshot::SnapshotImage;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use snapshots::snapshot::{Digest, SNAPSHOT_BYTES_MAX, Snapshot};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use snapshots::snapshot_fetch::WantedSnapshot;
-pub use status::{Follower, Role, Status, Trouble};
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use status::{Follower, Status};
+pub use status::{Role, Trouble};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use trace::{Action, Reason, Step};
 
 #[doc(hidden)]

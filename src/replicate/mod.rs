@@ -1,4 +1,34 @@
-//! What a game uses: rooms, peers, commands, replicated state, and whispers.
+//! Rooms as a game sees them: entering and leaving, proposing commands, and learning what has happened.
+//!
+//! Add [`QuorumPlugins`] to the app. Spawn a [`Room`] to enter a room, and despawn that entity to leave.
+//!
+//! ```
+//! use bevy::prelude::*;
+//! use bevy_quorum::game::*;
+//!
+//! fn enter(mut commands: Commands) {
+//!     commands.spawn(Room::solo().or_resume("my-world").lasting());
+//! }
+//!
+//! /// The app now has the room's present state, so the loading screen can go.
+//! fn greet(_: On<CaughtUp>) {
+//!     info!("welcome");
+//! }
+//!
+//! App::new().add_plugins(QuorumPlugins).add_systems(Startup, enter).add_observer(greet);
+//! ```
+//!
+//! | To … | use … |
+//! |---|---|
+//! | register commands and the types that their handlers change | [`QuorumAppExt`] |
+//! | show whether the room works | the components [`RoomState`] and [`Connection`] on the room's entity |
+//! | run systems only inside a room | the state [`RoomPhase`] |
+//! | follow a command | the component [`Proposal`], and the events [`Committed`] and [`Settled`] |
+//! | list the other players | entities with [`Peer`] |
+//! | keep playing without a majority | [`GoOn`], and the events [`Rejoined`], [`Carried`] and [`CopyKept`] |
+//! | save and load a world | [`Room::save`], [`Room::load`], and the events [`Saved`] and [`SaveLoaded`] |
+//!
+//! [Choosing a room](crate::guide::choosing) compares the kinds of room.
 
 mod app_ext;
 pub(crate) mod app_state;
@@ -59,9 +89,12 @@ pub use persistence::archive::{Archive, ArchivedCommand};
 pub use persistence::game_state::Parent;
 pub use persistence::going_on::{Carried, CopyKept, GoOn, NewIdentity};
 pub use persistence::saving::{SaveLoaded, Saved};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use persistence::upgrade::{Upgrade, Upgraded};
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use plugin::QuorumPlugin;
 pub(crate) use plugin::{BeforeExit, leave_at_exit};
-pub use plugin::{QuorumPlugin, QuorumPlugins, QuorumSystems};
+pub use plugin::{QuorumPlugins, QuorumSystems};
 #[cfg(feature = "playtest")]
 pub(crate) use provocation::{Provocation, RecentCommands};
 pub use room::{Room, RoomState, WhisperError};
@@ -74,10 +107,9 @@ pub use side_channels::whisper::Whispered;
 #[cfg(feature = "playtest")]
 pub(crate) use side_channels::whisper::Whispers;
 
-pub use crate::{
-    compat::{HasStart, IntoHandler},
-    room::{Connection, RoomCopy, RoomSave, SaveError},
-};
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use crate::compat::{HasStart, IntoHandler};
+pub use crate::room::{Connection, RoomCopy, RoomSave, SaveError};
 // Where the first release had it. A hidden path would make `cargo-semver-checks` take the trait for sealed.
 #[doc(no_inline)]
 pub use crate::state::Portable;

@@ -1,4 +1,10 @@
-//! *Internals.* The consensus world: ECS systems that run one node, and the driver that steps them.
+//! The status and the errors of a [`Room`](crate::replicate::Room), and its copies and saves.
+//!
+//! # Internals
+//!
+//! Games need nothing of what follows.
+//!
+//! The consensus world: ECS systems that run one node, and the driver that steps them.
 //!
 //! Consensus lives in its own [`World`](bevy_ecs::world::World) and schedule, outside the game's frame loop. A stalled
 //! frame or a sleeping `App` doesn't delay it. The node is an entity, and so is each of its peers. The systems of
@@ -39,6 +45,7 @@ pub(crate) use app_updates::{Horizon, LogUpdate, Rejoin, Renumbering, Ticket, Up
 pub use branches::RoomCopy;
 pub(crate) use bridge::*;
 pub use connection::Connection;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use consensus_world::ConsensusWorld;
 pub(crate) use driver::*;
 pub use error::{MemberError, ProposeError, ReadError, RoomError, StateError};
@@ -56,11 +63,13 @@ pub use site::{Site, SiteError};
 pub(crate) use status::RoomView;
 pub use status::{PeerStatus, RendezvousState, RoomStatus};
 pub(crate) use store::*;
+pub use systems::OpenVote;
 pub(crate) use systems::{
     ABSENCE_MIN, AppRole, BlobReply, BlobRequest, Capture, LONG_FRAME_MAX, MISSED_MAX, OutgoingMessage, Patch,
     ReferenceReader, Runner, Summary,
 };
-pub use systems::{LEAVE_TIMEOUT, OpenVote, RoomSystems};
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use systems::{LEAVE_TIMEOUT, RoomSystems};
 pub(crate) use tail::{Tail, TailCommand, TailUpdate};
 pub(crate) use time::*;
 pub(crate) use transport::{NetworkOptions, Transport};

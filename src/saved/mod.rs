@@ -8,7 +8,7 @@
 //! use bevy_quorum::game::*;
 //!
 //! fn open(mut commands: Commands) {
-//!     commands.spawn(Room::open_or_resume("wss://game.example", "my-world").saved());
+//!     commands.spawn(Room::open("wss://game.example").or_resume("my-world").saved());
 //! }
 //!
 //! fn show(status: Single<&SaveStatus, Changed<SaveStatus>>) {
@@ -16,12 +16,14 @@
 //! }
 //! ```
 //!
-//! `docs/design/saved-rooms.md` explains the files. A server of your own can store them with [`hosting`].
+//! [Lasting worlds](crate::guide::lasting_worlds) shows how a game uses this, and [Hosting](crate::guide::hosting) how to run the host.
+//! This module needs the default feature `webrtc`.
 
 mod client;
 mod connection;
 mod forward;
 mod head;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub mod hosting;
 mod keys;
 mod listing;

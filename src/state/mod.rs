@@ -46,15 +46,21 @@ pub(crate) use execution::load::Load;
 pub(crate) use execution::presence::COUCH;
 pub(crate) use for_app::Requirements;
 pub use handlers::decided::Decided;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use handlers::handler::CommandHandler;
 pub(crate) use handlers::handler::CommandValue;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use handlers::handler_param::{HandlerParam, SharedData, SharedFilter};
 pub use handlers::lookup::Lookup;
 pub use handlers::random::Random;
 pub(crate) use handlers::recorder::Trigger;
-pub use handlers::reject::{OrReject, REASON_BYTES_MAX, Reject};
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use handlers::reject::REASON_BYTES_MAX;
+pub use handlers::reject::{OrReject, Reject};
 pub use handlers::room_commands::RoomCommands;
-pub use handlers::shared::{Combinations, NotShared, NotSingle, Shared};
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use handlers::shared::Combinations;
+pub use handlers::shared::{NotShared, NotSingle, Shared};
 pub use id::SharedId;
 pub(crate) use id_map::IdMap;
 pub(crate) use large::{LARGE_COUNT, free_if_large};
@@ -63,8 +69,10 @@ pub(crate) use ownership::checkpoint::{Cause, Decode, StreamCommand, Streamed};
 pub use ownership::owner::{Held, Mine, Owner};
 pub(crate) use ownership::owner_command::{OwnerCommand, Parked};
 pub(crate) use panics::catch_decoding;
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use portable::NAME_BYTES_MAX;
+pub use portable::Portable;
 pub(crate) use portable::{Envelope, is_later, kind, seal};
-pub use portable::{NAME_BYTES_MAX, Portable};
 pub(crate) use prediction::predicting::PredictedState;
 pub(crate) use prediction::provisional::{RealIds, Reseal, reseal, seal_provisionally};
 pub(crate) use schema::descriptions::{DESCRIPTIONS_BYTES_MAX, Describe, Description, Descriptions};
@@ -77,8 +85,10 @@ pub(crate) use types::generic_names::intern;
 pub(crate) use types::registry::StateRegistry;
 pub(crate) use types::registry::TypeUse;
 pub(crate) use types::synced_types::{HASHED_VERSIONS, Synced};
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use types::value_type::ReplaceComponent;
+pub use types::value_type::SharedValue;
 pub(crate) use types::value_type::{Access, ValueType, required_by};
-pub use types::value_type::{ReplaceComponent, SharedValue};
 pub use values::blob::Blob;
 pub(crate) use values::blob::{announce, announced};
 pub use values::child_of::SharedChildOf;

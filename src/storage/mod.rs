@@ -1,4 +1,10 @@
-//! *Internals.* Durable storage for the state that Raft must not lose.
+//! Why a room's store can't be opened or written.
+//!
+//! # Internals
+//!
+//! Games need nothing of what follows.
+//!
+//! Durable storage for the state that Raft must not lose.
 //!
 //! A store belongs to one node of one room. It contains the node's [`Identity`], its ballot, its latest snapshot, the
 //! log since then, the last known commit index, and the outbox of commands that aren't settled yet. Writes complete
@@ -26,15 +32,20 @@ mod write_checks;
 #[cfg(all(feature = "disk", target_arch = "wasm32"))]
 pub(crate) use browser::ask_to_keep;
 #[cfg(all(feature = "disk", target_arch = "wasm32"))]
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use browser::{BrowserPlace, BrowserStorage};
 #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use disk::DiskStorage;
 #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
 pub(crate) use disk::{Profile, match_profile};
 pub use error::{Damage, StorageError};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use identity::Identity;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use memory::{MemoryDisk, MemoryStorage};
 #[cfg(feature = "disk")]
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use record::STORE_VERSION;
 
 use crate::{
@@ -46,9 +57,11 @@ use ed25519_dalek::SigningKey;
 use std::{fmt, task::Waker};
 
 /// Numbered items that a store keeps beside its log, even if that is replaced.
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub type Shelf = std::collections::BTreeMap<u32, Bytes>;
 
 /// A node's store.
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub trait Storage: Send + 'static {
     /// Queues `write`. Never blocks. Each write becomes durable atomically, in the order of submission.
     ///
@@ -107,6 +120,7 @@ pub trait Storage: Send + 'static {
 }
 
 /// An open store and its contents. Dropping the storage completes all submitted writes.
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub struct Opened {
     /// The store to write to.
     pub storage: Box<dyn Storage>,

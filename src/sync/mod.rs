@@ -44,7 +44,8 @@
 //!   whose change by the director isn't committed yet, the handler wins, and the director's unconfirmed frames are taken back.
 //! - Like shared resources, syncing follows only one of an app's rooms.
 //!
-//! `docs/tutorial.md` takes a game through this step by step, and `docs/games.md` lists what a guest sees differently.
+//! The [tutorial](crate::guide::tutorial) takes a game through this step by step. [Writing a game](crate::guide::games) has the
+//! details, such as what the other players see differently, and how to ship an update.
 
 mod ahead;
 mod arrivals;
@@ -132,6 +133,21 @@ pub trait SyncAppExt: std::borrow::BorrowMut<App> {
     /// A component with a [stream](RealtimeAppExt::stream) is synced anyway. The director streams it from its first change on,
     /// unless it has spawned the entity with another [`Owner`](crate::realtime::Owner). Calling this as well shares the parts of a
     /// `Transform` that its stream leaves out. Without a stream, the others blend a `Transform` between the director's frames.
+    ///
+    /// ```
+    /// # use bevy::prelude::*;
+    /// # use bevy_quorum::game::*;
+    /// #[derive(Component, Reflect)]
+    /// #[require(Synced)]
+    /// struct Berry;
+    ///
+    /// /// This runs in every app, so the sprite needn't be synced.
+    /// fn add_sprite(added: On<Add, Berry>, mut commands: Commands) {
+    ///     commands.entity(added.entity).insert(Sprite::default());
+    /// }
+    ///
+    /// App::new().add_plugins(QuorumPlugins).sync::<Berry>().sync::<Transform>().add_observer(add_sprite);
+    /// ```
     fn sync<T: Component<Mutability: ReplaceComponent<T>> + SyncedValue>(&mut self) -> &mut Self {
         components::register::<T>(self.borrow_mut());
         self
@@ -139,6 +155,23 @@ pub trait SyncAppExt: std::borrow::BorrowMut<App> {
 
     /// Syncs a resource, including its insertion and removal. A new room begins with its first director's value. An app that
     /// leaves gets back the value with which it entered.
+    ///
+    /// ```
+    /// # use bevy::prelude::*;
+    /// # use bevy_quorum::game::*;
+    /// #[derive(Resource, Reflect, Default)]
+    /// struct Clock(Timer);
+    ///
+    /// fn tick(mut clock: ResMut<Clock>, time: Res<Time>) {
+    ///     clock.0.tick(time.delta());
+    /// }
+    ///
+    /// App::new()
+    ///     .add_plugins(QuorumPlugins)
+    ///     .init_resource::<Clock>()
+    ///     .sync_resource::<Clock>()
+    ///     .add_systems(Update, tick.run_if(is_director));
+    /// ```
     fn sync_resource<T: Resource<Mutability = Mutable> + SyncedValue>(&mut self) -> &mut Self {
         resources::register::<T>(self.borrow_mut());
         self
@@ -146,6 +179,17 @@ pub trait SyncAppExt: std::borrow::BorrowMut<App> {
 
     /// Syncs a state that the game has initialised, and the `DespawnOnExit` and `DespawnOnEnter` of synced entities.
     /// In a room, only the director's `NextState` counts, so keep menus in another state.
+    ///
+    /// ```
+    /// # use bevy::prelude::*;
+    /// # use bevy_quorum::game::*;
+    /// #[derive(States, Reflect, Clone, Debug, Default, PartialEq, Eq, Hash)]
+    /// enum Round { #[default] Fight, Over }
+    ///
+    /// fn game(app: &mut App) {
+    ///     app.init_state::<Round>().sync_state::<Round>();
+    /// }
+    /// ```
     fn sync_state<S: FreelyMutableState + SyncedValue>(&mut self) -> &mut Self {
         states::register::<S>(self.borrow_mut());
         self
@@ -153,12 +197,27 @@ pub trait SyncAppExt: std::borrow::BorrowMut<App> {
 
     /// Triggers the director's events in the other apps too, in their place among that frame's spawns and despawns. Use it
     /// for sounds and effects: an app that is catching up or [late](Self::set_lifetime) skips them.
+    ///
+    /// ```
+    /// # use bevy::prelude::*;
+    /// # use bevy_quorum::game::*;
+    /// #[derive(Event, Reflect)]
+    /// struct Explosion { size: f32 }
+    ///
+    /// /// The director's rules call `commands.trigger(Explosion { size })`, and this runs in every app.
+    /// fn shake(explosion: On<Explosion>) {
+    ///     info!("the screen shakes by {}", explosion.size);
+    /// }
+    ///
+    /// App::new().add_plugins(QuorumPlugins).sync_event::<Explosion>().add_observer(shake);
+    /// ```
     fn sync_event<T: for<'a> Event<Trigger<'a>: Default> + SyncedValue>(&mut self) -> &mut Self {
         messages::events::register::<T>(self.borrow_mut());
         self
     }
 
-    /// Does the same for the messages that the director writes. The others' `MessageReader`s get them at the end of their frame's
+    /// Writes the director's messages in the other apps too, as [`sync_event`](Self::sync_event) does for events.
+    /// The others' `MessageReader`s get them at the end of their frame's
     /// changes.
     fn sync_message<T: Message + SyncedValue>(&mut self) -> &mut Self {
         messages::events::register_message::<T>(self.borrow_mut());
@@ -167,15 +226,41 @@ pub trait SyncAppExt: std::borrow::BorrowMut<App> {
 
     /// Sends the messages that any player writes to the director, which gets a [`FromPlayer<T>`].
     ///
-    /// Each takes effect exactly once, and those of one player and type arrive in order. If a director's frame is taken back,
+    /// The director reads each message once, and those of one player and type arrive in order. What a cut-off group has done can be
+    /// discarded later, depending on the [kind of room](crate::guide::choosing). If a director's frame is taken back,
     /// the next director gets its messages again. So read them in every frame or fixed step, and keep their effects in synced values.
     /// A command that answers a message follows those effects, but may be lost or repeated when the director changes.
+    ///
+    /// ```
+    /// # use bevy::prelude::*;
+    /// # use bevy_quorum::game::*;
+    /// #[derive(Message, Reflect)]
+    /// struct Buy { price: u32 }
+    ///
+    /// #[derive(Resource, Reflect, Default)]
+    /// struct Gold(u32);
+    ///
+    /// /// Any app calls `MessageWriter::<Buy>::write`, and the director decides.
+    /// fn buy(mut orders: MessageReader<FromPlayer<Buy>>, mut gold: ResMut<Gold>) {
+    ///     for order in orders.read() {
+    ///         gold.0 = gold.0.checked_sub(order.value.price).unwrap_or(gold.0);
+    ///     }
+    /// }
+    ///
+    /// App::new()
+    ///     .add_plugins(QuorumPlugins)
+    ///     .init_resource::<Gold>()
+    ///     .sync_resource::<Gold>()
+    ///     .add_player_message::<Buy>()
+    ///     .add_systems(Update, buy.run_if(is_director));
+    /// ```
     fn add_player_message<T: Message + SyncedValue>(&mut self) -> &mut Self {
         messages::posting::register_message::<T>(self.borrow_mut());
         self
     }
 
-    /// Does the same for the events that any player triggers.
+    /// Sends the events that any player triggers to the director, as [`add_player_message`](Self::add_player_message) does
+    /// for messages.
     fn add_player_event<T: Event + SyncedValue>(&mut self) -> &mut Self {
         messages::posting::register_event::<T>(self.borrow_mut());
         self

@@ -17,7 +17,7 @@ const LAYERS: [&[&str]; 13] = [
     &["page", "realtime"],
     &["sync"],
     &["game", "playtest"],
-    &["compat"],
+    &["compat", "guide"],
 ];
 
 #[test]

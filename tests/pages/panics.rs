@@ -28,7 +28,7 @@ pub fn count() {
         .add_command(step)
         .add_systems(Startup, |mut commands: Commands| {
             // Nobody joins, so it doesn't matter that there is no signaling server.
-            commands.spawn(Room::open_or_resume("ws://127.0.0.1:9", "panics"));
+            commands.spawn(Room::open("ws://127.0.0.1:9").or_resume("panics"));
         })
         .add_observer(|entered: On<CaughtUp>, rooms: Query<&Room>, total: Res<Total>| -> Result {
             if total.0 == 0 {

@@ -23,7 +23,7 @@ fn describe(world: &mut World, room: Entity) -> Vec<String> {
 }
 
 fn resume(lab: &Lab, name: &str) -> Player {
-    Player::start(FARM, Room::open_or_resume(lab.url(), lab.path(name)).saved())
+    Player::start(FARM, Room::open(lab.url()).or_resume(lab.path(name)).saved())
 }
 
 /// Opens a store, and waits until it shows what the release showed.

@@ -43,7 +43,7 @@ fn assert_comes_to_show(room: Room, stored: &Stored) {
 fn a_stored_match_has_its_points_its_player_and_its_coin() {
     let lab = Lab::new();
     let stored = Stored::unpack(FOURTH, "game", &lab.path("ada"));
-    assert_comes_to_show(with_rules(Room::open_or_resume(lab.url(), lab.path("ada"))), &stored);
+    assert_comes_to_show(with_rules(Room::open(lab.url()).or_resume(lab.path("ada"))), &stored);
 }
 
 #[test]

@@ -27,7 +27,7 @@ fn delivered(player: &Player) -> usize {
 }
 
 fn resume(lab: &Lab, name: &str) -> Player {
-    Player::start(CASTLE, Room::open_or_resume(lab.url(), lab.path(name)).lasting())
+    Player::start(CASTLE, Room::open(lab.url()).or_resume(lab.path(name)).lasting())
 }
 
 fn host_program() -> PathBuf {

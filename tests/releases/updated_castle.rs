@@ -130,7 +130,7 @@ fn a_castle_opens_in_a_build_with_changed_types_once_that_has_the_former_ones() 
     for store in ["castle", "castle-killed"] {
         Stored::unpack(FIFTH, store, &lab.path(store));
         let start = |plugin| {
-            Player::start(Game { plugin, describe }, Room::open_or_resume(lab.url(), lab.path(store)).lasting())
+            Player::start(Game { plugin, describe }, Room::open(lab.url()).or_resume(lab.path(store)).lasting())
         };
 
         let mut refused = start(without_migrations);

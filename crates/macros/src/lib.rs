@@ -1,5 +1,6 @@
 //! The derive macro of bevy_quorum. Use it through `bevy_quorum::prelude`.
 
+mod guide;
 mod habits;
 
 use proc_macro::TokenStream;
@@ -18,6 +19,13 @@ use syn::{DeriveInput, Error, Ident, LitInt, LitStr, Path, Result, parse_macro_i
 pub fn derive_portable(input: TokenStream) -> TokenStream {
     let input = parse_macro_input!(input as DeriveInput);
     portable(&input).unwrap_or_else(Error::into_compile_error).into()
+}
+
+/// Makes a documented module of each page of bevy_quorum's manual. Only that crate's documentation uses this.
+#[doc(hidden)]
+#[proc_macro]
+pub fn guide_modules(input: TokenStream) -> TokenStream {
+    parse_macro_input!(input with guide::modules).into()
 }
 
 /// The arguments of the attribute `portable`.

@@ -58,7 +58,7 @@ pub struct Diverged {
 }
 
 /// Triggered on the room's entity when this player returns to a room that has
-/// gone on without it, [in any group](crate::replicate::Room::go_on) or [as a pair](crate::replicate::Room::go_on_alone_after).
+/// [gone on](crate::replicate::Room::go_on) without it.
 ///
 /// By then, the app shows the others' state. It respawns all entities, unless the room carries work and has no streams.
 /// The commands that this player had committed apart are proposed again: each gets a [`Restored`](crate::replicate::Restored) event

@@ -21,7 +21,7 @@ impl Room {
     /// Opens a new room. Others find it through the signaling server at `rendezvous`, a `ws://` or `wss://` address.
     ///
     /// If you set a [store](Self::store), it must not contain a room yet. To return to the room next time, use
-    /// [`open_or_resume`](Self::open_or_resume).
+    /// [`or_resume`](Self::or_resume).
     ///
     /// ```
     /// # use bevy_quorum::prelude::*;
@@ -32,22 +32,10 @@ impl Room {
     }
 
     /// Resumes the room stored in a folder, or opens a new one there if the folder doesn't contain one.
-    ///
-    /// This suits a game with one lasting world. A resumed room keeps its state, members and addresses, and gains
-    /// `rendezvous` as another address. If it already has four addresses, `rendezvous` replaces one of them. The
-    /// folder may also contain a room that was [joined](Self::join).
-    ///
-    /// ```
-    /// # use bevy_quorum::prelude::*;
-    /// let room = match std::env::args().nth(1) {
-    ///     Some(invitation) => Room::join(invitation).store("my-world"),
-    ///     None => Room::open_or_resume("wss://signal.example", "my-world"),
-    /// };
-    /// ```
-    ///
-    /// In a browser, `folder` is a name, and this resumes the most recently used room under that name.
+    #[deprecated(note = "use `Room::open(rendezvous).or_resume(folder)`")]
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn open_or_resume(rendezvous: impl Into<String>, folder: impl Into<PathBuf>) -> Self {
-        Self::enter(OpenMode::OpenOrResume { rendezvous: rendezvous.into() }).store(folder)
+        Self::open(rendezvous).or_resume(folder)
     }
 
     /// Joins a room by its invitation, or watches it by the link of its broadcast.
@@ -116,6 +104,35 @@ impl Room {
 
 /// Options for entering a room.
 impl Room {
+    /// Stores the room in a folder, and returns to the stored room at the next start instead of opening a new one. This suits a
+    /// game with one lasting world, and works after [`solo`](Self::solo), `open_here`, [`open_online`](Self::open_online),
+    /// [`open`](Self::open) and [`join`](Self::join).
+    ///
+    /// ```
+    /// # use bevy_quorum::game::*;
+    /// let room = match std::env::args().nth(1) {
+    ///     Some(invitation) => Room::join(invitation),
+    ///     None => Room::open("wss://signal.example"),
+    /// };
+    /// let room = room.or_resume("my-world").lasting();
+    /// ```
+    ///
+    /// A resumed room keeps its state, its members and its addresses, also if this player had joined it. The server that
+    /// `open` names becomes another address, and replaces one if the room has four already. After `join`, the folder has to
+    /// be empty or contain the room of that invitation.
+    ///
+    /// Two programs can't use the same folder at once, so give each window its own. In a browser, `folder` is a name, and the
+    /// page resumes the room that it has used last under that name.
+    #[must_use]
+    pub fn or_resume(self, folder: impl Into<PathBuf>) -> Self {
+        self.store(folder).with_entry(|entry| {
+            // A room that continues another one is always new.
+            if let (OpenMode::Open { rendezvous }, None) = (&mut entry.options.store.mode, entry.continues) {
+                entry.options.store.mode = OpenMode::OpenOrResume { rendezvous: std::mem::take(rendezvous) };
+            }
+        })
+    }
+
     /// Stores the room in a folder, so that it outlives this process. Without a store, the room is kept in memory, and
     /// this node joins as a new member each time. A folder holds one room: for one match after another, use a
     /// [`profile`](Self::profile).
@@ -132,7 +149,7 @@ impl Room {
     /// [`NodeId`](crate::raft::NodeId) in each.
     ///
     /// [`open`](Self::open) adds a room, and [`join`](Self::join) returns to one that the profile has. After
-    /// [`resume`](Self::resume) and [`open_or_resume`](Self::open_or_resume), this replaces their folder, and the player
+    /// [`resume`](Self::resume) and [`or_resume`](Self::or_resume), this replaces their folder, and the player
     /// returns to the room that it entered last.
     ///
     /// ```

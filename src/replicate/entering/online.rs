@@ -26,12 +26,17 @@ impl Room {
     /// };
     /// ```
     pub fn open_online() -> Self {
-        Self::open_online_at(PUBLIC_NOSTR_RELAYS)
+        Self::open_at_relays(owned(PUBLIC_NOSTR_RELAYS))
     }
 
     /// Does the same with other Nostr relays, which are `ws://` or `wss://` addresses. The link names the first four.
+    #[deprecated(note = "use `Room::open_online().online_at(relays)`")]
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn open_online_at(relays: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
-        let relays = owned(relays);
+        Self::open_at_relays(owned(relays))
+    }
+
+    fn open_at_relays(relays: Vec<String>) -> Self {
         match relays.first() {
             Some(first) => Self::open(nostr_address(first)).online_at(relays),
             None => Self::new(Err(InvitationError::NoRendezvous.into())),
@@ -50,7 +55,13 @@ impl Room {
         self.with_entry(|entry| entry.options.node.nostr_relays = NostrRelays::AtLeastPublic)
     }
 
-    /// Does the same with these Nostr relays, in place of any others.
+    /// Lets people join through these Nostr relays, in place of the public ones or any others. They are `ws://` or `wss://`
+    /// addresses, and the link names the first four.
+    ///
+    /// ```
+    /// # use bevy_quorum::game::*;
+    /// let room = Room::open_online().online_at(["wss://relay.example"]);
+    /// ```
     #[must_use]
     pub fn online_at(self, relays: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         self.with_entry(|entry| entry.options.node.nostr_relays = NostrRelays::These(owned(relays)))
@@ -81,11 +92,14 @@ impl Room {
 impl Room {
     /// Opens a room that uses only this transport, and neither servers nor WebRTC. Guests call
     /// `Room::join(link).over(transport)`.
+    #[deprecated(note = "use `Room::solo().over(transport)`")]
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn open_over(transport: impl crate::link::Transport) -> Self {
-        Self::open(crate::wire::NO_SERVER).over(transport)
+        Self::solo().over(transport)
     }
 
-    /// Reaches peers through this transport, besides the servers that the link names.
+    /// Reaches peers through this transport, besides the servers that the link names. `Room::solo().over(transport)` opens a
+    /// room that uses neither servers nor WebRTC, and guests call `Room::join(link).over(transport)`.
     #[must_use]
     pub fn over(self, transport: impl crate::link::Transport) -> Self {
         self.with_network(|network| network.transport = Some(crate::link::SharedTransport::new(transport)))

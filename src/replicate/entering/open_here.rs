@@ -23,23 +23,17 @@ impl Room {
     /// For players on other networks, see [`open_online`](Self::open_online) and [`open`](Self::open). If the server
     /// can't start, the room is [`RoomState::Failed`](crate::replicate::RoomState::Failed).
     pub fn open_here() -> Self {
-        enter_here(Self::open)
+        let server = start();
+        let url = server.as_ref().map(|(_, url)| url.clone()).unwrap_or_default();
+        Self::open(url).served_by(server)
     }
 
     /// Resumes the room stored in a folder, or opens a new one there. Also starts a signaling server for it on this machine,
     /// as [`open_here`](Self::open_here) does.
-    ///
-    /// Two programs can't use the same folder, so give each window its own.
-    ///
-    /// ```
-    /// # use bevy_quorum::prelude::*;
-    /// let room = match std::env::args().nth(1) {
-    ///     Some(invitation) => Room::join(invitation).store("second-player"),
-    ///     None => Room::open_or_resume_here("first-player"),
-    /// };
-    /// ```
+    #[deprecated(note = "use `Room::open_here().or_resume(folder)`")]
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn open_or_resume_here(folder: impl Into<PathBuf>) -> Self {
-        enter_here(|url| Self::open_or_resume(url, folder))
+        Self::open_here().or_resume(folder)
     }
 
     /// Also starts a signaling server for the room on this machine, as [`open_here`](Self::open_here) does for a new
@@ -56,13 +50,6 @@ impl Room {
     pub fn serve_signaling(self) -> Self {
         self.served_by(start())
     }
-}
-
-/// Starts a server and enters a room at its address.
-fn enter_here(enter: impl FnOnce(String) -> Room) -> Room {
-    let server = start();
-    let url = server.as_ref().map(|(_, url)| url.clone()).unwrap_or_default();
-    enter(url).served_by(server)
 }
 
 pub(in crate::replicate) fn start() -> Result<(SignalingServer, String), RoomError> {

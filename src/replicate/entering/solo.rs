@@ -10,15 +10,22 @@ use std::path::PathBuf;
 /// Playing alone.
 impl Room {
     /// Opens a room for one player, without any socket. The game runs as it does with others, who can be
-    /// [invited](Self::invite_at) later.
+    /// [invited](Self::invite_at) later. If such a room is [resumed](Self::or_resume) after that, it looks for them again.
+    ///
+    /// ```
+    /// # use bevy_quorum::game::*;
+    /// let room = Room::solo().or_resume("my-world").lasting();
+    /// ```
     pub fn solo() -> Self {
         Self::open(NO_SERVER)
     }
 
     /// Resumes the room stored in a folder, or opens a [solo](Self::solo) room there. A room to which others have been
     /// invited looks for them again.
+    #[deprecated(note = "use `Room::solo().or_resume(folder)`")]
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn solo_or_resume(folder: impl Into<PathBuf>) -> Self {
-        Self::open_or_resume(NO_SERVER, folder)
+        Self::solo().or_resume(folder)
     }
 
     /// Lets others join a running room through a signaling server. The [invitation](Self::invitation) changes a few frames

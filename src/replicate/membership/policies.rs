@@ -43,12 +43,8 @@ impl Room {
     /// accepted while its author was alone can be rejected later.
     ///
     /// A room with three or more voters still needs its majority.
-    ///
-    /// ```
-    /// # use bevy_quorum::prelude::*;
-    /// # use std::time::Duration;
-    /// let duel = Room::open("wss://signal.example").max_players(2).go_on_alone_after(Duration::from_secs(5));
-    /// ```
+    #[deprecated(note = "use `go_on(GoOn::after(silence))`; the guide on compatibility lists the differences")]
+    #[cfg_attr(not(with_internals), doc(hidden))]
     #[must_use]
     pub fn go_on_alone_after(self, silence: Duration) -> Self {
         let milliseconds = u32::try_from(silence.max(ALONE_AFTER_MIN).as_millis()).unwrap_or(u32::MAX);

@@ -76,7 +76,7 @@ impl Room {
 
     /// Sets the rule for a world that friends share on any evening: whoever opens it can play within two seconds, alone or
     /// offline, and everybody's work comes together when they meet. Also give the room a [store](Self::store) or a
-    /// [profile](Self::profile). `docs/lasting-worlds.md` has an example.
+    /// [profile](Self::profile). [Lasting worlds](crate::guide::lasting_worlds) has an example.
     ///
     /// Evenings with [the director's systems](crate::sync) can't be merged: one world stays, and the other becomes a copy. Such a
     /// game should call [`saved`](Self::saved) instead, and show [`may_be_outdated`](Self::may_be_outdated).
@@ -113,12 +113,14 @@ impl Room {
     /// Returns an empty list. [`RoomStatus::other_version`](crate::room::RoomStatus::other_version) says whether somebody has
     /// to update.
     #[deprecated(note = "builds with different protocol versions never share a room; read `status().other_version`")]
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn spared_members(&self) -> Vec<NodeId> {
         Vec::new()
     }
 
     /// Does nothing.
     #[deprecated(note = "builds with different protocol versions never share a room; remove this call")]
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn shut_out_older_builds(&self) {}
 
     /// Returns the [copies](CopyKept) in this player's store, oldest first.

@@ -125,7 +125,7 @@ impl Room {
 
     /// Lets a new room begin with a saved world. If the save doesn't fit the game, the room fails before it creates its store.
     ///
-    /// After [`open_or_resume`](Self::open_or_resume), the save is used only if no room is stored yet. So a game can ship a
+    /// With [`or_resume`](Self::or_resume), the save is used only if no room is stored yet. So a game can ship a
     /// starting world.
     ///
     /// A hero belongs to its player's key, and a save has no keys. The opener is the same player as in the save if this app

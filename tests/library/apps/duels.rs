@@ -18,6 +18,7 @@ fn game(app: &mut App) {
 }
 
 /// Returns a duel with one coin, its leader, and the other player.
+#[expect(deprecated, reason = "released programs rely on it")]
 fn duel(seed: u64) -> (Party, Guest, Guest) {
     let mut party =
         Party::new(seed, game).over(internet(0)).rooms(|room| room.max_players(2).go_on_alone_after(secs(3)));
@@ -126,6 +127,7 @@ fn a_short_outage_changes_nothing() {
 }
 
 #[test]
+#[expect(deprecated, reason = "released programs rely on it")]
 fn one_of_three_never_goes_on_alone() {
     let mut party = Party::new(6, game).rooms(|room| room.go_on_alone_after(secs(3)));
     let [_, _, cleo] = party.gather();
@@ -137,6 +139,7 @@ fn one_of_three_never_goes_on_alone() {
 }
 
 #[test]
+#[expect(deprecated, reason = "released programs rely on it")]
 fn a_founder_that_has_only_the_start_of_the_survivors_log_does_not_elect_itself() {
     let mut party = Party::new(8, game).over(internet(0)).rooms(|room| room.go_on_alone_after(secs(3)));
     let [host] = party.gather();

@@ -106,9 +106,24 @@ impl Player {
 }
 
 fn resume_or_open(folder: &Path) -> Player {
-    let mut player = Player::enter(Room::open_or_resume(NOWHERE, folder));
+    let mut player = Player::enter(Room::open(NOWHERE).or_resume(folder));
     player.run_until(|world, room| matches!(world.get(room), Some(RoomState::Open)));
     player
+}
+
+#[test]
+#[expect(deprecated, reason = "released programs rely on them")]
+fn the_former_constructors_resume_the_same_room() {
+    let folder = tempfile::tempdir().unwrap();
+    let first = resume_or_open(folder.path());
+    let cluster = first.room().invitation().unwrap().cluster;
+    first.leave();
+    for room in [Room::open_or_resume(NOWHERE, folder.path()), Room::solo_or_resume(folder.path())] {
+        let mut player = Player::enter(room);
+        player.run_until(|world, room| matches!(world.get(room), Some(RoomState::Open)));
+        assert_eq!(player.room().invitation().unwrap().cluster, cluster);
+        player.leave();
+    }
 }
 
 #[test]
@@ -125,7 +140,7 @@ fn the_same_call_opens_a_room_and_resumes_it() {
     assert_eq!(second.room().invitation(), Some(&invitation));
     second.leave();
 
-    let mut moved = Player::enter(Room::open_or_resume("ws://127.0.0.1:10", folder.path()));
+    let mut moved = Player::enter(Room::open("ws://127.0.0.1:10").or_resume(folder.path()));
     moved.run_until(|world, room| matches!(world.get(room), Some(RoomState::Open)));
     let moved = moved.room().invitation().unwrap().clone();
     assert_eq!(

@@ -70,13 +70,13 @@ fn filled(room: Room) -> (App, Entity) {
 #[test]
 fn it_goes_over_several_frames_and_reopens_whole() {
     let folder = tempfile::tempdir().unwrap();
-    let (mut app, room) = filled(Room::solo_or_resume(folder.path()));
+    let (mut app, room) = filled(Room::solo().or_resume(folder.path()));
     app.insert_resource(ApplyBudget(Duration::ZERO));
     app.world_mut().despawn(room);
     app.update();
     assert!((1..STONES).contains(&stones(app.world_mut())));
     run_until(&mut app, |world| stones(world) == 0);
-    enter(&mut app, Room::solo_or_resume(folder.path()));
+    enter(&mut app, Room::solo().or_resume(folder.path()));
     assert_eq!(stones(app.world_mut()), STONES);
 }
 

@@ -19,6 +19,7 @@ fn the_nearest_player_adopts_and_a_thing_that_interests_nobody_waits() {
 }
 
 #[test]
+#[expect(deprecated, reason = "released programs rely on it")]
 fn a_pairs_survivor_adopts_at_once_and_the_former_leaders_hero_keeps_its_place() {
     let game =
         |app: &mut App| things(app.spawn_players(|player| (Thing(10 + player.number as u32), Transform::default())));

@@ -28,6 +28,7 @@ fn decay(tick: In<Decided<Tick>>, mut coins: Shared<&mut Coin>, mut room: RoomCo
     Ok(())
 }
 
+#[expect(deprecated, reason = "released programs rely on it")]
 fn game(app: &mut App) {
     coins(app);
     app.add_tick(ms(250), decay);

@@ -84,7 +84,7 @@ fn a_starting_world_is_used_only_on_the_first_evening() {
     for is_profile in [false, true] {
         let folder = tempfile::tempdir().unwrap();
         for number in 2..5 {
-            let room = Room::solo_or_resume(folder.path()).starting_from(shipped.clone());
+            let room = Room::solo().or_resume(folder.path()).starting_from(shipped.clone());
             assert_eq!(play(if is_profile { room.profile(folder.path()) } else { room }).number, number);
         }
     }
@@ -94,7 +94,7 @@ fn a_starting_world_is_used_only_on_the_first_evening() {
 fn an_unreadable_starting_world_stops_only_a_new_room() {
     let foreign = play_edition(Room::solo(), true).unwrap().save;
     let folder = tempfile::tempdir().unwrap();
-    let room = || Room::solo_or_resume(folder.path());
+    let room = || Room::solo().or_resume(folder.path());
     assert!(matches!(play_edition(room().starting_from(foreign.clone()), false), Err(RoomError::Save(_))));
     assert_eq!(play(room()).number, 1);
     assert_eq!(play(room().starting_from(foreign)).number, 2);
@@ -104,7 +104,7 @@ fn an_unreadable_starting_world_stops_only_a_new_room() {
 fn the_key_in_a_store_makes_the_same_player_in_a_new_one() {
     let [old, new, profile] = [(); 3].map(|()| tempfile::tempdir().unwrap());
     assert!(PlayerKey::of_store(old.path()).is_err());
-    let first = play(Room::solo_or_resume(old.path()));
+    let first = play(Room::solo().or_resume(old.path()));
     let key = PlayerKey::of_store(old.path()).unwrap();
     let room = || Room::solo().starting_from(first.save.clone()).as_player(key.clone());
     assert_eq!(play(room().store(new.path())).node, first.node);

@@ -76,7 +76,7 @@ fn others_find_a_room_on_the_machine_that_opened_or_resumed_it() {
 fn a_game_returns_to_its_room_on_the_local_network_in_one_call() {
     let folder = tempfile::tempdir().unwrap();
     let rooms = [(); 2].map(|()| {
-        let mut host = Game::start(Room::open_or_resume_here(folder.path()));
+        let mut host = Game::start(Room::open_here().or_resume(folder.path()));
         until_open(&mut [&mut host]);
         let mut guest = Game::start(Room::join(host.room().invitation().unwrap().to_string()));
         until_open(&mut [&mut host, &mut guest]);

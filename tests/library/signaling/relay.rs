@@ -165,6 +165,7 @@ fn a_room_runs_on_websockets_alone_and_the_relay_reads_nothing() {
 }
 
 #[test]
+#[expect(deprecated, reason = "released programs rely on it")]
 fn a_room_that_may_use_only_relays_fails_if_it_cannot_have_one() {
     let over_tls = IceServer::relay("turns:127.0.0.1:9?transport=tcp", "a", "b");
     for (room, reason) in [

@@ -41,7 +41,7 @@ fn main() -> AppExit {
     };
     let room = match arguments[1].contains('#') {
         true => Room::join(&arguments[1]).store(&arguments[0]),
-        false => Room::open_or_resume(&arguments[1], &arguments[0]),
+        false => Room::open(&arguments[1]).or_resume(&arguments[0]),
     };
     app.world_mut().spawn(room.lasting().without_local_discovery());
     let exit = app.insert_resource(Typed(Mutex::new(typed))).add_systems(Update, (obey, report)).run();

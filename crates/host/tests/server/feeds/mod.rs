@@ -143,6 +143,7 @@ async fn a_witness_carries_the_broadcast_on_when_the_player_has_left() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[expect(deprecated, reason = "released programs rely on it")]
 async fn watchers_follow_the_survivor_of_a_duel_onto_its_branch() {
     let ((_feeds, url, mut apps, _), signaling) = (open(1).await, host(|_| {}).await);
     let ada = apps.enter(Room::open(format!("ws://{}", signaling.address())).go_on_alone_after(Duration::from_secs(5)));
