@@ -1,6 +1,7 @@
 //! Bots play the game in virtual time, with loss, kills, stalls and newcomers.
 #![allow(clippy::unwrap_used)]
 
+mod choosing;
 #[cfg(unix)]
 mod released;
 
