@@ -10,10 +10,11 @@ use crate::{
     raft::LogIndex,
     replicate::{Committed, Room},
     room::Request,
-    state::{self, SharedId, StreamCommand},
-    wire::streams::{self, Batch, PacketWriter, StreamHeader},
+    state::{self, SharedId, StreamCommand, Stride},
+    wire::streams::{self, Batch, PacketWriter, Section, StreamHeader},
 };
 use bevy_ecs::prelude::*;
+use bytes::Bytes;
 
 /// A value is committed after it has rested this long, and this often while it changes.
 const REST: f64 = 0.25;
@@ -70,8 +71,8 @@ impl Checkpoints {
 impl Streams {
     /// Returns whether one of this app's entities had come to rest when it was last sampled.
     pub(crate) fn was_resting(&self, stream: usize, id: SharedId) -> bool {
-        let items = self.outgoing.get(stream).map_or(&[][..], |outgoing| &outgoing.items);
-        items.binary_search_by_key(&id.0, |item| item.id).is_ok_and(|found| self.now >= items[found].changed_at + REST)
+        let item = self.outgoing.get(stream).and_then(|outgoing| outgoing.item(id.0));
+        item.is_some_and(|item| self.now >= item.changed_at + REST)
     }
 }
 
@@ -101,21 +102,33 @@ fn propose(
     for outgoing in all {
         let chosen = outgoing.items.iter().filter(|item| is_chosen(item) && !item.is_untouched);
         let batch = Batch { has_notes: false, ..outgoing.batch };
-        chosen.for_each(|item| writer.sample(&batch, outgoing.is_sized, outgoing.saved_entry(item)));
+        chosen.for_each(|item| writer.sample(&batch, outgoing.size.is_some(), outgoing.saved_entry(item)));
     }
-    let commands = writer
-        .finish()
-        .into_iter()
-        .filter_map(|packet| state::seal(&StreamCommand::Checkpoint(packet, layouts.to_vec())).ok());
+    let commands = writer.finish().into_iter().filter_map(|packet| state::seal(&command(packet, layouts, all)).ok());
     commands.map(|command| usize::from(room.request(Request::Announce(command)))).sum()
+}
+
+/// Returns the command for a packet of these streams' values. It has strides only if one of the samples needs that.
+fn command(packet: Bytes, layouts: &[u32], all: &[Outgoing]) -> StreamCommand {
+    let layouts = layouts.to_vec();
+    let mut strides = Vec::new();
+    // The writer decides which samples share a packet, so they are read again.
+    for section in streams::read(&packet).into_iter().flat_map(|(_, sections)| sections) {
+        let Section::Samples { batch, entries } = section else { continue };
+        let outgoing = &all[batch.stream];
+        let entries = streams::entries(entries, outgoing.size, batch.has_notes);
+        strides.extend(entries.map(|entry| outgoing.item(entry.id).map_or(Stride::ANY, |item| item.stride)));
+    }
+    if strides.iter().all(|stride| *stride == Stride::ANY) {
+        return StreamCommand::Checkpoint(packet, layouts);
+    }
+    StreamCommand::CheckpointWithStrides { packet, layouts, strides }
 }
 
 /// Passes the checkpoints of others on to the streams, and notes this app's own.
 pub(super) fn note_committed(command: On<Committed<StreamCommand>>, mut rooms: Query<(&Room, &mut Streams)>) {
-    let (StreamCommand::Checkpoint(packet, _), Ok((room, streams))) = (&*command.value, rooms.get_mut(command.room))
-    else {
-        return;
-    };
+    let Some(packet) = command.value.packet() else { return };
+    let Ok((room, streams)) = rooms.get_mut(command.room) else { return };
     let Streams { checkpoints, outgoing, committed, header, .. } = streams.into_inner();
     if Some(command.author) != room.status().node {
         committed.extend((!command.replayed).then(|| (command.author, packet.clone())));

@@ -46,6 +46,8 @@ pub(super) struct Space<T> {
     pub out_of: fn(&T, &T) -> T,
     pub into: fn(&T, &T) -> Option<T>,
     pub distance: fn(&T, &T) -> f32,
+    /// How much two values differ in position or rotation. Every platform computes exactly the same.
+    pub difference: fn(&T, &T) -> f32,
     pub unscaled: fn(&T) -> T,
 }
 

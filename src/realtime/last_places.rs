@@ -85,6 +85,8 @@ fn put_back<T: Streamable>(
         if let Some(last) = places.recent.remove(&holding).or_else(|| places.older.remove(&holding)) {
             *value = last;
             track.stepped = None;
+            // The value may have been committed only on the branch that the app has left, so it has to be sent again.
+            track.happenings.is_renewed = true;
         }
     }
 }

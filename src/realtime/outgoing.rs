@@ -2,6 +2,7 @@
 
 use crate::{
     raft::NodeId,
+    state::Stride,
     wire::streams::{Batch, Entry, Note},
 };
 use std::ops::Range;
@@ -10,8 +11,8 @@ use std::ops::Range;
 #[derive(Default)]
 pub(super) struct Outgoing {
     pub batch: Batch,
-    /// Whether all values have the same size.
-    pub is_sized: bool,
+    /// The size of each value, unless they differ.
+    pub size: Option<usize>,
     /// The time between two batches.
     pub interval: f64,
     /// The number of batches so far, and whether the last one is from this frame.
@@ -43,6 +44,8 @@ pub(super) struct Item {
     /// Whether it still has the log's value, with which it became this app's. Checkpoints leave it out then.
     pub is_untouched: bool,
     pub is_in_flight: bool,
+    /// How far it is from the log's value.
+    pub stride: Stride,
 }
 
 /// What has happened to an entity since its last sample, apart from its value.
@@ -85,13 +88,13 @@ impl Outgoing {
     }
 
     /// Replaces the samples. [`add`](Self::add) the new ones, ordered by id.
-    pub fn begin(&mut self, batch: Batch, is_sized: bool) {
+    pub fn begin(&mut self, batch: Batch, size: Option<usize>) {
         std::mem::swap(&mut self.items, &mut self.former.0);
         std::mem::swap(&mut self.bytes, &mut self.former.1);
         self.items.clear();
         self.bytes.clear();
         self.weights.clear();
-        (self.batch, self.is_sized, self.is_fresh, self.former.2) = (batch, is_sized, true, 0);
+        (self.batch, self.size, self.is_fresh, self.former.2) = (batch, size, true, 0);
         self.count += 1;
     }
 
@@ -102,6 +105,7 @@ impl Outgoing {
         id: u64,
         note: Note,
         happenings: Happenings,
+        stride: Stride,
         is_untouched: impl FnOnce() -> bool,
         pack: impl FnOnce(&mut Vec<u8>) -> Option<usize>,
     ) -> bool {
@@ -126,12 +130,14 @@ impl Outgoing {
                 is_unsaved,
                 is_untouched: is_untouched(),
                 is_in_flight,
+                stride,
             });
             return true;
         };
         let Happenings { has_jumped, is_renewed, differs_from_log } = happenings;
         let has_changed = bytes[former.value.clone()].iter().ne(&self.bytes[start..]) || note != former.note;
-        let mut item = Item { note, value, sample_end, jumps: former.jumps.wrapping_add(has_jumped.into()), ..*former };
+        let jumps = former.jumps.wrapping_add(has_jumped.into());
+        let mut item = Item { note, value, sample_end, jumps, stride, ..*former };
         if has_changed || is_renewed || (differs_from_log && !former.is_active()) {
             // The next checkpoint is due a second after the movement has begun.
             item.saved_at = if former.is_active() { former.saved_at } else { now };
@@ -140,6 +146,10 @@ impl Outgoing {
         }
         self.items.push(item);
         true
+    }
+
+    pub fn item(&self, id: u64) -> Option<&Item> {
+        self.items.binary_search_by_key(&id, |item| item.id).ok().map(|found| &self.items[found])
     }
 
     #[inline]

@@ -12,7 +12,7 @@ use super::{
 use crate::{
     lifecycle::OnRemove,
     replicate::{Room, SharedIn, app_state::moments::Moments, recording::Recorder},
-    state::{SharedChildOf, SharedId},
+    state::{SharedChildOf, SharedId, Stride},
     wire::streams::{Batch, Frame, Note},
 };
 use bevy_app::prelude::*;
@@ -47,6 +47,7 @@ struct Taken<T> {
     happenings: Happenings,
     /// The committed value, in a room that carries work.
     logged: Option<T>,
+    stride: Stride,
 }
 
 /// The last values of this app's entities that were despawned since the last samples, with their rooms.
@@ -93,7 +94,11 @@ impl<T: Streamable> Sampler<'_, '_, T> {
         let happenings = Happenings { differs_from_log, ..std::mem::take(&mut track.happenings) };
         // At a meeting, the checkpoint of a friend who has only adopted a thing would move it back.
         let logged = (moments.carries_work && !note.is_early).then(|| track.committed.clone());
-        Some(Taken { id, value, on_platform, note, happenings, logged })
+        // Only its owner's group can move any other entity.
+        let space = stream.space.filter(|_| own.owner.is_adoptable());
+        let distance = space.zip(logged.as_ref()).map(|(space, logged)| (space.difference)(logged, &value));
+        let stride = distance.map_or(Stride::ANY, Stride::of);
+        Some(Taken { id, value, on_platform, note, happenings, logged, stride })
     }
 }
 
@@ -102,7 +107,7 @@ impl<T: Streamable> Taken<T> {
     #[inline]
     fn add_to(&self, outgoing: &mut Outgoing, stream: &Stream<T>) -> bool {
         let is_untouched = || self.logged.as_ref().is_some_and(|logged| !stream.differs(&self.value, logged));
-        outgoing.add(self.id, self.note, self.happenings, is_untouched, |bytes| {
+        outgoing.add(self.id, self.note, self.happenings, self.stride, is_untouched, |bytes| {
             let end =
                 stream.packing.pack(self.on_platform.as_ref().unwrap_or(&self.value), bytes).then_some(bytes.len());
             end.filter(|_| self.on_platform.is_none() || stream.packing.pack(&self.value, bytes))
@@ -200,7 +205,7 @@ fn sample<T: Streamable>(
         own.sort_by_key(|taken| taken.id);
         own.dedup_by_key(|taken| taken.id);
         let batch = Batch { stream: number, time: *now - age, applied: room.status().applied, has_notes: false };
-        outgoing.begin(batch, stream.packing.size().is_some());
+        outgoing.begin(batch, stream.packing.size());
         own.retain(|taken| {
             let (id, is_valid) = (taken.id, taken.add_to(outgoing, stream));
             if !is_valid && !std::mem::replace(&mut *has_warned, true) {
@@ -236,13 +241,14 @@ fn record<T: Streamable>(
         let mut shown: Vec<_> = copies.iter_mut().filter(|(_, shared_in, ..)| shared_in.0 == entity).collect();
         shown.sort_unstable_by_key(|(id, ..)| **id);
         let batch = Batch { stream: number, time: seconds(*moment), applied: room.status().applied, has_notes: false };
-        recorded.begin(batch, stream.packing.size().is_some());
+        recorded.begin(batch, stream.packing.size());
         for (id, _, value, mut track) in shown {
             let has_jumped = std::mem::take(&mut track.has_unrecorded_jump);
             recorded.add(
                 id.0,
                 Note::default(),
                 Happenings { has_jumped, ..Happenings::default() },
+                Stride::ANY,
                 || false,
                 |bytes| stream.packing.pack(value, bytes).then_some(bytes.len()),
             );

@@ -122,7 +122,7 @@ impl<'a> Due<'a> {
             let mut writer = writer.clone();
             for outgoing in &self.batches {
                 let active = outgoing.items.iter().filter(|item| item.is_active());
-                active.for_each(|item| writer.sample(&outgoing.batch, outgoing.is_sized, outgoing.entry(item)));
+                active.for_each(|item| writer.sample(&outgoing.batch, outgoing.size.is_some(), outgoing.entry(item)));
             }
             writer
         });
@@ -162,7 +162,7 @@ fn take_turns(writer: &mut PacketWriter, peer: NodeId, line: &mut Line, due: &[&
     for (stream, position, credit) in chosen {
         let outgoing = due[stream];
         line.credits[outgoing.batch.stream][credit].1 = 0.0;
-        writer.sample(&outgoing.batch, outgoing.is_sized, outgoing.entry(&outgoing.items[position]));
+        writer.sample(&outgoing.batch, outgoing.size.is_some(), outgoing.entry(&outgoing.items[position]));
     }
 }
 
@@ -171,7 +171,7 @@ fn record(recorder: &Recorder, header: StreamHeader, all: &[Outgoing]) {
     for outgoing in all.iter().filter(|outgoing| outgoing.is_fresh) {
         let since = outgoing.batch.time - RECORDED_REST.max(1.5 * outgoing.interval);
         let changed = outgoing.items.iter().filter(|item| item.changed_at >= since);
-        changed.for_each(|item| writer.sample(&outgoing.batch, outgoing.is_sized, outgoing.entry(item)));
+        changed.for_each(|item| writer.sample(&outgoing.batch, outgoing.size.is_some(), outgoing.entry(item)));
     }
     writer.finish().into_iter().for_each(|packet| recorder.add(Event::Samples(packet)));
 }

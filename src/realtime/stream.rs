@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     replicate::QuorumAppExt,
-    state::{Cause, Decode, Portable, SharedValue, StateRegistry, Streamed, mix_bytes},
+    state::{Cause, Decode, Portable, SharedValue, StateRegistry, Streamed, Stride, mix_bytes},
     wire::{self, streams::SAMPLE_BYTES_MAX},
 };
 use bevy_app::App;
@@ -274,6 +274,11 @@ impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Streamed for Stre
 
     fn unpack_into(&self, entity: EntityRef, packed: &[u8]) -> Option<Vec<u8>> {
         wire::encode(&self.unpacked(packed, entity.get()?)?).ok()
+    }
+
+    fn stride_to(&self, entity: EntityRef, packed: &[u8]) -> Option<Stride> {
+        let present = entity.get()?;
+        Some(Stride::of((self.space?.difference)(present, &self.unpacked(packed, present)?)))
     }
 
     fn checked(&self, encoded: &[u8]) -> Option<Vec<u8>> {

@@ -7,7 +7,7 @@ use super::{
     frames::Space,
     stream::{Packing, Stream},
 };
-use bevy_math::{Quat, Vec3};
+use bevy_math::{Quat, Vec3, Vec4};
 use bevy_transform::components::Transform;
 use std::sync::Arc;
 
@@ -100,10 +100,20 @@ impl Stream<Transform> {
             out_of: |frame, value| *frame * *value,
             into: relative,
             distance: |one, other| one.translation.distance(other.translation),
+            difference,
             unscaled: |value| value.with_scale(Vec3::ONE),
         });
         stream
     }
+}
+
+/// Returns the largest difference in one coordinate. A sum of squares could be rounded differently on another platform.
+fn difference(one: &Transform, other: &Transform) -> f32 {
+    let shift = (one.translation - other.translation).abs().max_element();
+    let largest = |rotation: Quat| Vec4::from(rotation).abs().max_element();
+    // A quaternion and its negative are the same rotation.
+    let turn = largest(one.rotation - other.rotation).min(largest(one.rotation + other.rotation));
+    shift.max(turn)
 }
 
 /// Returns `None` if the frame has no size.

@@ -65,9 +65,12 @@ pub use id::SharedId;
 pub(crate) use id_map::IdMap;
 pub(crate) use large::{LARGE_COUNT, free_if_large};
 pub(crate) use layout::Layout;
-pub(crate) use ownership::checkpoint::{Cause, Decode, StreamCommand, Streamed};
 pub use ownership::owner::{Held, Mine, Owner};
 pub(crate) use ownership::owner_command::{OwnerCommand, Parked};
+pub(crate) use ownership::{
+    checkpoint::{Cause, Decode, StreamCommand, Streamed},
+    stride::Stride,
+};
 pub(crate) use panics::catch_decoding;
 #[cfg_attr(not(with_internals), doc(hidden))]
 pub use portable::NAME_BYTES_MAX;

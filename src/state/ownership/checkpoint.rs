@@ -1,5 +1,6 @@
 //! The commands with which owners commit their streamed values, and with which others adopt their entities.
 
+use super::stride::Stride;
 use crate::{
     raft::{LogIndex, LogTime, NodeId},
     state::{
@@ -22,6 +23,18 @@ pub(crate) enum StreamCommand {
     Checkpoint(Bytes, Vec<u32>),
     /// The author takes these entities, unless their [`Owner::since`] has changed.
     Adopt(Vec<(SharedId, LogIndex)>),
+    /// A checkpoint that may be carried to another branch. It has a stride for each sample, in the packet's order.
+    CheckpointWithStrides { packet: Bytes, layouts: Vec<u32>, strides: Vec<Stride> },
+}
+
+impl StreamCommand {
+    /// Returns the samples of a checkpoint.
+    pub fn packet(&self) -> Option<&Bytes> {
+        match self {
+            Self::Checkpoint(packet, _) | Self::CheckpointWithStrides { packet, .. } => Some(packet),
+            Self::Adopt(_) => None,
+        }
+    }
 }
 
 impl Portable for StreamCommand {
@@ -36,6 +49,8 @@ pub(crate) trait Streamed: Send + Sync {
     fn layout(&self) -> u64;
     /// Returns the encoded value that an entity has after a sample, or `None` if the sample is invalid.
     fn unpack_into(&self, entity: EntityRef, packed: &[u8]) -> Option<Vec<u8>>;
+    /// Returns how far a sample would move an entity, or `None` if the sample is invalid or the type isn't a place.
+    fn stride_to(&self, entity: EntityRef, packed: &[u8]) -> Option<Stride>;
     /// Returns an encoded value as this build encodes it, or `None` if it can't be streamed.
     fn checked(&self, encoded: &[u8]) -> Option<Vec<u8>>;
     /// Passes a committed value, or its removal, to the stream of an app's copy. Returns `false` if the copy should show
@@ -88,7 +103,10 @@ impl StateWorld {
     ) -> Result<Accepted, Reject> {
         let command = envelope.open().or_reject("the command can't be decoded")?;
         let changes = match &command {
-            StreamCommand::Checkpoint(packet, layouts) => self.checkpoint(packet, layouts, info),
+            StreamCommand::Checkpoint(packet, layouts) => self.checkpoint(packet, layouts, &[], info),
+            StreamCommand::CheckpointWithStrides { packet, layouts, strides } => {
+                self.checkpoint(packet, layouts, strides, info)
+            }
             StreamCommand::Adopt(entities) => self.adoptions(entities, info),
         };
         self.accept_own(command, changes, info)
@@ -114,8 +132,9 @@ impl StateWorld {
         Ok(Accepted { name: C::NAME, info, value: Some(Arc::new(command)), changes, triggers: Vec::new() })
     }
 
-    fn checkpoint(&self, packet: &[u8], layouts: &[u32], mut info: CommandInfo) -> Vec<Change> {
+    fn checkpoint(&self, packet: &[u8], layouts: &[u32], strides: &[Stride], mut info: CommandInfo) -> Vec<Change> {
         let mut changes = Vec::new();
+        let mut strides = if info.occasion.is_carried { strides } else { &[] }.iter();
         for section in streams::read(packet).into_iter().flat_map(|(_, sections)| sections) {
             let Section::Samples { batch, entries } = section else { continue };
             let Some((kind, stream)) = layouts.get(batch.stream).and_then(|layout| self.registry.stream(*layout))
@@ -124,17 +143,24 @@ impl StateWorld {
                     "the checkpoint at index {} is from a build that packs a stream differently; its values are skipped",
                     info.index
                 );
+                // The skipped samples can't be counted, so the remaining strides can't be told from theirs.
+                strides = [].iter();
                 continue;
             };
             let of = self.registry.get(kind);
             changes.extend(streams::entries(entries, stream.size(), batch.has_notes).filter_map(|entry| {
                 // A page remembers which run has panicked, and has to skip the same values as the others.
                 info.handler += 1;
+                let original = strides.next().copied().unwrap_or(Stride::ANY);
                 let id = SharedId(entry.id);
                 let entity = self.world.get_entity(*self.entities.get(&id)?).ok()?;
                 entity.get().filter(|owner: &&Owner| owner.lets_write(info, batch.applied, of.key()))?;
-                let bytes =
-                    panics::catch(StreamCommand::NAME, info, || stream.unpack_into(entity, entry.value))??.into();
+                let unpack = || {
+                    let is_in_reach =
+                        original == Stride::ANY || original.allows(stream.stride_to(entity, entry.value)?);
+                    is_in_reach.then(|| stream.unpack_into(entity, entry.value))?
+                };
+                let bytes = panics::catch(StreamCommand::NAME, info, unpack)??.into();
                 Some(Change::Set { id, kind, value: Value { version: of.version, bytes } })
             }));
         }

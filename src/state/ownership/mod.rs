@@ -3,3 +3,4 @@
 pub(super) mod checkpoint;
 pub(super) mod owner;
 pub(super) mod owner_command;
+pub(super) mod stride;

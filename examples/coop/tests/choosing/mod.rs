@@ -87,17 +87,10 @@ fn the_network_heals(cell: &mut Cell) {
     match (cell.game, cell.kind) {
         (Game::Director | Game::Handlers, Kind::Match) => cell.assert_all_see(DISCARDED),
         (Game::Director | Game::Handlers, _) => cell.assert_all_see(KEPT),
-        // A known gap: the others see Ada's new place only once she moves again.
-        (Game::Streams, Kind::Match) => {
-            assert_eq!(cell.seen_by(ADA), KEPT);
-            cell.step(&[ADA]);
-            cell.assert_all_see([3, 3, 3]);
-        }
         (Game::Streams, _) => cell.assert_all_see(KEPT),
         // Ada's crate returns to where she stands now, and pushes her back.
         (Game::Physics, Kind::Majority | Kind::Match) => cell.assert_all_see(DISCARDED),
-        // A known gap: after other splits, a crate is back where the side that didn't push it last saw it.
-        (Game::Physics, Kind::Lasting | Kind::Saved) => assert_eq!(cell.seen_by_all(), KEPT),
+        (Game::Physics, Kind::Lasting | Kind::Saved) => cell.assert_all_see(KEPT),
     }
 }
 
@@ -156,5 +149,18 @@ fn a_long_split_leaves_one_directors_world_and_a_copy_of_the_other() {
         assert_eq!(cell.copies(), [0, 0, 1]);
         let reader = cell.open_copy(CLEO);
         assert_eq!(cell.seen_by(reader), [1, 1, 1 + LONG_SPLIT]);
+    }
+}
+
+/// Each side adopts the other side's crates, which then settle a little.
+#[test]
+fn every_crate_stays_where_one_side_of_a_split_has_pushed_it() {
+    for lonely in [ADA, CLEO] {
+        let mut cell = Cell::new(Game::Physics, Kind::Lasting);
+        cell.cut_off(lonely);
+        cell.step(&FRIENDS);
+        cell.step(&FRIENDS);
+        cell.heal();
+        cell.assert_all_see([3, 3, 3]);
     }
 }
