@@ -61,15 +61,19 @@ jobs:
           persist-credentials: false
       - name: Install Rust
         run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
-      # The whiteboard's tests read its PDF documents with Poppler. Those tests aren't built on Windows.
+      # Some of the whiteboard's tests read its PDF documents with Poppler. The variable makes them fail instead of being
+      # ignored if Poppler is missing. Those tests aren't built on Windows.
       - name: Install Poppler on Linux
         if: runner.os == 'Linux'
         run: |
           sudo apt-get update -qq
           sudo apt-get install -y -qq --no-install-recommends poppler-utils poppler-data
+          echo BEVY_QUORUM_POPPLER=required >>"$GITHUB_ENV"
       - name: Install Poppler on macOS
         if: runner.os == 'macOS'
-        run: brew install poppler
+        run: |
+          brew install poppler
+          echo BEVY_QUORUM_POPPLER=required >>"$GITHUB_ENV"
       - uses: Swatinem/rust-cache@v2
         with:
           save-if: ${{ github.ref == 'refs/heads/main' }}

@@ -12,14 +12,12 @@ use crate::{
 use bevy_quorum_test_support::seeds::seeds;
 use std::{fs, process::Command};
 
-pub const TESTS: [(&str, fn()); 8] = [
+/// `main.rs` lists the tests that also need Poppler.
+pub const TESTS: [(&str, fn()); 5] = [
     ("a_pasted_page_brings_only_what_it_shows", a_pasted_page_brings_only_what_it_shows),
-    ("pages_are_chosen_by_clicks_and_printed_numbers", pages_are_chosen_by_clicks_and_printed_numbers),
-    ("a_password_opens_a_document_and_stays_here", a_password_opens_a_document_and_stays_here),
     ("presenting_covers_the_solutions_for_everybody", presenting_covers_the_solutions_for_everybody),
     ("the_dark_theme_spares_pictures_and_their_writing", the_dark_theme_spares_pictures_and_their_writing),
     ("comments_are_read_and_links_followed", comments_are_read_and_links_followed),
-    ("a_document_is_turned_and_highlighted", a_document_is_turned_and_highlighted),
     ("an_overview_shows_all_photos", an_overview_shows_all_photos),
 ];
 
@@ -92,7 +90,7 @@ fn a_pasted_page_brings_only_what_it_shows() {
     }
 }
 
-fn pages_are_chosen_by_clicks_and_printed_numbers() {
+pub fn pages_are_chosen_by_clicks_and_printed_numbers() {
     let (screen, lab) = (VirtualScreen::start(), Lab::new());
     let ada = Person::sit_down(&screen, &lab, None);
     ada.act("search --name Whiteboard windowsize --sync 640 480");
@@ -112,7 +110,7 @@ fn pages_are_chosen_by_clicks_and_printed_numbers() {
     assert_eq!(poppler::texts(&export(&ada, &lab))[3], book[2]);
 }
 
-fn a_password_opens_a_document_and_stays_here() {
+pub fn a_password_opens_a_document_and_stays_here() {
     let (screen, lab) = (VirtualScreen::start(), Lab::new());
     let ada = open(&screen, &lab, "encrypted.pdf");
     ada.answer("Password", "guess");
@@ -187,7 +185,7 @@ fn comments_are_read_and_links_followed() {
     ada.sees(&[("frame", 1), ("picture", 1)]);
 }
 
-fn a_document_is_turned_and_highlighted() {
+pub fn a_document_is_turned_and_highlighted() {
     let (screen, lab) = (VirtualScreen::start(), Lab::new());
     let ada = open_case(&screen, &lab, "sideways.pdf");
     ada.sees(&[("frame", 3), ("picture", 3)]);

@@ -1,7 +1,8 @@
-//! The examples with other programs of this machine: a display, an input method and a TURN server.
+//! The examples with other programs of this machine: a display, an input method, a TURN server and Poppler.
 //!
-//! Tests are ignored if these aren't installed. With `BEVY_QUORUM_DISPLAY=required` and `BEVY_QUORUM_RELAY=required`,
-//! they fail instead. To add a test, list its function in `trials`: this harness doesn't see `#[test]`.
+//! Tests are ignored if these aren't installed. They fail instead if `BEVY_QUORUM_DISPLAY`, `BEVY_QUORUM_RELAY` or
+//! `BEVY_QUORUM_POPPLER` is `required`. To add a test, list its function in `trials` or `poppler_trials`: this harness
+//! doesn't see `#[test]`.
 #![allow(clippy::unwrap_used)]
 
 #[cfg(unix)]
@@ -10,6 +11,8 @@ mod support;
 
 #[cfg(unix)]
 mod apart;
+#[cfg(unix)]
+mod documents;
 #[cfg(unix)]
 mod first_hour;
 #[cfg(unix)]
@@ -23,7 +26,11 @@ mod relayed;
 #[cfg(unix)]
 mod released;
 #[cfg(unix)]
+mod released_documents;
+#[cfg(unix)]
 mod saved;
+#[cfg(unix)]
+mod secrets;
 #[cfg(unix)]
 mod sharing;
 #[cfg(unix)]
@@ -38,11 +45,14 @@ mod tours;
 mod windows;
 
 #[cfg(unix)]
-use bevy_quorum_test_support::{relay, requirement};
+use bevy_quorum_test_support::{
+    relay,
+    requirement::{Requirement, missing_program},
+};
 use libtest_mimic::{Arguments, Trial};
 use std::process::ExitCode;
 
-/// The tests that always run. `.ci/whiteboard` runs the others, with `--include-ignored`.
+/// The tests of windows and relays that always run. `.ci/whiteboard` runs the others, with `--include-ignored`.
 #[cfg(unix)]
 const MAIN_PATHS: [&str; 8] = [
     "homework::a_pasted_page_brings_only_what_it_shows",
@@ -60,20 +70,22 @@ fn main() -> ExitCode {
 }
 
 #[cfg(unix)]
+macro_rules! tests {
+    ($requirement:ident: $($test:path,)*) => {
+        vec![$($requirement.test(stringify!($test), $test)),*]
+    };
+}
+
+#[cfg(unix)]
 fn trials() -> Vec<Trial> {
-    use requirement::{Requirement, missing_program};
-
-    macro_rules! tests {
-        ($requirement:ident: $($test:path,)*) => {
-            vec![$($requirement.test(stringify!($test), $test)),*]
-        };
-    }
-
-    let no_display = missing_program(&["Xvfb", "xdotool"]);
+    let no_display = missing_program(&["Xvfb", "xdotool", "xclip"]).or_else(support::VirtualScreen::missing_renderer);
     let no_input_method = missing_program(&["setxkbmap", "uim-xim"]).or_else(support::InputMethod::missing_locale);
     let input_method = Requirement::new("BEVY_QUORUM_DISPLAY", no_display.clone().or(no_input_method));
     let display = Requirement::new("BEVY_QUORUM_DISPLAY", no_display);
     let relay = Requirement::new("BEVY_QUORUM_RELAY", missing_program(&["turnserver"]));
+    let no_poppler = support::poppler::missing();
+    let poppler = Requirement::new("BEVY_QUORUM_POPPLER", no_poppler.clone());
+    let display_and_poppler = if no_poppler.is_some() { &poppler } else { &display };
 
     // Tours take longest, so they start first.
     let tour = |file: std::path::PathBuf| {
@@ -103,19 +115,52 @@ fn trials() -> Vec<Trial> {
         first_hour::a_viewer_is_not_offered_to_draw_again,
         first_hour::a_link_opens_on_a_click_and_the_dialog_leaves_the_drawing_out,
         first_hour::white_ink_on_a_transparent_background_can_be_seen,
-        lesson::a_teacher_writes_on_a_pdf_presents_it_and_exports_it,
         lesson::boards_are_named_saved_duplicated_and_deleted,
         lesson::a_library_stays_with_its_person,
         released::a_board_has_its_name_and_a_library_its_shape,
         released::a_kept_copy_opens,
         lesson::people_search_and_type_links_and_colours,
-        term::people_choose_search_and_rearrange_pages_and_find_their_place_again, term::thin_lines_stay_visible_on_pages_and_in_small_pictures, term::people_join_with_a_code_and_a_viewer_gets_a_calm_window, term::a_link_leads_to_its_frame_and_a_copied_file_is_pasted,windows::three_windows_show_the_same_strokes,
+        term::thin_lines_stay_visible_on_pages_and_in_small_pictures,
+        term::people_join_with_a_code_and_a_viewer_gets_a_calm_window,
+        term::a_link_leads_to_its_frame_and_a_copied_file_is_pasted,
+        windows::three_windows_show_the_same_strokes,
+    });
+    trials.extend(tests! { display_and_poppler:
+        homework::pages_are_chosen_by_clicks_and_printed_numbers,
+        homework::a_password_opens_a_document_and_stays_here,
+        homework::a_document_is_turned_and_highlighted,
+        lesson::a_teacher_writes_on_a_pdf_presents_it_and_exports_it,
+        term::people_choose_search_and_rearrange_pages_and_find_their_place_again,
     });
     trials.extend(tests! { input_method: tools::people_write_with_dead_keys_an_input_method_and_the_clipboard, });
     trials.extend(tests! { relay: relayed::relay_only_peers_connect_through_a_relay_and_report_it, });
     assert!(MAIN_PATHS.iter().all(|name| trials.iter().any(|trial| trial.name() == *name)));
     let choose = |trial: Trial| if MAIN_PATHS.contains(&trial.name()) { trial } else { trial.with_ignored_flag(true) };
-    trials.into_iter().map(choose).collect()
+    trials.into_iter().map(choose).chain(poppler_trials(&poppler)).collect()
+}
+
+/// Returns the tests that need Poppler but no display. All of them run by default.
+#[cfg(unix)]
+fn poppler_trials(poppler: &Requirement) -> Vec<Trial> {
+    tests! { poppler:
+        documents::pages_come_back_with_their_sizes_and_words,
+        documents::pages_that_are_left_out_are_in_neither_the_store_nor_the_export,
+        documents::links_are_kept,
+        documents::writing_lands_where_it_was_on_a_rotated_and_cropped_page,
+        documents::writing_over_the_edge_is_exported_with_its_page_and_a_warning,
+        documents::only_a_flattened_export_hides_what_is_covered,
+        documents::books_that_were_added_apart_arrive_whole,
+        documents::joined_and_stacked_letters_are_exported_as_typed,
+        documents::marks_outside_their_stated_area_are_shown_and_exported,
+        documents::form_values_keep_their_letters,
+        documents::an_export_has_the_outline_of_its_pages,
+        secrets::a_secret_reaches_no_host_no_pupil_and_no_export,
+        secrets::the_other_half_of_a_sheet_and_a_hidden_layer_stay_behind,
+        secrets::a_whole_scan_keeps_its_invisible_text_for_searching,
+        released_documents::a_stored_board_has_its_pages_with_their_writing_and_takes_more,
+        released_documents::a_newcomer_gets_a_saved_board_from_the_host_alone_and_its_owner_gets_the_newcomers_strokes,
+        released_documents::a_script_for_b3dbea96_adds_one_page_and_flattens_it,
+    }
 }
 
 #[cfg(not(unix))]

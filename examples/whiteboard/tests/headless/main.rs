@@ -1,4 +1,4 @@
-//! The whiteboard as a program without a window. `../desktop/` is an executable of its own.
+//! The whiteboard as a program without a window. `../desktop/` has the tests that need other programs, such as Poppler.
 #![cfg(unix)]
 #![allow(clippy::unwrap_used)]
 
@@ -13,7 +13,6 @@ mod layers;
 mod other_versions;
 mod processes;
 mod released_boards;
-mod released_documents;
 mod released_flags;
 mod released_status;
 mod unsaved;

@@ -1,9 +1,9 @@
 //! The flags and environment variables of all releases keep working.
 //!
 //! People's scripts contain these lines. Add to them, but don't change them. `desktop/` tests what the flags for
-//! windows and relays do.
+//! windows, relays and PDF documents do.
 
-use crate::support::{Lab, Whiteboard, eventually, poppler, program, run_and_fail, term};
+use crate::support::{Lab, Whiteboard, eventually, program, run_and_fail};
 use bevy_quorum::wire::Invitation;
 use image::RgbImage;
 use std::{fs, process::Command};
@@ -111,18 +111,6 @@ fn a_script_for_13dc858_adds_files_and_exports_them() {
         assert_eq!(code, Some(0), "{errors}");
         assert!(String::from_utf8_lossy(&fs::read(file).unwrap()).contains(part), "{name}");
     }
-}
-
-#[test]
-fn a_script_for_b3dbea96_adds_one_page_and_flattens_it() {
-    let lab = Lab::new();
-    let worksheet = term("worksheet.pdf");
-    let file = lab.path("flat.pdf");
-    let add = ["--signal", lab.url(), "--open", worksheet.to_str().unwrap(), "--pages", "3"];
-    let export = ["--export", file.to_str().unwrap(), "--frame", "Page 3", "--flatten"];
-    let (code, errors) = lab.whiteboard("board", &[&add[..], &export].concat()).end();
-    assert_eq!(code, Some(0), "{errors}");
-    assert_eq!(poppler::texts(&fs::read(file).unwrap()), [""], "one page without text");
 }
 
 #[cfg(target_os = "linux")]

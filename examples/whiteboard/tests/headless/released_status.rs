@@ -2,9 +2,10 @@
 //!
 //! People's scripts read them. Add fields at the end, but don't change these.
 
-use crate::{
-    released_documents::{Host, start_whiteboard, wait_until_saved},
-    support::{Lab, StrokeFile, strokes},
+use crate::support::{
+    Lab, StrokeFile,
+    scripted::{Host, start_whiteboard, wait_until_saved},
+    strokes,
 };
 use image::RgbImage;
 use serde_json::{Value, json};

@@ -5,6 +5,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod dragged_file;
+pub mod export;
 mod input_method;
 #[path = "../../../../tests/releases/support.rs"]
 mod lab;
@@ -14,6 +15,7 @@ pub mod pdf_files;
 mod person;
 pub mod poppler;
 mod saving_host;
+pub mod scripted;
 pub mod secret_documents;
 mod strokes;
 mod virtual_screen;

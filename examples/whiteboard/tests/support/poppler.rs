@@ -1,7 +1,18 @@
 //! Reads PDF documents with Poppler's programs, which share no code with the whiteboard.
 
+use bevy_quorum_test_support::requirement::missing_program;
 use image::RgbImage;
 use std::process::Command;
+
+/// Says which part of Poppler this machine lacks, or returns `None` if it has all that the tests need.
+pub fn missing() -> Option<String> {
+    missing_program(&["pdfinfo", "pdftohtml", "pdftoppm", "pdftotext"]).or_else(|| {
+        // The tables for East Asian text are a separate package, which also brings this encoding.
+        let encodings = Command::new("pdftotext").arg("-listenc").output();
+        let has_tables = encodings.is_ok_and(|it| String::from_utf8_lossy(&it.stdout).contains("Shift-JIS"));
+        (!has_tables).then(|| "`poppler-data` isn't installed".to_owned())
+    })
+}
 
 /// Runs a program. `FILE` among its arguments stands for the document.
 pub fn run(command: &str, document: &[u8]) -> Vec<u8> {

@@ -2,7 +2,7 @@
 
 use image::{Rgb, RgbImage};
 use std::{
-    fs,
+    env, fs,
     io::{BufRead, BufReader},
     process::{Child, Command, Stdio},
 };
@@ -17,6 +17,14 @@ pub struct VirtualScreen {
 }
 
 impl VirtualScreen {
+    /// Says so if this machine lacks lavapipe, the Vulkan driver that draws on a display without a graphics card.
+    pub fn missing_renderer() -> Option<String> {
+        let folders = format!("{}:/usr/local/share:/usr/share", env::var("XDG_DATA_DIRS").unwrap_or_default());
+        let lists = env::split_paths(&folders).filter_map(|folder| fs::read_dir(folder.join("vulkan/icd.d")).ok());
+        let is_installed = lists.flatten().flatten().any(|it| it.file_name().to_string_lossy().starts_with("lvp_icd"));
+        (!is_installed).then(|| "Mesa's Vulkan driver lavapipe isn't installed".to_owned())
+    }
+
     /// Starts a display. Panics if this machine has no Xvfb.
     pub fn start() -> Self {
         let folder = tempfile::tempdir().unwrap();

@@ -161,9 +161,11 @@ fn set_mode(path: &Path, mode: u32) {
 #[cfg(target_os = "linux")]
 fn start_unprivileged(saves: &Path) -> Running {
     let is_root = std::os::unix::fs::MetadataExt::uid(&fs::metadata("/proc/self").unwrap()) == 0;
-    let mut command = std::process::Command::new("setpriv");
-    command.args(is_root.then_some("--bounding-set=-dac_override,-dac_read_search"));
-    command.args([HOST, "--saves"]).arg(saves);
+    let mut command = std::process::Command::new(if is_root { "setpriv" } else { HOST });
+    if is_root {
+        command.args(["--bounding-set=-dac_override,-dac_read_search", HOST]);
+    }
+    command.arg("--saves").arg(saves);
     Running::launch(command, ANY_PORT)
 }
 

@@ -1,10 +1,11 @@
 //! What pages have besides their print: marks, form values, comments, an outline, and text that runs from right to left.
 
-use super::{documents::ink, pdf::first_page, *};
+use super::*;
 use crate::support::{
+    export::first_page,
     homework,
     pdf_files::{document, stream, unpacked},
-    poppler, term,
+    term,
 };
 use bevy_quorum_pdf_pages::{
     Reader,
@@ -102,45 +103,6 @@ fn comments_and_links_survive_an_export() {
         NoteKind::Page(page) => page.to_string(),
     });
     assert_eq!(Vec::from_iter(notes), ["Check this sum again", "Spelling: the", "https://example.org/video"]);
-}
-
-#[test]
-fn marks_outside_their_stated_area_are_shown_and_exported() {
-    let saved = Export::of("--open", &homework("loose-marks.pdf"), "pdf").file;
-    for page in [poppler::picture(&saved), first_page(&saved)] {
-        let pixels_per_point = page.width() as f32 / 420.0;
-        for (what, part, points) in [
-            ("the highlight", [0.1, 0.11, 0.52, 0.18], 2_000.0),
-            ("the tick", [0.1, 0.33, 0.34, 0.6], 50.0),
-            ("the comment", [0.61, 0.15, 0.67, 0.23], 150.0),
-        ] {
-            assert!(ink(&page, part) as f32 > points * pixels_per_point.powi(2), "{what}");
-        }
-    }
-}
-
-#[test]
-fn form_values_keep_their_letters() {
-    let saved = Export::of("--open", &homework("form-scripts.pdf"), "pdf").flawless("the form");
-    let text = &poppler::texts(&saved)[0];
-    for value in
-        ["Łódź, Dvořák, ığş", "Ответ: пять", "Απάντηση", "الجواب خمسة", "תשובה", "उत्तर पाँच", "x² ≤ √2 − π", "Trả lời"]
-    {
-        assert!(text.contains(value), "{text:?} lacks {value}");
-    }
-    assert_eq!(poppler::sizes(&saved), poppler::sizes(&fs::read(homework("form-scripts.pdf")).unwrap()));
-}
-
-#[test]
-fn an_export_has_the_outline_of_its_pages() {
-    let outline = |pages: &str| {
-        let saved = Export::with(&["--pages", pages], "--open", &homework("book.pdf"), "pdf").flawless(pages);
-        assert_eq!(unpacked(&saved).contains("Preface"), pages == "1-");
-        let xml = String::from_utf8(poppler::run("pdftohtml -xml -stdout FILE", &saved)).unwrap();
-        Vec::from_iter(xml.lines().filter(|line| line.starts_with("<item")).map(str::to_owned))
-    };
-    assert_eq!(outline("1-"), [r#"<item page="1">Preface</item>"#, r#"<item page="3">Chapter one</item>"#]);
-    assert_eq!(outline("2-3"), [r#"<item page="2">Chapter one</item>"#]);
 }
 
 #[test]

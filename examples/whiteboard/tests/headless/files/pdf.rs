@@ -1,24 +1,14 @@
 //! Opens and saves PDF documents.
 
 use super::*;
-use crate::support::{Status, first_hour};
+use crate::support::{Status, export::first_page, first_hour, pdf_files::book};
 use base64::{Engine, engine::general_purpose::STANDARD};
-use image::{RgbImage, imageops};
+use image::imageops;
 
 fn with_frames(count: usize) -> Export {
     let frames: Vec<_> =
         (0..count).map(|at| serde_json::json!({ "type": "frame", "x": 20 * at, "width": 9, "height": 9 })).collect();
     Export::of_contents(serde_json::json!({ "elements": frames }).to_string().as_bytes(), "pdf")
-}
-
-pub fn first_page(document: &[u8]) -> RgbImage {
-    image::load_from_memory(&first_picture(document)).unwrap().into_rgb8()
-}
-
-pub fn first_picture(document: &[u8]) -> Vec<u8> {
-    let drawing = json(&Export::of_contents(document, "excalidraw").flawless_but_for_comments("the document"));
-    let url = drawing["files"][drawing["elements"][0]["fileId"].as_str().unwrap()]["dataURL"].as_str().unwrap();
-    STANDARD.decode(url.split_once(',').unwrap().1).unwrap()
 }
 
 #[test]
@@ -49,7 +39,7 @@ fn a_document_that_cannot_be_opened_says_why() {
         (whole[..whole.len() / 2].to_vec(), "is incomplete"),
         (b"%PDF-1.7\nnothing\n%%EOF".to_vec(), "is damaged"),
         (without_contents, "page 3 of the PDF document is damaged"),
-        (documents::book(1_001), "that is 1001 pages, but the limit is 1000"),
+        (book(1_001), "that is 1001 pages, but the limit is 1000"),
         ([whole, vec![0; 64 << 20]].concat(), "the limit is 64 MB"),
     ] {
         let Export { code, messages, file } = Export::of_contents(&file, "excalidraw");

@@ -2,50 +2,15 @@
 //!
 //! A meeting has moved the pages of one document, so their writing is in its place only if it is still pinned to them.
 
-use crate::{
-    stores::{FIFTH, Stored, folder_of},
-    support::{Lab, StrokeFile, host_program, poppler, program, strokes},
+use crate::support::{
+    Lab, StrokeFile, poppler,
+    scripted::{Host, start_whiteboard, wait_for_status, wait_until_saved},
+    strokes, term,
 };
 use bevy_quorum::wire::Invitation;
-use bevy_quorum_test_support::console::Console;
+use bevy_quorum_test_support::stores::{FIFTH, Stored, folder_of};
 use serde_json::Value;
-use std::{fs, path::Path, process::Command};
-
-/// A host that saves rooms and carries a broadcast.
-pub struct Host {
-    _program: Console,
-    pub url: String,
-}
-
-impl Host {
-    pub fn start(saves: &Path) -> Self {
-        let flags = ["--listen", "127.0.0.1:0", "--feeds", "1", "--saves"];
-        let program = Console::start(Command::new(host_program()).args(flags).arg(saves));
-        let url = format!("ws{}", program.after("serving: http"));
-        Self { _program: program, url }
-    }
-}
-
-/// Starts a whiteboard whose status lines are read as a script reads them.
-pub fn start_whiteboard(data: &Path, more: &[&str]) -> Console {
-    let mut command = Command::new(program("whiteboard"));
-    Console::start(command.args(["--headless", "--status-json", "--data"]).arg(data).args(more))
-}
-
-/// Waits for a status without pending changes that meets a condition. Returns its line.
-#[track_caller]
-fn wait_for_status(whiteboard: &Console, what: &str, condition: impl Fn(&Value) -> bool) -> String {
-    whiteboard.find(what, |line| {
-        let status: Value = serde_json::from_str(line).ok()?;
-        (status["pending"] == 0 && condition(&status)).then(|| line.to_owned())
-    })
-}
-
-/// Does the same until the host has everything, too.
-#[track_caller]
-pub fn wait_until_saved(whiteboard: &Console, what: &str, condition: impl Fn(&Value) -> bool) -> String {
-    wait_for_status(whiteboard, what, |status| status["saving"] == "saved" && condition(status))
-}
+use std::fs;
 
 /// Returns the board's link with another server.
 fn link_at(stored: &Stored, server: &str) -> String {
@@ -74,8 +39,7 @@ fn assert_exports_the_same(lab: &Lab, name: &str, more: &[&str]) {
     assert_eq!(pixels(&exported).into_iter().zip(pixels(&released)).filter(differs).count(), 0);
 }
 
-#[test]
-fn a_stored_board_has_its_pages_with_their_writing_and_takes_more() {
+pub fn a_stored_board_has_its_pages_with_their_writing_and_takes_more() {
     let lab = Lab::new();
     let stored = Stored::unpack(FIFTH, "board", &lab.path("ada"));
     assert_exports_the_same(&lab, "ada", &["--signal", lab.url()]);
@@ -95,8 +59,7 @@ fn a_stored_board_has_its_pages_with_their_writing_and_takes_more() {
     }
 }
 
-#[test]
-fn a_newcomer_gets_a_saved_board_from_the_host_alone_and_its_owner_gets_the_newcomers_strokes() {
+pub fn a_newcomer_gets_a_saved_board_from_the_host_alone_and_its_owner_gets_the_newcomers_strokes() {
     let lab = Lab::new();
     Stored::unpack(FIFTH, "saves", &lab.path("saves"));
     let host = Host::start(&lab.path("saves"));
@@ -114,4 +77,16 @@ fn a_newcomer_gets_a_saved_board_from_the_host_alone_and_its_owner_gets_the_newc
     wait_until_saved(&dan, "the new strokes", has_more);
     drop(dan);
     wait_until_saved(&start_whiteboard(&lab.path("ada"), &[&link]), "the newcomer's strokes", has_more);
+}
+
+/// People's scripts contain these flags, so don't change them.
+pub fn a_script_for_b3dbea96_adds_one_page_and_flattens_it() {
+    let lab = Lab::new();
+    let worksheet = term("worksheet.pdf");
+    let file = lab.path("flat.pdf");
+    let add = ["--signal", lab.url(), "--open", worksheet.to_str().unwrap(), "--pages", "3"];
+    let export = ["--export", file.to_str().unwrap(), "--frame", "Page 3", "--flatten"];
+    let (code, errors) = lab.whiteboard("board", &[&add[..], &export].concat()).end();
+    assert_eq!(code, Some(0), "{errors}");
+    assert_eq!(poppler::texts(&fs::read(file).unwrap()), [""], "one page without text");
 }
