@@ -15,7 +15,10 @@ use bevy_ecs::{entity_disabling::Disabled, prelude::*};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, sync::Arc};
 
-/// Tells apart the [`Player`]s of one member, from 1 on. The member's first player has none. A shared component.
+/// A shared component that tells apart several people who [play at one app](super::RealtimeAppExt::allow_couch).
+///
+/// The entity of the app's first [`Player`] has no `Couch`. The second player's entity has `Couch(1)`, the third
+/// player's has `Couch(2)`, and so on.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[component(immutable, clone_behavior = Ignore)]
 pub struct Couch(pub u8);
@@ -42,10 +45,14 @@ impl Portable for SetPlayers {
 
 /// Several players at one app.
 impl Room {
-    /// Sets how many people play at this app, after [`allow_couch`](super::RealtimeAppExt::allow_couch).
+    /// Sets how many people play at this app, from 1 to 8. The game has to call
+    /// [`allow_couch`](super::RealtimeAppExt::allow_couch) first.
     ///
-    /// Each further one gets a [`Player`] with a [`Couch`], and takes a [seat](Self::max_players). It is [`Away`] once the count
-    /// is lowered or the member has left, and returns with the next call. The room rejects the proposal if it has too few seats.
+    /// Each person after the first gets an entity with a [`Player`] and a [`Couch`], and counts towards
+    /// [`max_players`](Self::max_players). The room rejects the proposal if it has too few free seats.
+    ///
+    /// When you lower the count, or when this app leaves the room, the additional players' entities get the marker
+    /// [`Away`]. They return when you call this method again with a count that includes them.
     ///
     /// # Errors
     /// Returns an error if the room isn't ready yet or is closed.

@@ -10,9 +10,15 @@ use bevy_app::prelude::*;
 use bevy_ecs::{entity_disabling::Disabled, prelude::*, system::SystemParam};
 use serde::{Deserialize, Serialize};
 
-/// Marks the one shared entity whose [`Owner`] is the director. It is adopted like any other.
+/// Marks the one shared entity whose [`Owner`] is the *director*: the player whose app runs the game's rules and moves
+/// its [`Directed`] entities.
 ///
-/// The director isn't Raft's leader, which may be a witness. Whatever its successor needs must be shared or streamed.
+/// Most games need only the run condition [`is_director`], and [`Directing`] in handlers. A room has a director if the
+/// game [syncs](crate::sync) or calls [`add_director`](super::RealtimeAppExt::add_director).
+///
+/// If the director leaves or goes [silent](super::Stale), another player [adopts](Owner::adoptable) this entity and
+/// becomes the director. The new director has only what is shared or streamed. The director isn't necessarily the
+/// room's *leader*, which puts the log in order and may be a witness that doesn't play.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 #[component(clone_behavior = Ignore)]
@@ -22,7 +28,8 @@ impl Portable for Director {
     const NAME: &'static str = crate::state::DIRECTOR;
 }
 
-/// Marks an entity that the [`Director`] owns, whoever that is. A shared component.
+/// A shared component that marks an entity that belongs to the current [`Director`], such as a monster. When another
+/// player becomes the director, that player becomes the entity's [`Owner`].
 #[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Directed;
 
@@ -32,12 +39,22 @@ impl Portable for Directed {
 
 /// A run condition that returns `true` while this app is the [`Director`].
 ///
-/// In a game that [syncs](crate::sync), it marks the rules. Put it on systems, on a tuple of them, or on a system set.
+/// In a game that [syncs](crate::sync), the systems with this condition are the game's *rules*. Put it on a system, on
+/// a tuple of systems, or on a system set.
+///
+/// ```
+/// # use bevy::prelude::*;
+/// # use bevy_quorum::game::*;
+/// # fn spawn_monsters() {}
+/// # fn deal_damage() {}
+/// App::new().add_systems(Update, (spawn_monsters, deal_damage).run_if(is_director));
+/// ```
 pub fn is_director(directors: Query<(), (With<Director>, With<Mine>)>) -> bool {
     !directors.is_empty()
 }
 
-/// Tells a handler who the [`Director`] is.
+/// A system parameter that tells a handler which member is the [`Director`]. Use it for commands that only the director
+/// may send.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -62,16 +79,18 @@ impl HandlerParam for Directing<'_, '_> {
 }
 
 impl Directing<'_, '_> {
-    /// Returns the director. A new room has none for a moment.
+    /// Returns the id of the director. Returns `None` in a new room, which has no director for a moment.
     pub fn node(&self) -> Option<NodeId> {
         self.directors.iter().next().map(|(_, owner)| owner.node())
     }
 
-    /// Returns the owner for what the director spawns.
+    /// Checks that a command's `author` is the director. Returns an [`Owner`] that names the director, for the entities
+    /// that the handler spawns.
     ///
     /// # Errors
-    /// Rejects any other author, including a director that has been replaced and doesn't know it yet. A
-    /// [carried](Decided::is_carried) command passes, because its author was the director of its own group.
+    /// Returns a rejection if `author` isn't the director. That includes a former director whose app doesn't know yet
+    /// that it has been replaced. A [carried](Decided::is_carried) command is always accepted, because its author was
+    /// the director of the group in which the command first ran.
     pub fn require(&self, author: NodeId) -> Result<Owner, Reject> {
         if self.room.is_carried() {
             return Ok(Owner::adoptable(self.node().unwrap_or(author)));

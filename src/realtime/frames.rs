@@ -11,8 +11,11 @@ use bevy_ecs::prelude::*;
 /// The longest chain of parents and platforms. A longer one counts as a cycle.
 const DEPTH_MAX: usize = 32;
 
-/// Insert this on an entity that is [`Mine`] while it stands on another shared entity. Its `Transform` is then streamed
-/// relative to that one, so everybody sees it stay on a moving platform. The `Transform` itself keeps its meaning.
+/// Streams an entity's `Transform` relative to another shared entity, so that the other players see it stay on a moving
+/// platform.
+///
+/// Insert this component on an entity that is [`Mine`] while it stands on the platform, and remove it when the entity
+/// steps off. It affects only what is sent: your systems read and write the `Transform` as before.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RelativeTo(pub Entity);
 

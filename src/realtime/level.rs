@@ -11,7 +11,8 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The level that a room plays, after [`share_levels`](super::RealtimeAppExt::share_levels). A shared resource.
+/// A shared resource that says which level the room is playing. It exists after
+/// [`share_levels`](super::RealtimeAppExt::share_levels). To change the level, use [`Levels`] in a handler.
 #[derive(Resource, Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SharedLevel {
     number: u32,
@@ -32,7 +33,7 @@ impl Portable for SharedLevel {
 }
 
 impl SharedLevel {
-    /// Returns the level's number. A room begins with zero.
+    /// Returns the number of the current level. A new room starts with level 0.
     pub fn number(&self) -> u32 {
         self.number
     }
@@ -47,7 +48,8 @@ impl SharedLevel {
     }
 }
 
-/// Lets a handler change the level.
+/// A system parameter with which a handler changes the room's level. The game has to call
+/// [`share_levels`](super::RealtimeAppExt::share_levels).
 #[derive(SystemParam)]
 pub struct Levels<'w, 's> {
     level: ResMut<'w, SharedLevel>,
@@ -67,8 +69,9 @@ impl Levels<'_, '_> {
         self.level.number
     }
 
-    /// Despawns what the current level has [placed](super::Placed), and makes every app [load](super::LoadLevel) this
-    /// one. It may be the same again.
+    /// Ends the current level and begins the level `number`. This despawns the current level's
+    /// [`Placed`](super::Placed) entities, and every app gets the event [`LoadLevel`](super::LoadLevel). To restart the
+    /// current level, pass its own number.
     pub fn begin(&mut self, number: u32) {
         self.clear();
         *self.level = SharedLevel { number, round: self.level.round.wrapping_add(1), ..SharedLevel::default() };

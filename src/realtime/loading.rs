@@ -21,15 +21,21 @@ use bevy_app::prelude::*;
 use bevy_ecs::{entity_disabling::Disabled, prelude::*};
 use std::time::Duration;
 
-/// How long those who have loaded a level wait for the others.
+/// How long the players who have loaded a level wait for the others.
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub const LOADING_PATIENCE: Duration = Duration::from_secs(30);
 /// How long a step may take to reach the log, before it is proposed again.
 pub(super) const LIFETIME: Duration = Duration::from_secs(2);
 /// After this many attempts at one step, the app says so.
 pub(super) const ATTEMPTS_BEFORE_WARNING: u32 = 5;
 
-/// Asks the app to load a level. Triggered when it has caught up, and whenever a handler [begins](super::Levels::begin) one.
-/// An app loads one level at a time: the next event waits until it has [finished](Self::finish) this one.
+/// An event that asks the app to load a level, in a game that calls
+/// [`share_levels`](super::RealtimeAppExt::share_levels).
+///
+/// It is triggered when the app has entered the room and caught up, and whenever a handler
+/// [begins](super::Levels::begin) a level. Your observer spawns the level's entities, gives the shared ones a
+/// [`Placed`] key, and queues [`finish`](Self::finish). An app loads one level at a time, so the next `LoadLevel` waits
+/// until the app has finished this one.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -55,8 +61,12 @@ pub struct LoadLevel {
 }
 
 impl LoadLevel {
-    /// Returns the command to queue once all entities of the level are spawned, in this frame or a later one. Nothing is
-    /// [`Mine`](super::Mine) until then. `file` is the level's content or version, which is [compared](LevelDiffers).
+    /// Returns a Bevy command that tells the library that the level is loaded. Pass it to `Commands::queue` once you
+    /// have spawned all of the level's entities, in this frame or a later one. Until then, no entity is
+    /// [`Mine`](super::Mine) in this app.
+    ///
+    /// `file` is the content of the level's file, or its version. If it differs from the one that the room plays, the
+    /// app gets the event [`LevelDiffers`].
     pub fn finish<F: AsRef<[u8]>>(&self, file: F) -> impl FnOnce(&mut World) + Send + use<F> {
         let load = *self;
         let file = state::mix_bytes(0, file.as_ref());
@@ -89,8 +99,10 @@ impl LoadLevel {
     }
 }
 
-/// Triggered in an app whose level has another file or other keys than the one that the room plays. The app goes on with its
-/// own scenery and the room's entities.
+/// An event that says that this app has loaded a different version of the level than the room plays. Either the `file`
+/// that it passed to [`LoadLevel::finish`] differs, or its [`Placed`] keys do.
+///
+/// The app keeps playing, with its own [`Scenery`] and the room's shared entities.
 #[derive(Event, Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct LevelDiffers {
@@ -98,22 +110,27 @@ pub struct LevelDiffers {
     pub number: u32,
 }
 
-/// Marks an entity that is despawned when its level ends.
+/// Marks an entity that belongs to the current [level](LoadLevel), such as a wall. The entity is despawned when the
+/// level ends. This marker doesn't share the entity; [`Placed`] does.
 #[derive(Component, Clone, Copy, Debug, Default)]
 pub struct Scenery;
 
-/// Makes an entity that every app loads the copy of a shared entity, and keeps its local components.
+/// Shares an entity that every app spawns when it [loads a level](LoadLevel), such as a door or a crate. Entities with
+/// the same [key](Self::key) become the same shared entity, and keep their local components in each app.
 ///
-/// The first app that has loaded the level commits the replicated components. In a later one, the entity gets the current
-/// values instead, or is despawned if it has been destroyed. If it is [`Takeable`](super::Takeable) or
-/// [`Directed`](super::Directed), the director owns it. A parent that is placed too becomes its [shared parent](SharedChildOf).
+/// The first app that loads the level commits the entity's replicated components. In an app that loads the level later,
+/// the entity gets the room's current values instead, or is despawned if it has already been destroyed in the room.
+///
+/// If the entity is [`Takeable`](super::Takeable) or [`Directed`](super::Directed), the director becomes its owner. If
+/// the entity's parent is `Placed` too, that parent becomes its [shared parent](SharedChildOf).
 #[derive(Component, Clone, Debug, PartialEq, Eq)]
 #[require(Scenery)]
 #[component(clone_behavior = Ignore)]
 pub struct Placed(pub(super) String);
 
 impl Placed {
-    /// The key is unique in its level and the same in every app, such as a path of names or an editor's id.
+    /// Creates the component with the key that identifies the entity. The key must be unique within its level, and the
+    /// same in every app. For example, use a path of names, or an id from your level editor.
     pub fn key(key: impl Into<String>) -> Self {
         Self(key.into())
     }
@@ -123,8 +140,11 @@ impl Placed {
     }
 }
 
-/// A run condition that returns `true` once this app and all editors have loaded the level, or [long](LOADING_PATIENCE) after
-/// the first has. Nobody waits for a later newcomer.
+/// A run condition that returns `true` once this app and all players who may edit have [loaded](LoadLevel) the current
+/// level.
+///
+/// The room waits for slow players for at most 30 seconds after the first player has loaded the level. Once the level
+/// has started, nobody waits for a player who joins later.
 pub fn everybody_has_loaded(rooms: Query<&Streams>) -> bool {
     rooms.iter().any(|streams| !streams.owners.is_loading && !streams.owners.awaits_loaders)
 }

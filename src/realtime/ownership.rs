@@ -40,8 +40,13 @@ const SHARING: f64 = 1.0;
 /// How much later than its [`Left`] a member's last packet may arrive.
 const LAST_PACKET: f64 = 0.25;
 
-/// Marks the copies whose owner has left, or has been silent for a second and a half (0.7 s in a game that
-/// [syncs](crate::sync)): it has crashed, is cut off, draws no frames, or has become a viewer. A director's long frame isn't silence.
+/// Marks a shared entity whose [`Owner`](super::Owner) has left the room or is *silent*, so that its streamed
+/// components are out of date.
+///
+/// An owner is silent when nothing has arrived from it for 1.5 seconds, or for 0.7 seconds in a game that
+/// [syncs](crate::sync). That happens if the owner's app has crashed, has lost its connection or runs no frames, or if
+/// the owner has become a viewer. A single long frame of the director doesn't count as silence, unless it exceeds a
+/// [limit](crate::guide::limits#the-directors-systems) of several seconds.
 #[derive(Component, Clone, Copy, Debug, Default)]
 #[component(storage = "SparseSet", clone_behavior = Ignore)]
 pub struct Stale;

@@ -12,17 +12,23 @@ use bevy_reflect::Reflect;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, sync::Arc};
 
-/// The member that an entity [was spawned for](super::RealtimeAppExt::spawn_players). A shared component.
+/// A shared component that says which player an entity belongs to. `bevy_quorum::game` exports this type as
+/// `RoomPlayer`.
+///
+/// Every [hero](crate::sync::SyncAppExt::sync_hero) has it, and so does every entity from
+/// [`spawn_players`](super::RealtimeAppExt::spawn_players).
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[component(immutable, clone_behavior = Ignore)]
 #[non_exhaustive]
 pub struct Player {
-    /// The member.
+    /// The id of the member that the entity was spawned for.
     pub node: NodeId,
-    /// The lowest number, from zero, that no other `Player` had then. It suits colours and starting places.
+    /// A small number that you can use to choose the player's colour or starting position. It is the lowest number,
+    /// from zero, that no other `Player` had when this player joined.
     ///
-    /// It stays below the [lobby's size](crate::replicate::Room::max_players): if all numbers are taken, a newcomer shares
-    /// that of a player who is [`Away`]. If that one returns, it gets another number.
+    /// If the room has [`max_players`](crate::replicate::Room::max_players), the number stays below that limit. When
+    /// all numbers are taken, a new player gets the same number as a player who is [`Away`]. If the absent player then
+    /// returns, the returning player gets another number.
     pub number: usize,
 }
 
@@ -30,7 +36,8 @@ impl Portable for Player {
     const NAME: &'static str = "room:player";
 }
 
-/// Marks a [`Player`] whose member has [left](Left). A shared component.
+/// A shared component that marks the entity of a [`Player`] who has [left](Left) the room or lost the connection. It is
+/// removed when the player returns.
 #[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[component(clone_behavior = Ignore)]
 pub struct Away;

@@ -24,8 +24,26 @@ use std::{
 const RATE_DEFAULT: u8 = 30;
 const RATE_MAX: u8 = 120;
 
-/// How a component is [streamed](super::RealtimeAppExt::stream): how it is blended and packed, how often it is sent, and to
-/// whom. All builds in a room need the same packing.
+/// The settings with which a component is streamed: how it is interpolated and encoded, and how often it is sent to
+/// whom. Pass it to [`RealtimeAppExt::stream`](super::RealtimeAppExt::stream).
+///
+/// A *sample* is one value that the entity's owner sends. A *checkpoint* is a value that the owner also commits to the
+/// room's log, about once a second. All builds in a room have to encode their samples in the same way.
+///
+/// For Bevy's `Transform`, there are ready-made streams, which need the feature `transform`:
+///
+/// ```
+/// # #[cfg(feature = "transform")] {
+/// use bevy::prelude::*;
+/// use bevy_quorum::game::*;
+///
+/// // A 2D world that reaches 2,048 units from the origin, in which `FixedUpdate` moves the entities.
+/// App::new().add_plugins(QuorumPlugins).stream(Stream::transform_2d(2_048.0).in_fixed_steps());
+/// # }
+/// ```
+///
+/// For a component of your own, pass a function that interpolates between two values. This stream sends one byte, ten
+/// times a second:
 ///
 /// ```
 /// use bevy::prelude::*;
@@ -90,14 +108,20 @@ impl<T: Streamable> StreamOf<'_, T> {
     }
 }
 
-/// Where a player looks. Put it on the room's entity, and owners weigh their entities by it: see [`Stream::priority`].
+/// The point in the world at which this app's player looks, as x, y and z. Insert it on the room's entity, and keep it
+/// up to date.
+///
+/// The other players' apps use it to send distant entities less often, if a stream has a [priority](Stream::priority).
 #[derive(Component, Clone, Copy, Debug, Default, PartialEq)]
 pub struct Focus(pub [f32; 3]);
 
-/// Insert this on an entity that is [`Mine`] when you move it to another place. The others then don't show it
-/// in between. The plugin removes it at the end of the frame.
+/// Makes a streamed entity jump to its new position, so that the other apps don't interpolate the way in between.
 ///
-/// In a game that [syncs](crate::sync), the director can also insert it on another player's entity, together with the new value.
+/// Insert this marker on an entity that is [`Mine`], in the frame in which you move the entity. The library removes the
+/// marker at the end of the frame.
+///
+/// In a game that [syncs](crate::sync), the director can also insert the marker on another player's entity, together
+/// with the new value.
 #[derive(Component, Clone, Copy, Debug, Default)]
 #[component(storage = "SparseSet")]
 pub struct Teleport;
@@ -121,10 +145,13 @@ pub(super) trait Packing<T>: Send + Sync {
 }
 
 impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Stream<T> {
-    /// Streams a component 30 times a second, in its usual encoding of at most [`SAMPLE_BYTES_MAX`] bytes. `blend` returns
-    /// the value at a part of the way from one sample to the next, between 0 and 1.
+    /// Creates a stream for a component of your own. While the value changes, it is sent 30 times a second.
     ///
-    /// Values with a number that is infinite or not a number are neither sent nor shown.
+    /// `blend(from, to, fraction)` interpolates between two samples. It should return `from` if `fraction` is 0, and
+    /// `to` if `fraction` is 1.
+    ///
+    /// Each value is encoded with serde, and may take at most 255 bytes. A larger value isn't sent. A value that
+    /// contains an infinite number or NaN is neither sent nor shown.
     pub fn new(blend: fn(&T, &T, f32) -> T) -> Self
     where
         T: Portable,
@@ -132,7 +159,9 @@ impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Stream<T> {
         Self { register: |app, _| _ = app.replicate::<T>(), ..Self::foreign(T::NAME, blend) }
     }
 
-    /// The same for a component of another crate, which is [replicated under this name](QuorumAppExt::replicate_as).
+    /// Creates a stream for a component of another crate, which can't implement [`Portable`](trait@Portable). The
+    /// component is [replicated](QuorumAppExt::replicate_as) under `name`. The function `blend` and the limits are the
+    /// same as for [`Stream::new`].
     pub fn foreign(name: &'static str, blend: fn(&T, &T, f32) -> T) -> Self {
         Self {
             name,
@@ -149,48 +178,65 @@ impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Stream<T> {
         }
     }
 
-    /// Sets how often a changing value is sent, from 1 to 120 times a second. The others show it two intervals late.
+    /// Sets how many times a second a changing value is sent. The default is 30, and `hertz` is clamped to the range
+    /// from 1 to 120.
+    ///
+    /// The other apps delay the value by two of these intervals in order to interpolate, so a lower rate means a longer
+    /// delay.
     #[must_use]
     pub fn rate(self, hertz: u8) -> Self {
         Self { interval: 1.0 / f64::from(hertz.clamp(1, RATE_MAX)), ..self }
     }
 
-    /// Sends each value as `N` bytes. A value counts as unchanged while they stay the same.
+    /// Encodes each sample with your own functions, as exactly `N` bytes, where `N` is at most 255. A value counts as
+    /// unchanged for as long as `pack` returns the same bytes.
     ///
-    /// `unpack` changes the committed value, so it can leave fields as they are. It also runs like a handler, so it must
-    /// give the same result on every platform: see [Writing handlers](crate#writing-handlers). If you change the packing,
-    /// give the component a new version. A stored room then skips the old build's checkpoints after its last snapshot.
+    /// `unpack` gets the bytes and the last committed value, which it changes. Fields that it doesn't write keep their
+    /// committed values. Every app also uses `unpack` to apply checkpoints to the shared state, so it must give the
+    /// same result on every platform. See [Writing handlers](crate#writing-handlers).
+    ///
+    /// If an update changes the packing, raise the component's [version](Portable::VERSION). When the new build opens a
+    /// stored room, it then skips the checkpoints that the old build committed after the room's last snapshot.
     #[must_use]
     pub fn packed<const N: usize>(self, pack: fn(&T) -> [u8; N], unpack: fn([u8; N], &mut T)) -> Self {
         const { assert!(N <= SAMPLE_BYTES_MAX, "a packed value has at most 255 bytes") };
         Self { packing: Arc::new(Packed { pack, unpack }), ..self }
     }
 
-    /// Weighs each entity for each peer that has a [`Focus`].
+    /// Sends some entities less often than others, depending on where each receiving player looks. `weigh` gets an
+    /// entity's value and that player's [`Focus`], and returns the entity's weight for that player. It is called only
+    /// for players who have a `Focus`.
     ///
-    /// An entity of weight 1 is sent at the full rate, and one of weight 0.25 at a quarter of it. At zero, the peer gets
-    /// only the committed values. If the [budget](super::StreamBudget) doesn't suffice, heavier ones are sent more often.
+    /// An entity of weight 1 is sent at the full rate, and an entity of weight 0.25 at a quarter of that rate. At
+    /// weight 0, the player gets only the checkpoints. If the [budget](super::StreamBudget) is too small for all
+    /// entities, those with a higher weight are sent more often.
     #[must_use]
     pub fn priority(self, weigh: impl Fn(&T, &Focus) -> f32 + Send + Sync + 'static) -> Self {
         Self { weigh: Some(Arc::new(weigh)), ..self }
     }
 
-    /// Says that the owner writes the component in `FixedUpdate`. Otherwise, the others would see it judder. They
-    /// get the result of each step, even if a physics engine eases it afterwards.
+    /// Declares that the owner writes the component in `FixedUpdate`. Without this call, such movement judders in the
+    /// other apps.
+    ///
+    /// The stream then sends the value as it is at the end of a fixed step, even if a physics engine eases the value
+    /// between steps.
     #[must_use]
     pub fn in_fixed_steps(self) -> Self {
         Self { is_in_fixed_steps: true, ..self }
     }
 
-    /// Also blends what [ticks](QuorumAppExt::add_tick) write to entities without an owner. Their copies are then one tick
-    /// behind the log. What other handlers write shows at once.
+    /// Also interpolates the values that [tick handlers](QuorumAppExt::add_tick) write to entities without an owner.
+    /// The app then shows those entities one tick late. A value that any other handler writes is shown at once.
     #[must_use]
     pub fn between_ticks(self) -> Self {
         Self { is_between_ticks: true, ..self }
     }
 
-    /// Shows where an entity probably is by now, by extrapolating for at most `limit`. This suits vehicles, which change
-    /// their speed slowly: anything else overshoots when it stops. `blend` then also gets parts above 1.
+    /// Shows other players' entities where they probably are by now, by extrapolating their movement for at most
+    /// `limit`.
+    ///
+    /// This suits vehicles, which change their speed slowly. An entity that stops suddenly overshoots. The stream's
+    /// `blend` function is then also called with fractions above 1.
     #[must_use]
     pub fn ahead(self, limit: Duration) -> Self {
         Self { lead_max: limit.as_secs_f64(), ..self }

@@ -20,11 +20,12 @@ use bevy_ecs::prelude::*;
 use bytes::Bytes;
 use std::{collections::BTreeMap, time::Duration};
 
-/// The most that an app streams to each peer, in bytes per second. The default is 32,000, which carries 150 transforms
-/// in 2D at the full rate.
+/// A resource that limits how much this app streams to each other player, in bytes per second. The default is 32,000,
+/// which is enough for 150 moving 2D transforms at the full rate.
 ///
-/// If a peer reports that packets wait on the way, it gets half as much, and then slowly more again. Entities that don't
-/// fit take turns, by their [priority](super::Stream::priority).
+/// If another player's app reports that packets are being delayed, this app halves what it sends to that player, and
+/// then slowly raises it again. When the budget is too small for all entities, they take turns according to their
+/// [priority](super::Stream::priority).
 #[derive(Resource, Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StreamBudget(pub u32);
 
@@ -34,7 +35,8 @@ impl Default for StreamBudget {
     }
 }
 
-/// A room's streams, on its entity. Games can read their [figures](Self::stats).
+/// The component in which the library keeps the state of a room's [streams](super::Stream), on the room's entity. A
+/// game doesn't have to use it.
 #[derive(Component, Default)]
 pub struct Streams {
     pub(super) header: StreamHeader,
@@ -74,6 +76,7 @@ pub(super) struct Inbound {
 }
 
 /// How streams fare between this app and one peer.
+#[cfg_attr(not(with_internals), doc(hidden))]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct StreamStats {
@@ -85,6 +88,7 @@ pub struct StreamStats {
 
 impl Streams {
     /// Returns the figures for a peer, or `None` if its app hasn't been heard from.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn stats(&self, peer: NodeId) -> Option<StreamStats> {
         let Line { clock, budget, .. } = self.lines.get(&peer)?;
         Some(StreamStats {
@@ -94,6 +98,7 @@ impl Streams {
     }
 
     /// Returns the number of samples that [wait](super::WAITING_SAMPLES_MAX) for the log.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn waiting_samples(&self) -> usize {
         self.incoming.iter().map(|incoming| incoming.waiting.len()).sum()
     }

@@ -16,7 +16,8 @@ const LIFETIME: Duration = Duration::from_secs(1);
 /// The number of entities in one command.
 const AT_ONCE: usize = 128;
 
-/// Marks an entity that any editor may [take](Ownership::take). A shared component.
+/// A shared component that marks an entity that any player, except for a viewer, may [take](Ownership::take) from its
+/// current owner. The game has to call [`allow_taking`](RealtimeAppExt::allow_taking).
 #[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Takeable;
 
@@ -40,8 +41,12 @@ impl Portable for Handle {
     const NAME: &'static str = "quorum:take";
 }
 
-/// Changes who owns [`Takeable`] entities, after [`allow_taking`](RealtimeAppExt::allow_taking). Everything is predicted.
-/// If two players take an entity at once, the first in the log keeps it, and the other's copy fades back.
+/// A system parameter with which a player takes, holds and releases [`Takeable`] entities. The game has to call
+/// [`allow_taking`](RealtimeAppExt::allow_taking).
+///
+/// Every change is [predicted](RealtimeAppExt::predict), so the player doesn't wait for the room. If two players take
+/// an entity at the same time, the player whose command is first in the log keeps it. In the other player's app, the
+/// entity moves smoothly back to where the new owner has it.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -60,37 +65,46 @@ pub struct Ownership<'w, 's> {
 }
 
 impl Ownership<'_, '_> {
-    /// Returns whether an entity is [`Takeable`], nobody else holds it, and this app can own entities.
+    /// Returns whether this player can take the entity. For that, the entity has to be [`Takeable`], no other player
+    /// may be [holding](Self::hold) it, and this app has to be able to own entities, which a viewer's app isn't.
     pub fn can_take(&self, entity: Entity) -> bool {
         let Ok((room, _, is_mine, is_held)) = self.things.get(entity) else { return false };
         let can_own = self.rooms.get(room.0).is_ok_and(|(_, streams)| streams.owners.own.is_some());
         can_own && (is_mine || !is_held) && self.ids.contains(entity)
     }
 
-    /// Makes an entity [`Mine`] once this system's commands are applied, or in the next frame if it has no owner. Returns
-    /// [`can_take`](Self::can_take).
+    /// Makes this player the owner of the entity. Returns `false`, and does nothing, if the player [can't
+    /// take](Self::can_take) it.
+    ///
+    /// The entity becomes [`Mine`] when this system's commands are applied. If the entity had no owner, it becomes
+    /// `Mine` in the next frame.
     pub fn take(&mut self, entity: Entity) -> bool {
         self.take_all([entity]);
         self.can_take(entity)
     }
 
-    /// Takes those of these entities that it can, with one command for up to 128 of them.
+    /// [Takes](Self::take) several entities, and skips those that this player can't take. It proposes one command for
+    /// up to 128 entities.
     pub fn take_all(&mut self, entities: impl IntoIterator<Item = Entity>) {
         self.act(Act::Take, entities);
     }
 
-    /// Takes an entity and makes it [`Held`]. It is still adopted if this player leaves or falls silent.
+    /// Takes the entity and marks it as [`Held`], so that no other player can take it. Returns `false`, and does
+    /// nothing, if this player [can't take](Self::can_take) it.
+    ///
+    /// If this player leaves or goes [silent](super::Stale), another player still becomes the owner.
     pub fn hold(&mut self, entity: Entity) -> bool {
         self.act(Act::Hold, [entity]);
         self.can_take(entity)
     }
 
-    /// Lets others take an entity again. It stays this app's until they do.
+    /// Stops [holding](Self::hold) the entity, so that other players can take it again. This player stays its owner
+    /// until somebody does.
     pub fn release(&mut self, entity: Entity) {
         self.act(Act::Release, [entity]);
     }
 
-    /// Releases an entity, and gives it to the [director](super::Director).
+    /// Stops [holding](Self::hold) the entity, and makes the [director](super::Director) its owner.
     pub fn give_back(&mut self, entity: Entity) {
         self.act(Act::GiveBack, [entity]);
     }

@@ -22,52 +22,76 @@ struct Parts {
     has_rotation: bool,
 }
 
-/// Each of these replicates `Transform` under the name `transform`, unless the game has done so before. If the game also
-/// calls `sync::<Transform>()`, the parts that aren't streamed are committed when they change. Otherwise, they stay as each app
-/// has them until a handler writes the transform.
+/// Streams for Bevy's `Transform`. They need the feature `transform`.
 ///
-/// `extent` is how far the world reaches from the origin along each axis. A position outside of it isn't sent.
+/// Each of these streams replicates `Transform` under the name `transform`, unless the game has already replicated it.
+///
+/// A stream leaves out some parts of the transform, such as the scale. If the game also calls `sync::<Transform>()`,
+/// those parts are committed when they change. Otherwise, each app keeps its own values for those parts until a handler
+/// writes the transform.
 impl Stream<Transform> {
-    /// Streams the exact position and the rotation, for a world of any size in 2D or 3D. A sample has 18 bytes. The other
-    /// streams need fewer.
+    /// Streams the exact position and the rotation, for a 2D or 3D world of any size. Needs the feature `transform`.
+    ///
+    /// A sample has 18 bytes. If you know the size of your world, [`transform_2d`](Self::transform_2d) and
+    /// [`transform_3d`](Self::transform_3d) need fewer bytes.
     pub fn transform() -> Self {
         let mut stream = Self::transform_3d(1.0);
         stream.packing = Arc::new(Unbounded);
         stream
     }
 
-    /// Streams x and y in steps of `extent` ÷ 32,767, and the rotation around z. A sample has 6 bytes.
+    /// Streams x, y and the rotation around the z axis, in 6 bytes per sample. Needs the feature `transform`.
+    ///
+    /// `extent` is how far the world reaches from the origin along each axis. Positions are rounded to steps of
+    /// `extent` ÷ 32,767, and a position outside of the extent isn't sent.
+    ///
+    /// # Panics
+    /// Panics unless `extent` is positive and finite.
     pub fn transform_2d(extent: f32) -> Self {
         Self::of(Parts { extent, is_3d: false, has_rotation: true }, |value, copy| {
             (copy.translation, copy.rotation) = (value.translation.with_z(copy.translation.z), value.rotation);
         })
     }
 
-    /// Streams only x and y. A sample has 4 bytes.
+    /// Streams only x and y, in 4 bytes per sample. Needs the feature `transform`.
+    ///
+    /// `extent` is how far the world reaches from the origin along each axis. Positions are rounded to steps of
+    /// `extent` ÷ 32,767, and a position outside of the extent isn't sent.
+    ///
+    /// # Panics
+    /// Panics unless `extent` is positive and finite.
     pub fn position_2d(extent: f32) -> Self {
         Self::of(Parts { extent, is_3d: false, has_rotation: false }, |value, copy| {
             copy.translation = value.translation.with_z(copy.translation.z);
         })
     }
 
-    /// Streams the position in steps of `extent` ÷ 8,388,607, and the rotation. A sample has 15 bytes.
+    /// Streams the position and the rotation, in 15 bytes per sample. Needs the feature `transform`.
+    ///
+    /// `extent` is how far the world reaches from the origin along each axis. Positions are rounded to steps of
+    /// `extent` ÷ 8,388,607, and a position outside of the extent isn't sent.
+    ///
+    /// # Panics
+    /// Panics unless `extent` is positive and finite.
     pub fn transform_3d(extent: f32) -> Self {
         Self::of(Parts { extent, is_3d: true, has_rotation: true }, |value, copy| {
             (copy.translation, copy.rotation) = (value.translation, value.rotation);
         })
     }
 
-    /// Streams the scale too, exactly, in 12 more bytes. A sprite that its owner mirrors flips at once, without shrinking.
-    ///
-    /// This changes the packing, so a stored room skips the former build's checkpoints after its last snapshot.
+    /// Also streams the exact scale, which adds 12 bytes to each sample. If the owner mirrors a sprite with a negative
+    /// scale, the sprite flips at once in the other apps, without shrinking first. Needs the feature `transform`.
     ///
     /// ```
     /// # use bevy_quorum::realtime::Stream;
     /// let stream = Stream::transform_2d(512.0).with_scale();
     /// ```
     ///
+    /// This changes how samples are encoded. So if an update adds this call, the new build skips the checkpoints that
+    /// the old build committed after a stored room's last snapshot.
+    ///
     /// # Panics
-    /// Panics if a sample would have more than [`SAMPLE_BYTES_MAX`] bytes.
+    /// Panics if a sample would have more than 255 bytes.
     #[must_use]
     pub fn with_scale(mut self) -> Self {
         // The usual encoding has the scale already.
@@ -82,8 +106,11 @@ impl Stream<Transform> {
         self
     }
 
-    /// Sends entities at the full rate up to `near` from a peer's [`Focus`](super::Focus), and less often from there to
-    /// `far`. Beyond that, the peer gets only the committed values.
+    /// Sends entities less often the farther they are from the receiving player's [`Focus`](super::Focus). Needs the
+    /// feature `transform`.
+    ///
+    /// Entities within the distance `near` are sent at the full rate. From there, the rate falls until it reaches zero
+    /// at the distance `far`. For entities beyond `far`, the player gets only the checkpoints.
     #[must_use]
     pub fn interest(self, near: f32, far: f32) -> Self {
         self.priority(move |transform, focus| {

@@ -20,9 +20,11 @@ pub(crate) struct Key {
     pub kind: usize,
 }
 
-/// Keeps some synced types local on one entity. Each app's systems then change their own, and nobody else sees that.
+/// Keeps some [synced](crate::sync) component types local on one entity. Each app's systems can then change those
+/// components on that entity, and the other apps don't see the changes.
 ///
-/// The entity needs this component in every app. So require it from a synced one:
+/// The entity needs this component in every app, but `Unsynced` itself isn't sent to other apps. So let one of the
+/// entity's synced components require it:
 ///
 /// ```
 /// # use bevy::prelude::*;
@@ -33,17 +35,17 @@ pub(crate) struct Key {
 /// struct Torch;
 /// ```
 ///
-/// It doesn't stop the [streams](super::Stream) of an entity with an owner.
+/// `Unsynced` doesn't stop the [streams](super::Stream) of an entity that has an owner.
 #[derive(Component, Clone, Debug, Default)]
 pub struct Unsynced(Vec<TypeId>);
 
 impl Unsynced {
-    /// Keeps this type local.
+    /// Keeps the component `T` local on this entity.
     pub fn of<T: Component>() -> Self {
         Self::default().and::<T>()
     }
 
-    /// Keeps another type local too.
+    /// Also keeps the component `T` local, as in `Unsynced::of::<Sprite>().and::<Visibility>()`.
     #[must_use]
     pub fn and<T: Component>(mut self) -> Self {
         self.0.push(TypeId::of::<T>());

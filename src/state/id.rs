@@ -5,9 +5,10 @@ use bevy_reflect::prelude::*;
 use serde::{Deserialize, Serialize, Serializer};
 use std::fmt;
 
-/// The id of a shared entity. It is the same on every peer and is never reused.
+/// The id of a shared entity. Unlike an `Entity`, it is the same in every app, and it is never reused.
 ///
-/// Commands and components refer to shared entities by their ids. The app's copy of an entity has its id as a component.
+/// Commands and replicated components refer to shared entities by this id. In the app, each shared entity has its
+/// `SharedId` as a component. To find the `Entity` for an id, use [`SharedEntities`](crate::replicate::SharedEntities).
 ///
 /// ```
 /// use bevy_ecs::prelude::*;

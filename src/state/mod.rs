@@ -1,11 +1,51 @@
-//! A room's shared state: a world of its own, which only command handlers change.
+//! Commands and their handlers: a way to change a room's shared state in which every app computes the same result.
 //!
-//! Handlers run in this world in log order, so every peer computes the same state. It contains only the types that the
-//! game has registered: no clock, no input, no assets. The app's world receives the results.
+//! A player [proposes](crate::replicate::Room::propose) a *command*, which is a value of one of your types. The room
+//! puts all commands into one ordered *log*. Every app then runs each command's *handler*, a system that you register
+//! with [`add_command`](crate::replicate::QuorumAppExt::add_command). If you would rather keep your ordinary systems,
+//! see [`sync`](crate::sync).
 //!
-//! Each shared value is stored twice: typed, for handlers, and in canonical bytes, for everything else. The bytes
-//! decide: after each command, the typed values are decoded from them, so a peer that has seen every command has the
-//! same state as one that has just received a snapshot. A rejected command is undone with the bytes from before.
+//! ```
+//! use bevy::prelude::*;
+//! use bevy_quorum::game::*;
+//! use serde::{Deserialize, Serialize};
+//!
+//! #[derive(Component, Serialize, Deserialize, Portable)]
+//! struct Coin;
+//!
+//! #[derive(Serialize, Deserialize, Portable)]
+//! struct TakeCoin { coin: SharedId }
+//!
+//! /// The handler. If two players take the same coin, the second command is rejected.
+//! fn take_coin(take: In<Decided<TakeCoin>>, coins: Shared<&Coin>, mut room: RoomCommands) -> Result<(), Reject> {
+//!     coins.get(take.coin).or_reject("somebody was faster")?;
+//!     room.despawn(take.coin);
+//!     Ok(())
+//! }
+//!
+//! App::new().add_plugins(QuorumPlugins).replicate::<Coin>().add_command(take_coin);
+//! ```
+//!
+//! | To … | use … |
+//! |---|---|
+//! | define a command, or a shared component or resource | [`Portable`](trait@Portable) |
+//! | receive the command in its handler | [`Decided`] |
+//! | read and change shared entities | [`Shared`], [`Lookup`] |
+//! | spawn and despawn shared entities, or trigger events | [`RoomCommands`] |
+//! | reject the command | [`Reject`], [`OrReject`] |
+//! | refer to a shared entity | [`SharedId`], [`SharedChildOf`], [`SharedMap`] |
+//! | react to players who come and go, or to the passing of time | [`Joined`], [`Left`], [`Tick`] |
+//! | share a picture or a file | [`Blob`] |
+//! | keep a value secret, or roll dice among players who may cheat | [`Hidden`], [`JointRoll`] |
+//!
+//! Handlers run in a separate Bevy world, which contains only the types that the game has registered. That world has no
+//! clock, no input and no assets. The app's own world receives the results as ordinary entities and resources, which
+//! are called *replicas*. A handler has to compute the same result in every app, and [Writing
+//! handlers](crate#writing-handlers) lists what to avoid.
+//!
+//! A shared value keeps only what it serializes. After each command, the changed values are encoded and decoded again.
+//! So an app that has run every command has exactly the same state as an app that has just joined and received the
+//! state as bytes. A rejected command changes nothing.
 
 mod arrival;
 mod change;

@@ -8,46 +8,93 @@ use serde::{Serialize, de::DeserializeOwned};
 /// The maximum length of a [`Portable`] type's name, in bytes.
 pub const NAME_BYTES_MAX: usize = 32;
 
-/// A type that is sent to peers and stored in logs, under a stable name and version.
+/// A type that can be sent to other players and stored, under a stable name and version. Commands, whispers, and
+/// replicated components and resources implement this trait.
 ///
-/// Other peers and old stores identify the type by its name, so renaming the Rust type doesn't affect them. The version
-/// identifies the layout of the bytes.
-///
-/// Other peers choose the bytes, so `Deserialize` and [`migrate`](Self::migrate) should return errors. If they panic, a
-/// whisper is dropped, a command is rejected, and a room whose state contains the value fails. Web pages can't catch
-/// panics, so they reload first.
+/// Usually, you derive it. The name is then the type's name in snake case, and the version is 0:
 ///
 /// ```
 /// use bevy_quorum::prelude::*;
 /// use serde::{Deserialize, Serialize};
 ///
-/// #[derive(Serialize, Deserialize)]
-/// struct Strike { damage: u32, critical: bool }
+/// #[derive(Serialize, Deserialize, Portable)]
+/// struct DropCoin { worth: u32 }
 ///
-/// impl Portable for Strike {
-///     const NAME: &'static str = "strike";
-///     const VERSION: u16 = 1;
-///     const OLDEST: u16 = 0;
+/// assert_eq!((DropCoin::NAME, DropCoin::VERSION), ("drop_coin", 0));
+/// ```
 ///
-///     /// Version 0 had no critical strikes.
-///     fn migrate(version: u16, bytes: &[u8]) -> Option<Self> {
-///         (version == 0).then(|| bevy_quorum::wire::decode(bytes, 16).ok())?.map(|damage| Self { damage, critical: false })
-///     }
+/// # Renaming a type
+///
+/// Other players' apps and stored worlds identify the type by its name. When you rename the Rust type, keep the old
+/// name with the attribute `name`:
+///
+/// ```
+/// # use bevy_quorum::prelude::*;
+/// # use serde::{Deserialize, Serialize};
+/// #[derive(Serialize, Deserialize, Portable)]
+/// #[portable(name = "drop_coin")]
+/// struct DropTreasure { worth: u32 }
+/// ```
+///
+/// # Changing a type's fields
+///
+/// The version identifies the layout of the type's bytes. When you change the fields, raise `version`, and let
+/// `migrate` name a function that decodes the values of earlier versions. See [Updating a
+/// game](crate::guide::games#types-and-commands-with-handlers).
+///
+/// ```
+/// # use bevy_quorum::prelude::*;
+/// # use serde::{Deserialize, Serialize};
+/// #[derive(Serialize, Deserialize, Portable)]
+/// #[portable(version = 1, migrate = read_old_strike)]
+/// struct Strike { damage: u32, is_critical: bool }
+///
+/// /// A copy of the type as it was in version 0.
+/// #[derive(Deserialize)]
+/// struct OldStrike { damage: u32 }
+///
+/// fn read_old_strike(_version: u16, bytes: &[u8]) -> Option<Strike> {
+///     let old: OldStrike = bevy_quorum::wire::decode(bytes, bytes.len()).ok()?;
+///     Some(Strike { damage: old.damage, is_critical: false })
 /// }
 /// ```
+///
+/// # Fields with the names of `Decided`'s fields
+///
+/// A handler gets its command inside a [`Decided`](super::Decided), whose fields `index`, `author`, `serial`, `time`
+/// and `value` hide the command's fields of the same names. The derive macro warns about such a field, unless you add
+/// `hidden_fields`:
+///
+/// ```
+/// # use bevy_quorum::prelude::*;
+/// # use serde::{Deserialize, Serialize};
+/// /// A handler reads this field as `play.value.index`.
+/// #[derive(Serialize, Deserialize, Portable)]
+/// #[portable(hidden_fields)]
+/// struct PlayCard { index: u8 }
+/// ```
+///
+/// # Invalid bytes
+///
+/// The bytes come from other players, so a custom `Deserialize` or [`migrate`](Self::migrate) should report invalid
+/// bytes instead of panicking. After a panic, a whisper is dropped, a command is rejected, and a room whose state
+/// contains the value fails. A web page can't catch panics, so it reloads first.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` isn't `Portable`",
     note = "add `#[derive(Portable)]` to it, or register a component of another crate with `replicate_as` or `Stream::foreign`"
 )]
 pub trait Portable: Serialize + DeserializeOwned + Send + Sync + 'static {
-    /// The stable name: at most [`NAME_BYTES_MAX`] bytes. Keep it short, because it is sent with every value.
+    /// The name by which other players' apps and stored worlds identify the type. It must have 1 to 32 bytes. Keep it
+    /// short, because it is sent with every value.
     const NAME: &'static str;
-    /// The version that this build writes.
+    /// The version of the type that this build writes. Raise it when you change the type's fields.
     const VERSION: u16 = 0;
-    /// The earliest version that [`migrate`](Self::migrate) reads.
+    /// The earliest version that [`migrate`](Self::migrate) can decode. The attribute `#[portable(migrate = function)]`
+    /// sets it to 0.
     const OLDEST: u16 = Self::VERSION;
 
-    /// Decodes bytes written in an earlier version. If this returns `None`, the value is rejected.
+    /// Decodes a value that was written in an earlier version, for example with [`wire::decode`]. If this returns
+    /// `None`, the value is rejected. The default implementation always returns `None`.
     fn migrate(_version: u16, _bytes: &[u8]) -> Option<Self> {
         None
     }

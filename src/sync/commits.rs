@@ -4,45 +4,52 @@ use super::direction::{Direction, Handover};
 use crate::raft::NodeId;
 use bevy_ecs::prelude::*;
 
-/// When the apps that don't direct show the director's frames. Insert this resource to choose.
+/// Chooses when the other apps show the [director's](super) frames: as soon as they arrive, or once they are committed.
+/// Insert this resource to change the default.
 ///
-/// A frame that is shown on arrival is a round trip earlier, but may be [taken back](FramesTakenBack) if the director vanishes
-/// just then. The director itself always shows its frames before they are committed.
+/// Showing a frame on arrival saves a network round trip. In return, the frame may be [undone](FramesTakenBack) if the
+/// director crashes or loses its connection at that moment. The director itself always shows its frames before they are
+/// committed.
 #[derive(Resource, Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ShowFrames {
-    /// On arrival in a room that [goes on](crate::replicate::Room::go_on) without a majority, where a commit isn't final
-    /// either. Otherwise, once they are committed.
+    /// Works like `OnArrival` in a room that [goes on without a majority](crate::replicate::Room::go_on), where even a
+    /// commit isn't final. Works like `OnceCommitted` in all other rooms.
     #[default]
     AsSuitsTheRoom,
-    /// As soon as they reach this player, as with a listen server.
+    /// Shows each frame as soon as it reaches this app, as the client of a listen server would.
     OnArrival,
-    /// Once a majority has stored them.
+    /// Shows each frame once a majority of the room's voting members have stored it.
     OnceCommitted,
 }
 
-/// Triggered when this app has undone frames that it had shown before their commit. It shows the room's state again.
+/// An event that is triggered when this app has undone some of the [director's](super) frames, which it had shown
+/// before they were committed. The app then shows the room's committed state again.
 ///
-/// That happens to a director that is replaced or [overtaken by a handler](super), and rarely to the others. The messages of
-/// those frames are read again.
+/// This happens in a director that has been replaced, or whose uncommitted change conflicts with a change that a
+/// command's handler has made. It rarely happens in the other apps. The players' messages that were read in the undone
+/// frames are delivered again.
 #[derive(Event, Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct FramesTakenBack {
-    /// The number of deltas. Each has one or more frames.
+    /// The number of deltas that were undone. A *delta* is one commit of the director, and contains the changes of one
+    /// or more frames.
     pub deltas: usize,
-    /// Whether this app had made them as the director.
+    /// Whether this app was the director that made the undone frames.
     pub were_own: bool,
 }
 
 /// Something to do once a delta is committed.
 pub(super) type OnCommit = Box<dyn FnOnce(&mut World) + Send + Sync>;
 
-/// Commands for a game that [syncs](super).
+/// Methods of Bevy's `Commands` for a game that [syncs](super).
 pub trait SyncCommandsExt {
-    /// Triggers an event in this app once the room has committed all frames that the app shows now. If they are taken back,
-    /// the event is dropped. Use it for achievements, and for whatever else can't be undone.
+    /// Triggers an event in this app only, once the room has committed all frames that the app shows now. If those
+    /// frames are [undone](FramesTakenBack), the event is dropped. Use this for achievements, and for other effects
+    /// that can't be undone.
     ///
-    /// In a room that [goes on](crate::replicate::Room::go_on), a group that was cut off can still lose what it has committed.
+    /// In a room that [goes on without a majority](crate::replicate::Room::go_on), a group that was cut off from the
+    /// other players can still lose frames that it has committed.
     ///
     /// ```
     /// # use bevy::prelude::*;
@@ -58,17 +65,67 @@ pub trait SyncCommandsExt {
     /// ```
     fn trigger_once_committed<E: for<'a> Event<Trigger<'a>: Default>>(&mut self, event: E);
 
-    /// Makes the player who suits best the director, by round trips and frame rate. No frame is taken back, and the rules pause
-    /// for about two round trips.
+    /// Makes another player the director. The library chooses the player with the best round trips and frame rate. No
+    /// frame is undone, and the rules pause for about two network round trips.
     ///
-    /// Only the director can do this, and only if another editor's app runs. Otherwise, the log has a warning.
+    /// Call this in the director. If this app isn't the director, or if no other player who may edit has a running app,
+    /// the call only logs a warning.
+    ///
+    /// ```
+    /// # use bevy::prelude::*;
+    /// # use bevy_quorum::game::*;
+    /// # #[derive(States, Clone, Debug, PartialEq, Eq, Hash)]
+    /// # enum Round { Over }
+    /// fn change_director(mut commands: Commands) {
+    ///     commands.hand_over_direction();
+    /// }
+    ///
+    /// fn game(app: &mut App) {
+    ///     app.add_systems(OnEnter(Round::Over), change_director.run_if(is_director));
+    /// }
+    /// ```
     fn hand_over_direction(&mut self);
 
-    /// Does the same for a player whom the game has chosen.
+    /// Makes `player` the director. No frame is undone, and the rules pause for about two network round trips.
+    ///
+    /// Call this in the director. If this app isn't the director, or if `player` may not edit or has no running app,
+    /// the call only logs a warning.
+    ///
+    /// ```
+    /// # use bevy::prelude::*;
+    /// # use bevy_quorum::game::*;
+    /// /// A message that is registered with `add_player_message`.
+    /// #[derive(Message, Reflect)]
+    /// struct LetMeDirect;
+    ///
+    /// fn grant(mut requests: MessageReader<FromPlayer<LetMeDirect>>, mut commands: Commands) {
+    ///     if let Some(request) = requests.read().last() {
+    ///         commands.hand_direction_to(request.sender);
+    ///     }
+    /// }
+    /// ```
     fn hand_direction_to(&mut self, player: NodeId);
 
-    /// Gives a player a new [hero](super::SyncAppExt::sync_hero) like the model, and despawns its present one if it has any.
-    /// Only the director can do this. `player` is a `RoomPlayer`'s `node`, or a message's `sender`.
+    /// Gives a player a new [hero](super::SyncAppExt::sync_hero), which is cloned from the model. If the player still
+    /// has a hero, that hero is despawned.
+    ///
+    /// `player` is the `node` of a [`RoomPlayer`](crate::realtime::Player), or the `sender` of a
+    /// [`FromPlayer`](super::FromPlayer). Call this in the director. In any other app, or in a game without heroes, the
+    /// call only logs a warning.
+    ///
+    /// ```
+    /// # use bevy::prelude::*;
+    /// # use bevy_quorum::game::*;
+    /// /// A message that is registered with `add_player_message`.
+    /// #[derive(Message, Reflect)]
+    /// struct TryAgain;
+    ///
+    /// fn revive(mut requests: MessageReader<FromPlayer<TryAgain>>, mut commands: Commands) {
+    ///     for request in requests.read() {
+    ///         commands.respawn_hero(request.sender);
+    ///     }
+    /// }
+    /// ```
     fn respawn_hero(&mut self, player: NodeId);
 }
 

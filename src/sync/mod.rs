@@ -1,8 +1,216 @@
-//! Ordinary systems write shared state: write the game as if one player were the server, and it survives that player.
+//! Shares what your ordinary systems do. Write the game as if one player were the server, and it survives that player.
 //!
-//! One player's app is the *director*. Its systems spawn, change and despawn [`Synced`] entities, resources and states, and the
-//! room commits the results. They needn't be deterministic. If the director vanishes, another app goes on from the last
-//! committed frame.
+//! One player's app is the *director*, and the other apps are its *guests*. The director runs the game's *rules*, which
+//! are the systems behind [`run_if(is_director)`](crate::realtime::is_director). The rules spawn, change and despawn
+//! [`Synced`] entities, and change synced resources and states. The room *commits* those changes, which means that it
+//! stores them in its log, and the guests show them. If the director leaves or crashes, another app takes over and
+//! continues from the last committed frame. Rules don't have to be deterministic.
+//!
+//! # A complete game
+//!
+//! In this game, each player walks around and plants trees. It needs the crate's default features. Start it once, and
+//! it prints a link. Start it again with that link as its argument, and the second window joins the first.
+//!
+//! ```no_run
+//! # #[cfg(all(feature = "webrtc", feature = "signaling", feature = "transform"))] {
+//! use bevy::prelude::*;
+//! use bevy_quorum::game::*;
+//!
+//! /// Each player gets a hero with this component. Synced types derive `Reflect`.
+//! #[derive(Component, Clone, Reflect)]
+//! struct Gardener;
+//!
+//! /// An entity is shared if it has the marker `Synced`.
+//! #[derive(Component, Reflect)]
+//! #[require(Synced)]
+//! struct Tree;
+//!
+//! #[derive(Resource, Reflect, Default)]
+//! struct Score(u32);
+//!
+//! /// A player's request to the director.
+//! #[derive(Message, Reflect)]
+//! struct Plant;
+//!
+//! /// Runs in every app. The gardener becomes the template from which each player's hero is cloned.
+//! fn setup(mut commands: Commands) {
+//!     commands.spawn(Camera2d);
+//!     commands.spawn((Gardener, Sprite::from_color(Color::WHITE, Vec2::splat(20.0))));
+//! }
+//!
+//! /// Runs in every app. Only the local player's hero is `Mine`.
+//! fn walk(
+//!     mut hero: Single<&mut Transform, (With<Gardener>, With<Mine>)>,
+//!     keys: Res<ButtonInput<KeyCode>>,
+//!     time: Res<Time>,
+//! ) {
+//!     let direction = f32::from(keys.pressed(KeyCode::KeyD)) - f32::from(keys.pressed(KeyCode::KeyA));
+//!     hero.translation.x += 200.0 * direction * time.delta_secs();
+//! }
+//!
+//! /// Runs in every app. A player changes the world by sending a message to the director.
+//! fn ask_to_plant(keys: Res<ButtonInput<KeyCode>>, mut requests: MessageWriter<Plant>) {
+//!     if keys.just_pressed(KeyCode::Space) {
+//!         requests.write(Plant);
+//!     }
+//! }
+//!
+//! /// A rule, which runs only in the director.
+//! fn plant(
+//!     mut requests: MessageReader<FromPlayer<Plant>>,
+//!     heroes: Query<&Transform, With<Gardener>>,
+//!     mut score: ResMut<Score>,
+//!     mut commands: Commands,
+//! ) {
+//!     for request in requests.read() {
+//!         let Ok(hero) = heroes.get(request.player) else { continue };
+//!         commands.spawn((Tree, Transform::from_translation(hero.translation)));
+//!         score.0 += 1;
+//!     }
+//! }
+//!
+//! /// Observers run in every app, so the sprite doesn't have to be synced.
+//! fn add_tree_sprite(added: On<Add, Tree>, mut commands: Commands) {
+//!     commands.entity(added.entity).insert(Sprite::from_color(Color::srgb(0.1, 0.6, 0.2), Vec2::splat(30.0)));
+//! }
+//!
+//! App::new()
+//!     .add_plugins((DefaultPlugins, QuorumPlugins))
+//!     .init_resource::<Score>()
+//!     .sync_resource::<Score>()
+//!     .sync::<Tree>()
+//!     .sync_hero::<Gardener>()
+//!     .stream(Stream::transform()) // Syncs `Transform`, and lets each player move their own hero.
+//!     .add_player_message::<Plant>()
+//!     .add_observer(add_tree_sprite)
+//!     .add_systems(Startup, (setup, open_or_join))
+//!     .add_systems(Update, (walk, ask_to_plant, plant.run_if(is_director)))
+//!     .run();
+//! # }
+//! ```
+//!
+//! # What to register
+//!
+//! | To share … | call … |
+//! |---|---|
+//! | a component of [`Synced`] entities | [`sync`](SyncAppExt::sync) |
+//! | a resource or a state | [`sync_resource`](SyncAppExt::sync_resource), [`sync_state`](SyncAppExt::sync_state) |
+//! | an entity for each player, called a *hero* | [`sync_hero`](SyncAppExt::sync_hero) |
+//! | the movement of each player's hero | [`stream`](RealtimeAppExt::stream) |
+//! | a player's request to the director | [`add_player_message`](SyncAppExt::add_player_message), [`add_player_event`](SyncAppExt::add_player_event) |
+//! | an event or a message for which every app plays an effect | [`sync_event`](SyncAppExt::sync_event), [`sync_message`](SyncAppExt::sync_message) |
+//! | a sound or an effect that is an entity | [`sync`](SyncAppExt::sync) for its components, and spawn it with [`SyncedOnce`] |
+//! | a level that a start-up system builds | [`sync_setup`](SyncAppExt::sync_setup) |
+//!
+//! Everything that you don't register stays local to each app. Development builds log a warning about each type that
+//! you have probably forgotten, and list those warnings in the resource [`SyncReport`].
+//!
+//! # How syncing behaves
+//!
+//! - Guests see all changes of one of the director's frames together. They see the frames in order, and in step with
+//!   the director's [streams](crate::realtime::Stream). [`ShowFrames`] says whether guests wait until a frame is
+//!   committed.
+//! - If a guest changes something that is synced, the change is undone at the end of that frame. So a start-up system
+//!   may spawn synced entities in every app: the room keeps only those of its first director.
+//! - When another app becomes the director, its rules continue where the previous director's rules stopped. That
+//!   includes what `Added` and `Changed` match. The new director has only what is synced, so keep the rules' timers and
+//!   counters in synced resources, not in a `Local` or in `on_timer`.
+//! - If the director's rules stop running, for example because that player has opened a menu, another app becomes the
+//!   director.
+//! - A synced type can also be [replicated](crate::replicate::QuorumAppExt::replicate), so that the handlers of
+//!   commands can use it. If a handler changes a value while the director's change to the same value isn't committed
+//!   yet, the handler's change wins, and the director's uncommitted frames are [undone](FramesTakenBack).
+//! - If an app is in several rooms at once, it syncs only one of them. The same holds for replicated resources.
+//!
+//! # Making the world last
+//!
+//! `open_or_join` opens a *room for a match*. That room ends with its last player, and if the network splits the
+//! players, what the smaller group does in the meantime is usually discarded. For a world that lasts, spawn the
+//! [`Room`](crate::replicate::Room) yourself, in place of `open_or_join`:
+//!
+//! ```no_run
+//! # #[cfg(feature = "webrtc")] {
+//! # use bevy::prelude::*;
+//! # use bevy_quorum::game::*;
+//! fn enter(mut commands: Commands) {
+//!     let room = match std::env::args().nth(1) {
+//!         Some(invitation) => Room::join(invitation),
+//!         None => Room::open("wss://host.example"),
+//!     };
+//!     commands.spawn(room.or_resume("my-garden").saved());
+//! }
+//!
+//! fn show_invitation(room: Single<(&Room, &RoomState), Changed<RoomState>>) {
+//!     if let (RoomState::Open, Some(invitation)) = (room.1, room.0.invitation()) {
+//!         info!("others can join with {invitation}");
+//!     }
+//! }
+//! # }
+//! ```
+//!
+//! - [`or_resume`](crate::replicate::Room::or_resume) stores everything that is synced in a folder while the game runs,
+//!   and returns to that world at the next start. Each player keeps their hero. Each running program needs its own
+//!   folder.
+//! - `Room::saved` lets each player play without the others, and also stores the world, encrypted, at a
+//!   [host](crate::guide::hosting#saved-rooms), which is a server that you run. Every player then starts from the
+//!   newest world. It needs the feature `webrtc`.
+//! - If you have no host, write `Room::open_here()` in place of `Room::open(…)`, and
+//!   [`lasting`](crate::replicate::Room::lasting) in place of `saved`. A player then gets a friend's progress only
+//!   while both are online.
+//!
+//! **The worlds of two directors can't be merged.** If friends have played separately for more than a short time, the
+//! world with more play replaces the other one when they reconnect. The players of the replaced world keep it as a
+//! copy, and get the event [`CopyKept`](crate::replicate::CopyKept), which your game should show. A host makes that
+//! rare. [Lasting worlds](crate::guide::lasting_worlds#games-with-a-director) has the details, and [Choosing a
+//! room](crate::guide::choosing) compares all kinds of room.
+//!
+//! # Saving to a file
+//!
+//! A lasting world needs no save button. To let players keep an earlier state or pass a world on, call
+//! [`Room::save`](crate::replicate::Room::save), and write the result to a file when the event
+//! [`Saved`](crate::replicate::Saved) arrives. An owner of the room, such as the player who opened it, can
+//! [load](crate::replicate::Room::load) that file for everybody. See [Saves](crate::guide::lasting_worlds#saves).
+//!
+//! ```no_run
+//! # use bevy::prelude::*;
+//! # use bevy_quorum::game::*;
+//! fn save(room: Single<&Room>) -> Result {
+//!     Ok(room.save()?)
+//! }
+//!
+//! /// Register this with `add_observer`.
+//! fn write_file(saved: On<Saved>) -> Result {
+//!     Ok(saved.save.write("garden.save")?)
+//! }
+//!
+//! fn load(room: Single<&Room>) -> Result {
+//!     room.load(&RoomSave::read("garden.save")?)?;
+//!     Ok(())
+//! }
+//! ```
+//!
+//! # Updating the game
+//!
+//! When a new build of your game opens a stored world or a save, it converts the synced values by the names of their
+//! fields and variants. If the new build would misread or lose a value, it refuses to open the world, and the error
+//! names the call that solves the problem. Players can be in a room together only if their builds have the same synced
+//! types.
+//!
+//! | If an update … | call … |
+//! |---|---|
+//! | is released at all | [`set_edition`](SyncAppExt::set_edition), with a higher number than before |
+//! | adds, removes or reorders fields | nothing. A new field starts with its [default](SyncedValue). |
+//! | renames a field or a variant | [`rename_field`](SyncAppExt::rename_field) |
+//! | removes a field, and adds a similar one | [`retire_field`](SyncAppExt::retire_field) |
+//! | renames a type | [`rename_type`](SyncAppExt::rename_type) |
+//! | changes what a value means | [`add_migration`](SyncAppExt::add_migration) |
+//! | removes a component, a resource or a state | [`retire`](QuorumAppExt::retire), with the type's name in snake case |
+//!
+//! [Updating a game](crate::guide::games#updating-a-game) lists all cases, and shows how to test an update.
+//!
+//! # Testing
+//!
+//! With the feature `playtest`, a test can run several complete apps in one process, without a network:
 //!
 //! ```
 //! # #[cfg(feature = "playtest")] {
@@ -33,19 +241,8 @@
 //! # }
 //! ```
 //!
-//! - The others see the director's frames whole and in order, on the same clock as its [streams](crate::realtime::Stream).
-//!   [`ShowFrames`] says whether they wait for the commit.
-//! - What another app does to synced things is taken back at the end of its frame. So a setup can run everywhere, and the
-//!   first director's world counts.
-//! - The *rules* are the systems behind [`run_if(is_director)`](crate::realtime::is_director). A successor's rules go on where the
-//!   last director's have stopped, also with `Added` and `Changed`. A director whose rules don't run hands the job over.
-//! - Development builds [report](SyncReport) what a game has forgotten to sync.
-//! - A type can also be [replicated](crate::replicate::QuorumAppExt::replicate) for handlers. If a handler changes a value
-//!   whose change by the director isn't committed yet, the handler wins, and the director's unconfirmed frames are taken back.
-//! - Like shared resources, syncing follows only one of an app's rooms.
-//!
-//! The [tutorial](crate::guide::tutorial) takes a game through this step by step. [Writing a game](crate::guide::games) has the
-//! details, such as what the other players see differently, and how to ship an update.
+//! The [tutorial](crate::guide::tutorial) ports a single-player game step by step. [Writing a
+//! game](crate::guide::games#the-directors-systems) covers menus, physics, and what guests see differently.
 
 mod ahead;
 mod arrivals;
@@ -53,6 +250,7 @@ mod checks;
 mod commits;
 mod directing;
 mod direction;
+mod extension;
 mod following;
 mod heroes;
 mod messages;
@@ -69,44 +267,50 @@ pub use crate::{realtime::watch::Unsynced, state::types::synced_types::Synced};
 pub use checks::{Mistake, SyncReport};
 pub use commits::{FramesTakenBack, ShowFrames, SyncCommandsExt};
 pub use directing::movement::Unstreamed;
+pub use extension::SyncAppExt;
 pub use messages::{effects::SyncedOnce, inbox::FromPlayer, posting::PLAYER_MESSAGE_BYTES_MAX};
 
 use crate::{
     realtime::{RealtimeAppExt, StreamSystems, overruling, tokens, watch},
     replicate::{self, BeforeExit, DirectionHooks, QuorumAppExt, QuorumSystems, phase},
     state::{
-        Access, Delivered, Delta, FindByToken, Portable, ReplaceComponent, SharedChildOf, SiblingRank, Stamp,
-        StateRegistry, ValueType,
+        Access, Delivered, Delta, FindByToken, Portable, SharedChildOf, SiblingRank, Stamp, StateRegistry, ValueType,
     },
 };
 use bevy_app::{FixedMain, prelude::*};
-use bevy_ecs::{component::Mutable, prelude::*};
+use bevy_ecs::prelude::*;
 use bevy_reflect::{FromReflect, Reflectable};
-use bevy_state::state::FreelyMutableState;
 use directing::{activity, collisions, journal};
 use following::playback;
 use messages::{inbox, post};
 use std::time::Duration;
 use updates::OwnVersion;
-use values::{codec::Codec, components, resources, shape::Shape};
+use values::{codec::Codec, resources, shape::Shape};
 
-/// A type that derives `Reflect`. Peers and stores know it by its name without its module, and by its fields.
+/// A type that can be synced. Every type with `#[derive(Reflect)]` implements this trait.
 ///
-/// After an update, stored values are converted by the names of their fields and variants. A new field takes the default of a
-/// type with `#[reflect(Default)]`, or else is zero or empty. For other changes, see [`SyncAppExt::add_migration`].
+/// Other players' apps and stored worlds identify the type by its name, without its module, and by its fields.
 ///
-/// An `Entity` in it names the same shared entity in every app, and a `Handle` the asset with the same path. A field with
-/// `#[reflect(ignore)]` stays local. It begins with its default, or with the model's value in a hero.
+/// - An `Entity` field refers to the same shared entity in every app.
+/// - A `Handle` field refers to the asset with the same path in every app.
+/// - A field with `#[reflect(ignore)]` stays local. In other apps, it starts with its default value. In a
+///   [hero](SyncAppExt::sync_hero), it starts with the value that the hero's model has.
+///
+/// When an update of the game opens a stored world, the stored values are converted by the names of their fields and
+/// variants. A new field starts with its default if the struct or the field's type has `#[reflect(Default)]`, and
+/// otherwise as zero or empty. For other changes, see [Updating the game](self#updating-the-game).
 #[diagnostic::on_unimplemented(message = "`{Self}` can't be synced", note = "add `#[derive(Reflect)]` to it")]
 pub trait SyncedValue: Reflectable + FromReflect {}
 
 #[diagnostic::do_not_recommend]
 impl<T: Reflectable + FromReflect> SyncedValue for T {}
 
-/// How long the director waits after a commit before it commits changed values again. The default is 100 ms.
+/// How long the director waits after a commit before it commits changed values again. The default is 100 ms. Insert
+/// this resource to change it.
 ///
-/// A moving `Transform` is sent three times as often. A frame with a spawn, a despawn, an event, a transition or an answer to a
-/// message is sent at once.
+/// While a synced `Transform` moves, the director commits three times as often. The director doesn't wait at all after
+/// a frame that spawns or despawns a synced entity, triggers a synced event, changes a synced state, or answers a
+/// player's message.
 #[derive(Resource, Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SyncInterval(pub Duration);
 
@@ -123,308 +327,18 @@ impl Default for SyncInterval {
     }
 }
 
-/// Registers what the [director's](self) systems write and read. Each method also adds the director.
+/// The system sets in which syncing begins and ends each frame.
 ///
-/// They panic if two types have the same name.
-pub trait SyncAppExt: std::borrow::BorrowMut<App> {
-    /// Syncs a component of [`Synced`] entities. Their other components stay local: add those in an
-    /// observer of a synced one, which runs in every app.
-    ///
-    /// A component with a [stream](RealtimeAppExt::stream) is synced anyway. The director streams it from its first change on,
-    /// unless it has spawned the entity with another [`Owner`](crate::realtime::Owner). Calling this as well shares the parts of a
-    /// `Transform` that its stream leaves out. Without a stream, the others blend a `Transform` between the director's frames.
-    ///
-    /// ```
-    /// # use bevy::prelude::*;
-    /// # use bevy_quorum::game::*;
-    /// #[derive(Component, Reflect)]
-    /// #[require(Synced)]
-    /// struct Berry;
-    ///
-    /// /// This runs in every app, so the sprite needn't be synced.
-    /// fn add_sprite(added: On<Add, Berry>, mut commands: Commands) {
-    ///     commands.entity(added.entity).insert(Sprite::default());
-    /// }
-    ///
-    /// App::new().add_plugins(QuorumPlugins).sync::<Berry>().sync::<Transform>().add_observer(add_sprite);
-    /// ```
-    fn sync<T: Component<Mutability: ReplaceComponent<T>> + SyncedValue>(&mut self) -> &mut Self {
-        components::register::<T>(self.borrow_mut());
-        self
-    }
-
-    /// Syncs a resource, including its insertion and removal. A new room begins with its first director's value. An app that
-    /// leaves gets back the value with which it entered.
-    ///
-    /// ```
-    /// # use bevy::prelude::*;
-    /// # use bevy_quorum::game::*;
-    /// #[derive(Resource, Reflect, Default)]
-    /// struct Clock(Timer);
-    ///
-    /// fn tick(mut clock: ResMut<Clock>, time: Res<Time>) {
-    ///     clock.0.tick(time.delta());
-    /// }
-    ///
-    /// App::new()
-    ///     .add_plugins(QuorumPlugins)
-    ///     .init_resource::<Clock>()
-    ///     .sync_resource::<Clock>()
-    ///     .add_systems(Update, tick.run_if(is_director));
-    /// ```
-    fn sync_resource<T: Resource<Mutability = Mutable> + SyncedValue>(&mut self) -> &mut Self {
-        resources::register::<T>(self.borrow_mut());
-        self
-    }
-
-    /// Syncs a state that the game has initialised, and the `DespawnOnExit` and `DespawnOnEnter` of synced entities.
-    /// In a room, only the director's `NextState` counts, so keep menus in another state.
-    ///
-    /// ```
-    /// # use bevy::prelude::*;
-    /// # use bevy_quorum::game::*;
-    /// #[derive(States, Reflect, Clone, Debug, Default, PartialEq, Eq, Hash)]
-    /// enum Round { #[default] Fight, Over }
-    ///
-    /// fn game(app: &mut App) {
-    ///     app.init_state::<Round>().sync_state::<Round>();
-    /// }
-    /// ```
-    fn sync_state<S: FreelyMutableState + SyncedValue>(&mut self) -> &mut Self {
-        states::register::<S>(self.borrow_mut());
-        self
-    }
-
-    /// Triggers the director's events in the other apps too, in their place among that frame's spawns and despawns. Use it
-    /// for sounds and effects: an app that is catching up or [late](Self::set_lifetime) skips them.
-    ///
-    /// ```
-    /// # use bevy::prelude::*;
-    /// # use bevy_quorum::game::*;
-    /// #[derive(Event, Reflect)]
-    /// struct Explosion { size: f32 }
-    ///
-    /// /// The director's rules call `commands.trigger(Explosion { size })`, and this runs in every app.
-    /// fn shake(explosion: On<Explosion>) {
-    ///     info!("the screen shakes by {}", explosion.size);
-    /// }
-    ///
-    /// App::new().add_plugins(QuorumPlugins).sync_event::<Explosion>().add_observer(shake);
-    /// ```
-    fn sync_event<T: for<'a> Event<Trigger<'a>: Default> + SyncedValue>(&mut self) -> &mut Self {
-        messages::events::register::<T>(self.borrow_mut());
-        self
-    }
-
-    /// Writes the director's messages in the other apps too, as [`sync_event`](Self::sync_event) does for events.
-    /// The others' `MessageReader`s get them at the end of their frame's
-    /// changes.
-    fn sync_message<T: Message + SyncedValue>(&mut self) -> &mut Self {
-        messages::events::register_message::<T>(self.borrow_mut());
-        self
-    }
-
-    /// Sends the messages that any player writes to the director, which gets a [`FromPlayer<T>`].
-    ///
-    /// The director reads each message once, and those of one player and type arrive in order. What a cut-off group has done can be
-    /// discarded later, depending on the [kind of room](crate::guide::choosing). If a director's frame is taken back,
-    /// the next director gets its messages again. So read them in every frame or fixed step, and keep their effects in synced values.
-    /// A command that answers a message follows those effects, but may be lost or repeated when the director changes.
-    ///
-    /// ```
-    /// # use bevy::prelude::*;
-    /// # use bevy_quorum::game::*;
-    /// #[derive(Message, Reflect)]
-    /// struct Buy { price: u32 }
-    ///
-    /// #[derive(Resource, Reflect, Default)]
-    /// struct Gold(u32);
-    ///
-    /// /// Any app calls `MessageWriter::<Buy>::write`, and the director decides.
-    /// fn buy(mut orders: MessageReader<FromPlayer<Buy>>, mut gold: ResMut<Gold>) {
-    ///     for order in orders.read() {
-    ///         gold.0 = gold.0.checked_sub(order.value.price).unwrap_or(gold.0);
-    ///     }
-    /// }
-    ///
-    /// App::new()
-    ///     .add_plugins(QuorumPlugins)
-    ///     .init_resource::<Gold>()
-    ///     .sync_resource::<Gold>()
-    ///     .add_player_message::<Buy>()
-    ///     .add_systems(Update, buy.run_if(is_director));
-    /// ```
-    fn add_player_message<T: Message + SyncedValue>(&mut self) -> &mut Self {
-        messages::posting::register_message::<T>(self.borrow_mut());
-        self
-    }
-
-    /// Sends the events that any player triggers to the director, as [`add_player_message`](Self::add_player_message) does
-    /// for messages.
-    fn add_player_event<T: Event + SyncedValue>(&mut self) -> &mut Self {
-        messages::posting::register_event::<T>(self.borrow_mut());
-        self
-    }
-
-    /// Drops a player's message or event that the director can't read within this time, such as a shot from before a dropout.
-    /// Without a lifetime, it waits for as long as it takes. Allow for a round trip.
-    ///
-    /// For a [synced event](Self::sync_event), this replaces the default of 0.6 seconds.
-    fn set_lifetime<T: SyncedValue>(&mut self, lifetime: Duration) -> &mut Self {
-        messages::set_lifetime::<T>(self.borrow_mut(), lifetime);
-        self
-    }
-
-    /// Runs a start-up system as the room's [level](RealtimeAppExt::share_levels), once the app is inside. Its [`Synced`]
-    /// entities then keep their local components in every app, so it has to spawn the same ones in the same order.
-    ///
-    /// An update may add, move and change them. A world recognises each by its `Name`, its components and its place, and gets the
-    /// new entities and components. If it can't tell two apart, it doesn't open, and asks for a
-    /// [`Placed::key`](crate::realtime::Placed::key). Unique names prevent that.
-    ///
-    /// All that it spawns is despawned when the app leaves or loads the level again. Don't also observe `LoadLevel`.
-    fn sync_setup<M>(&mut self, setup: impl IntoSystem<(), (), M> + 'static) -> &mut Self {
-        let app: &mut App = self.borrow_mut();
-        add_plugins(app);
-        let setup = app.register_system(setup);
-        setup::register(app, setup);
-        self
-    }
-
-    /// Syncs this component, and gives every player a *hero* like the entity that the game spawns with it.
-    ///
-    /// Spawn that entity as a single-player game would, in a system that runs in every app. It is disabled and becomes the
-    /// *model*. Each hero is a [`Player`](crate::realtime::Player)'s entity with clones of the model's components, children and
-    /// observers, so these have to be `Clone`. Mark a child as [`Synced`] if the rules change it.
-    ///
-    /// - Each player moves the hero that is [`Mine`](crate::realtime::Mine), if its `Transform` has a
-    ///   [stream](RealtimeAppExt::stream). The rules write its other synced components, and can move it too.
-    /// - A hero that the rules despawn is dead. Spawning the model again gives new heroes to all players who have none, and
-    ///   [`respawn_hero`](SyncCommandsExt::respawn_hero) to one player.
-    /// - Spawning the model in `OnEnter` of a [synced state](Self::sync_state) begins a round, in which everybody has a new hero.
-    /// - A hero is `Disabled` until its player's app has the model, and while its player is [`Away`](crate::realtime::Away).
-    ///
-    /// ```
-    /// # use bevy::prelude::*;
-    /// # use bevy_quorum::game::*;
-    /// #[derive(Component, Clone, Reflect)]
-    /// struct Knight { hearts: u32 }
-    ///
-    /// fn spawn_knight(mut commands: Commands) {
-    ///     commands.spawn((Knight { hearts: 3 }, Sprite::default()));
-    /// }
-    ///
-    /// App::new().add_plugins(QuorumPlugins).sync_hero::<Knight>().stream(Stream::transform()).add_systems(Startup, spawn_knight);
-    /// ```
-    ///
-    /// # Panics
-    /// Panics if the game [spawns players](RealtimeAppExt::spawn_players) already.
-    fn sync_hero<T: Component<Mutability: ReplaceComponent<T>> + SyncedValue + Clone>(&mut self) -> &mut Self {
-        self.sync::<T>();
-        heroes::register::<T>(self.borrow_mut(), heroes::WhileAbsent::Hidden);
-        self
-    }
-
-    /// Gives every player a hero as [`sync_hero`](Self::sync_hero) does, but never disables one. So the game decides what becomes
-    /// of a hero that is [`Away`](crate::realtime::Away). In a [lasting](crate::replicate::Room::lasting) world, a new round
-    /// keeps the living heroes. This doesn't sync the component.
-    fn one_per_player<T: Component + Clone>(&mut self) -> &mut Self {
-        add_plugins(self.borrow_mut());
-        heroes::register::<T>(self.borrow_mut(), heroes::WhileAbsent::Shown);
-        self
-    }
-
-    /// Says that a component, a resource, a state, an event or a message is local on purpose, so that development builds
-    /// don't [report](SyncReport) it. For a synced type, this says the same about its ignored fields.
-    fn keep_local<T: 'static>(&mut self) -> &mut Self {
-        let app: &mut App = self.borrow_mut();
-        app.world_mut().get_resource_or_init::<SyncReport>().keep_local(std::any::type_name::<T>());
-        self
-    }
-
-    /// Lets worlds open that have a synced type under another name. `first_name` is the Rust name that the type had when worlds
-    /// first stored it, without its module. Peers and stores go on using that name.
-    ///
-    /// ```
-    /// # use bevy::prelude::*;
-    /// # use bevy_quorum::game::*;
-    /// #[derive(Component, Reflect)]
-    /// struct Backpack { timber: u32 }
-    ///
-    /// App::new().add_plugins(QuorumPlugins).sync::<Backpack>().rename_type::<Backpack>("Bag");
-    /// ```
-    fn rename_type<T: SyncedValue>(&mut self, first_name: &'static str) -> &mut Self {
-        updates::rename_type::<T>(self.borrow_mut(), first_name);
-        self
-    }
-
-    /// Gives a field or a variant the stored values of a former one. `T` is a synced type, or a type within one. The fields of a
-    /// tuple struct are called `"0"`, `"1"` and so on. If a field has had several names, call this for each of them.
-    ///
-    /// # Panics
-    /// Panics if `T` has no field or variant `now`.
-    fn rename_field<T: SyncedValue>(&mut self, former: &'static str, now: &'static str) -> &mut Self {
-        updates::rename_field::<T>(self.borrow_mut(), former, now);
-        self
-    }
-
-    /// Says that a field is gone on purpose. A world asks for that if `T` also has a similar new field, which might be the same
-    /// one with another name.
-    fn retire_field<T: SyncedValue>(&mut self, former: &'static str) -> &mut Self {
-        updates::retire_field::<T>(self.borrow_mut(), former);
-        self
-    }
-
-    /// Converts stored values whose meaning or structure has changed. `T` is a synced type, a synced state, or a type within
-    /// one, and may belong to another crate. `Former` is a copy of what `T` was, under any name.
-    ///
-    /// An `Entity` in the former value can be copied and compared, but not looked up. The function has to give the same result
-    /// in every app.
-    ///
-    /// ```
-    /// # use bevy::prelude::*;
-    /// # use bevy_quorum::game::*;
-    /// #[derive(Component, Reflect)]
-    /// struct Purse { cents: u32, owner: Entity }
-    ///
-    /// #[derive(Reflect)]
-    /// struct PurseWithGold { gold: u32, owner: Entity }
-    ///
-    /// App::new()
-    ///     .add_plugins(QuorumPlugins)
-    ///     .sync::<Purse>()
-    ///     .add_migration(|old: PurseWithGold| Purse { cents: 100 * old.gold, owner: old.owner });
-    /// ```
-    ///
-    /// # Panics
-    /// Panics if both types have the same fields, because nothing would tell their values apart.
-    fn add_migration<Former: SyncedValue, T: SyncedValue>(
-        &mut self,
-        migrate: impl Fn(Former) -> T + Send + Sync + 'static,
-    ) -> &mut Self {
-        updates::add_migration(self.borrow_mut(), migrate);
-        self
-    }
-
-    /// Numbers this build among the game's releases. Raise the number with each release. The default is zero.
-    ///
-    /// A build never converts the values of a higher edition, so a friend who hasn't updated can't drop their new fields. Without
-    /// editions, a build can tell that it is outdated only if it has played the same world before the newer one.
-    fn set_edition(&mut self, edition: u32) -> &mut Self {
-        updates::set_edition(self.borrow_mut(), edition);
-        self
-    }
-}
-
-impl SyncAppExt for App {}
-
-/// Where syncing surrounds the game's systems. Order a rule in `PreUpdate` or `Last` between them.
+/// Systems in `Update` and `FixedUpdate` run between the two sets anyway. If one of your [rules](self) runs in
+/// `PreUpdate`, order it after `SyncSystems::Begin`. If it runs in `Last`, order it before `SyncSystems::End`.
 #[derive(SystemSet, Debug, Clone, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum SyncSystems {
-    /// In `PreUpdate`: takes back what the room hasn't accepted, and delivers messages.
+    /// Runs in `PreUpdate`. It undoes the frames that the room hasn't accepted, and delivers the players' messages to
+    /// the director.
     Begin,
-    /// In `Last`: commits the director's changes, takes back those of other apps, and sends messages.
+    /// Runs in `Last`. In the director, it commits the frame's changes. In other apps, it undoes the app's own changes
+    /// to synced values. In every app, it sends the player's messages.
     End,
 }
 

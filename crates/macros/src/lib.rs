@@ -7,14 +7,24 @@ use proc_macro::TokenStream;
 use quote::quote;
 use syn::{DeriveInput, Error, Ident, LitInt, LitStr, Path, Result, parse_macro_input, parse_quote};
 
-/// Implements `Portable`: gives a type the name under which peers and stores know it.
+/// Implements the trait `Portable`, which gives a type the name and the version by which other players' apps and stored
+/// worlds identify it. The type also has to implement `Serialize` and `Deserialize`.
 ///
-/// The name is the type's own in snake case. `#[portable(name = "…")]` sets another one. Do that before you rename a
-/// type, so that existing rooms still know it. `#[portable(version = 1, migrate = function)]` sets the version and the
-/// function that reads all earlier ones.
+/// By default, the name is the type's own name in snake case, so `DropCoin` is called `drop_coin`, and the version is
+/// 0. The documentation of the trait has examples for these attributes:
 ///
-/// The compiler warns about a field with an `Entity`, and about a field that one of `Decided` would hide in a handler:
-/// `index`, `author`, `serial`, `time` or `value`. `#[portable(hidden_fields)]` turns the second warning off.
+/// | attribute | effect |
+/// |---|---|
+/// | `#[portable(name = "coin")]` | Sets the name, which must have 1 to 32 bytes. When you rename a type, give it its old name, so that existing rooms still recognise it. |
+/// | `#[portable(version = 1)]` | Sets the version. Raise it when you change the type's fields. |
+/// | `#[portable(version = 1, migrate = function)]` | Also names a `fn(version: u16, bytes: &[u8]) -> Option<Self>` that decodes the values of all earlier versions. |
+/// | `#[portable(hidden_fields)]` | Turns off the warning about field names that is described below. |
+///
+/// The macro makes the compiler warn about two mistakes:
+///
+/// - A field contains an `Entity`, which differs between apps. Use a `SharedId` instead.
+/// - A field is called `index`, `author`, `serial`, `time` or `value`. `Decided` has fields with those names, so in a
+///   handler, `command.time` would be the field of `Decided`, and yours would be `command.value.time`.
 #[proc_macro_derive(Portable, attributes(portable))]
 pub fn derive_portable(input: TokenStream) -> TokenStream {
     let input = parse_macro_input!(input as DeriveInput);

@@ -12,15 +12,13 @@ use std::collections::BTreeSet;
 /// The name of [`Upgrade`](crate::replicate::Upgrade).
 pub(crate) const UPGRADE: &str = "room:upgrade";
 
-/// A member has connected to the room. Handle it like a command: every peer gets it at the same point in the log.
+/// A built-in command that says that a member has connected to the room. Register a handler for it with
+/// [`add_command`](crate::replicate::QuorumAppExt::add_command). Every app runs the handler at the same point in the
+/// log.
 ///
-/// The member that opens the room gets one too. So does a member that comes back after the others have noticed that it was
-/// gone. Members who may only watch don't count, and neither do witnesses.
-///
-/// Several plugins can each add a handler. These run in the order in which they were added, and one that returns an error
-/// undoes only its own changes. That doesn't keep a player out: see
-/// [`Room::max_players`](crate::replicate::Room::max_players). Observers of `On<Committed<Joined>>` run once, even without
-/// a handler, unless every handler has returned an error.
+/// There is also a `Joined` for the member who opens the room, and for a member who returns after the others have
+/// noticed the absence. There is none for viewers, who may only watch, or for
+/// witnesses, which don't play.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -42,13 +40,22 @@ pub(crate) const UPGRADE: &str = "room:upgrade";
 /// # use bevy_app::App;
 /// App::new().add_plugins(QuorumPlugins).replicate::<Player>().add_command(joined);
 /// ```
+///
+/// Several plugins can each add a handler for `Joined`. The handlers run in the order in which they were added. If one
+/// returns an error, only its own changes are undone, and the player still enters the room. To keep players out, use
+/// [`Room::max_players`](crate::replicate::Room::max_players).
+///
+/// In the app, observers of `On<Committed<Joined>>` run once for each `Joined`, even if the game has no handler for it.
+/// They don't run if every handler has returned an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Joined {
-    /// The member.
+    /// The id of the member who has joined.
     pub node: NodeId,
 }
 
-/// A member has left the room or lost its connection, or was removed. Handle it like [`Joined`].
+/// A built-in command that says that a member has left the room, has lost the connection, or was removed. Register a
+/// handler for it with [`add_command`](crate::replicate::QuorumAppExt::add_command). As for [`Joined`], several plugins
+/// can each add a handler.
 ///
 /// ```
 /// # use bevy_ecs::prelude::*;
@@ -64,23 +71,24 @@ pub struct Joined {
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Left {
-    /// The member.
+    /// The id of the member who has left.
     pub node: NodeId,
 }
 
-/// A fixed interval of log time has passed. See [`add_tick`](crate::replicate::QuorumAppExt::add_tick).
+/// A built-in command that says that a fixed interval of the [room's time](crate::replicate::Room::time) has passed.
+/// Register a handler for it, and choose the interval, with [`add_tick`](crate::replicate::QuorumAppExt::add_tick).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tick {
     /// The number of intervals since the room was opened.
     pub number: u64,
 }
 
-/// The commands since the last time are about to leave the log. Handle this like a command to keep them.
+/// A built-in command that hands your game a batch of old commands before the room drops them from its log. Register a
+/// handler for it if you want to keep the room's history, for a replay or to see who did what.
 ///
-/// This happens about every 4 MB, or every 16,000 commands. The room's state doesn't depend on old commands, so they are
-/// gone unless a shared entity refers to the blob. Together with the [`Archive`](crate::replicate::Archive) of the latest
-/// commands, which also reads these blobs, they are the whole history of the room: for a replay, or to see who did what.
-/// Only commands are missing that somebody's older version of the game couldn't archive.
+/// The room drops old commands about every 4 MB or every 16,000 commands, because its state doesn't depend on them.
+/// Each `Archived` has a blob with the commands since the previous `Archived`. The room keeps that blob only while a
+/// shared entity has it as a component:
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -98,9 +106,14 @@ pub struct Tick {
 /// # use bevy_app::App;
 /// App::new().add_plugins(QuorumPlugins).replicate::<Chapter>().replicate::<Blob>().add_command(keep);
 /// ```
+///
+/// [`Archive`](crate::replicate::Archive) reads these blobs, and also has the latest commands, which aren't in a blob
+/// yet. Together, they are the room's whole history. The history lacks only commands that a player's older version of
+/// the game couldn't archive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Archived {
-    /// The commands. Every peer has computed the same blob, so nobody has to download it except for newcomers.
+    /// The blob that contains the commands. Every app in the room has computed the same blob, so only players who join
+    /// later have to download it.
     pub commands: Blob,
 }
 

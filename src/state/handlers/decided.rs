@@ -13,20 +13,48 @@ use std::{
     },
 };
 
-/// A committed command, as its handler receives it. Every field is the same on every peer.
+/// The input of a handler: a command that the room has committed, together with its author and its time. Every field
+/// has the same value in every app.
 ///
-/// It dereferences to its value: `strike.damage` is `strike.value.damage`. The fields below hide those of the command
-/// that have the same name, and `.0` is the field of Bevy's `In`. Write `play.value.index` and `damage.value.0` for those.
+/// A handler's first parameter is `In<Decided<T>>`, where `T` is the type of the command.
+///
+/// ```
+/// use bevy::prelude::*;
+/// use bevy_quorum::game::*;
+/// use serde::{Deserialize, Serialize};
+///
+/// #[derive(Serialize, Deserialize, Portable)]
+/// struct PutUpSign { text: String }
+///
+/// #[derive(Component, Serialize, Deserialize, Portable)]
+/// struct Sign { text: String, writer: NodeId }
+///
+/// fn put_up_sign(command: In<Decided<PutUpSign>>, mut room: RoomCommands) -> Result<(), Reject> {
+///     // `text` is a field of the command, and `author` is a field of `Decided`.
+///     room.spawn(Sign { text: command.text.clone(), writer: command.author });
+///     Ok(())
+/// }
+///
+/// App::new().add_plugins(QuorumPlugins).replicate::<Sign>().add_command(put_up_sign);
+/// ```
+///
+/// `Decided<T>` dereferences to `T`, so `command.text` is short for `command.value.text`. You need the long form in two
+/// cases:
+///
+/// - The command's field has the same name as a field of `Decided`. Write `command.value.index`, for example.
+/// - The command is a tuple struct. Write `command.value.0`, because `command.0` is the field of Bevy's `In`.
 #[derive(Debug)]
 pub struct Decided<T> {
-    /// The command's index in the log.
+    /// The command's position in the room's log.
     pub index: LogIndex,
-    /// The node that proposed it.
+    /// The id of the member who proposed the command.
     pub author: NodeId,
-    /// The command's number among its author's commands. In a room that [goes on](crate::replicate::Room::go_on), it
-    /// starts at a random one after each start and move.
+    /// The command's number among its author's commands. In a room that [goes on without a
+    /// majority](crate::replicate::Room::go_on), the numbers continue from a random value each time the author's app
+    /// starts, or switches to another group's version of the room.
     pub serial: Serial,
-    /// The [room's time](crate::replicate::Room::time) at which the leader appended it.
+    /// The [room's time](crate::replicate::Room::time) at which the room's leader added the command to the log. Use
+    /// this in a handler instead of a clock.
     pub time: LogTime,
     /// The command itself.
     pub value: Arc<T>,
@@ -47,22 +75,20 @@ pub(in crate::state) struct Seed {
 }
 
 impl<T> Decided<T> {
-    /// Returns whether this happened in a group that [played apart](crate::replicate::Room::go_on), and is now added to
-    /// this world. That group has accepted it, so a handler may skip checks that only concern the moment, such as whose
-    /// turn it is.
+    /// Returns whether the command is being *carried*: it first ran in a group of players that was [separated from the
+    /// others](crate::replicate::Room::go_on), and now runs again to merge that group's work into this world.
     ///
-    /// It is also `true` for the ticks of that group's time, and for the `Joined` and `Left` of its absent players.
+    /// That group has already accepted the command. So a handler may skip checks that mattered only at that moment,
+    /// such as whose turn it was. See [Lasting worlds](crate::guide::lasting_worlds#when-friends-meet).
+    ///
+    /// This also returns `true` for the [ticks](crate::state::Tick) of the time that the merge adds, and for the
+    /// `Joined` and `Left` of that group's players who aren't in the room now.
     pub fn is_carried(&self) -> bool {
         self.is_carried
     }
 
-    /// Returns random numbers that are the same on every peer, but differ between commands, ticks and calls.
-    ///
-    /// They follow from the command's index, author, serial and time, so they are fair only among unchanged programs. A
-    /// changed one can estimate those values and wait for a good moment, and as the leader it can choose them. Where
-    /// players may cheat, use a [`JointRoll`](crate::state::JointRoll).
-    ///
-    /// In a room that carries work, they follow only from the author and the serial, so a command keeps them at a meeting.
+    /// Returns a generator of random numbers that are the same in every app. Each command, each tick and each call of
+    /// this method gets different numbers.
     ///
     /// ```
     /// # use bevy_quorum::prelude::*;
@@ -72,6 +98,14 @@ impl<T> Decided<T> {
     ///     [random.below(6) + 1, random.below(6) + 1]
     /// }
     /// ```
+    ///
+    /// The numbers are computed from the command's `index`, `author`, `serial` and `time`, so they are fair only if
+    /// nobody cheats. A modified program can estimate those values and wait for a good moment, and can even choose them
+    /// while it is the room's leader. If players may cheat, use a [`JointRoll`](crate::state::JointRoll).
+    ///
+    /// In a room that merges the work of separated groups, such as a [lasting](crate::replicate::Room::lasting) room,
+    /// the numbers depend only on `author` and `serial`. So a command gets the same numbers again when it is
+    /// [carried](Self::is_carried).
     pub fn random(&self) -> Random {
         let Self { author, randoms, .. } = self;
         let of_entry = Seed { index: self.index, serial: self.serial, time: self.time };

@@ -7,10 +7,11 @@ use crate::{
 use bevy_ecs::{prelude::*, system::SystemParam};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Finds shared entities by the value of a component, for the handlers of commands.
+/// Finds shared entities by the value of their component `K`, for example a player's entity by the player's id. Only
+/// the handlers of commands can use this system parameter.
 ///
-/// It is as fast in a large room as in a small one. The component must be immutable, so that its value changes only
-/// when it is inserted again.
+/// `Lookup` uses an index, so it stays fast in a room with many entities. `K` must have `#[component(immutable)]`, so
+/// that its value changes only when the component is inserted again.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -58,7 +59,7 @@ impl<K: Component + Ord> Lookup<'_, K> {
         by_age.into_iter().chain(by_id)
     }
 
-    /// Returns the number of different values.
+    /// Returns the number of different values that the component `K` has among the shared entities.
     pub fn len(&self) -> usize {
         self.index.0.len()
     }

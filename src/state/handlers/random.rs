@@ -1,6 +1,7 @@
 //! Random numbers for the handlers of commands.
 
-/// Random numbers that are the same on every peer. See [`Decided::random`](crate::state::Decided::random).
+/// A generator of random numbers that are the same in every app. A handler gets one from
+/// [`Decided::random`](crate::state::Decided::random).
 #[derive(Clone, Debug)]
 pub struct Random {
     seed: [u8; 32],
@@ -12,13 +13,13 @@ impl Random {
         Self { seed, numbers: blake3::Hasher::new_keyed(&seed).finalize_xof() }
     }
 
-    /// Returns a seed for a generator of your choice. Use one that gives the same numbers on every platform, such as
-    /// `ChaCha8Rng`, and no floating-point distributions.
+    /// Returns a seed for a random number generator of your choice. Choose a generator that gives the same numbers on
+    /// every platform, such as `ChaCha8Rng`, and don't use floating-point distributions.
     pub fn seed(&self) -> [u8; 32] {
         self.seed
     }
 
-    /// Returns the next number.
+    /// Returns the next random number, which can be any `u64`.
     pub fn next_u64(&mut self) -> u64 {
         let mut bytes = [0; 8];
         self.numbers.fill(&mut bytes);

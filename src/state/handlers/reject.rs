@@ -6,14 +6,18 @@ use std::{borrow::Cow, fmt};
 /// The maximum length of a [`Reject`]'s reason, in bytes.
 pub const REASON_BYTES_MAX: usize = 200;
 
-/// The error with which a handler rejects a command. Every peer must reject the same commands for the same reasons.
+/// The error with which a handler rejects a command. A rejected command changes nothing, and its author learns the
+/// outcome from the event [`Settled`](crate::replicate::Settled).
+///
+/// Create one with [`Reject::because`] or [`OrReject::or_reject`]. A handler must reject the same commands, with the
+/// same reasons, in every app.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String")]
 pub struct Reject(Cow<'static, str>);
 
 impl Reject {
-    /// Rejects a command with a reason. Snapshots contain the latest reasons, so everything after [`REASON_BYTES_MAX`]
-    /// bytes is cut off.
+    /// Creates a rejection with this reason. The room stores the latest reasons with its state, so a reason is cut off
+    /// after 200 bytes.
     ///
     /// ```
     /// # use bevy_quorum::prelude::*;
@@ -38,7 +42,7 @@ impl Reject {
     pub(crate) const UNPREDICTABLE: Self = Self(Cow::Borrowed("the handler uses random numbers"));
 }
 
-/// Turns a missing value or an error into a rejection.
+/// Adds `or_reject` to `Option` and `Result`, so that a handler can reject its command with `?` if a value is missing.
 ///
 /// ```
 /// # use bevy_quorum::prelude::*;
@@ -48,10 +52,10 @@ impl Reject {
 /// assert!(withdraw(3, 5).is_err());
 /// ```
 pub trait OrReject<T> {
-    /// Returns the value, or rejects the command for this reason.
+    /// Returns the value of a `Some` or an `Ok`.
     ///
     /// # Errors
-    /// Returns the rejection if there is no value.
+    /// Returns a [`Reject`] with this reason for a `None` or an `Err`.
     fn or_reject(self, reason: impl Into<Cow<'static, str>>) -> Result<T, Reject>;
 }
 

@@ -5,30 +5,31 @@ use crate::state::{Age, SharedId, Trigger, Value, types::registry::TypeUse};
 use bevy_ecs::{prelude::*, system::SystemParam};
 use std::any::{TypeId, type_name};
 
-/// Spawns and despawns shared entities, and adds and removes their components. Only the handlers of commands can use it.
+/// A handler's replacement for Bevy's `Commands`. It spawns and despawns shared entities, inserts and removes their
+/// components, and triggers events. Only the handlers of commands can use this system parameter.
 ///
-/// The changes are made after the handler, and only if it accepts the command. If an entity no longer exists by then,
-/// the command is rejected.
+/// The changes are applied after the handler has returned, and only if it returns `Ok`. If a change refers to an entity
+/// that no longer exists by then, the whole command is rejected.
 ///
 /// ```
-/// use bevy_ecs::prelude::*;
-/// use bevy_quorum::prelude::*;
-/// # use serde::{Deserialize, Serialize};
-/// # #[derive(Serialize, Deserialize)]
-/// # struct Drop;
-/// # impl Portable for Drop { const NAME: &'static str = "drop"; }
+/// use bevy::prelude::*;
+/// use bevy_quorum::game::*;
+/// use serde::{Deserialize, Serialize};
 ///
-/// #[derive(Component, Serialize, Deserialize)]
-/// struct Coin { value: u32 }
+/// #[derive(Serialize, Deserialize, Portable)]
+/// struct Smash { chest: SharedId }
 ///
-/// impl Portable for Coin {
-///     const NAME: &'static str = "coin";
-/// }
+/// #[derive(Component, Serialize, Deserialize, Portable)]
+/// struct Coin { worth: u32 }
 ///
-/// fn drop_coin(_: In<Decided<Drop>>, mut room: RoomCommands) -> Result<(), Reject> {
-///     room.spawn(Coin { value: 5 });
+/// fn smash(smash: In<Decided<Smash>>, mut room: RoomCommands) -> Result<(), Reject> {
+///     // If the chest is gone already, the command is rejected, and no coin appears.
+///     room.despawn(smash.chest);
+///     room.spawn(Coin { worth: 5 });
 ///     Ok(())
 /// }
+///
+/// App::new().add_plugins(QuorumPlugins).replicate::<Coin>().add_command(smash);
 /// ```
 #[derive(SystemParam)]
 pub struct RoomCommands<'w> {
@@ -36,7 +37,7 @@ pub struct RoomCommands<'w> {
 }
 
 impl RoomCommands<'_> {
-    /// Spawns an entity with these components and returns its id. Every component must be
+    /// Spawns a shared entity with these components, and returns its id. Every component must be
     /// [replicated](crate::replicate::QuorumAppExt::replicate).
     pub fn spawn(&mut self, bundle: impl Bundle) -> SharedId {
         let mut recording = self.recorder.lock();
@@ -77,7 +78,8 @@ impl RoomCommands<'_> {
         self.recorder.lock().is_carried
     }
 
-    /// Adds components to an entity, or replaces them.
+    /// Inserts components on a shared entity, replacing any of the same types. Every component must be
+    /// [replicated](crate::replicate::QuorumAppExt::replicate).
     pub fn insert<B: Bundle>(&mut self, id: SharedId, bundle: B) {
         let insert = move |world: &mut World, entity: Entity| {
             world.entity_mut(entity).insert(bundle);
@@ -86,21 +88,22 @@ impl RoomCommands<'_> {
         self.recorder.record(id, Operation::Insert(Box::new(insert), type_name::<B>()));
     }
 
-    /// Removes a component from an entity.
+    /// Removes a component from a shared entity.
     pub fn remove<T: Component>(&mut self, id: SharedId) {
         let component = TypeUse { type_id: TypeId::of::<T>(), type_name: type_name::<T>(), is_resource: false };
         self.recorder.record(id, Operation::Remove(component));
     }
 
-    /// Despawns an entity.
+    /// Despawns a shared entity, together with its [children](crate::state::SharedChildOf).
     pub fn despawn(&mut self, id: SharedId) {
         self.recorder.record(id, Operation::Despawn);
     }
 
-    /// Triggers an event in every app, once the app shows the command's changes. Use it for sounds and effects.
+    /// Triggers an event in every app, once that app shows the command's changes. Use it for sounds and effects.
     ///
-    /// The event is triggered once, and only if the command is accepted. An app that is catching up skips it, so keep
-    /// everything that matters in the shared state. A [carried](crate::state::Decided::is_carried) command triggers nothing.
+    /// The event is triggered once, and only if the command is accepted. An app that is catching up with the room skips
+    /// the event, so keep everything that matters in the shared state. The event isn't triggered when a command is
+    /// [carried](crate::state::Decided::is_carried), which means that it runs again to merge two worlds.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -122,8 +125,12 @@ impl RoomCommands<'_> {
         self.recorder.lock().triggers.push(Trigger { at: None, fire: Box::new(move |world| world.trigger(event)) });
     }
 
-    /// Like [`trigger`](Self::trigger), but waits until the app has shown this entity's [stream](crate::realtime) up to now, for
-    /// at most half a second. So a grenade explodes where it has landed. The same command may despawn the entity.
+    /// Triggers an event in every app, like [`trigger`](Self::trigger), but in step with the movement of the entity
+    /// `id`.
+    ///
+    /// Apps show a [streamed](crate::realtime) entity slightly in the past. So each app delays the event until it has
+    /// shown the entity's movement up to this command, for at most half a second. A grenade then explodes where the
+    /// player has seen it land. The same command may despawn the entity.
     pub fn trigger_at<E: for<'a> Event<Trigger<'a>: Default>>(&mut self, id: SharedId, event: E) {
         self.recorder.lock().triggers.push(Trigger { at: Some(id), fire: Box::new(move |world| world.trigger(event)) });
     }

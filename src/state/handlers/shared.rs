@@ -9,31 +9,48 @@ use bevy_ecs::{
 };
 use std::vec;
 
-/// A query for the shared entities of a room, for the handlers of commands.
+/// A handler's replacement for Bevy's [`Query`]. It reads and changes the components of shared entities. Only the
+/// handlers of commands can use this system parameter.
 ///
-/// It looks up entities by their ids, and iterates in the order in which they were spawned. `D` and `F` are the same as
-/// in a [`Query`], but may contain only [replicated](crate::replicate::QuorumAppExt::replicate) components.
+/// `D` and `F` are the data and the filter, as in a `Query`, but they may contain only
+/// [replicated](crate::replicate::QuorumAppExt::replicate) components. `Shared` finds entities by their [`SharedId`].
+/// It iterates in the order in which the entities were spawned, and yields each entity's id together with its
+/// components.
 ///
 /// ```
-/// use bevy_ecs::prelude::*;
-/// use bevy_quorum::prelude::*;
-/// # use serde::{Deserialize, Serialize};
-/// # #[derive(Serialize, Deserialize)]
-/// # struct Poison { target: SharedId }
-/// # impl Portable for Poison { const NAME: &'static str = "poison"; }
-/// # #[derive(Component, Serialize, Deserialize)]
-/// # struct Health(u32);
-/// # #[derive(Component, Serialize, Deserialize)]
-/// # struct Immune;
+/// use bevy::prelude::*;
+/// use bevy_quorum::game::*;
+/// use serde::{Deserialize, Serialize};
 ///
-/// fn poison(
-///     poison: In<Decided<Poison>>,
-///     mut healths: Shared<&mut Health, Without<Immune>>,
-/// ) -> Result<(), Reject> {
-///     let mut health = healths.get_mut(poison.target).or_reject("it can't be poisoned")?;
+/// #[derive(Component, Serialize, Deserialize, Portable)]
+/// struct Health(u32);
+/// #[derive(Component, Serialize, Deserialize, Portable)]
+/// struct Immune;
+///
+/// #[derive(Serialize, Deserialize, Portable)]
+/// struct Poison { target: SharedId }
+/// #[derive(Serialize, Deserialize, Portable)]
+/// struct HealAll;
+///
+/// fn poison(poison: In<Decided<Poison>>, mut healths: Shared<&mut Health, Without<Immune>>) -> Result<(), Reject> {
+///     let mut health = healths.get_mut(poison.target).or_reject("the target can't be poisoned")?;
 ///     health.0 = health.0.saturating_sub(10);
 ///     Ok(())
 /// }
+///
+/// fn heal_all(_: In<Decided<HealAll>>, mut healths: Shared<&mut Health>) -> Result<(), Reject> {
+///     for (_id, mut health) in &mut healths {
+///         health.0 = 100;
+///     }
+///     Ok(())
+/// }
+///
+/// App::new()
+///     .add_plugins(QuorumPlugins)
+///     .replicate::<Health>()
+///     .replicate::<Immune>()
+///     .add_command(poison)
+///     .add_command(heal_all);
 /// ```
 #[derive(SystemParam)]
 pub struct Shared<'w, 's, D: SharedData + 'static, F: SharedFilter + 'static = ()> {
@@ -43,7 +60,8 @@ pub struct Shared<'w, 's, D: SharedData + 'static, F: SharedFilter + 'static = (
     lending: Deferred<'s, Lending>,
 }
 
-/// There is no shared entity with this id, or it lacks the queried components.
+/// The error of [`Shared::get`] and [`Shared::get_mut`]: no shared entity has this id, or the entity doesn't match the
+/// query. In a handler, `?` turns this error into a [`Reject`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the entity {0} no longer exists, or lacks these components")]
 pub struct NotShared(pub SharedId);
@@ -55,7 +73,8 @@ impl From<NotShared> for Reject {
     }
 }
 
-/// A query for a single entity matches none, or several.
+/// The error of [`Shared::single`] and [`Shared::single_mut`]: no entity matches the query, or several do. In a
+/// handler, `?` turns this error into a [`Reject`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{count} entities match, but the handler needs exactly one")]
 #[non_exhaustive]
@@ -80,7 +99,7 @@ impl<'w, 's, D: SharedData + 'static, F: SharedFilter + 'static> Shared<'w, 's, 
         self.query.get(*entity).map(|(_, _, item)| item).map_err(|_| NotShared(id))
     }
 
-    /// Returns an entity's components for changing them.
+    /// Returns mutable access to an entity's components.
     ///
     /// # Errors
     /// Returns an error if the entity doesn't exist or doesn't match the query.
@@ -100,34 +119,36 @@ impl<'w, 's, D: SharedData + 'static, F: SharedFilter + 'static> Shared<'w, 's, 
         self.query.is_empty()
     }
 
-    /// Returns the only matching entity.
+    /// Returns the id and the components of the only entity that matches the query.
     ///
     /// # Errors
-    /// Returns an error if there is none, or more than one.
+    /// Returns an error if no entity matches, or if more than one does.
     pub fn single(&self) -> Result<(SharedId, ROQueryItem<'_, 's, D>), NotSingle> {
         only(self.iter())
     }
 
-    /// Returns the only matching entity for changing it.
+    /// Returns the id of the only entity that matches the query, with mutable access to its components.
     ///
     /// # Errors
-    /// Returns an error if there is none, or more than one.
+    /// Returns an error if no entity matches, or if more than one does.
     pub fn single_mut(&mut self) -> Result<(SharedId, QueryItem<'_, 's, D>), NotSingle> {
         only(self.iter_mut())
     }
 
-    /// Returns all matching entities, in the order in which they were spawned. So does `for … in &query`.
+    /// Iterates over the ids and the components of all matching entities, in the order in which they were spawned. You
+    /// can also write `for (id, item) in &query`.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (SharedId, ROQueryItem<'_, 's, D>)> {
         self.into_iter()
     }
 
-    /// Returns all matching entities for changing them, in the order in which they were spawned. So does
-    /// `for … in &mut query`.
+    /// Iterates over the ids of all matching entities, with mutable access to their components, in the order in which
+    /// they were spawned. You can also write `for (id, item) in &mut query`.
     pub fn iter_mut(&mut self) -> impl ExactSizeIterator<Item = (SharedId, QueryItem<'_, 's, D>)> {
         self.into_iter()
     }
 
-    /// Returns every pair of matching entities once, for changing both.
+    /// Visits every pair of matching entities once, with mutable access to both. Call `fetch_next` on the result until
+    /// it returns `None`. In each pair, the entity that was spawned earlier comes first.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;

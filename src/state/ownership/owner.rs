@@ -9,9 +9,11 @@ use bevy_ecs::prelude::*;
 use serde::{Deserialize, Serialize};
 use std::{any::TypeId, collections::BTreeMap};
 
-/// The member whose app writes an entity's [streamed](crate::realtime::Stream) components. A shared component.
+/// A shared component that names the member whose app writes the entity's [streamed](crate::realtime::Stream)
+/// components. In that member's app, the entity has the marker [`Mine`].
 ///
-/// A handler hands an entity over by inserting another `Owner`, so who may take what is an ordinary rule of the game.
+/// To hand an entity to another player, insert a new `Owner` in a handler. So your handlers decide who may take what.
+/// [`Ownership`](crate::realtime::Ownership) lets players take entities without a handler of yours.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -46,14 +48,18 @@ impl Portable for Owner {
     const NAME: &'static str = "room:owner";
 }
 
-/// Marks the copies whose streamed components this app writes. It appears once the app has
-/// [caught up](crate::replicate::CaughtUp), and never for a viewer.
+/// Marks the shared entities whose [`Owner`] is this app's player. This app writes their
+/// [streamed](crate::realtime::Stream) components, so query `With<Mine>` in the systems that steer them.
+///
+/// The marker appears once the app has [caught up](crate::replicate::CaughtUp) with the room. It never appears in the
+/// app of a viewer, who may only watch.
 #[derive(Component, Clone, Copy, Debug, Default)]
 #[component(clone_behavior = Ignore)]
 pub struct Mine;
 
 impl Owner {
-    /// The entity stays where it is while this member is silent. This suits a player's own character.
+    /// Makes the member `node` the owner, and keeps it the owner even while that member is absent or
+    /// [silent](crate::realtime::Stale). The entity then stays where it is. This suits a player's own character.
     pub fn fixed(node: NodeId) -> Self {
         Self {
             node,
@@ -65,25 +71,28 @@ impl Owner {
         }
     }
 
-    /// Another member takes the entity over once this one is [silent](crate::realtime::Stale). This suits balls and
-    /// monsters.
+    /// Makes the member `node` the owner, until that member leaves or goes [silent](crate::realtime::Stale). Another
+    /// member then *adopts* the entity, and becomes its owner. This suits balls and monsters.
     pub fn adoptable(node: NodeId) -> Self {
         Self { is_adoptable: true, ..Self::fixed(node) }
     }
 
-    /// Returns the member.
+    /// Returns the id of the member who owns the entity.
     pub fn node(&self) -> NodeId {
         self.node
     }
 
-    /// Returns whether others take the entity over once its owner is silent.
+    /// Returns whether another member becomes the owner when this owner leaves or goes
+    /// [silent](crate::realtime::Stale).
     pub fn is_adoptable(&self) -> bool {
         self.is_adoptable
     }
 
-    /// Returns the last entry that has set the owner, or in which a handler has written a streamed component.
+    /// Returns the position in the log at which the owner was last set, or at which a handler last wrote one of the
+    /// entity's streamed components, whichever is later.
     ///
-    /// Put it into a command to notice that the entity has changed hands or was moved in the meantime.
+    /// Put this value into a command, and compare it with the current value in the handler. If they differ, the entity
+    /// has changed hands or a handler has moved it since the command was proposed.
     pub fn since(&self) -> LogIndex {
         self.overruled.values().copied().fold(self.taken, LogIndex::max)
     }
@@ -121,8 +130,8 @@ impl Owner {
     }
 }
 
-/// Marks an entity that its owner [holds](crate::realtime::Ownership::hold), so that nobody can take it. A shared component.
-/// It is removed when the entity gets another owner.
+/// A shared component that marks an entity that its owner [holds](crate::realtime::Ownership::hold), so that no other
+/// player can take it. The marker is removed when the entity is released or gets another owner.
 #[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[component(clone_behavior = Ignore)]
 pub struct Held;

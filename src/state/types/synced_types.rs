@@ -7,9 +7,11 @@ use std::sync::Arc;
 /// The versions from here on are hashes of the fields of [opaque](ValueType::is_opaque) types.
 pub(crate) const HASHED_VERSIONS: u16 = 0x8000;
 
-/// Marks an entity whose [synced](crate::sync) components the director's systems write. A shared component.
+/// Marks an entity that the [director](crate::sync) shares with the other apps.
 ///
-/// When the director spawns or despawns such an entity, that happens for everybody. A child needs its own marker.
+/// When the director spawns or despawns an entity with this marker, every app does. Only the components that you have
+/// registered with [`sync`](crate::sync::SyncAppExt::sync), or that have a [stream](crate::realtime::Stream), are
+/// shared, together with the marker itself. A child entity needs its own marker.
 #[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Synced;
 

@@ -21,8 +21,8 @@ use std::{
     sync::Arc,
 };
 
-/// A component or a resource that can be part of a room's shared state. Implemented for every type that serde can
-/// serialize and deserialize.
+/// A component or a resource that can be part of a room's shared state. Every type that implements serde's `Serialize`
+/// and `Deserialize`, and owns its data, implements this trait automatically.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` can't be part of a room's shared state",
     note = "derive `Serialize` and `Deserialize` for it, and register it with `replicate` or `replicate_resource`"

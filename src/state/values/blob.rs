@@ -12,11 +12,12 @@ use std::fmt;
 /// The maximum length of a blob's kind, in bytes.
 const KIND_BYTES_MAX: usize = 16;
 
-/// Refers to a blob: an image, a level, or other large data. Commands and components contain this instead of the bytes.
+/// A small reference to a *blob*, which is an image, a level, or other large data. Commands and components contain this
+/// reference instead of the bytes.
 ///
-/// [`Room::add_blob`](crate::replicate::Room::add_blob) returns one. It is also a component: while a shared entity has
-/// it, every member keeps the bytes, so that they are there even if their author leaves. Register it like any other
-/// component.
+/// [`Room::add_blob`](crate::replicate::Room::add_blob) takes the bytes and returns a `Blob`. `Blob` is also a
+/// component, which you register with `replicate::<Blob>()`. While a shared entity has that component, every member
+/// keeps the bytes, so they stay available after the player who added them has left.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -49,8 +50,11 @@ impl Portable for Blob {
 }
 
 impl Blob {
-    /// Refers to these bytes without sharing them, for example to test a handler. Returns `None` if there are too many,
-    /// or if the kind isn't a file extension. A game uses [`Room::add_blob`](crate::replicate::Room::add_blob).
+    /// Creates a reference to these bytes without sharing them, for example to test a handler. To share the bytes, call
+    /// [`Room::add_blob`](crate::replicate::Room::add_blob) instead.
+    ///
+    /// Returns `None` if the bytes exceed the [size limit](crate::guide::limits#blobs) of a blob, or if `kind` isn't a
+    /// short file extension of lower-case letters and digits.
     ///
     /// ```
     /// # use bevy_quorum::prelude::*;

@@ -4,11 +4,11 @@ use crate::state::{Portable, SharedId};
 use bevy_ecs::prelude::*;
 use serde::{Deserialize, Serialize};
 
-/// The parent of a shared entity, like Bevy's [`ChildOf`].
+/// A component that names the parent of a shared entity. Handlers use it in place of Bevy's [`ChildOf`].
 ///
-/// Register it like any other component. The app's copies of parent and child are then connected through [`ChildOf`],
-/// so that the child moves with its parent. When a command despawns the parent, its children are despawned, too. To
-/// list the children of an entity, use [`Lookup::all`](crate::state::Lookup::all).
+/// Register it with `replicate::<SharedChildOf>()`. In each app, the child then gets a `ChildOf` that points to the
+/// parent, so the child moves with its parent. When a command despawns the parent, the children are despawned too. To
+/// list an entity's children in a handler, use [`Lookup::all`](crate::state::Lookup::all).
 ///
 /// ```
 /// # #[cfg(feature = "playtest")] {

@@ -13,15 +13,14 @@ const BLOCK_BYTES: usize = 32;
 /// Separates a value from the zeros after it.
 const END: u8 = 0x80;
 
-/// A value that its author has committed to, but that nobody else can read yet: a sealed bid, or a private hand.
+/// A value that its author can no longer change, but that nobody else can read yet, such as a sealed bid or a private
+/// hand of cards.
 ///
-/// [`Room::hide`](crate::replicate::Room::hide) creates one for commands and shared components. It contains a salted hash
-/// of the value, so the author can't change its mind. It also contains the encrypted value, so the author needn't
-/// remember anything, even across a restart with a store. Later, the author sends the
-/// [key](crate::replicate::Room::key_of) in another command, whose handler [opens](Self::open) the value.
-///
-/// Others see the value's size in steps of 32 bytes. Nothing forces an author to send its key, so give players a deadline.
-/// Store the author with the value, because a player who restores a backup may reveal it under a new id.
+/// 1. The author calls [`Room::hide`](crate::replicate::Room::hide), and sends the `Hidden` in a command. The handler
+///    stores it in a shared component.
+/// 2. To reveal the value, the author gets its key from [`Room::key_of`](crate::replicate::Room::key_of), and sends the
+///    key in another command.
+/// 3. That command's handler calls [`open`](Self::open), which checks the key and returns the value.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -40,6 +39,15 @@ const END: u8 = 0x80;
 ///     Ok(())
 /// }
 /// ```
+///
+/// A `Hidden` contains a salted hash of the value, so the author can't reveal a different value. It also contains the
+/// encrypted value, so the author's app doesn't have to remember anything, even across a restart, provided that the
+/// room is stored on disk.
+///
+/// - Other players can see the value's size, in steps of 32 bytes.
+/// - Nothing forces an author to send the key, so give players a deadline.
+/// - Store the author's id together with the value, as the example does. A player who has restored a backup may send
+///   the key under a new id.
 #[derive(Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Hidden<T> {
@@ -50,13 +58,16 @@ pub struct Hidden<T> {
     value: PhantomData<fn() -> T>,
 }
 
-/// Opens one [`Hidden`] value, and tells nothing about its author's other ones. It is also the salt of the hash.
+/// The key that opens one [`Hidden`] value. The value's author gets it from
+/// [`Room::key_of`](crate::replicate::Room::key_of).
+///
+/// A key reveals nothing about the author's other hidden values. It is also the salt of the value's hash.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HiddenKey(Secret);
 
 impl<T: Serialize + DeserializeOwned> Hidden<T> {
-    /// Hides a value with a random key, for example to test a handler. A game uses
-    /// [`Room::hide`](crate::replicate::Room::hide).
+    /// Hides a value with a random key, and returns the hidden value and the key. This is meant for tests of handlers.
+    /// In a game, call [`Room::hide`](crate::replicate::Room::hide) instead.
     ///
     /// ```
     /// # use bevy_quorum::{prelude::*, state::Hidden};
@@ -87,11 +98,13 @@ impl<T: Serialize + DeserializeOwned> Hidden<T> {
         HiddenKey::derived(secret, &self.nonce)
     }
 
-    /// Checks a key and returns the value. `author` is the member that has hidden it, so that nobody can copy another
-    /// player's bid and reveal it as their own.
+    /// Checks the key and returns the hidden value.
+    ///
+    /// `author` is the member who hid the value. It is checked too, so that nobody can copy another player's bid and
+    /// reveal it as their own.
     ///
     /// # Errors
-    /// Returns an error if the key or the author is wrong, or if the author didn't hide a `T`.
+    /// Returns an error if the key or the author is wrong, or if the hidden value isn't a `T`.
     pub fn open(&self, author: NodeId, key: &HiddenKey) -> Result<T, Reject> {
         let bytes = key.cipher(self.encrypted.clone());
         if key.hash(author, &bytes) != self.hash {

@@ -10,16 +10,45 @@ use std::{collections::BTreeMap, time::Duration};
 /// One player's part of the result.
 pub(crate) type Share = [u8; 16];
 
-/// A roll of dice that no player can choose or foresee, as long as one other player is honest.
+/// A roll of dice that no player can choose or predict, as long as one other player is honest. If you trust all
+/// players, [`Decided::random`] is simpler.
 ///
-/// Every player seals a number. Once all have, they reveal their numbers, and the result is the hash of them all. Keep
-/// the roll in a shared component or resource, and give the game a command that carries a [`RollStep`]. A
-/// [`Roller`](crate::replicate::Roller) makes this player's steps. `examples/cards.rs` shows all three.
+/// Every player first seals a secret number. Once all have done so, they reveal their numbers, and the result is a hash
+/// of all the numbers. A game needs three parts for that:
 ///
-/// The last player to reveal knows the result first, and can withhold its number. The roll then has no result, and names
-/// that player. **Make this cost at least as much as the worst result.** Otherwise, a cheater gets a second try.
+/// 1. A handler begins the roll with [`among`](Self::among), and stores it in a shared component or resource.
+/// 2. In every app, a system asks a [`Roller`](crate::replicate::Roller) for this player's next [`RollStep`], and
+///    proposes the step in one of your commands.
+/// 3. That command's handler passes the step to [`take`](Self::take), which returns the outcome after the last step.
 ///
-/// Commands aren't signed, so a changed program that leads the room can forge or delay another player's steps.
+/// ```
+/// use bevy::prelude::*;
+/// use bevy_quorum::{game::*, state::{JointRoll, RollStep, Rolled}};
+/// use serde::{Deserialize, Serialize};
+///
+/// #[derive(Component, Serialize, Deserialize, Portable)]
+/// struct Dice { roll: JointRoll, pips: Option<u64> }
+///
+/// #[derive(Serialize, Deserialize, Portable)]
+/// struct Shake { step: RollStep }
+///
+/// fn shake(shake: In<Decided<Shake>>, mut all_dice: Shared<&mut Dice>) -> Result<(), Reject> {
+///     for (_, mut dice) in &mut all_dice {
+///         match dice.roll.take(&shake.0, &shake.step) {
+///             Some(Rolled::Fair(mut random)) => dice.pips = Some(random.below(6) + 1),
+///             Some(Rolled::Withheld(_late_players)) => { /* Let those players lose. */ }
+///             None => {}
+///         }
+///     }
+///     Ok(())
+/// }
+/// ```
+///
+/// The last player to reveal knows the result first, and can refuse to reveal. The roll then ends as
+/// [`Rolled::Withheld`], which names that player. **Make a refusal cost at least as much as the worst result.**
+/// Otherwise, a cheater gets a second try.
+///
+/// Commands aren't signed, so a modified program that is the room's leader can forge or delay another player's steps.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JointRoll {
     /// Keeps a late step from counting for the next roll.
@@ -38,7 +67,8 @@ pub(crate) enum Part {
     Revealed(Share),
 }
 
-/// A player's next step in a [`JointRoll`], for a command to carry.
+/// One player's next step in a [`JointRoll`]. Get it from a [`Roller`](crate::replicate::Roller), send it in a command,
+/// and pass it to [`JointRoll::take`] in that command's handler.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RollStep(pub(crate) u64, pub(crate) Step);
 
@@ -53,17 +83,19 @@ pub(crate) enum Step {
 #[derive(Clone, Debug)]
 #[allow(clippy::large_enum_variant, reason = "handlers match it at once")]
 pub enum Rolled {
-    /// Every player has contributed to these numbers.
+    /// Every player has revealed their number. Draw the result from this generator.
     Fair(Random),
-    /// These players have missed the deadline.
+    /// The roll has no result, because these players didn't seal or reveal their numbers before the deadline.
     Withheld(Vec<NodeId>),
 }
 
 impl JointRoll {
-    /// Begins a roll in the handler of `cause`. The players have `patience` to seal, and the same again to reveal.
+    /// Begins a roll among these players. Call it in a handler, and pass the handler's command as `cause`.
+    ///
+    /// The players have the time `patience` to seal their numbers, and then the same time again to reveal them.
     ///
     /// # Errors
-    /// Returns an error if there are no players.
+    /// Returns an error if `players` is empty.
     pub fn among<T>(
         players: impl IntoIterator<Item = NodeId>,
         cause: &Decided<T>,
@@ -76,9 +108,11 @@ impl JointRoll {
         Ok(Self { id: cause.random().next_u64(), players, patience_ms, deadline, is_over: false })
     }
 
-    /// Takes the step that `command` carries. Returns the outcome exactly once, with the step that ends the roll.
+    /// Applies a player's step to the roll. Call it in the handler of the command that contains the step, and pass that
+    /// command as `command`.
     ///
-    /// Ignores a step that is repeated, invalid, or for another roll. So a handler can pass each step to all rolls.
+    /// Returns the outcome exactly once, for the step that ends the roll, and `None` for all other steps. A step that
+    /// is repeated, invalid, or meant for another roll is ignored. So a handler can pass each step to all rolls.
     pub fn take<T>(&mut self, command: &Decided<T>, RollStep(id, step): &RollStep) -> Option<Rolled> {
         if self.is_over || *id != self.id {
             return None;
@@ -109,14 +143,15 @@ impl JointRoll {
         Some(Rolled::Fair(Random::new(*hasher.finalize().as_bytes())))
     }
 
-    /// Returns the players whose steps are due. There are none once the roll is over.
+    /// Returns the players whose next step the roll is waiting for. There are none once the roll is over.
     pub fn awaited(&self) -> impl Iterator<Item = NodeId> {
         let is_sealing = self.is_sealing();
         let is_due = move |part: &Part| matches!((part, is_sealing), (Part::Missing, _) | (Part::Sealed(_), false));
         self.players.iter().filter(move |(_, part)| !self.is_over && is_due(part)).map(|(player, _)| *player)
     }
 
-    /// Returns the [log time](crate::replicate::Room::time) from which those players can be reported as late.
+    /// Returns the [room's time](crate::replicate::Room::time) from which the roll can end as [`Rolled::Withheld`], if
+    /// it is still [waiting](Self::awaited) for some players.
     pub fn deadline(&self) -> LogTime {
         self.deadline
     }

@@ -4,7 +4,8 @@ use crate::{raft::NodeId, state::Portable};
 use bevy_ecs::prelude::*;
 use serde::{Deserialize, Serialize};
 
-/// Whether the game is [paused for everybody](crate::replicate::Room::set_paused). A shared resource.
+/// A resource that says whether the game is [paused for everybody](crate::replicate::Room::set_paused). The room shares
+/// it after [`share_pause`](crate::replicate::QuorumAppExt::share_pause).
 #[derive(Resource, Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SharedPause(pub(crate) Option<NodeId>);
 
@@ -18,7 +19,7 @@ impl SharedPause {
         self.0.is_some()
     }
 
-    /// Returns the member that has paused it.
+    /// Returns the member who paused the game, or `None` if the game isn't paused.
     pub fn by(&self) -> Option<NodeId> {
         self.0
     }

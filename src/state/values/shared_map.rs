@@ -4,10 +4,11 @@ use crate::state::SharedId;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 use std::{mem, ops::Deref, slice, vec};
 
-/// Values for many shared entities, for commands that concern all of them. It is ordered by id.
+/// A compact map from [`SharedId`]s to values, for a command that changes many shared entities at once. It is ordered
+/// by id.
 ///
-/// An id usually takes one byte, because only its distance from the one before is encoded. In a list of pairs, it takes
-/// three or more.
+/// An id usually takes one byte in this map, because only its difference from the previous id is encoded. In a `Vec` of
+/// pairs, each id would take three bytes or more.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;

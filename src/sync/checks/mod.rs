@@ -23,10 +23,12 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The most mistakes that are reported. A guest learns some names from its director.
 const MISTAKES_MAX: usize = 256;
 
-/// The mistakes that this app has found in a game that [syncs](super), and how many bytes each type takes.
+/// A resource that lists what a game has probably forgotten to [sync](super), and how many bytes each synced type
+/// takes.
 ///
-/// The log has a warning for each mistake too. [`keep_local`](super::SyncAppExt::keep_local) says that a type is local on purpose.
-/// A build without debug assertions reports only the few that it can't help noticing.
+/// The app also logs a warning for each mistake. If a type is local on purpose, call
+/// [`keep_local`](super::SyncAppExt::keep_local) to silence the warning. Most checks run only in builds with debug
+/// assertions, so a release build reports very few mistakes.
 #[derive(Resource, Default)]
 pub struct SyncReport {
     mistakes: Vec<Mistake>,
@@ -35,11 +37,12 @@ pub struct SyncReport {
     local: BTreeSet<&'static str>,
 }
 
-/// Something that a game has probably forgotten. It displays as a sentence with the line that helps.
+/// Something that a game has probably forgotten, as listed by [`SyncReport`]. Its `Display` text describes the mistake
+/// and says how to fix it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Mistake {
-    /// The full name of the type or the system that it concerns.
+    /// The full name of the type or the system that the mistake concerns.
     pub subject: String,
     text: String,
 }
@@ -56,8 +59,9 @@ impl SyncReport {
         &self.mistakes
     }
 
-    /// Returns the name of each synced type, with the bytes of its values in the director's frames since the app has started.
-    /// That doesn't include the samples of streams.
+    /// Returns the name of each synced type, with the total number of bytes that its values have taken in the
+    /// director's frames since this app started. Values that are sent through [streams](crate::realtime::Stream) aren't
+    /// counted.
     pub fn bytes_per_type(&self) -> impl Iterator<Item = (&'static str, u64)> {
         self.bytes.iter().map(|(name, bytes)| (*name, *bytes))
     }

@@ -15,11 +15,12 @@ use bevy_reflect::Reflect;
 /// The others may still show a stream's movement for this many seconds after it has ended.
 const AFTERMATH: f64 = 0.3;
 
-/// Marks a [`Synced`](crate::sync::Synced) entity whose components the director never streams, although their types have a
-/// [stream](crate::realtime::Stream). A shared component.
+/// Stops the director from streaming the components of one [`Synced`](crate::sync::Synced) entity, even though their
+/// types have a [stream](crate::realtime::Stream). The marker itself is shared with all apps.
 ///
-/// Their changes are then exact, and are committed with the rest of their frame, as in a game without streams. That suits the
-/// pieces of a board. It has no effect on an entity with an [`Owner`](crate::realtime::Owner).
+/// The entity's values are then sent exactly, and are committed together with the other changes of their frame, as in a
+/// game without streams. That suits the pieces of a board game. The marker has no effect on an entity with an
+/// [`Owner`](crate::realtime::Owner).
 #[derive(Component, Reflect, Clone, Copy, Debug, Default)]
 pub struct Unstreamed;
 

@@ -10,11 +10,14 @@ use bevy_app::App;
 use bevy_ecs::{bundle::BundleScratch, prelude::*, world::DeferredWorld};
 use bevy_reflect::Reflect;
 
-/// Marks a sound or an effect that the rules spawn. Every other app spawns an entity with the same
-/// [synced](SyncAppExt::sync) components and the same parent, in its place among that frame's events.
+/// Marks a sound or a visual effect that the [director](crate::sync) spawns, and that every app then plays by itself.
 ///
-/// After that, each app's entity is its own, and its own systems play and despawn it. A player who joins later doesn't get it.
-/// Spawn it with all of its components at once.
+/// When the director spawns an entity with this marker, every other app spawns an entity with the same
+/// [synced](SyncAppExt::sync) components and the same parent. The spawn keeps its order among the synced events of that
+/// frame. Spawn the entity with all of its components at once.
+///
+/// Later changes aren't shared, so each app's own systems have to animate and despawn the entity. A player who joins
+/// later doesn't get the entity.
 ///
 /// ```
 /// # use bevy::prelude::*;

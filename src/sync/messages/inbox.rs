@@ -25,16 +25,20 @@ use std::{
 };
 
 /// A player's [message](crate::sync::SyncAppExt::add_player_message) or
-/// [event](crate::sync::SyncAppExt::add_player_event), as the director gets it. Read it with a `MessageReader`, or observe it. It
-/// dereferences to its value.
+/// [event](crate::sync::SyncAppExt::add_player_event), as the director receives it, together with its sender.
+///
+/// Read a message with `MessageReader<FromPlayer<T>>`, and observe an event with `On<FromPlayer<T>>`. `FromPlayer<T>`
+/// dereferences to `T`.
 #[derive(Message, Event, Clone, Debug)]
 #[non_exhaustive]
 pub struct FromPlayer<T: SyncedValue> {
-    /// The member whose app has sent it.
+    /// The id of the member whose app sent the message or the event.
     pub sender: NodeId,
-    /// That member's [entity](crate::realtime::RealtimeAppExt::spawn_players), or `Entity::PLACEHOLDER` if it has none.
+    /// The sender's [hero](crate::sync::SyncAppExt::sync_hero), or the entity that
+    /// [`spawn_players`](crate::realtime::RealtimeAppExt::spawn_players) gave the sender. It is `Entity::PLACEHOLDER`
+    /// if the sender has no such entity, for example because the hero is dead.
     pub player: Entity,
-    /// What the player has sent.
+    /// The message or the event itself.
     pub value: T,
 }
 
