@@ -1,8 +1,9 @@
-//! Records what an app sees of its room into one file, and plays that back with pause and seek.
+//! Records what an app sees of its room into a file, and plays the file back with pausing and seeking.
 //!
-//! [`Room::record`](crate::replicate::Room::record) writes a recording. [`Room::replay`](crate::replicate::Room::replay)
-//! shows it in the same game, in place of a room. The companion crate `bevy_quorum_devtools` does both for any game, with
-//! the variables `QUORUM_RECORD` and `QUORUM_REPLAY`.
+//! [`Room::record`](crate::replicate::Room::record) writes a recording.
+//! [`Room::replay`](crate::replicate::Room::replay) shows a recording in the same game, in place of a live room. The
+//! companion crate `bevy_quorum_devtools` does both for any game, with the environment variables `QUORUM_RECORD` and
+//! `QUORUM_REPLAY`. A recording ends when it reaches 256 MiB, or four million commands and packets.
 //!
 //! A game that keeps its [archives](crate::state::Archived) needs no recording to look back: a [`Rerun`] computes any
 //! earlier state while the room goes on.
@@ -23,10 +24,12 @@
 //! }
 //! ```
 
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use crate::replicate::recording::{RECORDING_BYTES_MAX, RECORDING_EVENTS_MAX};
 pub use crate::{
     replicate::{
         persistence::rerun::{Bookmark, Rerun},
-        recording::{Playback, RECORDING_BYTES_MAX, RECORDING_EVENTS_MAX, Recording},
+        recording::{Playback, Recording},
     },
     room::ReplayError,
 };

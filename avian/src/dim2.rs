@@ -1,4 +1,4 @@
-//! The plugin for avian2d.
+//! The plugin for avian2d. Needs the feature `2d`.
 
 #[path = "physics/mod.rs"]
 mod physics;

@@ -1,4 +1,4 @@
-//! The plugin for avian3d.
+//! The plugin for avian3d. Needs the feature `3d`.
 
 #[path = "physics/mod.rs"]
 mod physics;

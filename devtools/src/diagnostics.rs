@@ -6,7 +6,7 @@ use bevy::{
     prelude::*,
 };
 
-/// Adds the figures of the app's first room to Bevy's diagnostics, four times a second.
+/// Adds measurements of the app's first room to Bevy's diagnostics, four times a second.
 ///
 /// ```
 /// use bevy::{diagnostic::{DiagnosticsPlugin, LogDiagnosticsPlugin}, prelude::*};
@@ -17,13 +17,13 @@ use bevy::{
 pub struct QuorumDiagnosticsPlugin;
 
 impl QuorumDiagnosticsPlugin {
-    /// The current term. It grows with each election, and starts over on another branch.
+    /// The room's current term. It grows with each election, and starts again when a group goes on without a majority.
     pub const TERM: DiagnosticPath = DiagnosticPath::const_new("quorum/term");
-    /// 1 while this app leads, and 0 otherwise.
+    /// The value is 1 while this app is the room's leader, and 0 otherwise.
     pub const LEADS: DiagnosticPath = DiagnosticPath::const_new("quorum/leads");
-    /// The last index that is known to be committed.
+    /// The index of the last log entry that this app knows to be committed.
     pub const COMMIT: DiagnosticPath = DiagnosticPath::const_new("quorum/commit");
-    /// The last index that the app shows.
+    /// The index of the last log entry that this app has applied.
     pub const APPLIED: DiagnosticPath = DiagnosticPath::const_new("quorum/applied");
     /// The number of this app's unsettled commands.
     pub const PENDING: DiagnosticPath = DiagnosticPath::const_new("quorum/pending");
@@ -31,11 +31,12 @@ impl QuorumDiagnosticsPlugin {
     pub const REJECTED: DiagnosticPath = DiagnosticPath::const_new("quorum/rejected");
     /// The number of entities that this app owns.
     pub const OWNED: DiagnosticPath = DiagnosticPath::const_new("quorum/owned");
-    /// The number of linked peers.
+    /// The number of connected peers.
     pub const LINKS: DiagnosticPath = DiagnosticPath::const_new("quorum/links");
     /// The longest round trip to a peer, in milliseconds.
     pub const ROUND_TRIP: DiagnosticPath = DiagnosticPath::const_new("quorum/round_trip");
-    /// The longest wait for a peer's uneven streams, in milliseconds.
+    /// The longest extra delay with which this app shows a peer's streams because their packets arrive unevenly, in
+    /// milliseconds.
     pub const JITTER: DiagnosticPath = DiagnosticPath::const_new("quorum/jitter");
     /// The bytes received per second.
     pub const RECEIVED: DiagnosticPath = DiagnosticPath::const_new("quorum/received");

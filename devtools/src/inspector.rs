@@ -8,19 +8,21 @@ use bevy::prelude::*;
 use bevy_egui::{EguiContexts, EguiPlugin, EguiPrimaryContextPass, egui};
 use bevy_quorum::{prelude::NodeId, sync::SyncReport};
 
-/// Shows a room's role, links, traffic and log in the game's window. F3 opens and closes it.
-/// In a game that syncs, it also lists the mistakes that the app has found, and the bytes of each type.
+/// Adds a panel to the game's window that shows this app's role, connections, traffic and the room's log. F3 opens and
+/// closes the panel. Needs the default feature `window`.
 ///
-/// Add it after `DefaultPlugins`, and after `EguiPlugin` if the game has that. It also works on pages.
+/// In a game that syncs, the panel also lists the mistakes that the app has found, and the bytes of each synced type.
+///
+/// Add the plugin after `DefaultPlugins`, and after `EguiPlugin` if the game has that. It also works on web pages.
 pub struct InspectorPlugin;
 
-/// Controls the [inspector](InspectorPlugin).
+/// A resource that controls the panel of the [`InspectorPlugin`]. Needs the default feature `window`.
 #[derive(Resource, Debug)]
 #[non_exhaustive]
 pub struct Inspector {
-    /// Whether it is shown. It begins closed.
+    /// Whether the panel is shown. It is closed at first.
     pub is_open: bool,
-    /// The key that opens and closes it.
+    /// The key that opens and closes the panel, or `None` for no key. The default is F3.
     pub key: Option<KeyCode>,
 }
 

@@ -1,4 +1,5 @@
-//! Multiplayer playtests for any game with [`bevy_quorum`]: several players with one command, an inspector, and replays.
+//! Multiplayer playtests for any game with [`bevy_quorum`]: several players with one command, an inspector, and
+//! replays.
 //!
 //! Add [`PlaytestPlugin`] before `DefaultPlugins`:
 //!
@@ -10,20 +11,22 @@
 //! App::new().add_plugins((PlaytestPlugin, DefaultPlugins, QuorumPlugins)).run();
 //! ```
 //!
+//! Then start the game with some of these environment variables:
+//!
 //! | variable | effect |
 //! |---|---|
-//! | `QUORUM_PLAYERS=4` | Starts the game four times, in one room, with a supervisor that can kill, cut off and freeze players. |
-//! | `QUORUM_SCRIPT="5s network mobile, 10s kill-leader, 15s restart"` | Lets the supervisor do that by itself. It then compares the players' states, and exits with 1 if they differ. |
+//! | `QUORUM_PLAYERS=4` | Starts the game four times, in one room. The process that you started becomes the *supervisor*, which can kill, cut off and freeze players. |
+//! | `QUORUM_SCRIPT="5s network mobile, 10s kill-leader, 15s restart"` | Makes the supervisor perform these actions at these times. It then compares the players' states, and exits with 1 if they differ. |
 //! | `QUORUM_TAKEOVERS=5` | In a game that syncs, each director hands its job to the next player after this many seconds. |
-//! | `QUORUM_WATCH=1` | Builds the game whenever you save a source file, and restarts the players where they were. |
-//! | `QUORUM_BUILD="cargo build --features dev"` | The command for that, and for the button Rebuild. |
+//! | `QUORUM_WATCH=1` | Rebuilds the game whenever you save a source file, and restarts the players where they were. |
+//! | `QUORUM_BUILD="cargo build --features dev"` | Sets the build command for `QUORUM_WATCH`, and for the supervisor's button Rebuild. |
 //! | `QUORUM_RECORD=match.replay` | Records a playtest, or one player's game. |
 //! | `QUORUM_REPLAY=match.replay` | Plays a recording in place of the game's room. |
-//! | `QUORUM_MOMENT=42.5` | In a window, begins that replay five seconds before this second, and pauses there. |
-//! | `QUORUM_JOIN=LINK` | Joins somebody's `cargo quorum playtest`, and asks whether to send reports. |
+//! | `QUORUM_MOMENT=42.5` | Starts a replay in a window five seconds before this second, and pauses at this second. |
+//! | `QUORUM_JOIN=LINK` | Joins somebody's `cargo quorum playtest`, and asks the tester whether to send reports. |
 //!
-//! The plugin also makes the game a [`Tester`] in `cargo quorum playtest`, natively and on a page. Otherwise, it does
-//! nothing. `docs/playtests.md` in the repository has the details.
+//! The plugin also makes the game a [`Tester`] in `cargo quorum playtest`, natively and on a web page. Otherwise, it
+//! does nothing. The guides `playtests` and `supervisor` in `bevy_quorum::guide` have the details.
 
 mod diagnostics;
 mod figures;
@@ -48,13 +51,14 @@ use bevy::prelude::*;
 use bevy_quorum::prelude::LogIndex;
 use std::time::Duration;
 
-/// Turns a game into a playtest or a replay if [a variable](crate) says so. Add it before `DefaultPlugins`.
+/// Turns a game into a playtest or a replay if one of the [environment variables](crate) is set. Add it before
+/// `DefaultPlugins`.
 ///
-/// The first `Room` that the game spawns is replaced by the playtest's, with the same rules if it is valid. The game's own
-/// stores and servers aren't used for it.
+/// The first `Room` that the game spawns is replaced with the playtest's room. If the game's room is valid, the
+/// playtest's room keeps its rules, such as `max_players`. It never uses the game's own stores and servers.
 ///
-/// In a playtest, the process that you start becomes the supervisor: it never returns from `add_plugins`. The players
-/// are new processes with the same arguments.
+/// In a playtest, the process that you start becomes the supervisor, and never returns from `add_plugins`. The players
+/// are new processes with the same command-line arguments.
 pub struct PlaytestPlugin;
 
 impl Plugin for PlaytestPlugin {
@@ -85,7 +89,8 @@ impl Plugin for PlaytestPlugin {
     }
 }
 
-/// Exists in each player of a playtest. A game can look for it to skip its menu, or to let a bot play.
+/// A resource that exists in each player's app during a playtest with a supervisor. A game can check for it to skip its
+/// menu, or to let a bot play.
 ///
 /// ```
 /// use bevy::prelude::*;
@@ -122,8 +127,8 @@ impl Playtest {
         self.duration = Some(duration);
     }
 
-    /// Returns the index at which the supervisor has compared the states, once it ends the playtest. The game has seen a
-    /// [`Digested`](bevy_quorum::inspect::Digested) for it.
+    /// Returns the log index at which the supervisor has compared the players' states, or `None` until the supervisor
+    /// ends the playtest. By then, the app has triggered the event `bevy_quorum::inspect::Digested` for that index.
     pub fn compared_at(&self) -> Option<LogIndex> {
         self.compared_at
     }
@@ -149,8 +154,8 @@ fn color(number: usize) -> [u8; 3] {
     COLORS[number.saturating_sub(1) % COLORS.len()]
 }
 
-/// Lets Bevy's `DefaultPlugins` run without a display and a graphics card while `QUORUM_SCRIPT` drives a playtest. At other
-/// times, it changes nothing.
+/// Lets Bevy's `DefaultPlugins` run without a display and a graphics card while `QUORUM_SCRIPT` drives a playtest. At
+/// other times, it returns the plugins unchanged. Needs the default feature `window`.
 ///
 /// ```no_run
 /// # use bevy::prelude::*;
@@ -160,7 +165,7 @@ fn color(number: usize) -> [u8; 3] {
 /// ```
 ///
 /// # Panics
-/// Panics in a script if the group lacks `WinitPlugin` or `RenderPlugin`.
+/// Panics in a scripted playtest if the plugin group lacks `WinitPlugin` or `RenderPlugin`.
 #[cfg(feature = "window")]
 pub fn headless_in_scripts(plugins: impl PluginGroup) -> bevy::app::PluginGroupBuilder {
     #[cfg(not(target_arch = "wasm32"))]

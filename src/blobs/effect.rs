@@ -44,22 +44,23 @@ pub enum BlobEffect {
     Unavailable(BlobKey, BlobProblem),
 }
 
-/// Why a blob doesn't arrive. This may change later, and then it arrives after all.
+/// Why a blob can't be downloaded at the moment. If the cause goes away, the blob still arrives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BlobProblem {
-    /// Nobody who is connected has it.
+    /// No connected peer has the blob. It arrives when a player who has it comes online.
     #[error("nobody who is connected has it")]
     Missing,
-    /// It doesn't fit into the space for blobs, together with the others that the room needs.
+    /// The blob doesn't fit into this app's space for blobs, together with the other blobs that the room needs. The
+    /// game has to use fewer or smaller blobs.
     #[error("there is no space for it, because the room needs the others")]
     NoSpace,
 }
 
-/// How much of a blob this node has.
+/// How much of a blob this app has downloaded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BlobProgress {
-    /// The number of bytes that this node has.
+    /// The number of bytes that this app has.
     pub received: usize,
-    /// The size of the blob.
+    /// The size of the whole blob, in bytes.
     pub length: usize,
 }

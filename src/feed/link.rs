@@ -9,7 +9,10 @@ use std::{fmt, str::FromStr};
 const MARK: (char, u16) = ('w', 1);
 const SECRET_CONTEXT: &str = "bevy_quorum 2026-12 secret of a feed";
 
-/// Lets people watch a room's broadcast. Unlike an invitation for viewing, it doesn't lead to the room's members.
+/// The link with which people watch a room's broadcast. Needs the feature `webrtc`.
+///
+/// It displays as a URL, which a watcher passes to [`Room::join`](crate::replicate::Room::join). Unlike an invitation
+/// for viewing, this link doesn't connect anybody to the room's members.
 ///
 /// ```
 /// use bevy_quorum::{feed::WatchLink, prelude::*};
@@ -31,7 +34,8 @@ struct Fields {
 }
 
 impl WatchLink {
-    /// Returns the link that a room's broadcast has at a server, so that it can be sent out beforehand.
+    /// Returns the link that a room's broadcast will have at `server`, so that you can send it out before the broadcast
+    /// starts.
     ///
     /// # Errors
     /// Returns an error if the invitation is for viewing, or if `server` isn't a `ws://` or `wss://` address.
@@ -44,18 +48,19 @@ impl WatchLink {
         Ok(Self(Fields { name: Signer::of(invitation).name().0, secret, server: server.to_owned() }))
     }
 
-    /// Returns whether a text is meant as such a link, intact or not.
+    /// Returns whether a text looks like a link to a broadcast. The link may still be incomplete or mistyped.
     pub fn is_in(text: &str) -> bool {
         let mark = text.rsplit('#').next().and_then(|fragment| fragment.trim_start().split_once('.'));
         mark.and_then(|(mark, _)| mark.strip_prefix(MARK.0)).is_some_and(|version| version.parse::<u16>().is_ok())
     }
 
     /// Returns the name under which the server knows the feed.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn name(&self) -> FeedName {
         FeedName(self.0.name)
     }
 
-    /// Returns a link that leads to a web page, such as the game's.
+    /// Returns this link as a URL that opens the web page `page`, such as your game's web build.
     #[must_use]
     pub fn link_at(&self, page: &str) -> String {
         wire::write_link(page, MARK, &wire::encode(&self.0).expect("bytes and text always have an encoding"))

@@ -1,8 +1,9 @@
-//! Broadcasts: a room publishes a signed and encrypted feed, and any number of watchers follow it over HTTP.
+//! Broadcasts, which let any number of people watch a room over HTTP. Needs the default feature `webrtc`.
 //!
-//! Watchers aren't members. They see the same shared entities, blobs and whispers, but can't send anything, and the room
-//! knows only their number. The feed needs a `host` that runs with `--feeds`. Caches in front of it do the fan-out, and
-//! neither they nor the host have to be trusted.
+//! The room publishes a signed and encrypted *feed* at a host that runs with `--feeds`. Watchers aren't members of the
+//! room. They see the same shared entities, blobs and whispers, but can't send anything, and the room knows only how
+//! many they are. HTTP caches in front of the host can serve a large audience, and neither the caches nor the host have
+//! to be trusted. See the guide [Broadcasts](crate::guide::broadcasts).
 //!
 //! ```
 //! use bevy_ecs::prelude::*;
@@ -17,8 +18,8 @@
 //! }
 //! ```
 //!
-//! A watcher passes that link to [`Room::join`](crate::replicate::Room::join). A program without an `App` uses a
-//! [`Reader`], and a server keeps each feed in a [`Store`].
+//! A watcher passes the [audience's link](Audience::link) to [`Room::join`](crate::replicate::Room::join). A program
+//! without an `App` can follow a broadcast with a [`Reader`].
 
 mod census;
 mod error;
@@ -49,7 +50,10 @@ pub use store::{Store, StoreError};
 
 use bevy_ecs::component::Component;
 
-/// A room's broadcast, on the room's entity. Editors have it while the room broadcasts, and watchers always.
+/// The link and the number of watchers of a room's broadcast. Needs the feature `webrtc`.
+///
+/// This component is on the room's entity. An editor's app has it while the room broadcasts, and a watcher's app always
+/// has it.
 #[derive(Component, Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Audience {
@@ -57,6 +61,6 @@ pub struct Audience {
     pub link: WatchLink,
     /// The number of watchers in the last minute or so. Above 64, it is an estimate from a sample.
     pub watchers: u32,
-    /// Why the feed isn't published, or doesn't arrive. The room keeps trying.
+    /// Why the feed can't be published, or why it doesn't reach this watcher. The room keeps trying.
     pub problem: Option<FeedError>,
 }

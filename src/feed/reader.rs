@@ -24,7 +24,10 @@ const AGE_MS_MAX: i128 = 60_000;
 /// How much older it may be than the freshest one of the same leader. This doesn't depend on the clocks' settings.
 const LAG_MS_MAX: i128 = 10_000;
 
-/// Follows a broadcast without an `App`. It runs on any executor.
+/// Follows a broadcast in a program without a Bevy `App`, on any async executor. Needs the feature `webrtc`.
+///
+/// A game doesn't need this type. It passes the broadcast's link to [`Room::join`](crate::replicate::Room::join)
+/// instead.
 ///
 /// ```no_run
 /// use bevy_quorum::feed::{Event, FeedError, Reader, WatchLink};
@@ -53,15 +56,15 @@ pub struct Reader {
     reported_at: Option<Instant>,
 }
 
-/// The next piece of a feed.
+/// The next piece of a broadcast, which [`Reader::next`] returns. Needs the feature `webrtc`.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct News {
     /// What has happened, in order. It is empty if the room is idle.
     pub events: Vec<Event>,
-    /// How far the log has been read.
+    /// The index of the last entry of the room's log that the reader has read.
     pub applied: LogIndex,
-    /// How far the room had committed it.
+    /// The index of the last entry that the room had committed when it published this piece.
     pub commit: LogIndex,
     /// The [number of watchers](super::Audience::watchers).
     pub watchers: u32,

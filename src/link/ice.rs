@@ -5,7 +5,11 @@ use crate::wire::is_authority;
 use serde::{Deserialize, Deserializer, Serialize};
 use std::fmt;
 
-/// A STUN or TURN server. Its serialized form is the browser's `RTCIceServer`.
+/// A STUN or TURN server, which helps players on different networks to connect. Pass a list of them to
+/// [`Room::ice_servers`](crate::replicate::Room::ice_servers).
+///
+/// A STUN server tells a player its public address. A TURN server, also called a relay, forwards the traffic of players
+/// who can't connect directly. The serialized form of this type is the browser's `RTCIceServer`.
 ///
 /// ```
 /// use bevy_quorum::link::IceServer;
@@ -21,8 +25,8 @@ use std::fmt;
 /// Browsers support all of these servers. Native programs ignore `turns:`.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IceServer {
-    /// Its addresses: `stun:host:port`, `turn:host:port` or `turns:host:port`. The address of a relay may end in
-    /// `?transport=udp` or `?transport=tcp`.
+    /// The server's addresses: `stun:host:port`, `turn:host:port` or `turns:host:port`. The address of a relay may end
+    /// in `?transport=udp` or `?transport=tcp`.
     #[serde(deserialize_with = "one_or_several")]
     pub urls: Vec<String>,
     /// The user name for a relay.
@@ -33,11 +37,12 @@ pub struct IceServer {
     pub credential: Option<String>,
 }
 
-/// Why ICE servers can't be used. The messages are shown to players.
+/// Why a room's STUN and TURN servers can't be used. The developer or the site's operator has to correct the list of
+/// [`IceServer`]s.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum IceServerError {
-    /// An address is invalid.
+    /// An address is invalid. It should look like `stun:host:3478` or `turn:host:3478`.
     #[error(
         "`{url}` is not the address of a STUN or TURN server; it should look like stun:host:3478 or turn:host:3478"
     )]
@@ -45,30 +50,32 @@ pub enum IceServerError {
         /// The address.
         url: String,
     },
-    /// A relay lacks a user name or password.
+    /// A TURN server lacks a user name or a password. Create it with [`IceServer::relay`].
     #[error("the relay {url} needs a username and a credential; add both")]
     NoCredential {
         /// The relay's address.
         url: String,
     },
-    /// The relays have different credentials, but WebRTC accepts only one pair here.
+    /// The TURN servers have different credentials, but a room can use only one pair. Use servers that share one user
+    /// name and password.
     #[error("the relays have different credentials; use relays that share one user name and password")]
     SeveralCredentials,
-    /// Only relays may be used, but none is configured.
+    /// The room may connect only through TURN servers, but has none. Add a `turn:` server, or allow direct connections.
     #[error("only relays may be used, but no relay is configured; add a turn: server or allow direct connections")]
     NoRelay,
-    /// Only relays may be used, but a native program can't use any of them.
+    /// The room may connect only through TURN servers, and all of them have `turns:` addresses, which native programs
+    /// can't use. Add a `turn:` server.
     #[error("only relays may be used, but native programs can't use turns:; add a turn: server for UDP or TCP")]
     NoUdpRelay,
 }
 
 impl IceServer {
-    /// Creates a relay with its user name and password.
+    /// Creates a TURN server with its user name and password.
     pub fn relay(url: impl Into<String>, username: impl Into<String>, credential: impl Into<String>) -> Self {
         Self { urls: vec![url.into()], username: Some(username.into()), credential: Some(credential.into()) }
     }
 
-    /// Returns whether any of the addresses belongs to a relay.
+    /// Returns whether any of the addresses belongs to a TURN server.
     pub fn relays(&self) -> bool {
         self.urls.iter().any(|url| is_relay(url))
     }
@@ -85,6 +92,7 @@ impl IceServer {
     /// # Errors
     /// Returns an error if an address is invalid, or if a relay's credentials are missing or differ from another
     /// relay's.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn merged<'a>(servers: impl IntoIterator<Item = &'a Self>) -> Result<Self, IceServerError> {
         let mut merged = Self::default();
         for server in servers {

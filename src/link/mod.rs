@@ -69,7 +69,9 @@ pub use peer::LinkStats;
 pub use peer::NODE_LINKS_MAX;
 #[cfg_attr(not(with_internals), doc(hidden))]
 pub use refusal::{RefusalKind, RefusalReason, Refusals};
-pub use report::{NetworkReport, Obstacle, ServerKind, ServerReport};
+pub use report::{NetworkReport, Obstacle};
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use report::{ServerKind, ServerReport};
 pub use route::Route;
 #[cfg_attr(not(with_internals), doc(hidden))]
 pub use session_event::{SendError, SessionEvent, UnlinkReason};

@@ -17,16 +17,20 @@ const FEW_SAMPLES: Budget = Budget::new(10_000, Duration::from_secs(2));
 /// The maximum number of requests for blobs whose connections are remembered.
 const REQUESTS_MAX: usize = 512;
 
-/// Link statistics of a peer, which an app gets up to five times a second. The component is absent while the peer is disconnected.
+/// The statistics of the connection to a peer. This component is on the peer's entity while the peer is connected, and
+/// is updated up to five times a second.
+///
+/// A *frame* here is one network message, not an update of the app.
 #[derive(Component, Clone, Copy, Debug, Default, PartialEq, Eq, Reflect)]
 #[reflect(Component)]
 pub struct LinkStats {
     /// The smoothed round-trip time, once it has been measured.
     pub round_trip: Option<Duration>,
-    /// Whether the consensus connection runs through a relay or another member, once that is known.
-    /// [`Route`](super::Route) says which.
+    /// Whether the room's commands travel to this peer through a relay or another member, once that is known. The
+    /// component [`Route`](super::Route) says which.
     pub relayed: Option<bool>,
     /// When the last consensus frame arrived, by the local node's clock.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     #[reflect(ignore)]
     pub heard_at: Moment,
     /// The number of frames received.

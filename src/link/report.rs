@@ -4,8 +4,10 @@ use super::{LinkError, Rendezvous};
 use bevy_ecs::prelude::Component;
 use std::{fmt, net::IpAddr};
 
-/// What this node knows about its servers and its network, on the room's entity. It displays as a few lines that a
-/// tester can send. They contain no secret.
+/// What this app knows about its servers and its network, for finding out why players can't connect.
+///
+/// This component is on the room's entity. It displays as a few lines that a tester can send to you, and that contain
+/// no secret. For a short explanation that suits players, use [`Obstacle`].
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -19,14 +21,16 @@ use std::{fmt, net::IpAddr};
 #[non_exhaustive]
 pub struct NetworkReport {
     /// The servers at which this node looks for others.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub servers: Vec<ServerReport>,
     /// The addresses of the STUN and TURN servers that the next connection would use.
     pub ice_servers: Vec<String>,
-    /// This machine's public address, once a STUN server has answered. They are asked when a peer is called.
+    /// This machine's public address, once a STUN server has answered. STUN servers are asked only when the app tries
+    /// to connect to a peer.
     pub public_address: Option<IpAddr>,
     /// Whether the room is set to connect without WebRTC.
     pub is_webrtc_off: bool,
-    /// Why WebRTC doesn't work here.
+    /// Why WebRTC doesn't work on this device, if it has failed.
     pub webrtc_failure: Option<LinkError>,
     /// The number of other nodes that have answered through a server, whether or not they are connected.
     pub nodes_found: usize,
@@ -66,8 +70,10 @@ pub enum ServerKind {
     Neighbour,
 }
 
-/// Why a node reaches nobody. It is on the room's entity once the node has been without a connection for ten seconds,
-/// and displays as sentences for the player: what is wrong, and what to do.
+/// Why this app can't connect to any other player.
+///
+/// This component is on the room's entity once the app has been without a connection for ten seconds. It displays as
+/// sentences for the player, which say what is wrong and what to do.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -80,19 +86,26 @@ pub enum ServerKind {
 #[derive(Component, Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Obstacle {
-    /// The link is for a local network, and no member answers on this one.
+    /// The room's link works only on a local network, and no member answers on this network. The player should join the
+    /// same network as the others, or ask for a link that works online.
     NotOnThisNetwork,
-    /// No server can be used, for this reason.
+    /// No signaling server or Nostr relay can be used, for this reason. The player should check the internet
+    /// connection, or ask for the latest link.
     NoServer(String),
-    /// The servers work, but no member is there.
+    /// The servers work, but no member is online. The player should ask the others to open the room, and whether the
+    /// link is their latest.
     NobodyAnswers,
-    /// Somebody is there, but the relay refuses this node, for this reason.
+    /// Another player is online, but the server's relay refuses this app, for this reason. The player can try again
+    /// later, or ask the server's operator.
     RelayRefuses(String),
-    /// Somebody is there, but this node has no WebRTC, and no server relays.
+    /// Another player is online, but this app can't use WebRTC, and no server offers a relay. The player should allow
+    /// WebRTC, or ask for a room at a server with a relay.
     NoWebRtc,
-    /// Somebody is there, but no STUN server answers, and no server relays.
+    /// Another player is online, but this network seems to block UDP, because no STUN server answers. No server offers
+    /// a relay either. The player should try another network, or ask for a room at a server with a relay.
     UdpBlocked,
-    /// Somebody is there, but the routers allow no direct connection, and no server relays.
+    /// Another player is online, but the routers allow no direct connection, and no server offers a relay. The player
+    /// should try another network, or ask for a room at a server with a relay.
     NoRoute,
 }
 

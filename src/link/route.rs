@@ -4,11 +4,11 @@ use bevy_ecs::prelude::{Component, ReflectComponent};
 use bevy_reflect::Reflect;
 use std::fmt;
 
-/// How a peer is reached, on the peer's entity. It is absent while the peer is disconnected, and displays as a few
-/// words for the player.
+/// How this app's traffic reaches a peer. This component is on the peer's entity while the peer is connected, and
+/// displays as a few words for the player.
 ///
-/// Every route is encrypted from end to end. A node uses the first one in this list that works, but prefers the game's
-/// transport to other tunnels.
+/// Every route is encrypted from end to end. An app uses the first variant in this list that works, except that it
+/// prefers `Transport` to `Relay` and `Forwarded`.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -24,16 +24,16 @@ use std::fmt;
 #[reflect(Component)]
 #[non_exhaustive]
 pub enum Route {
-    /// WebRTC, from one machine to the other.
+    /// The traffic goes directly from one machine to the other, over WebRTC.
     #[default]
     Direct,
-    /// WebRTC through a TURN server.
+    /// A TURN server forwards the traffic, over WebRTC.
     Turn,
-    /// A tunnel through the websocket relay of a signaling server.
+    /// The relay of a signaling server forwards the traffic, over a websocket.
     Relay,
-    /// A tunnel through another member of the room.
+    /// Another member of the room forwards the traffic.
     Forwarded,
-    /// A tunnel through the game's own transport.
+    /// The game's own [`Transport`](super::Transport) carries the traffic.
     Transport,
 }
 

@@ -8,22 +8,23 @@ use std::{
     task::Waker,
 };
 
-/// Carries packets between players, as Steam's networking or a TCP socket does. Pass it to
+/// Your own way to carry packets between players, such as Steam's networking or a TCP socket. Pass an implementation to
 /// [`Room::over`](crate::replicate::Room::over).
 ///
 /// The transport finds its peers and connects to them. The room encrypts the packets, checks invitations, and forwards
-/// for players that the transport doesn't connect. `playtest::check_transport` tests an implementation, and
-/// `examples/tcp` has one.
+/// packets between players that the transport doesn't connect directly. Test your implementation with
+/// `playtest::check_transport`.
 ///
-/// The room calls both methods from several threads, one at a time. They must neither block nor call the room.
+/// The room calls both methods from several threads, but never at the same time. The methods must neither block nor
+/// call the room.
 pub trait Transport: Send + 'static {
     /// Returns the next event. If there is none, the transport must wake `waker` once it has one.
     fn poll(&mut self, waker: &Waker) -> Option<TransportEvent>;
 
-    /// Sends a packet, unless the peer isn't connected.
+    /// Sends a packet to a peer. If that peer isn't connected, the transport must drop the packet.
     ///
-    /// A reliable packet has up to 16 KiB, and must arrive once and in order unless the peer disconnects. Any other has up
-    /// to 1,200 bytes, and should be dropped rather than wait in a long queue.
+    /// A reliable packet has up to 16 KiB, and must arrive once and in order unless the peer disconnects. An unreliable
+    /// packet has up to 1,200 bytes, and should be dropped rather than wait in a long queue.
     fn send(&mut self, peer: u64, packet: &[u8], is_reliable: bool);
 }
 

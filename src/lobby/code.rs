@@ -17,7 +17,11 @@ const LENGTH: usize = 9;
 /// This many digits name the place where a guest meets the room. The others are secret.
 const PUBLIC: usize = 4;
 
-/// Nine characters that lead into a room for ten minutes. Case, spaces and look-alike characters don't matter.
+/// A code of nine letters and digits, with which players can join a room for ten minutes. Needs the feature `webrtc`.
+///
+/// [`Room::open_code`](crate::replicate::Room::open_code) creates a code, and
+/// [`Room::join_by_code`](crate::replicate::Room::join_by_code) joins with one. Parsing ignores case and spaces, and
+/// accepts look-alike characters, such as `O` for `0`.
 ///
 /// ```
 /// # use bevy_quorum::lobby::{Code, LobbyError};
@@ -30,16 +34,17 @@ const PUBLIC: usize = 4;
 pub struct Code([u8; LENGTH]);
 
 impl Code {
-    /// Asks the room that has this code for its invitation. Works with any executor. A game calls
-    /// [`Room::join_by_code`](crate::replicate::Room::join_by_code) instead.
+    /// Asks the room that has this code for its invitation. This works on any async executor, without a Bevy app. A
+    /// game calls [`Room::join_by_code`](crate::replicate::Room::join_by_code) instead.
     ///
     /// # Errors
-    /// Returns an error if the code is wrong or has ended, or if no room answers within 15 seconds.
+    /// Returns an error if the code is wrong or no longer valid, or if no room answers within 15 seconds.
     pub async fn redeem(self, place: Place) -> Result<Invitation, LobbyError> {
         asking::ask(self, place).await
     }
 
-    /// Returns whether a text was probably meant as a link, and not as a code.
+    /// Returns whether a text was probably meant as a link, and not as a code. Use this if one input field accepts
+    /// both.
     pub fn is_link(text: &str) -> bool {
         text.contains(['#', '/']) || text.trim().chars().count() > 3 * LENGTH
     }

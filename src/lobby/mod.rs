@@ -1,14 +1,16 @@
-//! Ways into a room without its link: codes that people read aloud, lists of rooms, and quick matches.
+//! Ways to join a room without its link: codes that people can read aloud, lists of rooms, and quick matches. Needs the
+//! default feature `webrtc`.
 //!
-//! | to | use |
+//! | To … | use … |
 //! |---|---|
 //! | give a room a code | [`Room::open_code`](crate::replicate::Room::open_code) |
-//! | join with it | [`Room::join_by_code`](crate::replicate::Room::join_by_code) |
-//! | show a room to everybody | [`Room::listed`](crate::replicate::Room::listed), [`Room::list`](crate::replicate::Room::list) |
-//! | get such rooms as entities | [`RoomList`](crate::replicate::RoomList) |
-//! | join the best of them, or open one | [`Room::quick_match`](crate::replicate::Room::quick_match) |
+//! | join a room with its code | [`Room::join_by_code`](crate::replicate::Room::join_by_code) |
+//! | show a room in a public list | [`Room::listed`](crate::replicate::Room::listed), [`Room::list`](crate::replicate::Room::list) |
+//! | get the listed rooms as entities | [`RoomList`](crate::replicate::RoomList) |
+//! | join the best listed room, or open one if there is none | [`Room::quick_match`](crate::replicate::Room::quick_match) |
 //!
-//! **A listed room makes strangers its editors**, and editors are trusted.
+//! **Strangers who join a listed room become its editors**, and a room trusts its editors not to cheat.
+//! [Finding rooms](crate::guide::finding_rooms) has examples.
 
 mod answering;
 mod asking;

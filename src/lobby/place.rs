@@ -19,7 +19,10 @@ use std::{
 const LOCAL_MAX: usize = 8;
 const REVIEW_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Where to look for a room. A code names no server, so the game has to.
+/// Where to look for a room that has a code or is listed. Needs the feature `webrtc`.
+///
+/// Unlike a link, a code doesn't contain the address of a server. So choose the place that matches how your game opens
+/// its rooms.
 ///
 /// ```
 /// # use bevy_quorum::lobby::Place;
@@ -51,27 +54,29 @@ pub(super) struct Servers {
 }
 
 impl Place {
-    /// The local network, which needs the feature `signaling`. For a page, these are the servers of its site.
+    /// Looks on the local network, for rooms from `Room::open_here`. This needs the feature `signaling`. In a browser,
+    /// it looks at the servers of the page's site instead.
     pub fn here() -> Self {
         Self { addresses: Vec::new(), is_here: true }
     }
 
-    /// A signaling server, by its `ws://` or `wss://` address.
+    /// Looks at the signaling server with this `ws://` or `wss://` address.
     pub fn server(url: impl Into<String>) -> Self {
         Self { addresses: vec![url.into()], is_here: false }
     }
 
-    /// The public Nostr relays of [online](crate::replicate::Room::open_online) rooms. They have codes, but no lists.
+    /// Looks at the public Nostr relays, for rooms from [`Room::open_online`](crate::replicate::Room::open_online).
+    /// Codes work there, but lists of rooms don't.
     pub fn online() -> Self {
         Self::online_at(PUBLIC_NOSTR_RELAYS)
     }
 
-    /// Other Nostr relays.
+    /// Looks at these Nostr relays instead of the public ones. Codes work there, but lists of rooms don't.
     pub fn online_at(relays: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         Self { addresses: relays.into_iter().map(|url| nostr_address(url.as_ref())).collect(), is_here: false }
     }
 
-    /// Looks in both places.
+    /// Combines two places, so that a search looks in both.
     #[must_use]
     pub fn and(self, other: Self) -> Self {
         Self { addresses: [self.addresses, other.addresses].concat(), is_here: self.is_here || other.is_here }

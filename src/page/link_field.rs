@@ -21,7 +21,8 @@ const BUTTON: &str = "padding:9px 16px;border:0;border-radius:8px;font:600 14px 
 const MAIN: &str = "background:#5450c9;color:#fff";
 const OFFER: &str = "position:fixed;left:50%;bottom:136px;transform:translateX(-50%);z-index:9;display:flex;gap:4px";
 
-/// Shows a button that [asks for a link](ask_for_link), if the page is in a frame and its address has no invitation.
+/// Shows a button that [asks the player for a link](ask_for_link), if the page is embedded in an `<iframe>` and its
+/// address has no invitation. Exists only in browsers.
 pub fn offer_link_field() {
     let is_framed =
         web_sys::window().is_some_and(|window| window.top().ok().flatten().is_some_and(|top| top != window));
@@ -30,7 +31,8 @@ pub fn offer_link_field() {
     }
 }
 
-/// Shows a dialog with a field for a link or a code. With a valid one, the page loads again and joins that room.
+/// Shows a dialog in which the player can enter a room's link or code. If the entry is valid, the page reloads and
+/// joins that room. Exists only in browsers.
 pub fn ask_for_link() {
     if add_dialog().is_none() {
         tracing::warn!("the field for a link can't be shown");

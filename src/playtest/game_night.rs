@@ -16,7 +16,8 @@ const BOT_INTERVAL: Duration = Duration::from_millis(100);
 const DIFFERENCES_MAX: usize = 5;
 
 impl Party {
-    /// Opens a room and lets the other players join. Returns once all of them are members.
+    /// Starts `N` apps. The first opens a new room, and the others join it. Runs the party until all of them are
+    /// members, and then for one more second.
     ///
     /// ```
     /// # use bevy_quorum::playtest::Party;
@@ -36,7 +37,10 @@ impl Party {
         guests
     }
 
-    /// Lets a bot play for every running app, ten times a second. `random` returns numbers that depend only on the seed.
+    /// Runs the party for `duration`, and calls `bot` for each of the [players](Self::players) ten times a second.
+    ///
+    /// `bot` gets the party, the player for whom it should act, and a function that returns random numbers. Those
+    /// numbers are the same in every run with the same seed.
     ///
     /// ```
     /// use bevy_quorum::{playtest::Party, prelude::*};
@@ -65,7 +69,8 @@ impl Party {
         }
     }
 
-    /// Kills the app that leads the room. Returns it, or `None` if there is no leader.
+    /// [Crashes](Self::kill) the app that leads the room, and returns its guest. Returns `None` if no player is the
+    /// leader.
     pub fn kill_leader(&mut self) -> Option<Guest> {
         let leads = |guest: &Guest| self.node(*guest, |node| node.role() == Role::Leader);
         let leader = self.players().into_iter().find(leads)?;
@@ -73,8 +78,15 @@ impl Party {
         Some(leader)
     }
 
-    /// Waits until all running apps have carried out the same commands, and checks that they have the same state. Returns
-    /// what `look` returns, which must be the same for all apps.
+    /// Checks that all [players](Self::players) see the same, and returns what they see.
+    ///
+    /// This runs the party until no player has a pending command and all have applied the same commands, for at most a
+    /// minute of virtual time. It then compares the players' shared states. Finally, it calls `look` with each player's
+    /// world, and returns the result, which must be equal for all players.
+    ///
+    /// A message that the test has just written isn't sent before the app's next frame, so call
+    /// [`run_for`](Self::run_for) first. During a split, the players can't agree: look at each [`app`](Self::app)
+    /// instead.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -85,8 +97,9 @@ impl Party {
     /// ```
     ///
     /// # Panics
-    /// Panics if the apps differ. The message names the seed, the entity, the component and both values, and the last
-    /// commands.
+    /// Panics if the shared states differ. The message then names the seed, the entity, the component, both values and
+    /// the last commands. Also panics if the results of `look` differ, if the minute runs out, or if there is no
+    /// player.
     pub fn agree<T: PartialEq + Debug>(&mut self, look: impl Fn(&mut World) -> T) -> T {
         let same_commands = |party: &mut Self| {
             let players = party.players().into_iter();

@@ -24,34 +24,42 @@ use std::{
 const ONE_WAY: Duration = Duration::from_millis(25);
 const TIME_PER_BYTE: Duration = Duration::from_nanos(800);
 
-/// A [party's host](super::Party::host), which a test may look at and change at any time.
+/// The simulated host at which a party's saved rooms keep their files. Needs the features `playtest` and `webrtc`.
+///
+/// [`Party::host`](super::Party::host) returns it. A test can read and change its fields at any time. Each app reaches
+/// the host with 10 Mbit/s and a round trip of 50 ms.
 #[non_exhaustive]
 pub struct PartyHost {
-    /// Whether requests fail. Cutting the network between the apps doesn't affect the host.
+    /// Whether the host is unreachable, so that all requests fail. Splitting the network between the apps doesn't
+    /// affect the host.
     pub is_down: bool,
-    /// Whether its disk is full, so that it can only read and delete.
+    /// Whether the host's disk is full, so that the host can only read and delete files.
     pub is_full: bool,
-    /// Whether it runs, but can't reach its storage.
+    /// Whether the host answers requests, but can't reach its storage.
     pub has_no_storage: bool,
-    /// How far its clock is ahead of the dates of its files, in seconds. It may be behind.
+    /// How many seconds the host's clock is ahead of the clock that dates its files. A negative number means that it is
+    /// behind.
     pub clock_error_seconds: i64,
-    /// For how long it answers from memory that a room hasn't changed. Until then, apps don't notice what a test does to the `files`.
+    /// How long the host caches the answer that a room hasn't changed. For this long, apps don't notice what a test
+    /// does to the [`files`](Self::files). The default is two seconds.
     pub memory: Duration,
-    /// After this many further changes to its files, the host crashes and is down.
+    /// The number of files that the host can still write or delete. At the next attempt, the host crashes and
+    /// [is down](Self::is_down). By default, there is no limit.
     pub writes_left: usize,
-    /// Its files, by their paths.
+    /// The host's files, by their paths.
     pub files: BTreeMap<String, Bytes>,
-    /// The token for new rooms.
+    /// The token that the host requires for new rooms, if any. Apps pass it to
+    /// [`Room::set_saving_token`](crate::replicate::Room::set_saving_token).
     pub token: Option<String>,
-    /// The space for one room.
+    /// The maximum number of bytes that the host stores for one room. The default is 256 MiB.
     pub room_bytes: u64,
-    /// The number of requests that have arrived.
+    /// The number of requests that the host has received.
     pub requests: usize,
-    /// The size of their bodies.
+    /// The total size of the bodies of the requests that the host has received.
     pub bytes_received: usize,
-    /// The size of its answers.
+    /// The total size of the host's answers.
     pub bytes_sent: usize,
-    /// The number of its storage's listings and writes, which are what a bucket charges most for.
+    /// How often the host has listed or written files. Cloud storage charges most for these two operations.
     pub costly_operations: usize,
     summaries: BTreeMap<FeedName, (Summary, Moment)>,
     written: BTreeMap<String, Moment>,

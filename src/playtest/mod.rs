@@ -1,6 +1,11 @@
-//! Tests games in one process, without a network and in virtual time. This module needs the feature `playtest`.
+//! Tests games in one process, without a network and in virtual time. Needs the feature `playtest`.
 //!
-//! A [`Party`] runs several complete apps, and can crash, restart and separate them. A [`Rehearsal`] tests handlers in one app.
+//! - A [`Party`] runs several complete apps in one room, and can crash, restart and separate them. Its page shows how
+//!   to test a newcomer, a crash, a split, a saved room and an update of the game.
+//! - A [`Rehearsal`] tests the handlers of commands in a single app.
+//!
+//! Enable the feature for `bevy_quorum` in your `[dev-dependencies]`, and use these types in ordinary `#[test]`
+//! functions.
 //!
 //! # Internals
 //!

@@ -9,16 +9,17 @@ use std::{
     time::Duration,
 };
 
-/// The quality of a link in one direction, for a [`Party`](super::Party) and for a [`Cluster`](super::Cluster).
+/// The latency and the faults of a simulated connection, in one direction. Pass it to
+/// [`Party::over`](super::Party::over). Needs the feature `playtest`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Conditions {
     /// The shortest time a message can take.
     pub delay: Duration,
     /// The largest random addition to the delay. Messages sent at shorter intervals can overtake each other.
     pub jitter: Duration,
-    /// The number of messages per thousand that are lost.
+    /// The number of messages per thousand that are lost. In a party, lost reliable messages are sent again.
     pub loss_permille: u64,
-    /// The number of messages per thousand that arrive twice.
+    /// The number of messages per thousand that arrive twice. In a party, this affects only unreliable messages.
     pub doubled_permille: u64,
 }
 

@@ -1,38 +1,207 @@
 //! Runs several apps that play together, in one process and in virtual time.
 
-use super::{Conditions, forgery::Forger, seat::Seat};
+mod guests;
+mod running;
+
+use super::{Conditions, seat::Seat};
 use crate::{
     link::in_process::{self, Address, Network},
-    raft::{Config, Dice, Moment, Node},
-    replicate::{ApplyBudget, Provocation, QuorumPlugins, Room, RoomState},
+    raft::{Config, Dice, Moment},
+    replicate::{ApplyBudget, Provocation, QuorumPlugins, Room},
     room::{Beginning, OpenMode, RoomError, StoreLocation, Transport},
     storage::{MemoryDisk, Opened},
-    wire::{Invitation, SeededSecrets},
+    wire::SeededSecrets,
 };
 use bevy_app::App;
 use bevy_ecs::prelude::*;
 use std::time::Duration;
 
-/// The time between two updates of an app, at 60 Hz.
+/// The default time between two updates of an app in a [`Party`]: a sixtieth of a second. Needs the feature `playtest`.
 pub const FRAME: Duration = Duration::from_nanos(16_666_667);
 
-/// Several apps in one room, over an in-process network. Each has a disk that survives the app.
+/// Runs several apps of your game in one room, inside a test. Needs the feature `playtest`.
 ///
-/// Consensus runs at every event, and the apps update once a frame. Nothing sleeps: Bevy's `Time` follows the
-/// virtual time. The same seed gives the same run, including the nodes' ids and the handlers' random numbers.
+/// Each app is a [`Guest`] of the party. The party connects the apps through a simulated network, and gives each one a
+/// simulated disk that survives a crash. Time is virtual: it passes only during calls such as
+/// [`run_for`](Self::run_for), nothing sleeps, and Bevy's `Time` follows it. The same seed gives the same run,
+/// including the players' ids and the handlers' random numbers.
+///
+/// # Setting up the game
+///
+/// [`Party::new`] takes a function that adds your game to an `App`. The party adds `QuorumPlugins` and spawns the
+/// [`Room`] itself, so that function must do neither. Leave out windows and rendering too. The party adds Bevy's
+/// `TimePlugin` if the game doesn't, but the game has to add any other plugin that its systems need.
+///
+/// By default, the room needs a majority. Call [`rooms`](Self::rooms) to test the
+/// [kind of room](crate::guide::choosing) that your game opens, and [`over`](Self::over) to add latency and packet
+/// loss.
+///
+/// # A newcomer, a crash, a split and a restart
+///
+/// A test acts for a player through [`app`](Self::app) or [`room`](Self::room), lets time pass, and then calls
+/// [`agree`](Self::agree) to check that all players see the same. This example tests a game that [syncs](crate::sync):
 ///
 /// ```
-/// use bevy_ecs::prelude::*;
-/// use bevy_quorum::{playtest::Party, prelude::*};
+/// use bevy::prelude::*;
+/// use bevy_quorum::{game::*, playtest::Party};
 /// use std::time::Duration;
 ///
-/// let mut party = Party::new(7, |app| { app.add_observer(|_: On<LeaderChanged>| {}); });
-/// let host = party.open();
-/// let guest = party.join();
-/// party.run_for(Duration::from_secs(3));
-/// assert_eq!(party.room(guest).status().voters.len(), 2);
-/// assert_eq!(party.room(guest).status().leader, party.room(host).status().node);
+/// #[derive(Component, Reflect)]
+/// struct Tree;
+///
+/// #[derive(Message, Reflect)]
+/// struct Plant;
+///
+/// fn plant(mut wishes: MessageReader<FromPlayer<Plant>>, mut commands: Commands) {
+///     for _ in wishes.read() {
+///         commands.spawn((Tree, Synced));
+///     }
+/// }
+///
+/// fn game(app: &mut App) {
+///     app.sync::<Tree>().add_player_message::<Plant>().add_systems(Update, plant.run_if(is_director));
+/// }
+///
+/// fn count_trees(world: &mut World) -> usize {
+///     world.query::<&Tree>().iter(world).count()
+/// }
+///
+/// let a_while = Duration::from_secs(10);
+///
+/// // Ada opens the room, so she is its first leader and director.
+/// let mut party = Party::new(7, game);
+/// let [ada, bob, cleo] = party.gather();
+/// party.app(bob).world_mut().write_message(Plant);
+/// party.run_for(a_while);
+/// assert_eq!(party.agree(count_trees), 1);
+///
+/// // A newcomer gets the present state.
+/// let dan = party.join();
+/// assert!(party.run_until(a_while, |party| party.room(dan).is_caught_up()));
+/// assert_eq!(party.agree(count_trees), 1);
+///
+/// // The director crashes, and another player takes over.
+/// party.kill(ada);
+/// party.app(bob).world_mut().write_message(Plant);
+/// party.run_for(a_while);
+/// assert_eq!(party.agree(count_trees), 2);
+///
+/// // Ada restarts from her store, and gets what she has missed.
+/// party.restart(ada);
+/// party.run_for(a_while);
+/// assert_eq!(count_trees(party.app(ada).world_mut()), 2);
+///
+/// // The network splits. Cleo has no majority, so her message waits until the network heals.
+/// party.network().partition(&[party.address(cleo)]);
+/// party.app(cleo).world_mut().write_message(Plant);
+/// party.run_for(a_while);
+/// assert_eq!(count_trees(party.app(bob).world_mut()), 2);
+/// party.network().heal();
+/// party.run_for(a_while);
+/// assert_eq!(party.agree(count_trees), 3);
+///
+/// // All apps crash at once. The world comes back from their stores.
+/// let everybody = party.players();
+/// everybody.iter().for_each(|player| party.kill(*player));
+/// everybody.iter().for_each(|player| party.restart(*player));
+/// party.run_for(a_while);
+/// assert_eq!(party.agree(count_trees), 3);
 /// ```
+///
+/// In a game with handlers, a player acts with `party.room(bob).propose(&command)` instead. To let bots play while the
+/// director changes again and again, call [`play_with_takeovers`](Self::play_with_takeovers).
+///
+/// # A saved room whose players are never online together
+///
+/// Every party has a simulated host, at which rooms with `Room::saved` keep their world. This needs the default feature
+/// `webrtc`. With the game from above:
+///
+/// ```
+/// # #[cfg(feature = "webrtc")] {
+/// # use bevy::prelude::*;
+/// # use bevy_quorum::{game::*, playtest::Party};
+/// # use std::time::Duration;
+/// # #[derive(Component, Reflect)]
+/// # struct Tree;
+/// # #[derive(Message, Reflect)]
+/// # struct Plant;
+/// # fn plant(mut wishes: MessageReader<FromPlayer<Plant>>, mut commands: Commands) {
+/// #     wishes.read().for_each(|_| _ = commands.spawn((Tree, Synced)));
+/// # }
+/// # fn game(app: &mut App) {
+/// #     app.sync::<Tree>().add_player_message::<Plant>().add_systems(Update, plant.run_if(is_director));
+/// # }
+/// # fn count_trees(world: &mut World) -> usize { world.query::<&Tree>().iter(world).count() }
+/// let a_while = Duration::from_secs(10);
+/// let mut party = Party::new(7, game).rooms(|room| room.saved());
+///
+/// // Ada plays alone, and quits.
+/// let [ada] = party.gather();
+/// let invitation = party.room(ada).invitation().unwrap().clone();
+/// party.app(ada).world_mut().write_message(Plant);
+/// party.run_for(a_while);
+/// party.leave(ada);
+///
+/// // Bob joins while nobody is there, and gets the world from the host.
+/// let bob = party.join_with(&invitation);
+/// party.run_for(a_while);
+/// assert_eq!(party.agree(count_trees), 1);
+/// party.app(bob).world_mut().write_message(Plant);
+/// party.run_for(a_while);
+/// party.leave(bob);
+///
+/// // Ada returns, and finds Bob's tree.
+/// party.restart(ada);
+/// party.run_for(a_while);
+/// assert_eq!(party.agree(count_trees), 2);
+/// # }
+/// ```
+///
+/// To test an outage of the host, set `party.host().is_down = true`.
+///
+/// # An update of the game
+///
+/// The party calls your setup function whenever an app starts or restarts. So the function can set up the old release
+/// first, and the new release later, which then opens the old release's store:
+///
+/// ```
+/// use bevy::prelude::*;
+/// use bevy_quorum::{game::*, playtest::Party};
+/// use std::{cell::Cell, rc::Rc, time::Duration};
+///
+/// mod old {
+/// #   use bevy::prelude::*;
+///     #[derive(Resource, Reflect)]
+///     pub struct Harvest { pub apples: u32 }
+/// }
+///
+/// #[derive(Resource, Reflect, Default)]
+/// struct Harvest { apples: u32, pears: u32 }
+///
+/// let is_updated = Rc::new(Cell::new(false));
+/// let installs_update = is_updated.clone();
+/// let game = move |app: &mut App| {
+///     if installs_update.get() {
+///         app.init_resource::<Harvest>().sync_resource::<Harvest>();
+///     } else {
+///         app.insert_resource(old::Harvest { apples: 3 }).sync_resource::<old::Harvest>();
+///     }
+/// };
+///
+/// let mut party = Party::new(7, game).rooms(|room| room.lasting());
+/// let [ada] = party.gather();
+/// party.leave(ada);
+///
+/// is_updated.set(true);
+/// party.restart(ada);
+/// party.run_for(Duration::from_secs(10));
+/// let harvest = party.app(ada).world().resource::<Harvest>();
+/// assert_eq!((harvest.apples, harvest.pears), (3, 0));
+/// ```
+///
+/// If you don't keep the old release's code, keep a file from [`save`](Self::save) for each release, and test that
+/// [`open_save`](Self::open_save) still opens it. [Writing a game](crate::guide::games) says which changes need a
+/// migration.
 pub struct Party {
     seed: u64,
     now: Moment,
@@ -57,12 +226,18 @@ pub struct Party {
     seedings: u64,
 }
 
-/// The number of an app at a [`Party`], in order of arrival.
+/// Identifies one app of a [`Party`]. Needs the feature `playtest`.
+///
+/// Guests are numbered from zero, in the order in which they were added. The app that opens the room is a guest too. A
+/// guest keeps its number when it restarts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Guest(pub usize);
 
 impl Party {
-    /// Creates a party without guests. `game` sets up the app of every guest except witnesses.
+    /// Creates a party without any apps. Call [`gather`](Self::gather) or [`open`](Self::open) next.
+    ///
+    /// `seed` determines everything that is random in the run. `game` adds your game to an `App` that already has
+    /// `QuorumPlugins`. The party calls `game` whenever an app starts or restarts, except for witnesses.
     pub fn new(seed: u64, game: impl Fn(&mut App) + 'static) -> Self {
         Self {
             seed,
@@ -83,7 +258,7 @@ impl Party {
         }
     }
 
-    /// Sets the network [`Conditions`] between all apps.
+    /// Sets the network [`Conditions`] between all apps. By default, the network has no delay and loses nothing.
     ///
     /// ```
     /// # use bevy_quorum::playtest::{Conditions, Party};
@@ -97,17 +272,21 @@ impl Party {
         self
     }
 
-    /// Changes the network conditions between all apps.
+    /// Changes the network conditions between all apps during a test. This also replaces the conditions that
+    /// [`set_conditions_between`](Self::set_conditions_between) has set.
     pub fn set_conditions(&self, conditions: Conditions) {
         self.network.condition_all(conditions.into());
     }
 
-    /// Changes the network conditions from one running app to another.
+    /// Changes the network conditions from one running app to another. The opposite direction isn't affected.
     pub fn set_conditions_between(&self, from: Guest, to: Guest, conditions: Conditions) {
         self.network.condition(self.address(from), self.address(to), conditions.into());
     }
 
-    /// Sets the options of rooms that start from now on, as the game's own code would. The party provides their stores.
+    /// Sets a function that configures the [`Room`] of every app that starts or restarts from now on.
+    ///
+    /// Call the same builder methods as your game does, such as `max_players`, `go_on`, `lasting` or `saved`. Leave out
+    /// those that choose a store or a transport, because the party provides both.
     ///
     /// ```
     /// # use bevy_quorum::playtest::Party;
@@ -118,7 +297,7 @@ impl Party {
         Self { options: Box::new(options), ..self }
     }
 
-    /// Sets the configuration for apps that start from now on.
+    /// Sets the timeouts and limits of the consensus algorithm for apps that start from now on. See [`Room::config`].
     #[must_use]
     pub fn config(self, config: Config) -> Self {
         Self { config, ..self }
@@ -130,270 +309,23 @@ impl Party {
         Self { frame, ..self }
     }
 
-    /// Gives the rooms that start from now on a wrong clock, which runs at this percentage of the right speed.
+    /// Gives the rooms of apps that start from now on an inaccurate clock, which runs at `percent` percent of the right
+    /// speed. This affects the rooms' timeouts, but not Bevy's `Time`.
     pub fn set_clock_speed(&mut self, percent: u32) {
         self.clock_percent = percent.max(1);
     }
 
-    /// Doesn't check that handlers behave the same after a restart. Otherwise, one app's state is restored from its
-    /// bytes after every command, which would distort measurements.
+    /// Turns off an expensive check of the handlers, for tests that measure speed.
+    ///
+    /// By default, every third app, beginning with the second, rebuilds its shared state from the encoded bytes after
+    /// every command. That reveals handlers that would behave differently after a restart.
     #[must_use]
     pub fn without_restores(self) -> Self {
         Self { restores: false, ..self }
     }
 
-    /// Starts an app that opens the room.
-    pub fn open(&mut self) -> Guest {
-        self.add(MemoryDisk::new(), Room::open("ws://in.process"))
-    }
-
-    /// Starts an app that joins with the invitation of the first running app.
-    ///
-    /// # Panics
-    /// Panics if no app is running.
-    pub fn join(&mut self) -> Guest {
-        let invitation = self.invitation();
-        self.add(MemoryDisk::new(), Room::join(invitation))
-    }
-
-    /// Starts an app that joins with this invitation.
-    pub fn join_with(&mut self, invitation: &Invitation) -> Guest {
-        self.add(MemoryDisk::new(), Room::join(invitation.to_string()))
-    }
-
-    /// Starts an app without the game that joins as a witness. See [`Room::witness`].
-    ///
-    /// # Panics
-    /// Panics if no app is running.
-    pub fn join_as_witness(&mut self) -> Guest {
-        let invitation = self.invitation();
-        self.add(MemoryDisk::new(), Room::join(invitation).witness())
-    }
-
-    /// Starts an app from a disk that has the room already, such as a [backup](MemoryDisk::backup) of a guest's.
-    pub fn resume(&mut self, disk: MemoryDisk) -> Guest {
-        self.add(disk, Room::resume("memory"))
-    }
-
-    /// Starts an app with an empty disk that enters a room in the test's own way.
-    pub fn enter(&mut self, room: Room) -> Guest {
-        self.add(MemoryDisk::new(), room)
-    }
-
-    fn invitation(&self) -> String {
-        let host = self.seats.iter().position(Seat::is_in_room).expect("an app is running");
-        self.room(Guest(host)).invitation().expect("the host's room is open").to_string()
-    }
-
-    /// Lets a guest continue its room as a new one, on a different disk and at a different address. If that fails, the
-    /// guest stays in the old room. After the first guest has moved, [`Self::join`] joins its new room.
-    ///
-    /// # Errors
-    /// Returns an error if the room can't be continued.
-    ///
-    /// # Panics
-    /// Panics if the guest was killed.
-    pub fn continue_as_new(&mut self, guest: Guest, disk: MemoryDisk) -> Result<(), RoomError> {
-        let room = Room::continue_as_new(self.seats[guest.0].room, "ws://in.process");
-        let (room, address) = self.prepare(&disk, room);
-        let _secrets = self.seed_secrets();
-        let seat = &mut self.seats[guest.0];
-        let world = seat.app.as_mut().expect("the guest is running").world_mut();
-        let room = world.spawn(room).id();
-        if let Some(RoomState::Failed(error)) = world.get::<RoomState>(room).cloned() {
-            return Err(error);
-        }
-        seat.move_to(room);
-        (seat.disk, seat.address) = (disk, address);
-        Ok(())
-    }
-
-    /// Kills an app. Writes that its disk hasn't completed are lost.
-    pub fn kill(&mut self, guest: Guest) {
-        let seat = &mut self.seats[guest.0];
-        self.network.kill(seat.address);
-        #[cfg(feature = "webrtc")]
-        self.hosting.kill(seat.address);
-        seat.kill();
-    }
-
-    /// Lets a guest leave politely, by despawning its room. Returns once it has handed over and said goodbye. Its app goes
-    /// on without a room, and is no longer one of the [players](Self::players).
-    ///
-    /// # Panics
-    /// Panics if the guest was killed.
-    pub fn leave(&mut self, guest: Guest) {
-        let room = self.seats[guest.0].room;
-        // The game may have left by itself.
-        let _ = self.app(guest).world_mut().try_despawn(room);
-        while self.seats[guest.0].driver().is_some() {
-            self.run_for(FRAME);
-        }
-    }
-
-    /// Takes a running app into another match, with an empty disk. It [leaves](Self::leave) its present room first.
-    ///
-    /// `room` is `Room::open` with any address, or `Room::join` with another guest's invitation.
-    ///
-    /// # Panics
-    /// Panics if the guest was killed.
-    pub fn enter_next(&mut self, guest: Guest, room: Room) {
-        self.leave(guest);
-        self.run_for(2 * self.frame);
-        let disk = MemoryDisk::new();
-        let (room, address) = self.prepare(&disk, room);
-        let _secrets = self.seed_secrets();
-        let room = self.app(guest).world_mut().spawn(room).id();
-        let seat = &mut self.seats[guest.0];
-        self.network.kill(seat.address);
-        seat.move_to(room);
-        seat.disk = disk;
-        seat.address = address;
-        self.app(guest).update();
-    }
-
-    /// Starts a new app from the disk of one that was killed or has left.
-    pub fn restart(&mut self, guest: Guest) {
-        if !self.seats[guest.0].is_in_room() {
-            self.kill(guest);
-        }
-        let Seat { disk, witness, .. } = &self.seats[guest.0];
-        let room = Room::resume("memory");
-        let room = if *witness { room.witness() } else { room };
-        self.seats[guest.0] = self.seat(disk.clone(), room);
-    }
-
-    /// Stops an app's frames for a while, as hiding its tab does. Its consensus continues, and so do its handlers. A director
-    /// is replaced after a moment.
-    pub fn freeze(&mut self, guest: Guest, duration: Duration) {
-        self.seats[guest.0].stop_frames(self.now + duration, true);
-    }
-
-    /// Lets a program's frame take this long, as building a map or compiling a shader does. Unlike with
-    /// [`freeze`](Self::freeze), the others wait for a director.
-    pub fn stall(&mut self, guest: Guest, duration: Duration) {
-        self.seats[guest.0].stop_frames(self.now + duration, false);
-    }
-
-    /// Stops an app and its consensus for a while, as closing a laptop does.
-    pub fn sleep(&mut self, guest: Guest, duration: Duration) {
-        self.seats[guest.0].asleep_until = self.now + duration;
-    }
-
-    /// Lets a guest send another one any consensus message, as a faulty or hostile program might. The message is well
-    /// formed, but an honest node wouldn't send it. It is lost if the two aren't linked.
-    ///
-    /// # Panics
-    /// Panics if one of them was killed.
-    pub fn forge(&mut self, from: Guest, to: Guest) {
-        let me = self.node(from, Node::id);
-        let (dice, seat) = (&mut self.forgeries, &self.seats[to.0]);
-        let (receiver, message) = {
-            let driver = seat.driver().expect("the guest is running");
-            let mut forger = Forger { dice, node: driver.node(), now: self.now, me };
-            (driver.node().id(), forger.message())
-        };
-        if let Some(mut driver) = self.seats[from.0].driver() {
-            driver.send(receiver, message);
-        }
-    }
-
-    /// Advances the virtual time.
-    pub fn run_for(&mut self, duration: Duration) {
-        let (end, _secrets) = (self.now + duration, self.seed_secrets());
-        while self.now < end {
-            let next = self.next_event().min(end);
-            self.now = next.max(self.now);
-            self.network.advance(self.now);
-            self.seats.iter_mut().for_each(|seat| seat.step(self.now, self.frame));
-            #[cfg(feature = "webrtc")]
-            self.hosting.advance(self.now);
-        }
-    }
-
-    /// Advances the virtual time until `condition` is met, for at most `limit`. Returns whether it was met.
-    pub fn run_until(&mut self, limit: Duration, mut condition: impl FnMut(&mut Self) -> bool) -> bool {
-        let end = self.now + limit;
-        while self.now < end {
-            if condition(self) {
-                return true;
-            }
-            self.run_for(FRAME);
-        }
-        condition(self)
-    }
-
-    /// Returns the virtual time.
-    pub fn now(&self) -> Moment {
-        self.now
-    }
-
-    /// Returns the network between the apps.
-    pub fn network(&self) -> &Network {
-        &self.network
-    }
-
-    /// Returns the host at which [saved](Room::saved) rooms keep their files.
-    #[cfg(feature = "webrtc")]
-    pub fn host(&self) -> impl std::ops::DerefMut<Target = super::PartyHost> {
-        self.hosting.lock()
-    }
-
-    /// Lets that host delete garbage, and the rooms that nobody has opened for `lifetime`. A real one does that every day.
-    #[cfg(feature = "webrtc")]
-    pub fn sweep_host(&self, lifetime: Duration) {
-        self.hosting.sweep(lifetime);
-    }
-
-    /// Returns a guest's address in the network.
-    pub fn address(&self, guest: Guest) -> Address {
-        self.seats[guest.0].address
-    }
-
-    /// Returns a guest's disk.
-    pub fn disk(&self, guest: Guest) -> &MemoryDisk {
-        &self.seats[guest.0].disk
-    }
-
-    /// Returns the guests whose apps are running and haven't left, except for witnesses.
-    pub fn players(&self) -> Vec<Guest> {
-        let plays = |seat: &Seat| seat.is_in_room() && !seat.witness;
-        self.seats.iter().enumerate().filter(|(_, seat)| plays(seat)).map(|(guest, _)| Guest(guest)).collect()
-    }
-
-    /// Returns the seed that determines everything.
-    pub fn seed(&self) -> u64 {
-        self.seed
-    }
-
-    /// Returns a guest's app.
-    ///
-    /// # Panics
-    /// Panics if the guest was killed.
-    pub fn app(&mut self, guest: Guest) -> &mut App {
-        self.seats[guest.0].app.as_mut().expect("the guest is running")
-    }
-
     pub(super) fn room_entity(&self, guest: Guest) -> Entity {
         self.seats[guest.0].room
-    }
-
-    /// Returns a guest's room.
-    ///
-    /// # Panics
-    /// Panics if the guest was killed or has left.
-    pub fn room(&self, guest: Guest) -> &Room {
-        let seat = &self.seats[guest.0];
-        let app = seat.app.as_ref().expect("the guest is running");
-        app.world().get::<Room>(seat.room).expect("the guest hasn't left")
-    }
-
-    /// Gives `look` access to a guest's consensus state.
-    ///
-    /// # Panics
-    /// Panics if the guest was killed.
-    pub fn node<T>(&self, guest: Guest, look: impl FnOnce(&Node) -> T) -> T {
-        look(self.seats[guest.0].driver().expect("the guest is running").node())
     }
 
     fn add(&mut self, disk: MemoryDisk, room: Room) -> Guest {

@@ -14,10 +14,11 @@ use bevy_app::App;
 use bevy_ecs::prelude::*;
 use std::{collections::BTreeSet, time::Duration};
 
-/// One app in a room without peers. Commands take effect immediately.
+/// Tests a game's handlers in a single app, in which commands take effect immediately. Needs the feature `playtest`.
 ///
-/// After each command, it checks that the handler is deterministic: in a second world, which was just restored from the
-/// state's bytes, the command must have the same effect.
+/// A rehearsal also checks that each handler is deterministic. It runs every command a second time, in a world that it
+/// has just rebuilt from the encoded state, and panics if the effects differ. To test several players or the director's
+/// systems, use a [`Party`](super::Party).
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -51,7 +52,8 @@ pub struct Rehearsal {
 }
 
 impl Rehearsal {
-    /// Creates an app in a new room. `game` sets it up.
+    /// Creates an app in a new room without players. `game` adds your game to the app, which already has
+    /// `QuorumPlugins`.
     ///
     /// # Panics
     /// Panics if a handler uses a type that isn't replicated.
@@ -65,7 +67,7 @@ impl Rehearsal {
         Self { app, room, state, index: LogIndex(0), time: LogTime(0), present: BTreeSet::new() }
     }
 
-    /// Carries out a command, as if `author` had proposed it.
+    /// Runs the handler of a command, as if `author` had proposed the command and the room had committed it.
     ///
     /// # Errors
     /// Returns the reason if the handler rejects the command.
@@ -99,7 +101,8 @@ impl Rehearsal {
         show_executed(self.app.world_mut(), self.room, executed)
     }
 
-    /// Repeats what happened in a room whose game keeps its [`Archive`]s. Begin with the first one.
+    /// Runs the commands of an [`Archive`] again, to repeat what happened in a real room. Call this for each of that
+    /// room's archives, from the oldest to the newest.
     ///
     /// # Panics
     /// Panics if this build doesn't know a command that took effect.
@@ -116,20 +119,20 @@ impl Rehearsal {
         self.archive(commands);
     }
 
-    /// Lets somebody join the room. The game gets a [`Joined`](crate::state::Joined).
+    /// Simulates a player who joins the room. This runs the game's handler for [`Joined`](crate::state::Joined).
     pub fn join(&mut self, node: NodeId) {
         self.present.insert(node);
         let build = self.app.world().resource::<StateRegistry>().build().clone();
         self.play(node, &build).expect("everybody can say what they play with");
     }
 
-    /// Lets somebody leave the room. The game gets a [`Left`](crate::state::Left).
+    /// Simulates a player who leaves the room. This runs the game's handler for [`Left`](crate::state::Left).
     pub fn leave(&mut self, node: NodeId) {
         self.present.remove(&node);
         self.report_presence();
     }
 
-    /// Lets log time pass, and runs the [ticks](crate::replicate::QuorumAppExt::add_tick) that are due.
+    /// Advances the room's time, and runs the [ticks](crate::replicate::QuorumAppExt::add_tick) that become due.
     pub fn advance(&mut self, duration: Duration) {
         self.time.0 += u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
         self.report_presence();
@@ -140,7 +143,8 @@ impl Rehearsal {
         self.play(NodeId(0), &report).expect("the room accepts its leader's reports");
     }
 
-    /// Tells the game that its old commands are in this blob. The game gets an [`Archived`](crate::state::Archived).
+    /// Simulates that the room has moved its old commands into the blob `commands`. This runs the game's handler for
+    /// [`Archived`](crate::state::Archived).
     pub fn archive(&mut self, commands: Blob) {
         let executed = self.state.lock().report_archived(commands, self.index);
         // Nobody waits for the answer.
@@ -175,7 +179,7 @@ impl Rehearsal {
         self.app.world().resource::<Whispers>().names()
     }
 
-    /// Returns the app, which shows the room's state.
+    /// Returns the app, whose world has the replicas of the shared entities and resources.
     pub fn app(&mut self) -> &mut App {
         &mut self.app
     }

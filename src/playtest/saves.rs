@@ -20,10 +20,13 @@ const SETTLING: Duration = Duration::from_secs(1);
 struct Finished(RoomSave);
 
 impl Party {
-    /// Saves the world that a guest shows. [Write](RoomSave::write) one such save of each release into the game's repository.
+    /// Calls [`Room::save`] for a guest, runs the party until the save is complete, and returns the save.
+    ///
+    /// For each release of your game, [write](RoomSave::write) one such save into the game's repository. Later releases
+    /// can then test with [`open_save`](Self::open_save) that they still open it.
     ///
     /// # Panics
-    /// Panics if the guest has no world.
+    /// Panics if the guest was killed or has left, or if its room can't save, for example because it has no state yet.
     pub fn save(&mut self, guest: Guest) -> RoomSave {
         let world = self.app(guest).world_mut();
         let observer = world.add_observer(|saved: On<Saved>, mut commands: Commands| {
@@ -42,7 +45,10 @@ impl Party {
         save.expect("the room has stopped before it has saved the world").0
     }
 
-    /// Starts an app that opens a new room with a saved world, and plays until its level is loaded and its rules have run.
+    /// Starts an app that opens a new room from a save, to test that this build of the game can read an older world.
+    ///
+    /// Runs the party until the app has caught up, has loaded its level and has become the director, as far as the game
+    /// uses levels and a director. It then runs for one more second, so that the director's systems have run.
     ///
     /// ```
     /// use bevy::prelude::*;
@@ -70,10 +76,11 @@ impl Party {
     /// ```
     ///
     /// # Errors
-    /// Returns the error that a player would see. It names the type that can't be converted, and the call that helps.
+    /// Returns the error that a player would see. It names the type that can't be converted, and the call that solves
+    /// the problem.
     ///
     /// # Panics
-    /// Panics if the world neither opens nor fails.
+    /// Panics if the room has neither opened nor failed after a minute of virtual time.
     pub fn open_save(&mut self, save: RoomSave) -> Result<Guest, RoomError> {
         let guest = self.enter(Room::open("ws://in.process").starting_from(save));
         let has_ended = self.run_until(PATIENCE, |party| party.failure_of(guest).is_some() || party.has_loaded(guest));

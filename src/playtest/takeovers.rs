@@ -15,10 +15,12 @@ const ABSENCE: Duration = Duration::from_secs(4);
 const PATIENCE: Duration = Duration::from_secs(20);
 
 impl Party {
-    /// Lets a bot [play](Self::play_for) a game that [syncs](crate::sync), and changes the director this many times.
+    /// Tests that a game that [syncs](crate::sync) survives `count` changes of its director, while `bot` plays for
+    /// every player as in [`play_for`](Self::play_for).
     ///
-    /// Each director runs the rules for three seconds. In turn, one hands the job over, and the next crashes and restarts.
-    /// Afterwards, check what the game has to keep, such as the sum of all gold.
+    /// Each director runs for three seconds. The changes alternate between two kinds: first the director hands its job
+    /// over, and the next time the director crashes, and restarts four seconds later. Afterwards, check what your game
+    /// must not lose, such as the sum of all gold.
     ///
     /// ```
     /// use bevy::prelude::*;
@@ -38,8 +40,8 @@ impl Party {
     /// ```
     ///
     /// # Panics
-    /// Panics if there are fewer than two players, if nobody takes over, or if an app has found [mistakes](SyncReport). The
-    /// message lists them.
+    /// Panics if there are fewer than two players, if no player becomes the director within 20 seconds, or if an app's
+    /// [`SyncReport`] has found mistakes. The message lists those mistakes.
     pub fn play_with_takeovers(
         &mut self,
         count: usize,

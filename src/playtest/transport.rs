@@ -15,10 +15,14 @@ use std::{
 
 const UNRELIABLE_BYTES_MAX: usize = 1_200;
 
-/// Tests two transports that connect to each other and to nobody else. Each event may take up to `timeout`.
+/// Tests your own implementation of [`Transport`]. Needs the features `playtest` and `webrtc`, and doesn't exist in
+/// browsers.
+///
+/// Pass two transports that connect to each other and to nobody else. The test sends packets in both directions, and
+/// then drops `other`. It runs in real time, and waits up to `timeout` for each event.
 ///
 /// # Panics
-/// Panics with the rule of [`Transport`] that one of them breaks.
+/// Panics if one of the transports breaks a rule of [`Transport`]. The message names that rule.
 pub fn check_transport(one: impl Transport, other: impl Transport, timeout: Duration) {
     let (mut one, mut other) = (End { transport: one, timeout }, End { transport: other, timeout });
     // Some transports send only while they are polled, so each end runs until both are done.

@@ -31,13 +31,16 @@ macro_rules! number {
 }
 
 number! {
-    /// A period with at most one leader (§3.3 of Ongaro's dissertation). Zero is before the first election.
+    /// The number of a period in which a room has at most one leader. Each election begins a new term, and the term
+    /// before the first election is zero.
     ///
-    /// In a room that goes on without a majority, it is shown with the end of its [branch](Self::branch): `2@9f3a`.
+    /// In a room that goes on without a majority, a term displays with the last digits of its [branch](Self::branch),
+    /// for example as `2@9f3a`.
     Term, shown by with_branch
 }
 number! {
-    /// An index in the log. The first entry has index 1.
+    /// A position in a room's log, which is the ordered list of the room's commands and other entries. The first entry
+    /// has the index 1.
     LogIndex
 }
 number! {
@@ -53,7 +56,8 @@ number! {
     ReadId
 }
 number! {
-    /// Log time in milliseconds. It starts at zero with the room and passes only while the room has a leader.
+    /// The room's time in milliseconds, which is the same for a command in every app. It starts at zero when the room
+    /// is opened, and passes only while the room has a leader.
     LogTime
 }
 
@@ -76,7 +80,9 @@ impl Serial {
     pub(super) const MAX: Self = Self(NUMBER_MAX);
 }
 
-/// A node's id, derived from the hash of its static key. It doesn't change while the node's store exists.
+/// The id of a member of a room, which games use to identify a player. This app's own id is `room.status().node`.
+///
+/// The id is derived from the member's key, and doesn't change while the member's store exists.
 ///
 /// ```
 /// # use bevy_quorum::raft::NodeId;

@@ -168,50 +168,54 @@ pub struct Applied {
     pub rejection: Option<Rejection>,
 }
 
-/// Why a node doesn't accept a command or a read at the moment.
+/// Why a room doesn't accept a command or a read from this app. A refused command isn't sent later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[non_exhaustive]
 pub enum NotAccepted {
-    /// The body is larger than [`COMMAND_BYTES_MAX`](super::COMMAND_BYTES_MAX).
+    /// The encoded command is larger than [`COMMAND_BYTES_MAX`](super::COMMAND_BYTES_MAX), which is 4 KiB. Share large
+    /// data as a blob, and put only the blob's reference into the command.
     #[error(
         "the command has {bytes} bytes, which is larger than the limit of {limit}; keep large data outside the log"
     )]
     TooLarge {
-        /// The size of the command.
+        /// The size of the encoded command, in bytes.
         bytes: usize,
-        /// The limit.
+        /// The maximum size, in bytes.
         limit: usize,
     },
-    /// The outbox is full: too many commands are waiting.
+    /// Too many of this app's commands are waiting to be committed. Propose again when some of them have settled.
     #[error("{waiting} commands are waiting already: {}", blocked.unwrap_or(Blocked::Full))]
     OutboxFull {
         /// The number of waiting commands.
         waiting: usize,
-        /// What blocks them, if it isn't just their number.
+        /// Why the waiting commands aren't committed, or `None` if there are simply too many of them.
         blocked: Option<Blocked>,
     },
-    /// The log is full and can't be compacted without a snapshot.
+    /// The room's log is full, and no member is taking the snapshot that would replace its old entries. A player should
+    /// bring the game to the foreground on one device.
     #[error("the log has grown by {bytes} bytes since its last snapshot, and {}", Trouble::SnapshotMissing)]
     LogFull {
         /// The size of the entries since the last snapshot.
         bytes: usize,
     },
-    /// Too many reads are waiting for an answer.
+    /// Too many of this app's reads are waiting for an answer, because the room has no majority or can't keep up. Read
+    /// again when some of them have finished.
     #[error("{waiting} reads are waiting already; the room has no majority online, or can't keep up")]
     ReadsFull {
         /// The number of waiting reads.
         waiting: usize,
     },
-    /// This node is leaving.
+    /// This app is leaving the room, and can no longer propose or read.
     #[error("this node is leaving the room")]
     Leaving,
-    /// This node is a witness.
+    /// This app is a witness, which only votes and stores the room. A witness can neither propose nor read.
     #[error("this node is a witness, which can neither send commands nor read")]
     Witness,
-    /// This node may only view the room.
+    /// This player is a viewer, and can't propose commands. An editor can give the player permission to edit.
     #[error("you can only view this room; ask somebody who can edit it for permission")]
     ViewOnly,
-    /// This node's store lost entries, and they aren't restored yet.
+    /// This app's store has lost some of its data, and the app is fetching that data from the others. Try again in a
+    /// moment.
     #[error("this device has lost some of its data and is restoring it; try again in a moment")]
     Restoring,
 }

@@ -58,8 +58,10 @@ pub use leadership::priority::PRIORITY_DEFAULT;
 pub(crate) use log_replication::replica::Replica;
 pub(crate) use log_replication::replica::Stretch;
 #[cfg_attr(not(with_internals), doc(hidden))]
+pub use members::membership::MEMBERS_MAX;
+pub use members::membership::Permission;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use members::membership::{InvitationKeys, Member, Membership, Standing};
-pub use members::membership::{MEMBERS_MAX, Permission};
 #[cfg_attr(not(with_internals), doc(hidden))]
 pub use members::membership_change::ChangeRefused;
 pub use members::membership_request::ChangeForbidden;

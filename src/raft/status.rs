@@ -32,14 +32,16 @@ pub struct Status {
     pub trouble: Option<Trouble>,
 }
 
-/// What is wrong with a node's state, or why its log can't be compacted.
+/// What is wrong with this app's shared state, or why the room can't replace old log entries with a snapshot. It
+/// displays as a sentence for the player.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[non_exhaustive]
 pub enum Trouble {
-    /// The log is full, and no member has taken the next snapshot.
+    /// The room's log is full, and no member has taken the next snapshot. A player should bring the game to the
+    /// foreground on one device.
     #[error("no member is taking snapshots; bring the app to the foreground on one device")]
     SnapshotMissing,
-    /// The game's state is larger than [`SNAPSHOT_BYTES_MAX`](super::SNAPSHOT_BYTES_MAX).
+    /// The shared state is larger than the 64 MiB that a snapshot can hold. The game has to remove something from it.
     #[error(
         "the state has {bytes} bytes, which is larger than the limit of {limit}; remove something from it",
         limit = super::SNAPSHOT_BYTES_MAX
@@ -48,30 +50,33 @@ pub enum Trouble {
         /// The size of the state.
         bytes: usize,
     },
-    /// This node's store lost entries that it had confirmed.
+    /// This app's store has lost log entries that it had confirmed, for example because a backup was restored. The app
+    /// fetches them again automatically.
     #[error(
         "this device lost some of its data, for example because a backup was restored; it is being brought up to date"
     )]
     LostEntries,
-    /// This node's state differs from the one that the other members agreed on: the game isn't deterministic.
+    /// This app's shared state differs from the state that the other members agree on, so a handler isn't
+    /// deterministic. The app's state is replaced with theirs automatically. As the developer, fix that handler.
     #[error("this node's state differs from the other members'; it will be replaced by theirs")]
     Diverged,
-    /// The voters' snapshots differ, and no majority has the same one.
+    /// The voters have different shared states, and no majority has the same one. Check that all players run the same
+    /// version of the game, and that its handlers are deterministic.
     #[error("the members' states differ; make sure that everybody runs the same version of the game")]
     Split,
 }
 
-/// A node's role in its room.
+/// This app's role in the room's consensus. The role is independent of whether the app is the director.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Role {
-    /// Isn't a member yet and waits for a leader to admit it.
+    /// The app isn't a member yet, and waits for a leader to admit it.
     #[default]
     Waiting,
-    /// Follows a leader or waits for one.
+    /// The app follows a leader, or waits for one to be elected.
     Follower,
-    /// Requests votes or pre-votes.
+    /// The app asks the other voters to elect it as the leader.
     Candidate,
-    /// Leads the room.
+    /// The app leads the room, which means that it puts the room's commands in order.
     Leader,
 }
 

@@ -5,11 +5,12 @@ use bevy_ecs::prelude::*;
 use bevy_reflect::prelude::*;
 use std::fmt;
 
-/// How this player stands with its room, on the room's entity. It displays as a sentence for the player.
+/// Whether this player is connected to the room. This component is on the room's entity, and displays as a sentence for
+/// the player.
 ///
 /// [`RoomState`](crate::replicate::RoomState) and [`RoomPhase`](crate::replicate::RoomPhase) don't change while the
-/// connection is lost, because the player still has the room's state. Commands wait unless this is `Connected`. An
-/// ordinary change of leader is too short to show.
+/// connection is lost, because the player still has the room's state. Commands wait unless this is `Connected`. It
+/// stays `Connected` during an ordinary change of leader, which takes less than a second.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -30,20 +31,23 @@ pub enum Connection {
     /// The player is looking for the room, or waiting to be let in.
     #[default]
     Connecting,
-    /// Commands are decided.
+    /// The player is a member of a room that has a leader, so commands can be committed.
     Connected,
-    /// The connection was lost a moment ago. Or all other players have vanished at once, so that the fault is probably
-    /// here.
+    /// The connection is lost, and the app is trying to restore it. This usually lasts for at most five seconds before
+    /// a more specific variant follows. If several other players have vanished at once and nobody is left, it lasts for
+    /// up to a minute, because this player's own network has probably failed.
     Reconnecting,
-    /// The room needs some of these members to go on. The list is empty for a newcomer, which doesn't know them yet.
+    /// The room has no majority, and can't go on until some of these members return. The list is empty for a newcomer,
+    /// who doesn't know the members yet.
     WaitingFor(Vec<NodeId>),
-    /// Nobody answers, so the game has probably ended. The player keeps trying, unless it has set a
+    /// No other player answers, so the game has probably ended. The app keeps trying. To make a newcomer give up, set a
     /// [timeout](crate::replicate::Room::timeout).
     NobodyThere,
-    /// The room has failed or was left. Its `RoomState` says why.
+    /// The room has failed or was left. Its [`RoomState`](crate::replicate::RoomState) says why.
     Ended,
-    /// The players who are needed have this [protocol version](crate::wire::PROTOCOL_VERSION), which isn't this build's.
-    /// The side with the lower number has to update. Commands that wait in a store arrive after the update.
+    /// The players that the room needs have a build with this [protocol version](crate::wire::PROTOCOL_VERSION), which
+    /// differs from this build's. The side with the lower number has to update its game. Commands that wait in a store
+    /// are sent after the update.
     OtherVersion(u16),
 }
 

@@ -60,8 +60,10 @@ pub use save::{RoomSave, SaveError};
 pub(crate) use saving::{SavingOptions, SavingRequest};
 #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
 pub use site::{Site, SiteError};
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use status::PeerStatus;
 pub(crate) use status::RoomView;
-pub use status::{PeerStatus, RendezvousState, RoomStatus};
+pub use status::{RendezvousState, RoomStatus};
 pub(crate) use store::*;
 pub use systems::OpenVote;
 pub(crate) use systems::{

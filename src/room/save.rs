@@ -27,10 +27,29 @@ const HEAD_BYTES: usize = MAGIC.len() + 2 + blake3::OUT_LEN;
 /// A room that began at a later index or time would soon run out of them.
 const POSITION_MAX: u64 = 1 << 59;
 
-/// A room's shared state with its blobs. It contains no key and no invitation.
+/// A saved game: a room's shared state with its blobs. It contains no key and no invitation, so sharing it doesn't let
+/// anybody into the room.
 ///
-/// [`Room::save`](crate::replicate::Room::save) makes one. [`Room::load`](crate::replicate::Room::load) loads it into a
-/// running room, and [`Room::starting_from`](crate::replicate::Room::starting_from) into a new one.
+/// [`Room::save`](crate::replicate::Room::save) makes a save. [`Room::load`](crate::replicate::Room::load) loads one
+/// into a running room, and [`Room::starting_from`](crate::replicate::Room::starting_from) into a new room.
+///
+/// Natively, `write` and `read` keep a save in a file. In a browser, use [`to_bytes`](Self::to_bytes) and
+/// [`from_bytes`](Self::from_bytes).
+///
+/// ```no_run
+/// use bevy_ecs::prelude::*;
+/// use bevy_quorum::game::*;
+///
+/// /// An observer, which runs when `Room::save` has finished.
+/// fn write_file(saved: On<Saved>) -> Result {
+///     Ok(saved.save.write("farm.save")?)
+/// }
+///
+/// fn open_file(mut commands: Commands) -> Result {
+///     commands.spawn(Room::solo().starting_from(RoomSave::read("farm.save")?));
+///     Ok(())
+/// }
+/// ```
 #[derive(Clone, PartialEq, Eq)]
 pub struct RoomSave {
     pub(crate) index: LogIndex,
@@ -41,64 +60,69 @@ pub struct RoomSave {
     pub(crate) blobs: Vec<Bytes>,
 }
 
-/// Why a world can't be saved or loaded. Nothing has changed then.
+/// Why a [`RoomSave`] can't be made, read, written or loaded. The room's world is unchanged after any of these errors.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SaveError {
-    /// The file is something else.
+    /// The file isn't a save. The player should choose another file.
     #[error("this file isn't a saved world; choose another one")]
     NotASave,
-    /// A later version of this library has written the file.
+    /// A later version of this library has written the file. The player has to update the game.
     #[error("this save has version {version}, but this program reads version {VERSION}; update the game")]
     #[non_exhaustive]
     OtherVersion {
         /// The file's version.
         version: u16,
     },
-    /// The file was changed or cut off.
+    /// The file was changed or cut off after it was written. The player should use a backup.
     #[error("this save is damaged or incomplete; use a backup")]
     Damaged,
-    /// The file is larger than [`RoomSave::BYTES_MAX`].
+    /// The file is larger than [`RoomSave::BYTES_MAX`], so it can't be a save. The player should choose another file.
     #[error("this file has more than the {} bytes that a save can have; choose another one", RoomSave::BYTES_MAX)]
     TooLarge,
-    /// The state is too large for a running room.
+    /// The saved state is too large to be loaded into a running room. Open it as a new room with
+    /// [`Room::starting_from`](crate::replicate::Room::starting_from).
     #[error("this world has {bytes} bytes, but this room can load at most {limit}; open it as a new room")]
     #[non_exhaustive]
     NoSpace {
-        /// The size of the state.
+        /// The size of the state, in bytes.
         bytes: usize,
-        /// The limit.
+        /// The most that this room can load, in bytes.
         limit: usize,
     },
-    /// This build can't read the state.
+    /// The save is from another game, or from a version of the game whose state this build can't read. The
+    /// [`StateError`] says what differs, and what helps.
     #[error("this save is from another game or another version of it: {0}")]
     State(#[from] StateError),
-    /// The file can't be read or written.
+    /// The file can't be read or written. Check the path, its permissions and the free space.
     #[error("can't use the file {path}: {kind}")]
     #[non_exhaustive]
     File {
-        /// The file.
+        /// The file's path.
         path: String,
         /// What the operating system has reported.
         kind: std::io::ErrorKind,
     },
-    /// Only an owner may replace a room's world.
+    /// Only an owner of the room may replace its world. Other players can open the save as a new room, with
+    /// [`Room::starting_from`](crate::replicate::Room::starting_from).
     #[error("only an owner of the room can load a world into it; open it as a new room instead")]
     NotOwner,
-    /// The room has no state yet, is changing to another, or has ended.
+    /// The room has no state yet, is replacing its state with another, or has ended. Try again when the room has
+    /// [caught up](crate::replicate::Room::is_caught_up).
     #[error("the room isn't ready; wait until it shows its world")]
     NotReady,
-    /// The app is a witness, a watcher or a replay, shares no state, or has handlers that run in its frames.
+    /// This app can't save or load. Either it isn't a player, but a witness, the watcher of a broadcast or a replay. Or
+    /// the game has no shared state, or has a handler that doesn't take `In<Decided<T>>`.
     #[error("only players can save and load, in a game with shared state whose handlers all take `In<Decided<T>>`")]
     Unsupported,
 }
 
 impl RoomSave {
-    /// The maximum size of a file, in bytes. The largest state fits, with as many blobs as a room can have.
+    /// The maximum size of a save file: 1,200 MiB. The largest state fits, with as many blobs as a room can have.
     pub const BYTES_MAX: usize = 1_200 * 1024 * 1024;
     pub(crate) const BLOBS_MAX: usize = 65_536;
 
-    /// Returns the contents of a file.
+    /// Encodes the save as the contents of a file, which [`from_bytes`](Self::from_bytes) can read.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut file = MAGIC.to_vec();
@@ -115,10 +139,11 @@ impl RoomSave {
         file
     }
 
-    /// Reads the contents of a file. Whether they fit the game shows when they are loaded.
+    /// Decodes a save from the contents of a file. Whether the save fits this game is checked only when a room loads
+    /// it.
     ///
     /// # Errors
-    /// Returns an error if the file is no save, or is damaged, too large or too new.
+    /// Returns an error if the file isn't a save, or is damaged, too large or from a later version of this library.
     pub fn from_bytes(file: impl Into<Bytes>) -> Result<Self, SaveError> {
         let file = file.into();
         if file.len() > Self::BYTES_MAX {
@@ -168,7 +193,7 @@ mod files {
     };
 
     impl RoomSave {
-        /// Reads a file.
+        /// Reads a save from a file. This method doesn't exist in browsers.
         ///
         /// # Errors
         /// Returns an error if the file can't be read, and those of [`from_bytes`](Self::from_bytes).
@@ -184,7 +209,8 @@ mod files {
             Self::from_bytes(bytes)
         }
 
-        /// Writes a file. An earlier one stays until the new one is complete.
+        /// Writes the save to a file. An existing file is replaced only when the new one is complete. This method
+        /// doesn't exist in browsers.
         ///
         /// # Errors
         /// Returns an error if the file can't be written.

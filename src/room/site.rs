@@ -16,7 +16,8 @@ use web_sys::{Response, Url};
 /// The maximum size of the settings, in bytes.
 const SETTINGS_BYTES_MAX: usize = 64 * 1024;
 
-/// Where a site's pages open their rooms, from the file `config.json`.
+/// The settings in a website's `config.json`, which say at which servers the game's page opens its rooms. Exists only
+/// in browsers, and needs the feature `webrtc`.
 ///
 /// The file is next to the page, unless `<body data-settings="…">` names another one. All of its keys are optional:
 ///
@@ -35,7 +36,7 @@ pub struct Site {
     ice_servers: Vec<IceServer>,
 }
 
-/// Why a site's settings can't be used.
+/// Why a site's `config.json` can't be fetched or parsed. Exists only in browsers, and needs the feature `webrtc`.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("can't read the site's config.json: {0}")]
 pub struct SiteError(String);
@@ -43,7 +44,9 @@ pub struct SiteError(String);
 const UNAVAILABLE: &str = "the site doesn't answer; reload the page";
 
 impl SiteError {
-    /// Returns whether the network or the server has failed. With the defaults, a new room might get a useless link.
+    /// Returns `true` if the network or the server has failed, and `false` if the file is malformed. After a temporary
+    /// failure, try again instead of using the default settings, with which a new room might get a link that doesn't
+    /// work.
     pub fn is_temporary(&self) -> bool {
         self.0 == UNAVAILABLE
     }
@@ -75,7 +78,7 @@ impl Site {
         if self.nostr_relays.is_empty() { public() } else { self.nostr_relays.clone() }
     }
 
-    /// Returns the first address of a new room.
+    /// Returns the address of the first server at which the site opens new rooms.
     pub fn first_server(&self) -> String {
         let online = || self.online.then(|| nostr_address(&self.nostr_relays()[0]));
         self.rendezvous.first().cloned().or_else(online).unwrap_or_else(own_server)

@@ -11,60 +11,67 @@ use std::{
     sync::Arc,
 };
 
-/// The status of a room, as its consensus last saw it.
+/// Details of this app's part in a room, which [`Room::status`](crate::replicate::Room::status) returns.
 ///
-/// A *committed* command is decided. An *applied* one has also been processed by the game's handler in the main world.
+/// Most games need only [`node`](Self::node), [`permission`](Self::permission) and [`peers`](Self::peers). To tell the
+/// player about the connection, use the component [`Connection`].
+///
+/// A *node* is one app in the room. The room's *log* is the ordered list of its commands. An entry of the log is
+/// *committed* once a majority of the voters have stored it, and *applied* once this app has processed it.
 #[derive(Clone, Debug, Default, PartialEq, Reflect)]
 pub struct RoomStatus {
-    /// This node. `None` until its store is open.
+    /// The id of this app's node, which identifies this player in the room. It is `None` until the room's store is
+    /// open.
     pub node: Option<NodeId>,
-    /// This node's role.
+    /// Whether this node leads the room, follows a leader, stands for election or waits to be admitted.
     pub role: Role,
     /// What this node may do, or `None` while it isn't a member.
     pub permission: Option<Permission>,
-    /// The leader that this node follows, which can be itself.
+    /// The room's leader, which can be this node. It is `None` while this node knows of no leader.
     pub leader: Option<NodeId>,
-    /// The current term.
+    /// The current term, which grows with each election.
     pub term: Term,
-    /// The highest index that this node knows to be committed.
+    /// The index of the last log entry that this node knows to be committed.
     pub commit: LogIndex,
-    /// The last index that the game's handlers have processed.
+    /// The index of the last log entry that this app has applied.
     pub applied: LogIndex,
-    /// The last index of this node's log.
+    /// The index of the last entry in this node's log, which may not be committed yet.
     pub last: LogIndex,
-    /// The members that vote.
+    /// The members that count towards the majority in elections and commits.
     pub voters: Vec<NodeId>,
-    /// The members that don't vote.
+    /// The members that receive the log, but don't count towards the majority.
     pub learners: Vec<NodeId>,
-    /// The other nodes that are linked and have been heard from in the last few seconds.
+    /// The other nodes that are connected, and have sent something in the last few seconds.
     pub peers: Vec<NodeId>,
     /// The `peers` that are reached through a relay or another member.
     pub relayed: Vec<NodeId>,
     /// The number of this node's proposals that aren't settled yet.
     pub pending: usize,
-    /// What is delaying these proposals, or `None` if they are only waiting for their turn. For a viewer, this is set
-    /// while nobody who may edit is connected. Displays as a sentence without a full stop.
+    /// What is delaying this node's pending proposals, or `None` if they are only waiting for their turn. For a viewer,
+    /// this is set while nobody who may edit is connected. Displays as a sentence without a full stop.
     pub blocked: Option<Blocked>,
     /// Whether newcomers can find the room.
     pub rendezvous: RendezvousState,
-    /// The number of frames refused, across all links.
+    /// The number of network messages that this node has refused, from all peers together.
     pub refused_frames: u64,
     /// The protocol version of a node that tried to join in the last few minutes and doesn't speak this program's
     /// [`PROTOCOL_VERSION`](crate::wire::PROTOCOL_VERSION). The older of the two programs must be updated.
     /// This is `None` again once that node has connected with the same version.
     pub other_version: Option<u16>,
-    /// The last index that the newest snapshot includes, or zero if there is no snapshot.
+    /// The index of the last log entry that the newest snapshot of the shared state includes, or zero if there is no
+    /// snapshot.
     pub snapshot: LogIndex,
     /// The size of the log after the snapshot, in bytes.
     pub log_bytes: usize,
-    /// What is wrong with this node's state, or why its log can't be compacted.
+    /// What is wrong with this node's state, or why the room can't replace old log entries with a snapshot.
     pub trouble: Option<Trouble>,
     /// Why this app failed to take the last snapshot.
     #[reflect(ignore)]
     pub state_error: Option<StateError>,
 }
 
-/// Whether newcomers can find a room.
+/// Whether this app is connected to a signaling server, through which newcomers find the room. It is the field
+/// `rendezvous` of [`RoomStatus`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Reflect)]
 pub enum RendezvousState {
     /// This node is connecting to the signaling servers.
@@ -72,17 +79,19 @@ pub enum RendezvousState {
     Connecting,
     /// Newcomers can join.
     Connected,
-    /// No signaling server can be reached, for this reason. Existing links keep working, and the node retries.
+    /// No signaling server can be reached, for this reason. Players who are connected stay connected, and the app keeps
+    /// trying.
     Lost(String),
-    /// The signaling server doesn't accept more clients, for this reason. Existing links keep working, and the node
-    /// retries.
+    /// The signaling server doesn't accept more clients, for this reason. Players who are connected stay connected, and
+    /// the app keeps trying.
     Full(String),
     /// The browser blocks connections to peers, for this reason. Only the user can change that.
     Blocked(String),
 }
 
 impl RendezvousState {
-    /// Returns whether the signaling server has no place left in this room, although it may have in others.
+    /// Returns whether the signaling server has reached its limit on connections for this one room, as opposed to a
+    /// limit for the whole server.
     pub fn is_room_full(&self) -> bool {
         matches!(self, Self::Full(reason) if reason.contains(crate::wire::ROOM_FULL))
     }
@@ -102,14 +111,14 @@ impl From<Rendezvous> for RendezvousState {
     }
 }
 
-/// The status of another node.
+/// The membership and the connection of another node in the room.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct PeerStatus {
-    /// Whether it votes. `None` if it isn't a member.
+    /// Whether the node is a voter or a learner. `None` if it isn't a member.
     pub standing: Option<Standing>,
-    /// What it may do. `None` if it isn't a member.
+    /// What the node may do. `None` if it isn't a member.
     pub permission: Option<Permission>,
-    /// The statistics of its link. `None` while it isn't linked.
+    /// The statistics of the connection to the node. `None` while it is disconnected.
     pub link: Option<LinkStats>,
 }
 

@@ -1,7 +1,9 @@
-//! Saved rooms: a room keeps its world at its host, so that its link works while nobody is there.
+//! Saved rooms, which keep their world at a server, so that a player can join while nobody else is online. Needs the
+//! default feature `webrtc`.
 //!
-//! The files are encrypted and signed. The host has to run with `--saves`, and can neither read nor change them. Players
-//! keep their own stores, play without the host, and upload again what it has lost.
+//! The server is the *host* program, and has to run with `--saves`. The files are encrypted and signed, so the host can
+//! neither read nor change them. Players also keep their own stores. They can play while the host is unreachable, and
+//! upload again whatever the host has lost.
 //!
 //! ```
 //! use bevy_ecs::prelude::*;
@@ -17,7 +19,6 @@
 //! ```
 //!
 //! [Lasting worlds](crate::guide::lasting_worlds) shows how a game uses this, and [Hosting](crate::guide::hosting) how to run the host.
-//! This module needs the default feature `webrtc`.
 
 mod client;
 mod connection;

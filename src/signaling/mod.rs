@@ -1,17 +1,10 @@
-//! The signaling server, where the peers of a room meet before they connect to each other directly.
+//! A signaling server that runs inside your program. Needs the default feature `signaling`, and doesn't exist in
+//! browsers.
 //!
-//! Peers learn here who else is in their room, and exchange the signals that WebRTC needs to make a connection. The
-//! protocol is matchbox's, so matchbox's own client can use this server too. The peers of this crate encrypt their
-//! signals and derive a room's name from its secret: the server sees network addresses and who meets whom, never what
-//! happens in a room. Only a room that lists itself gives the server its invitation.
-//!
-//! - [`Room::open_here`](crate::replicate::Room::open_here) opens a room together with a server in the same process.
-//! - [`SignalingServer`] is a standalone server.
-//! - [`Signaling`] adds signaling to an existing HTTP server; `crates/host` does this.
-//! - [`Signaling::relay`] and [`StunServer`] connect peers on different networks.
-//!
-//! Strangers can connect, so every resource that a client uses has a limit: see [`Limits`]. Websites
-//! can connect too, through the browser of anyone who can reach the server: see [`Signaling::origins`].
+//! The peers of a room find each other at a signaling server, and exchange the signals that WebRTC needs to connect
+//! them directly. Most games don't need this module: [`Room::open_here`](crate::replicate::Room::open_here) starts such
+//! a server for the local network, and the [host](crate::guide::hosting) program includes one. Use a
+//! [`SignalingServer`] to choose the address yourself:
 //!
 //! ```
 //! use bevy_quorum::{prelude::*, signaling::SignalingServer};
@@ -20,6 +13,20 @@
 //! let room = Room::open(server.url());
 //! # Ok::<(), std::io::Error>(())
 //! ```
+//!
+//! The protocol is matchbox's, so matchbox's own client can use this server too. The peers of this crate encrypt their
+//! signals, and derive a room's name from its secret. So the server sees network addresses and which peers connect to
+//! each other, but never what happens in a room. Only a listed room gives the server its invitation.
+//!
+//! Strangers can connect, so every resource that a client uses has a [limit](crate::guide::limits).
+//!
+//! # Internals
+//!
+//! Games need nothing of what follows.
+//!
+//! [`Signaling`] adds signaling to an existing HTTP server, with other [`Limits`] if needed. [`Signaling::relay`] and
+//! [`StunServer`] connect peers on different networks. Websites can connect too, through the browser of anyone who can
+//! reach the server: see [`Signaling::origins`].
 
 mod client_address;
 mod connection;
@@ -43,11 +50,13 @@ mod websocket;
 pub use client_address::{client_address, client_address_behind};
 #[cfg_attr(not(with_internals), doc(hidden))]
 pub use connection_limit::{ConnectionLimit, ConnectionPermit};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use limits::Limits;
 #[cfg(feature = "webrtc")]
 pub(crate) use local::{LocalDiscovery, LocalSearch};
 #[cfg_attr(not(with_internals), doc(hidden))]
 pub use refusal::Refusal;
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use relay::RelayLimits;
 pub use server::SignalingServer;
 #[cfg_attr(not(with_internals), doc(hidden))]

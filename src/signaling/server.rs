@@ -32,7 +32,8 @@ const HEADER_BYTES_MAX: usize = 16 * 1024;
 /// How long to wait when the operating system has no file descriptors left for new connections.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// A signaling server on its own thread. It runs until it is dropped.
+/// A signaling server, at which the players of rooms find each other. It runs on its own thread until it is dropped.
+/// Needs the feature `signaling`, and doesn't exist in browsers.
 ///
 /// ```
 /// use bevy_quorum::signaling::SignalingServer;
@@ -58,8 +59,10 @@ impl Signaling {
 }
 
 impl SignalingServer {
-    /// Starts a server at `address` with the default [limits](super::Limits). With port 0, the operating system chooses
-    /// a free port.
+    /// Starts a server that listens at `address`. With port 0, the operating system chooses a free port.
+    ///
+    /// The server accepts up to 50,000 connections, of which 256 may come from one address, and 128 may be for one
+    /// room. [Limits](crate::guide::limits) lists the other limits.
     ///
     /// # Errors
     /// Returns an error if the server can't listen there, or if the operating system can't start a thread.

@@ -7,29 +7,35 @@ use std::{
     sync::Arc,
 };
 
-/// Why a store can't be opened or written. The messages are shown to players.
+/// Why a room's store can't be opened or written. Each message is one line that players can read.
+///
+/// A *store* is one member's data for one room, in a folder or in a browser's IndexedDB.
 #[derive(Clone, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum StorageError {
-    /// There is no store at the path.
+    /// There is no store to resume at the path. Open or join a room there first, or use `Room::or_resume`, which
+    /// resumes only if a store exists.
     #[error("there is no room in {path}; open a new one there, or join one with its link")]
     NotFound {
         /// The path.
         path: PathBuf,
     },
-    /// There is already a store at the path.
+    /// A new room can't be created at the path, because a store is already there. Resume that room, or choose another
+    /// folder.
     #[error("there is already a room in {path}; resume that one, or choose another folder")]
     Occupied {
         /// The path.
         path: PathBuf,
     },
-    /// Another program or page has the store open.
+    /// Another program or browser tab has the store open. The player should close it. Two windows of a game on one
+    /// machine need different folders.
     #[error("another program has the room in {path} open; close it, or choose another folder")]
     InUse {
         /// The path.
         path: PathBuf,
     },
-    /// The store is damaged. It was not changed.
+    /// The store is damaged, and was left unchanged. The player can join the room again with another folder, or restore
+    /// a backup if nobody else has the room.
     #[error(
         "the room in {path} is damaged: {damage}; its files were left unchanged, \
          join the room again in another folder, or restore a backup if nobody else has the room"
@@ -38,9 +44,11 @@ pub enum StorageError {
         /// The damaged file.
         path: PathBuf,
         /// What is damaged.
+        #[cfg_attr(not(with_internals), doc(hidden))]
         damage: Damage,
     },
-    /// The store was written by a different version of the program. It was not changed.
+    /// The store has a format that this build can't read, and was left unchanged. The player should open it with the
+    /// version of the game that wrote it.
     #[error(
         "the room in {path} has version {found}, but this program reads version {expected}; \
          open it with the version of the program that made it"
@@ -53,7 +61,8 @@ pub enum StorageError {
         /// The version that this program reads.
         expected: u16,
     },
-    /// The store comes from the first release, and is too large to be upgraded. It was not changed.
+    /// The store has an older format, and is too large to be converted. It was left unchanged. The player should open
+    /// it with the version of the game that wrote it, and wait until its commands are committed and in a snapshot.
     #[error(
         "the room in {path} has {bytes} bytes, but at most {limit} can be upgraded; open it with the version of the \
          program that made it, and wait until its commands are committed and in a snapshot"
@@ -67,7 +76,8 @@ pub enum StorageError {
         /// The limit.
         limit: usize,
     },
-    /// The browser doesn't let the page store data.
+    /// The browser doesn't let the page store data. The player should allow that for the site, or leave the private
+    /// window, and then reload the page.
     #[error(
         "this browser doesn't let the page store data ({reason}); allow it for this site, or leave the private window, \
          then reload the page"
@@ -76,7 +86,7 @@ pub enum StorageError {
         /// The browser's error.
         reason: Arc<str>,
     },
-    /// The disk or the browser's quota is full.
+    /// The disk or the browser's quota is full. The player should free some space, and start the game again.
     #[error("no space is left to save the room in {path}; free some space, then start again ({source})")]
     Full {
         /// The store's file.
@@ -84,7 +94,8 @@ pub enum StorageError {
         /// The system's error.
         source: Arc<io::Error>,
     },
-    /// Reading or writing failed.
+    /// The operating system or the browser has reported another error while reading or writing. `source` says which,
+    /// for example a missing permission.
     #[error("the room in {path} cannot be read or written: {source}")]
     Io {
         /// The file or folder.

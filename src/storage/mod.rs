@@ -39,7 +39,9 @@ pub use browser::{BrowserPlace, BrowserStorage};
 pub use disk::DiskStorage;
 #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
 pub(crate) use disk::{Profile, match_profile};
-pub use error::{Damage, StorageError};
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use error::Damage;
+pub use error::StorageError;
 #[cfg_attr(not(with_internals), doc(hidden))]
 pub use identity::Identity;
 #[cfg_attr(not(with_internals), doc(hidden))]

@@ -12,7 +12,7 @@ pub const PIECE_BYTES: usize = 1024;
 pub const GROUP_CHUNKS: usize = 64;
 /// The maximum number of groups in a blob.
 pub const GROUPS_MAX: usize = 256;
-/// The size of the largest blob in bytes.
+/// The maximum size of a blob: 256 MiB.
 pub const BLOB_BYTES_MAX: usize = GROUPS_MAX * GROUP_CHUNKS * CHUNK_BYTES;
 /// The maximum number of blobs that one message asks for.
 pub const SOUGHT_MAX: usize = 256;

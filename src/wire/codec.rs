@@ -69,10 +69,14 @@ pub(crate) fn is_finite<T: Serialize>(value: &T) -> bool {
     value.serialize(&mut encoder).is_ok() && encoder.1
 }
 
-/// Decodes a value from all of `bytes`, which may be at most `limit` bytes long.
+/// Decodes a value from the bytes in which this library sends and stores it. A game needs this in a
+/// [`migrate`](crate::state::Portable::migrate) function, to read the values of a type's earlier version.
+///
+/// The value must use all of `bytes`, which may be at most `limit` bytes long. In a `migrate` function, pass
+/// `bytes.len()` as the limit.
 ///
 /// A collection that claims more elements than its bytes could hold is refused before memory is allocated for it. Never
-/// decode a type whose elements take no bytes, such as `Vec<()>`, from a peer's input: its length is unbounded.
+/// decode a type whose elements take no bytes, such as `Vec<()>`, from a peer's input, because its length is unbounded.
 ///
 /// # Errors
 /// Returns an error if there are too many or too few bytes, if some are left over, or if they don't encode a `T`.

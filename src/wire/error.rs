@@ -46,13 +46,14 @@ pub enum WireError {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum InvitationError {
-    /// The text isn't an invitation at all.
+    /// The text isn't an invitation at all. The player should copy the whole link, with everything after the `#`.
     #[error("this isn't an invitation; copy the whole link, with everything after the #")]
     NotAnInvitation,
-    /// Part of the link is missing or changed.
+    /// A part of the link is missing or changed. The player should copy the whole link again.
     #[error("this invitation is incomplete or mistyped; copy the whole link again")]
     CutOff,
-    /// The link was made by a program that writes links in another format.
+    /// The link has another format than this build reads. The player needs the same version of the game as the link's
+    /// sender, and that person's current link.
     #[error(
         "this invitation has version {found}, but this program supports version {expected}; \
          use the same version of the program as the person who sent it, and ask them for their current link"
@@ -63,10 +64,10 @@ pub enum InvitationError {
         /// This program's version.
         expected: u16,
     },
-    /// The invitation has no signaling server.
+    /// The invitation would have no server at which players can find each other. Give it at least one address.
     #[error("an invitation needs the address of a signaling server, such as ws://192.168.1.2:3536")]
     NoRendezvous,
-    /// There are too many signaling servers.
+    /// The invitation would have more than four servers. Give it fewer addresses.
     #[error("{count} signaling servers are too many for an invitation; use at most {limit}")]
     TooManyRendezvous {
         /// The number of servers.
@@ -74,7 +75,7 @@ pub enum InvitationError {
         /// The limit.
         limit: usize,
     },
-    /// An address isn't a valid signaling server address.
+    /// A signaling server's address is invalid. It should look like `ws://192.168.1.2:3536` or `wss://signal.example`.
     #[error(
         "`{address}` is not the address of a signaling server; \
          it should look like ws://192.168.1.2:3536 or wss://signal.example"
@@ -83,10 +84,11 @@ pub enum InvitationError {
         /// The address, shortened if it is long.
         address: String,
     },
-    /// An invitation can't make somebody an owner.
+    /// An invitation can't make somebody an owner. Invite the player as an editor, and then call
+    /// [`Room::set_permission`](crate::replicate::Room::set_permission).
     #[error("an invitation can't make somebody an owner; invite them as an editor, then promote them in the room")]
     OwnerByLink,
-    /// An invitation for viewing can't be turned into one for editing.
+    /// An invitation for viewing can't be turned into one for editing. The player has to ask an editor for a link.
     #[error("this invitation is for viewing only, so it can't invite editors; ask an editor for a link")]
     OnlyViewing,
 }

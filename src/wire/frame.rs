@@ -10,10 +10,12 @@ use bytes::{BufMut, Bytes, BytesMut};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// The version of everything that peers exchange. Two builds can play together only if they have the same number.
+/// The version of this library's network protocol. Two builds can play together only if they have the same number.
 ///
-/// Every frame begins with it. Peers of different versions refuse each other, and both report who has to update.
-/// Invitations, codes, stores and a host's routes don't depend on this number, so they stay valid when it is raised.
+/// Peers with different versions refuse each other, and
+/// [`Connection::OtherVersion`](crate::room::Connection::OtherVersion) tells the players who has to update.
+/// Invitations, codes, stores and a host's HTTP routes don't depend on this number, so they stay valid when it is
+/// raised.
 pub const PROTOCOL_VERSION: u16 = 7;
 
 /// The largest frame on an unreliable lane, in bytes. It fits in one SCTP packet, so a lost packet loses only one

@@ -7,7 +7,7 @@ use std::fmt;
 
 const NODE_ID_CONTEXT: &str = "bevy_quorum 2026-11 node id of a public key";
 
-/// The random id of a cluster, chosen by the node that opens the room.
+/// The id of a room. The app that opens the room chooses it at random. "Cluster" is Raft's word for a room's members.
 ///
 /// ```
 /// # use bevy_quorum::wire::ClusterId;
@@ -18,7 +18,7 @@ const NODE_ID_CONTEXT: &str = "bevy_quorum 2026-11 node id of a public key";
 pub struct ClusterId(pub [u8; 16]);
 
 impl ClusterId {
-    /// Generates an id that no other cluster has.
+    /// Generates a new random id.
     #[must_use]
     pub fn random() -> Self {
         Self(random_bytes())

@@ -35,7 +35,11 @@ const SIGNAL_CONTEXT: &str = "bevy_quorum 2026-11 seal of signals";
 const VIEWING_KEY_CONTEXT: &str = "bevy_quorum 2026-12 key of invitations for viewing";
 const EDITING_KEY_CONTEXT: &str = "bevy_quorum 2026-12 key of invitations for editing";
 
-/// An invitation to a room. Its text form is a link that you can send to people.
+/// What a player needs to join a room: the room's secret, and the servers at which its players find each other.
+///
+/// [`Room::invitation`](crate::replicate::Room::invitation) returns a room's invitation. It displays as a link that you
+/// can send to people, who pass the link to [`Room::join`](crate::replicate::Room::join). Anybody who has the link can
+/// join.
 ///
 /// ```
 /// use bevy_quorum::{raft::Permission, wire::Invitation};
@@ -49,13 +53,16 @@ const EDITING_KEY_CONTEXT: &str = "bevy_quorum 2026-12 key of invitations for ed
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "Fields", into = "Fields")]
 pub struct Invitation {
-    /// The room's cluster.
+    /// The id of the room.
     pub cluster: ClusterId,
     /// The secret with which the room's peers find each other and encrypt their signals.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub meeting: Secret,
     /// The secret that proves this invitation.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub secret: Secret,
-    /// The number of that secret. The room gets a new one when a member is removed or may no longer edit.
+    /// The generation of the invitation's secret. The room gets a new secret, with a higher number, when a member is
+    /// removed or may no longer edit.
     pub epoch: u32,
     permission: Permission,
     /// The public key of invitations for editing. Only an invitation for viewing contains it, so that viewers can check
@@ -65,8 +72,10 @@ pub struct Invitation {
 }
 
 impl Invitation {
-    /// Creates the invitation to a new room. Its peers meet at the signaling servers in `rendezvous`: one to
-    /// [`RENDEZVOUS_MAX`](super::RENDEZVOUS_MAX) `ws://` or `wss://` addresses.
+    /// Creates the invitation to a new room, whose players find each other at the signaling servers in `rendezvous`.
+    /// Pass one to four `ws://` or `wss://` addresses.
+    ///
+    /// A game rarely needs this, because opening a room creates its invitation.
     ///
     /// # Errors
     /// Returns an error if an address is invalid, if there are none or too many, or if `permission` is
@@ -83,6 +92,7 @@ impl Invitation {
     }
 
     /// Creates an invitation to the same room with a new secret. Returns `None` if this invitation is for viewing.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     #[must_use]
     pub fn renewed(&self, epoch: u32) -> Option<Self> {
         self.permission.may_edit().then(|| Self { secret: Secret::random(), epoch, ..self.clone() })
@@ -101,13 +111,13 @@ impl Invitation {
         self.permission
     }
 
-    /// Returns the addresses where the peers meet: signaling servers, and Nostr relays with a suffix. The list is never
-    /// empty.
+    /// Returns the addresses at which the room's players find each other. The list is never empty. It contains both
+    /// signaling servers and Nostr relays, and the addresses of Nostr relays have a suffix that marks them.
     pub fn rendezvous(&self) -> &[String] {
         &self.rendezvous
     }
 
-    /// Replaces the signaling servers.
+    /// Replaces all addresses at which the room's players find each other.
     ///
     /// # Errors
     /// Returns the same errors as [`new`](Self::new).
@@ -148,14 +158,15 @@ impl Invitation {
         }
     }
 
-    /// Returns the name that the room's peers use to meet on a signaling server: 64 hexadecimal digits. The server
-    /// learns nothing else about the room.
+    /// Returns the name under which a signaling server knows the room: 64 hexadecimal digits. The name reveals nothing
+    /// else about the room.
     #[must_use]
     pub fn room_name(&self) -> String {
         blake3::Hash::from_bytes(self.meeting.derive(ROOM_NAME_CONTEXT, &self.cluster.0)).to_hex().to_string()
     }
 
     /// Returns the key that encrypts signals between peers that want to connect.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     #[must_use]
     pub fn signal_key(&self) -> Secret {
         Secret::from_bytes(self.meeting.derive(SIGNAL_CONTEXT, &self.cluster.0))
@@ -163,6 +174,7 @@ impl Invitation {
 
     /// Returns the key that signs the proof of this invitation. Editors know the key for viewing too, but viewers
     /// don't know the one for editing.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     #[must_use]
     pub fn signing_key(&self) -> SigningKey {
         let context = if self.permission.may_edit() { EDITING_KEY_CONTEXT } else { VIEWING_KEY_CONTEXT };
@@ -170,6 +182,7 @@ impl Invitation {
     }
 
     /// Returns the public keys with which everybody checks invitations of this epoch.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     #[must_use]
     pub fn keys(&self) -> InvitationKeys {
         let viewing = SigningKey::from_bytes(&self.viewing_secret().derive(VIEWING_KEY_CONTEXT, &self.cluster.0));
@@ -177,7 +190,7 @@ impl Invitation {
         InvitationKeys { epoch: self.epoch, editor, viewer: viewing.verifying_key().to_bytes() }
     }
 
-    /// Returns a link that leads to a web page, such as the game's.
+    /// Returns this invitation as a link that opens the web page `page`, such as your game's web build.
     ///
     /// ```
     /// # use bevy_quorum::{raft::Permission, wire::Invitation};

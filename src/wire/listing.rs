@@ -15,27 +15,31 @@ pub(crate) const RESERVED_SECONDS: u8 = 20;
 pub(crate) const NAME_BYTES_MAX: usize = 64;
 pub(crate) const DATA_BYTES_MAX: usize = 256;
 
-/// What a list shows of a room. Anybody can list anything, so don't trust it.
+/// What a list of rooms shows about one room. Needs the feature `webrtc`.
+///
+/// Anybody can list a room with any contents, so treat a listing that you receive as untrusted input.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Listing {
-    /// Names the list, in up to 64 bytes. Give each version and mode that mustn't be matched with others its own.
+    /// The name of the list in which the room appears, in up to 64 bytes. Use a different name for each version or mode
+    /// of your game whose players mustn't be matched with the others.
     pub game: String,
     /// The room's name, in up to 64 bytes and without control characters.
     pub name: String,
-    /// Up to 256 bytes of the game's own, such as the map. [`encode`](super::encode) turns a value into bytes.
+    /// Up to 256 bytes that your game defines, such as the name of the map.
     pub data: Vec<u8>,
 }
 
 impl Listing {
-    /// Creates a listing without data. A name that is too long is shortened, and loses its control characters.
+    /// Creates a listing without data for the list `game`. The room's `name` is shortened to 64 bytes, and its control
+    /// characters are replaced with spaces.
     pub fn new(game: impl Into<String>, name: impl Into<String>) -> Self {
         let mut name = name.into().replace(char::is_control, " ");
         name.truncate(name.floor_char_boundary(NAME_BYTES_MAX));
         Self { game: game.into(), name, data: Vec::new() }
     }
 
-    /// Replaces the data.
+    /// Sets the listing's [`data`](Self::data).
     #[must_use]
     pub fn with_data(self, data: impl Into<Vec<u8>>) -> Self {
         Self { data: data.into(), ..self }

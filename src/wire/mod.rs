@@ -1,4 +1,4 @@
-//! Invitations, the ids of blobs, and the size limits of what peers send.
+//! Invitations, the ids of rooms and blobs, and the version of the network protocol.
 //!
 //! # Internals
 //!
@@ -26,7 +26,9 @@ mod signaling_address;
 pub(crate) mod streams;
 mod tally;
 
-pub use blob::{BLOB_BYTES_MAX, BlobId};
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use blob::BLOB_BYTES_MAX;
+pub use blob::BlobId;
 #[cfg_attr(not(with_internals), doc(hidden))]
 pub use blob::{
     BlobIdError, BlobKey, BlobMessage, CHUNK_BYTES, GROUP_CHUNKS, GROUPS_MAX, GroupSet, PIECE_BYTES, SOUGHT_MAX,
@@ -39,12 +41,14 @@ pub use error::InvitationError;
 #[cfg_attr(not(with_internals), doc(hidden))]
 pub use error::WireError;
 pub(crate) use former_room::FormerRoom;
+pub use frame::PROTOCOL_VERSION;
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use frame::WHISPER_BYTES_MAX;
 #[cfg_attr(not(with_internals), doc(hidden))]
 pub use frame::{
     ByeReason, DATAGRAM_BYTES_MAX, FRAME_BYTES_MAX, Frame, FrameBody, FrameError, HEADER_BYTES, Hello, NEIGHBOURS_MAX,
     PassedSignal, Payload, Plane, Proof, SIGNAL_BYTES_MAX, SessionTag, Whisper,
 };
-pub use frame::{PROTOCOL_VERSION, WHISPER_BYTES_MAX};
 pub use ids::ClusterId;
 #[cfg_attr(not(with_internals), doc(hidden))]
 pub use ids::node_id_of;
@@ -54,12 +58,15 @@ pub use invitation::{INVITATION_BYTES_MAX, INVITATION_CHARS_MAX};
 #[cfg(feature = "webrtc")]
 pub(crate) use invitation::{read_link, this_page, write_link};
 pub(crate) use meeting::{Ask, Rank, Stance, Welcome, Where};
+#[cfg_attr(not(with_internals), doc(hidden))]
 pub use notice::MESSAGE_BYTES_MAX;
 pub(crate) use notice::{Ban, Branch, Moderation, Notice, NumberedMessage};
+pub use online::PUBLIC_NOSTR_RELAYS;
+#[cfg_attr(not(with_internals), doc(hidden))]
+pub use online::PUBLIC_STUN_SERVERS;
 #[cfg(feature = "webrtc")]
 pub(crate) use online::is_default_relay;
 pub(crate) use online::{NO_SERVER, nostr_address, nostr_relay};
-pub use online::{PUBLIC_NOSTR_RELAYS, PUBLIC_STUN_SERVERS};
 #[cfg_attr(not(with_internals), doc(hidden))]
 pub use outdated_link::OutdatedLink;
 pub(crate) use room_commands::{

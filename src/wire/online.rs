@@ -4,8 +4,11 @@
 
 use super::{Invitation, InvitationError, RENDEZVOUS_MAX};
 
-/// The Nostr relays that rooms use unless they name others. An invitation has the first ones, and the others are tried
-/// if those fail or nobody answers. Their operators have promised nothing, and this crate's tests never contact them.
+/// The public Nostr relays through which the players of an online room find each other, unless the game names other
+/// relays.
+///
+/// An invitation contains the first few of these relays. The others are tried if those fail, or if nobody answers
+/// there. The relays' operators have made no promise to keep them available, and this crate's tests never contact them.
 pub const PUBLIC_NOSTR_RELAYS: &[&str] = &[
     "wss://relay.primal.net",
     "wss://bucket.coracle.social",
@@ -42,7 +45,7 @@ pub(crate) fn nostr_relay(address: &str) -> Option<&str> {
 }
 
 impl Invitation {
-    /// Returns the Nostr relays through which the room's peers meet.
+    /// Returns the Nostr relays through which the room's players find each other.
     pub fn nostr_relays(&self) -> impl Iterator<Item = &str> {
         self.rendezvous().iter().filter_map(|address| nostr_relay(address))
     }
@@ -55,18 +58,21 @@ impl Invitation {
             .filter(|address| nostr_relay(address).is_none() && *address != NO_SERVER)
     }
 
-    /// Returns whether the room's peers meet through Nostr relays.
+    /// Returns whether the room's players find each other through Nostr relays.
     pub fn is_online(&self) -> bool {
         self.nostr_relays().next().is_some()
     }
 
-    /// Returns whether a signaling server has an address on a local network. Members then also look for each other
-    /// there.
+    /// Returns whether one of the invitation's signaling servers has an address on a local network. If so, the members
+    /// also look for each other on the local network.
     pub fn is_local(&self) -> bool {
         self.signaling_servers().any(super::is_local_address)
     }
 
-    /// Replaces the Nostr relays with as many of these as fit. The oldest signaling servers make room for two.
+    /// Replaces the invitation's Nostr relays with as many of `relays` as fit.
+    ///
+    /// An invitation has at most four addresses. If necessary, its oldest signaling servers are removed so that two
+    /// relays fit.
     ///
     /// ```
     /// # use bevy_quorum::{raft::Permission, wire::Invitation};

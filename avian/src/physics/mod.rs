@@ -20,13 +20,15 @@ use avian::prelude::*;
 use bevy::prelude::*;
 use bevy_quorum::{prelude::*, realtime::*};
 
-/// Networks every [`LooseBody`], [`CharacterBody`] and [`PlatformBody`]. Add avian's `PhysicsPlugins` too.
+/// Networks every [`LooseBody`], [`CharacterBody`] and [`PlatformBody`]. Add avian's `PhysicsPlugins` too. The plugin
+/// in `dim2` needs the feature `2d`, and the plugin in `dim3` needs the feature `3d`.
 ///
-/// In a game that [syncs](bevy_quorum::sync), heroes and `Synced` entities need no marker. The director simulates every such
-/// body that has no other owner. Its rules can also set the velocity or the position of another player's body.
+/// In a game that [syncs](bevy_quorum::sync), heroes and `Synced` entities need none of those three components. The
+/// director simulates every synced body that has no other owner. The director's systems can also set the velocity or
+/// the position of another player's body.
 pub struct QuorumPhysicsPlugin(Stream<Transform>);
 
-/// Streams `Transform` for a world of any size.
+/// Creates a plugin that streams `Transform` for a world of any size.
 impl Default for QuorumPhysicsPlugin {
     fn default() -> Self {
         Self(Stream::transform())
@@ -34,13 +36,16 @@ impl Default for QuorumPhysicsPlugin {
 }
 
 impl QuorumPhysicsPlugin {
-    /// Streams `Transform` for a world that reaches this far from the origin. In 2D, choose it tightly: a body that changes
-    /// hands is moved by up to 1/65,534 of it.
+    /// Creates a plugin for a world in which no body is further than `extent` from the origin along any axis.
+    ///
+    /// In 2D, keep `extent` as small as you can, because positions are rounded: when a body changes its owner, it moves
+    /// by up to `extent / 65_534`.
     pub fn new(extent: f32) -> Self {
         Self(TRANSFORMS(extent))
     }
 
-    /// Uses another stream for `Transform`, for example with a scale or an interest.
+    /// Creates a plugin that sends `Transform` with your own [`Stream`], for example one that includes the scale, or
+    /// that reaches only nearby players.
     pub fn with_stream(stream: Stream<Transform>) -> Self {
         Self(stream)
     }

@@ -35,7 +35,8 @@ use std::{fmt::Write as _, io, sync::Arc, time::Duration};
 const LOOK_INTERVAL: Duration = Duration::from_secs(2);
 const REPEAT_INTERVAL: Duration = Duration::from_secs(120);
 
-/// Exists in a game that takes part in `cargo quorum playtest`. Nothing is sent without the tester's consent.
+/// A resource that exists while the game takes part in a `cargo quorum playtest`. Use it to add notes to the reports
+/// that the playtest's organizer gets. Nothing is sent without the tester's consent.
 ///
 /// ```
 /// use bevy::prelude::*;
@@ -49,7 +50,8 @@ const REPEAT_INTERVAL: Duration = Duration::from_secs(120);
 pub struct Tester(Arc<Uploads>);
 
 impl Tester {
-    /// Marks this moment of the recording, as a tester does with F2. Up to 200 notes of 2,000 characters are sent.
+    /// Adds a note to the present moment of the recording, as a tester does with F2. At most 200 notes are sent, each
+    /// with up to 2,000 characters.
     pub fn note(&self, text: &str) {
         self.0.report("note", text);
     }

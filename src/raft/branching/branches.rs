@@ -24,7 +24,8 @@ const JUMP_MAX: u64 = 1 << 28;
 const BRANCHING_TERMS: std::ops::Range<u64> = Term::MAX.0 + (1 << BRANCHING_ELECTION_BITS)..u64::MAX - (1 << 32);
 
 impl Term {
-    /// Returns the term's branch of the log. That is zero unless the room can go on without a majority.
+    /// Returns the id of the term's branch. A *branch* is the version of the log that one group of players writes while
+    /// it goes on without a majority. The id is zero in a room that needs a majority.
     #[must_use]
     pub fn branch(self) -> u64 {
         self.0 >> self.election_bits()

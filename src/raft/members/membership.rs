@@ -51,19 +51,21 @@ pub enum Standing {
     Learner,
 }
 
-/// What a member may do. Each permission includes those before it.
+/// What a member of a room may do. Each permission includes those that are listed before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Permission {
-    /// May only watch. A viewer has no vote, and nobody accepts its commands.
+    /// A viewer may read the shared state and send whispers. It has no vote, and can't propose commands.
     Viewer,
-    /// May propose commands and vote. May also change the permissions of other editors and of viewers, and remove them.
+    /// An editor may propose commands and vote. It may also remove other editors and viewers, and change their
+    /// permissions. Only owners may do that in a room with `Room::only_owners_remove`, or in one that goes on without a
+    /// majority.
     Editor,
-    /// May also change the permissions of owners, and remove them.
+    /// An owner may also make other members owners, change the permissions of owners, and remove them.
     Owner,
 }
 
 impl Permission {
-    /// Returns whether this permits editing the room.
+    /// Returns whether this permission allows proposing commands, which is true for editors and owners.
     pub fn may_edit(self) -> bool {
         self >= Self::Editor
     }

@@ -29,17 +29,19 @@ pub struct MembershipRequest {
     pub invitations: InvitationKeys,
 }
 
-/// Why somebody may not change the membership like this.
+/// Why this player may not change the room, for example by removing a member or by changing a member's permission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[non_exhaustive]
 pub enum ChangeForbidden {
-    /// The node to change isn't a member.
+    /// The target isn't a member of the room, for example because somebody else has just removed it.
     #[error("this person is not a member of the room any more")]
     Unknown,
-    /// The author may only view the room.
+    /// This player is a viewer, and has to ask an editor or an owner.
     #[error("you can only view this room; ask somebody who can edit it")]
     ViewOnly,
-    /// Only an owner can change owners or make new ones.
+    /// Only an owner may do this, so the player has to ask one. Changing an owner or making a new one always needs an
+    /// owner. So does changing other members in a room with `Room::only_owners_remove`, or in one that goes on without
+    /// a majority.
     #[error("only an owner of the room can do this")]
     NotOwner,
 }

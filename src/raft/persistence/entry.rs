@@ -4,7 +4,7 @@ use crate::raft::{Digest, LogIndex, LogPosition, LogTime, MEMBERS_MAX, Membershi
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-/// The largest body of a command, in bytes. Larger data has to travel outside the log.
+/// The maximum size of an encoded command, including its name: 4 KiB. Share larger data as a blob.
 pub const COMMAND_BYTES_MAX: usize = 4 * 1024;
 
 /// The maximum encoded size of an entry without its body, in bytes.

@@ -10,10 +10,13 @@ use crate::{
 };
 use std::{collections::BTreeSet, fmt, sync::Arc};
 
-/// A world as this player last had it, with work that the room's present world lacks.
+/// A former world of this player, which the store keeps because it contains work that the room's present world lacks.
 ///
-/// [`Room::copies`](crate::replicate::Room::copies) lists them. [`Room::open_copy`](crate::replicate::Room::open_copy)
-/// opens one as a new room, and [`Room::restore_copy`](crate::replicate::Room::restore_copy) makes it this room's world.
+/// A room keeps a copy when groups have played apart, and this player's work can't be merged completely. The event
+/// [`CopyKept`](crate::replicate::CopyKept) announces a new copy, and [`Room::copies`](crate::replicate::Room::copies)
+/// lists all copies. [`Room::open_copy`](crate::replicate::Room::open_copy) opens one as a new room, and
+/// [`Room::restore_copy`](crate::replicate::Room::restore_copy) makes one this room's world. See
+/// [Lasting worlds](crate::guide::lasting_worlds).
 #[derive(Clone)]
 pub struct RoomCopy {
     pub(crate) number: u32,
@@ -23,7 +26,7 @@ pub struct RoomCopy {
 }
 
 impl RoomCopy {
-    /// The maximum number of copies in a store. Beyond it, the one with the least work is deleted.
+    /// The maximum number of copies in a store. If there would be more, the copy with the least work is deleted.
     pub const COUNT_MAX: usize = 16;
 
     /// Returns a number that no other copy in the store has.
@@ -32,21 +35,24 @@ impl RoomCopy {
         self.number
     }
 
-    /// Returns the last entry of the log that the copy includes.
+    /// Returns the index of the last log entry that the copy includes.
     #[must_use]
     pub fn index(&self) -> LogIndex {
         self.save().map(|save| save.index).or(self.world.log.as_ref().map(|log| log.last())).unwrap_or_default()
     }
 
-    /// Returns how many commands took effect in this copy, but not in the room's world. It is zero if they can't be
-    /// counted, because the room didn't carry work when they were given. A director's messages count too, and so
-    /// does each second in which its world was played in another way.
+    /// Returns how many commands took effect in this copy, but not in the room's world. Use it to tell the player how
+    /// much work the copy contains.
+    ///
+    /// In a game with a director, the players' messages count too, and so does each second in which the world was
+    /// played in another way. The result is zero if the commands can't be counted, because the room wasn't set to merge
+    /// work when they were proposed.
     #[must_use]
     pub fn missing(&self) -> usize {
         self.missing.count()
     }
 
-    /// Returns how many of those are this author's.
+    /// Returns how many of the [missing](Self::missing) commands were proposed by `author`.
     #[must_use]
     pub fn missing_of(&self, author: NodeId) -> usize {
         self.missing.ranges().filter(|range| range.author == author).collect::<KeptIds>().count()

@@ -16,13 +16,14 @@ const VOTE_LIFETIME: Duration = Duration::from_secs(60);
 const ABSENCE_MAX: Duration = Duration::from_secs(15);
 const VOTES_MIN: usize = 2;
 
-/// How far a [vote against a player](crate::replicate::Room::vote_out) has come.
+/// The progress of a [vote to remove a player](crate::replicate::Room::vote_out).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct OpenVote {
-    /// Those who have voted, including newcomers whose votes don't count yet.
+    /// The players who have voted for the removal. This includes newcomers, whose votes count only after they have been
+    /// in the room for 30 seconds.
     pub voters: Vec<NodeId>,
-    /// The number of votes that remove the player.
+    /// The number of votes that are needed to remove the player.
     pub needed: usize,
 }
 
