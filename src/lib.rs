@@ -151,14 +151,14 @@
 //! | hide the loading screen | [`CaughtUp`](replicate::CaughtUp), [`Room::is_caught_up`](replicate::Room::is_caught_up) |
 //! | show a countdown | [`Room::time`](replicate::Room::time), [`Committed::time`](replicate::Committed::time) |
 //! | read the latest state of the whole room | [`read`](replicate::Room::read), [`ReadDone`](replicate::ReadDone) |
-//! | move something in every frame | [`stream`](realtime::RealtimeAppExt::stream), [`Owner`](realtime::Owner), [`Mine`](realtime::Mine): see `examples/arena`. |
+//! | move something in every frame | [`stream`](realtime::RealtimeAppExt::stream), [`Owner`](realtime::Owner), [`Mine`](realtime::Mine); see [the guide](guide::realtime) |
 //! | show a command before it is committed | [`predict`](realtime::RealtimeAppExt::predict) |
-//! | let everybody steer one thing | Propose a command when a key changes, and move in [`add_tick`](replicate::QuorumAppExt::add_tick): see `examples/square.rs`. |
+//! | let everybody steer one thing | Propose a command when a key changes, and move in [`add_tick`](replicate::QuorumAppExt::add_tick). |
 //! | share what changes in every frame, such as cursors | [`add_whisper`](replicate::QuorumAppExt::add_whisper), [`whisper`](replicate::Room::whisper), [`Whispered`](replicate::Whispered) |
 //! | tell one player something | [`send_to`](replicate::Room::send_to), [`whisper_to`](replicate::Room::whisper_to) |
-//! | seal a bid, or keep a hand private | [`Room::hide`](replicate::Room::hide), [`Hidden`](state::Hidden): see `examples/cards.rs`. |
+//! | seal a bid, or keep a hand private | [`Room::hide`](replicate::Room::hide), [`Hidden`](state::Hidden) |
 //! | find out which player this app is | `node` in [`Room::status`](replicate::Room::status) |
-//! | list the other players | [`Peer`](replicate::Peer) entities with [`Voter`](replicate::Voter), [`Learner`](replicate::Learner), [`Leader`](replicate::Leader), [`LinkStats`](replicate::LinkStats) |
+//! | list the other players | [`Peer`](replicate::Peer) entities with [`Permitted`](replicate::Permitted) and [`LinkStats`](link::LinkStats) |
 //! | keep the history, to replay it or to see who did what | [`Archived`](state::Archived), [`Archive`](replicate::Archive), [`Rerun`](replay::Rerun) |
 //! | share images and other large data | [`Room::add_blob`](replicate::Room::add_blob), [`Blob`](state::Blob), `BlobAssetPlugin` |
 //! | remove a player, or let somebody only watch | [`Room::remove`](replicate::Room::remove), [`Room::set_permission`](replicate::Room::set_permission), [`Room::renew_invitation`](replicate::Room::renew_invitation) |
@@ -175,7 +175,7 @@
 //! # Writing handlers
 //!
 //! Every peer runs the handlers on its own, so they must do the same everywhere. Most mistakes don't compile: a handler
-//! can use only the shared state and its command. What remains:
+//! can use only the shared state and its command. These mistakes remain possible:
 //!
 //! - **Floating point.** Addition, subtraction, multiplication, division and square roots give the same result on every
 //!   platform. Trigonometric functions, powers, exponentials and logarithms don't. Use those of the crate
@@ -208,12 +208,13 @@
 //! - All peers apply the same commands in the same order.
 //! - A committed command survives as long as a majority of the voters keep their stores.
 //! - Each command is applied exactly once, and each author's commands are applied in the order they were proposed. This
-//!   holds across leader changes and restarts: an unsettled command waits in a durable outbox.
+//!   holds across leader changes and restarts: an unsettled command waits in its author's store.
 //! - Proposing never blocks, and slow frames don't delay consensus.
-//! - Without a majority, nothing is committed. Proposals wait until enough voters are back. In a room of two, a player
-//!   whose leader crashes waits for it to return, or continues as a new room.
+//! - Without a majority, nothing is committed. Proposals wait until enough voters are back. In a room of two, if the
+//!   leader crashes, the other player waits for it to return, or calls
+//!   [`Room::continue_as_new`](replicate::Room::continue_as_new).
 //! - Whispers can be lost, but an older one never arrives after a newer one.
-//! - Members who may edit are trusted. Raft tolerates crashes, not cheaters. Viewers need no trust.
+//! - Members who may edit are trusted. Raft tolerates crashes, not cheaters. Viewers don't have to be trusted.
 //! - Every member can read all commands and all shared state, except for [hidden values](state::Hidden).
 //!
 //! ## Rooms that go on without a majority
@@ -224,14 +225,15 @@
 //!
 //! - With [`GoOn::drop_commands`](replicate::GoOn::drop_commands), everything that the replaced group committed while
 //!   it was apart is discarded. `open_or_join`, `room_while` and the game that `cargo quorum new` creates use this setting.
-//! - Otherwise, the group that has done less gives way. Its commands are added to the remaining state, at most once each,
-//!   in order, and with their time, ticks and dice. **The room keeps the work that it has accepted. If it can't, it
-//!   [tells the player](replicate::CopyKept) and keeps a copy of that world.**
+//! - Otherwise, the group that has done less work has its state replaced. Its commands run again on the remaining
+//!   state, at most once each and in order. They get the same random numbers as before, and the time between them passes
+//!   again, with its ticks. **The room keeps the work that it has accepted. If some of that work can't be merged, the
+//!   room [tells the player](replicate::CopyKept) and keeps a copy of the replaced world.**
 //! - Until they reconnect, two groups can take the same coin, and a read sees only its own group's commands.
 //!
 //! [`Room::lasting`](replicate::Room::lasting) sets this rule for a world that friends play in at different times.
-//! [Lasting worlds](guide::lasting_worlds) says what can't be merged. The worlds of two directors can't, so a game that syncs
-//! should also save its world at a host, with `Room::saved`.
+//! [Lasting worlds](guide::lasting_worlds) says what can't be merged. The worlds of two directors can't be merged, so a
+//! game that syncs should also save its world at a host, with `Room::saved`.
 //!
 //! # Features
 //!
@@ -265,6 +267,9 @@
 // On docs.rs, each item names the feature that it needs.
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
+// This module comes first, so that the page of `Room` begins with its methods.
+pub mod replicate;
+
 pub mod blobs;
 mod compat;
 #[cfg(feature = "webrtc")]
@@ -287,7 +292,6 @@ pub mod playtest;
 pub mod raft;
 pub mod realtime;
 pub mod replay;
-pub mod replicate;
 pub mod room;
 #[cfg(feature = "webrtc")]
 pub mod saved;
@@ -326,6 +330,8 @@ pub mod prelude {
     pub use crate::replicate::AppBell;
     #[cfg(feature = "assets")]
     pub use crate::replicate::BlobAssetPlugin;
+    #[doc(no_inline)]
+    pub use crate::state::Portable;
     pub use crate::{
         link::IceServer,
         raft::{LogIndex, LogTime, NodeId, Permission, Role, Serial, Term},
@@ -337,8 +343,8 @@ pub mod prelude {
         },
         room::{MemberError, ProposeError, ReadError, RendezvousState, RoomError, RoomStatus},
         state::{
-            Blob, Decided, Joined, Left, Lookup, OrReject, Portable, Random, Reject, RoomCommands, Shared,
-            SharedChildOf, SharedId, SharedMap, Tick,
+            Blob, Decided, Joined, Left, Lookup, OrReject, Random, Reject, RoomCommands, Shared, SharedChildOf,
+            SharedId, SharedMap, Tick,
         },
         wire::Invitation,
     };

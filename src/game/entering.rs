@@ -11,20 +11,39 @@ const PATIENCE: Duration = Duration::from_secs(3);
 /// How long a player who returns from its menu looks for its friends.
 const RETURN_PATIENCE: Duration = Duration::from_secs(10);
 
-/// A start-up system that joins the room whose link is the program's first argument, or opens one for the local network and
-/// prints its link. A page reads and shows the link in its address instead. The room ends with its last player; to open
-/// another one, load the page without the part from `#` on.
+/// A startup system that enters a room, for games that have no menu for that yet.
 ///
-/// The room suits a match: the remaining players [go on](Room::go_on), and what a smaller group does apart is dropped. For other
-/// rules, spawn a [`Room`] yourself.
+/// If the program's first argument is an invitation, the system joins that room. Without an argument, it opens a room
+/// for the local network. It then prints the invitation for the other players.
+///
+/// ```no_run
+/// use bevy::prelude::*;
+/// use bevy_quorum::game::*;
+///
+/// App::new().add_plugins((DefaultPlugins, QuorumPlugins)).add_systems(Startup, open_or_join).run();
+/// ```
+///
+/// The room suits a match. If it loses its majority, the remaining players [go on](Room::go_on) after three seconds.
+/// When separated groups reconnect, **what one of them did in the meantime is [discarded](GoOn::drop_commands)**. The
+/// room isn't stored, so it ends when its last player leaves. For other rules, spawn a [`Room`] yourself.
+///
+/// In a browser, the invitation is read from the page's address, and shown there. To open a new room, load the page
+/// without the `#` and what follows it.
+///
+/// Needs the feature `webrtc`, and outside browsers also `signaling`.
 pub fn open_or_join(mut commands: Commands) {
     commands.spawn(for_a_match(first_room())).observe(show_link);
 }
 
-/// Returns a plugin that is in a room for as long as the app is in this state, such as the game's own screen for playing.
+/// Returns a plugin that keeps the app in a room for as long as it is in `state`, such as the state of the game's
+/// playing screen.
 ///
-/// It enters as [`open_or_join`] does, and leaves in the frame in which the state's entities are despawned, so the others keep the world.
-/// If they were still playing then, the app joins them again the next time, and otherwise opens a new room.
+/// When the app enters the state, the plugin enters a room as [`open_or_join`] does, with the same rules. When the app
+/// exits the state, the plugin leaves the room. That happens in the frame in which the state's entities are despawned,
+/// so the other players keep those entities.
+///
+/// If other players were still in the room when the app left, the app joins them again the next time. If there were
+/// none, or if it finds nobody within ten seconds, it opens a new room.
 ///
 /// ```no_run
 /// # use bevy::prelude::*;
@@ -35,7 +54,9 @@ pub fn open_or_join(mut commands: Commands) {
 /// App::new().add_plugins((DefaultPlugins, QuorumPlugins, room_while(Screen::Playing))).init_state::<Screen>();
 /// ```
 ///
-/// For other kinds of rooms, spawn a [`Room`] in `OnEnter`, with `DespawnOnExit`.
+/// For other kinds of room, spawn a [`Room`] yourself in `OnEnter`, together with `DespawnOnExit`.
+///
+/// Needs the feature `webrtc`, and outside browsers also `signaling`.
 pub fn room_while<S: States>(state: S) -> impl Plugin {
     move |app: &mut App| {
         let screen = state.clone();

@@ -1,6 +1,7 @@
-//! What a game needs: `use bevy_quorum::game::*;`.
+//! The items that most games need. Import them with `use bevy_quorum::game::*;`.
 //!
-//! It leaves out the names that games often use themselves. So [`Player`](crate::realtime::Player) is `RoomPlayer` here.
+//! This module leaves out names that games often use for their own types. For that reason, it exports
+//! [`Player`](crate::realtime::Player) as `RoomPlayer`.
 
 #[cfg(all(feature = "webrtc", any(feature = "signaling", target_arch = "wasm32")))]
 mod entering;
@@ -9,6 +10,8 @@ mod entering;
 pub use crate::replicate::BlobAssetPlugin;
 #[cfg(feature = "webrtc")]
 pub use crate::saved::{SaveProgress, SaveStatus};
+#[doc(no_inline)]
+pub use crate::state::Portable;
 pub use crate::{
     LOG_FILTER,
     raft::NodeId,
@@ -23,7 +26,7 @@ pub use crate::{
     },
     room::RoomError,
     state::{
-        Blob, Decided, Joined, Left, Lookup, OrReject, Portable, Reject, RoomCommands, Shared, SharedChildOf, SharedId,
+        Blob, Decided, Joined, Left, Lookup, OrReject, Reject, RoomCommands, Shared, SharedChildOf, SharedId,
         SharedPause, Tick,
     },
     sync::{FromPlayer, SyncAppExt, SyncCommandsExt, SyncInterval, Synced, SyncedOnce, Unstreamed, Unsynced},

@@ -18,11 +18,15 @@ pub use link_field::{ask_for_link, offer_link_field};
 use crate::{replicate::Room, room::OpenMode, wire::Invitation};
 use wasm_bindgen::JsValue;
 
-/// Ways for a page to enter a room.
+/// # Entering a room from a web page
 impl Room {
-    /// Joins the room in the page's address, or opens one where the [`Site`] says. With a [store](Self::store), it
-    /// returns to the last room instead of opening one. In a frame, it also [offers a field](offer_link_field) for a
-    /// link.
+    /// Joins the room whose invitation is in the page's address. If the address has none, this opens a new room at the
+    /// servers that the page's [`Site`] names.
+    ///
+    /// With a [`store`](Self::store), the page returns to its last room instead of opening a new one. Inside an iframe,
+    /// this also [offers a field](offer_link_field) into which the player can paste an invitation.
+    ///
+    /// Only available in browsers. Needs the feature `webrtc`.
     pub fn for_page() -> Self {
         offer_link_field();
         link()
@@ -30,7 +34,10 @@ impl Room {
             .loading_site()
     }
 
-    /// Opens a new room where the [`Site`] says, whatever the page's address is.
+    /// Opens a new room at the servers that the page's [`Site`] names, even if the page's address contains an
+    /// invitation.
+    ///
+    /// Only available in browsers. Needs the feature `webrtc`.
     pub fn open_for_page() -> Self {
         Self::open("").loading_site()
     }

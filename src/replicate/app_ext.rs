@@ -12,41 +12,62 @@ use bevy_ecs::prelude::*;
 use bevy_state::state::FreelyMutableState;
 use std::{borrow::BorrowMut, time::Duration};
 
-/// Registers a game's commands, state and whispers.
+/// Methods of Bevy's `App` that register a game's commands, its shared components and resources, and its whispers.
+///
+/// Register the same types in every player's app, before it enters a room. To share what ordinary systems change
+/// instead of writing handlers, see [`sync`](crate::sync).
 ///
 /// ```
-/// use bevy_app::App;
-/// use bevy_ecs::prelude::*;
-/// use bevy_quorum::prelude::*;
+/// use bevy::prelude::*;
+/// use bevy_quorum::game::*;
 /// use serde::{Deserialize, Serialize};
 ///
-/// #[derive(Serialize, Deserialize)]
-/// struct Add(u32);
-/// impl Portable for Add {
-///     const NAME: &'static str = "add";
-/// }
-///
-/// #[derive(Resource, Default, Serialize, Deserialize)]
+/// #[derive(Resource, Default, Serialize, Deserialize, Portable)]
 /// struct Total(u32);
-/// impl Portable for Total {
-///     const NAME: &'static str = "total";
-/// }
 ///
-/// fn add(add: In<Decided<Add>>, mut total: ResMut<Total>) -> Result<(), Reject> {
-///     total.0 = total.0.checked_add(add.value.0).or_reject("the total is full")?;
+/// #[derive(Serialize, Deserialize, Portable)]
+/// struct Donate { coins: u32 }
+///
+/// fn donate(donate: In<Decided<Donate>>, mut total: ResMut<Total>) -> Result<(), Reject> {
+///     total.0 = total.0.checked_add(donate.coins).or_reject("the total is full")?;
 ///     Ok(())
 /// }
 ///
-/// App::new().add_plugins(QuorumPlugins).replicate_resource::<Total>().add_command(add);
+/// App::new().add_plugins(QuorumPlugins).replicate_resource::<Total>().add_command(donate);
 /// ```
 pub trait QuorumAppExt {
-    /// Registers the handler of a command: the one function that carries out commands of type `T`. Only
-    /// [`Joined`](crate::state::Joined) and [`Left`](crate::state::Left) can have several.
+    /// Registers a command type `T` and its *handler*, which is the function that applies such a command to the shared
+    /// state. Players send commands with [`Room::propose`](super::Room::propose).
     ///
-    /// The handler is a [`CommandHandler`]. It runs on every peer, in log order, and may reject the command. It sees only
-    /// the room's shared state; see [`HandlerParam`] for its parameters. If it returns an error or panics, the state
-    /// stays as it was, on every peer alike. Effects that only this peer sees or hears belong in observers of
-    /// `On<Committed<T>>`, which run after the handler.
+    /// The handler takes `In<Decided<T>>` as its first parameter; see [`CommandHandler`]. Its other parameters can
+    /// reach only the room's shared state; see [`HandlerParam`]. Every app runs the handler, for the same commands in
+    /// the same order, so it must be [deterministic](crate#writing-handlers). If it returns an error or panics, the
+    /// command is rejected, and the state stays as it was in every app.
+    ///
+    /// Play sounds and effects in an observer of [`Committed<T>`](super::Committed), which runs after the handler.
+    ///
+    /// ```
+    /// use bevy::prelude::*;
+    /// use bevy_quorum::game::*;
+    /// use serde::{Deserialize, Serialize};
+    ///
+    /// #[derive(Component, Serialize, Deserialize, Portable)]
+    /// struct Coin { value: u32 }
+    ///
+    /// #[derive(Serialize, Deserialize, Portable)]
+    /// struct TakeCoin { coin: SharedId }
+    ///
+    /// fn take_coin(take: In<Decided<TakeCoin>>, coins: Shared<&Coin>, mut room: RoomCommands) -> Result<(), Reject> {
+    ///     coins.get(take.coin).or_reject("somebody was faster")?;
+    ///     room.despawn(take.coin);
+    ///     Ok(())
+    /// }
+    ///
+    /// App::new().add_plugins(QuorumPlugins).replicate::<Coin>().add_command(take_coin);
+    /// ```
+    ///
+    /// A command has exactly one handler. Only [`Joined`](crate::state::Joined) and [`Left`](crate::state::Left) can
+    /// have several.
     ///
     /// # Panics
     /// Panics if another command has the same name.
@@ -55,11 +76,13 @@ pub trait QuorumAppExt {
         handler: impl IntoHandler<T, M, Params: HandlerParam>,
     ) -> &mut Self;
 
-    /// Registers a system that runs every time this much log time has passed, on every peer alike.
+    /// Registers a handler that every app runs each time that `interval` has passed on the room's clock. The clock runs
+    /// while the room has a leader.
     ///
-    /// It takes the same parameters as the handler of a command. Log time passes while the room has a leader. Each tick
-    /// is an entry in the log, so use longer intervals than a frame: 100 ms are enough for most games. Several plugins
-    /// can add ticks, and those with the same interval share one `Committed<Tick>` event.
+    /// The handler takes `In<Decided<Tick>>`, and otherwise the same parameters as the handler of a
+    /// [command](Self::add_command). Each tick is an entry in the room's log, so choose an interval that is longer than
+    /// a frame: 100 ms is short enough for most games. Several plugins can add ticks. Ticks with the same interval
+    /// share one `Committed<Tick>` event.
     ///
     /// ```
     /// use bevy_ecs::prelude::*;
@@ -80,25 +103,44 @@ pub trait QuorumAppExt {
     /// ```
     fn add_tick<M: 'static>(&mut self, interval: Duration, handler: impl CommandHandler<Tick, M>) -> &mut Self;
 
-    /// Registers a component of shared entities.
+    /// Registers a component that shared entities can have.
     ///
     /// Handlers spawn and change shared entities through [`RoomCommands`](crate::state::RoomCommands) and
-    /// [`Shared`](crate::state::Shared). Every app in the room, now or later, gets a copy of each entity with its
-    /// registered components. Observers of these components can add everything else, such as a sprite or a sound.
-    /// Changes that the app makes to its copies don't reach the others; development builds warn about the first one.
+    /// [`Shared`](crate::state::Shared). Every app in the room, including those that join later, gets a *replica* of
+    /// each shared entity: an ordinary Bevy entity with the registered components. Add everything else, such as a
+    /// sprite or a sound, in an observer. A replica gets all the components from one command at once, so the first
+    /// observer already sees all of them.
     ///
-    /// A copy gets all components of a command at once, so the first observer already sees all of them.
+    /// ```
+    /// use bevy::prelude::*;
+    /// use bevy_quorum::{game::*, lifecycle::OnAdd};
+    /// use serde::{Deserialize, Serialize};
+    ///
+    /// #[derive(Component, Serialize, Deserialize, Portable)]
+    /// struct Coin { value: u32 }
+    ///
+    /// fn show_coin(added: OnAdd<Coin>, mut commands: Commands) {
+    ///     commands.entity(added.entity).insert(Sprite::from_color(Color::WHITE, Vec2::splat(16.0)));
+    /// }
+    ///
+    /// App::new().add_plugins(QuorumPlugins).replicate::<Coin>().add_observer(show_coin);
+    /// ```
+    ///
+    /// If an ordinary system changes a replica, the other players don't see that change. Development builds log a
+    /// warning the first time it happens.
     ///
     /// If you register several instances of a generic type, their names include their arguments, as in `stat<Fire>`. So
-    /// adding a second instance renames the first. Stored rooms then need [`replicate_as`](Self::replicate_as) with the
-    /// plain name for it.
+    /// adding a second instance renames the first one. To keep stored rooms working, register the first one under its
+    /// plain name with [`replicate_as`](Self::replicate_as).
     ///
     /// # Panics
     /// Panics if another component or resource has the same name.
     fn replicate<T: Component<Mutability: ReplaceComponent<T>> + Portable>(&mut self) -> &mut Self;
 
-    /// Registers a component of another crate under this name. Some of Bevy's components, such as `Transform`, need
-    /// Bevy's feature `serialize`.
+    /// Registers a component as [`replicate`](Self::replicate) does, but under a `name` that you choose. Use this for
+    /// components of other crates, which don't implement [`Portable`].
+    ///
+    /// Some of Bevy's components, such as `Transform`, need Bevy's feature `serialize`.
     ///
     /// ```
     /// # use bevy::prelude::*;
@@ -116,13 +158,33 @@ pub trait QuorumAppExt {
         name: &'static str,
     ) -> &mut Self;
 
-    /// Registers a shared resource.
+    /// Registers a shared resource. Handlers change it through `ResMut<T>`, and ordinary systems read the app's replica
+    /// through `Res<T>`.
     ///
-    /// Every room starts with its default. The app has a copy, from the start on, which follows the room that it
-    /// entered first. It has the default again once the app has left.
+    /// Every room starts with the resource's `Default` value. The app has the resource even before it enters a room,
+    /// and has the default value again after it has left. If the app is in several rooms, the resource follows the room
+    /// that it entered first.
     ///
-    /// A resource is sent as a whole each time it changes, so keep it small: use entities for lists of things. Its
-    /// value must have only one encoding, so use a `BTreeMap` instead of a `HashMap`.
+    /// ```
+    /// use bevy::prelude::*;
+    /// use bevy_quorum::game::*;
+    /// use serde::{Deserialize, Serialize};
+    ///
+    /// #[derive(Resource, Default, Serialize, Deserialize, Portable)]
+    /// struct Score(u32);
+    ///
+    /// fn show_score(score: Res<Score>) {
+    ///     info!("the score is {}", score.0);
+    /// }
+    ///
+    /// App::new()
+    ///     .add_plugins(QuorumPlugins)
+    ///     .replicate_resource::<Score>()
+    ///     .add_systems(Update, show_score.run_if(resource_changed::<Score>));
+    /// ```
+    ///
+    /// A resource is sent as a whole each time it changes, so keep it small, and use entities for lists of things.
+    /// Equal values must encode to the same bytes, so use a `BTreeMap` instead of a `HashMap`.
     ///
     /// # Panics
     /// Panics if another component or resource has the same name.
@@ -134,10 +196,34 @@ pub trait QuorumAppExt {
     /// Panics if another whisper has the same name.
     fn add_whisper<T: Portable>(&mut self) -> &mut Self;
 
-    /// Lets worlds open that contain a component or resource which the game no longer has. `name` is its former
-    /// [`Portable::NAME`]. The stored values are ignored, and vanish with their entities.
+    /// Declares that an update of the game has removed a component or resource, so that stored worlds and saves which
+    /// contain it still open. `name` is the type's former [`Portable::NAME`], which by default is its Rust name in
+    /// snake case.
     ///
-    /// Without this, such a world fails to open, because it may as well be from a newer version of the game.
+    /// The stored values are ignored, and disappear with their entities. Without this call, such a world fails to open,
+    /// because the unknown type could also come from a newer version of the game.
+    ///
+    /// If a type has only changed its fields, raise its version and [migrate](Portable::migrate) the old values
+    /// instead. This update does both:
+    ///
+    /// ```
+    /// use bevy::prelude::*;
+    /// use bevy_quorum::{game::*, wire};
+    /// use serde::{Deserialize, Serialize};
+    ///
+    /// /// In version 0, this was `struct Purse { gold: u32 }`.
+    /// #[derive(Component, Serialize, Deserialize, Portable)]
+    /// #[portable(version = 1, migrate = from_gold)]
+    /// struct Purse { cents: u64 }
+    ///
+    /// fn from_gold(_version: u16, bytes: &[u8]) -> Option<Purse> {
+    ///     let gold: u32 = wire::decode(bytes, 16).ok()?;
+    ///     Some(Purse { cents: 100 * u64::from(gold) })
+    /// }
+    ///
+    /// // The game no longer has its component `MagicBag`.
+    /// App::new().add_plugins(QuorumPlugins).replicate::<Purse>().retire("magic_bag");
+    /// ```
     fn retire(&mut self, name: &'static str) -> &mut Self
     where
         Self: BorrowMut<App>,
@@ -147,10 +233,11 @@ pub trait QuorumAppExt {
         self
     }
 
-    /// Like Bevy's `register_required_components`, but also for handlers. Use it if both components are replicated.
+    /// Makes `R` a required component of `T`, both in the app and in the shared state that handlers see. Use it instead
+    /// of Bevy's `register_required_components` if both components are replicated.
     ///
     /// # Panics
-    /// Panics where Bevy's method does.
+    /// Panics in the same cases as `App::register_required_components`.
     fn replicate_required<T: Component, R: Component + Default>(&mut self) -> &mut Self
     where
         Self: BorrowMut<App>,
@@ -161,7 +248,7 @@ pub trait QuorumAppExt {
         self
     }
 
-    /// Lets players [pause the game for everybody](super::Room::set_paused).
+    /// Lets players pause the game for everybody with [`Room::set_paused`](super::Room::set_paused).
     fn share_pause(&mut self) -> &mut Self
     where
         Self: BorrowMut<App>,
@@ -183,13 +270,14 @@ pub trait QuorumAppExt {
     }
 
     /// Registers a shared resource that is also a Bevy state. Handlers change it through `ResMut<S>`, and `OnEnter` and
-    /// `in_state` then work in every app.
+    /// `in_state` then work in every app. Setting `NextState<S>` has no effect.
     ///
-    /// The state follows once the app has [caught up](super::CaughtUp), and skips a value that lasts less than a frame. Call
-    /// this after adding `DefaultPlugins`. In an app without them, it adds Bevy's `StatesPlugin`.
+    /// Call this after adding `DefaultPlugins`. In an app without them, it adds Bevy's `StatesPlugin`.
     ///
-    /// Bevy enters the default state before there is a room. If handlers have written the resource by the time that the app
-    /// catches up, it exits and enters that state again. `NextState` has no effect.
+    /// The Bevy state follows the resource once the app has [caught up](super::CaughtUp). It skips a value that lasts
+    /// less than a frame. Bevy enters the default state before the app is in a room. If handlers have written the
+    /// resource by the time that the app catches up, the app exits that state and enters the room's, even if both are
+    /// the same.
     ///
     /// ```
     /// use bevy::prelude::*;
@@ -227,9 +315,11 @@ pub trait QuorumAppExt {
         self.replicate_resource::<S>().drive_state(S::clone)
     }
 
-    /// Lets a part of a [shared resource](Self::replicate_resource) drive a Bevy state, like
-    /// [`replicate_state`](Self::replicate_state). A newcomer doesn't enter the default state again, so let that be one whose
-    /// setup needs nothing of the room.
+    /// Makes a Bevy state follow one part of a [shared resource](Self::replicate_resource). `part` returns the state
+    /// for a value of the resource.
+    ///
+    /// This works like [`replicate_state`](Self::replicate_state), except that an app which joins a room doesn't enter
+    /// the default state a second time. So choose a default state whose `OnEnter` systems need nothing from the room.
     ///
     /// ```
     /// # use bevy::prelude::*;

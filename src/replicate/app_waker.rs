@@ -3,12 +3,14 @@
 use bevy_ecs::prelude::*;
 use std::task::Waker;
 
-/// Wakes an app that draws frames only in response to events.
+/// A resource that wakes an app which draws frames only in response to input, such as one with
+/// `WinitSettings::desktop_app`. Games that draw continuously don't need it.
 ///
-/// Insert this resource before spawning rooms. It wakes the app whenever there are commands to apply or a new status to
-/// show. After a change of leader, it waits a quarter of a second, because the election is usually over by then.
+/// Insert this resource before spawning rooms. The rooms then wake the app whenever there are commands to apply or a
+/// new status to show. After a change of leader, they wait a quarter of a second, because the election is usually over
+/// by then.
 ///
-/// To wake a Bevy window through its event loop:
+/// This example wakes a Bevy window through its event loop:
 ///
 /// ```no_run
 /// use bevy::{

@@ -41,11 +41,12 @@ const STRETCHED_BUDGET_MAX: Duration = Duration::from_millis(500);
 /// After this time without catching up, an app is [`Behind`].
 const BEHIND_PATIENCE: Duration = Duration::from_secs(5);
 
-/// The time that the handlers of committed commands get per frame. The default is 4 ms. With a larger budget, a peer
-/// that was away catches up sooner, but its frames take longer.
+/// A resource that limits the time which each frame spends on applying committed commands. The default is 4 ms. With a
+/// larger budget, a player who was away catches up sooner, but their frames take longer.
 ///
-/// Once a player is inside and falls behind, a frame that is longer than a sixtieth of a second gets a larger budget,
-/// up to half of its length. If that doesn't help for five seconds, the room's entity is marked as [`Behind`].
+/// If the app falls behind after it has entered the room, a frame that takes longer than a sixtieth of a second gets a
+/// larger budget, up to half of that frame's length. If the app is still behind after five seconds, the room's entity
+/// is marked as [`Behind`].
 ///
 /// ```
 /// # use bevy_app::App;
@@ -63,7 +64,8 @@ impl Default for ApplyBudget {
     }
 }
 
-/// Marks a room's entity while the app can't show the room's changes as fast as they come, so that it shows the past.
+/// Marks the room's entity while the app can't apply changes as fast as they arrive, so that the player sees an
+/// outdated state. See [`ApplyBudget`].
 #[derive(Component, Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Behind;

@@ -28,7 +28,7 @@ impl Portable for AskForDigest {
 #[derive(EntityEvent, Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Digested {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
     /// The index in the log.
@@ -112,7 +112,6 @@ impl Redirection {
     }
 }
 
-/// Methods for tools.
 impl Room {
     /// Enters another room than this one would, with the same rules and configuration. It uses none of this one's stores
     /// and servers.

@@ -1,6 +1,8 @@
 //! Rooms as a game sees them: entering and leaving, proposing commands, and learning what has happened.
 //!
-//! Add [`QuorumPlugins`] to the app. Spawn a [`Room`] to enter a room, and despawn that entity to leave.
+//! A *room* is a group of players with one shared state, which consists of entities and resources. Every app in the
+//! room has *replicas* of them, which are ordinary Bevy entities and resources. Add [`QuorumPlugins`] to the app. Spawn
+//! a [`Room`] to enter a room, and despawn that entity to leave.
 //!
 //! ```
 //! use bevy::prelude::*;
@@ -18,23 +20,59 @@
 //! App::new().add_plugins(QuorumPlugins).add_systems(Startup, enter).add_observer(greet);
 //! ```
 //!
+//! # How a command changes the state
+//!
+//! 1. The game registers its shared types, and a *handler* for each type of command, with the methods of
+//! [`QuorumAppExt`].
+//! 2. A system calls [`Room::propose`] with a command.
+//! 3. The room's *leader*, which is one of the players' apps, adds the command to the room's *log*. The command is
+//! *committed* once a majority of the voting members have stored it.
+//! 4. Every app runs the command's handler, in the order of the log, and updates its replicas. If the handler accepts
+//! the command, every app gets a [`Committed`] event.
+//! 5. The app that proposed the command gets a [`Settled`] event with the [`Outcome`].
+//!
+//! The module [`state`](crate::state) has the types that handlers work with. A game can also share what its ordinary
+//! systems change, without any handlers; see [`sync`](crate::sync).
+//!
+//! # Finding what you need
+//!
+//! The events in this module are triggered on the room's entity. Receive them with observers, as in the example above.
+//!
 //! | To … | use … |
 //! |---|---|
-//! | register commands and the types that their handlers change | [`QuorumAppExt`] |
 //! | show whether the room works | the components [`RoomState`] and [`Connection`] on the room's entity |
-//! | run systems only inside a room | the state [`RoomPhase`] |
-//! | follow a command | the component [`Proposal`], and the events [`Committed`] and [`Settled`] |
+//! | run systems only inside a room | the state [`RoomPhase`], or the event [`CaughtUp`] |
+//! | find the entity for a shared id | [`SharedEntities`] |
 //! | list the other players | entities with [`Peer`] |
+//! | send something that isn't shared state | [`Room::whisper`] and [`Whispered`], or [`Room::send_to`] and [`Received`] |
+//! | share files | [`Room::add_blob`] and [`BlobLoaded`] |
 //! | keep playing without a majority | [`GoOn`], and the events [`Rejoined`], [`Carried`] and [`CopyKept`] |
 //! | save and load a world | [`Room::save`], [`Room::load`], and the events [`Saved`] and [`SaveLoaded`] |
+//! | notice a handler that isn't deterministic | the event [`Diverged`] |
 //!
 //! [Choosing a room](crate::guide::choosing) compares the kinds of room.
+
+// The page of `Room` lists its `impl` blocks in the order of these modules, so the common methods come first. The blank
+// lines keep rustfmt from sorting them.
+mod ways_in;
+
+mod room;
+
+pub(crate) mod persistence;
+
+mod membership;
+
+mod side_channels;
+
+#[cfg(feature = "webrtc")]
+mod lobby;
+
+pub(crate) mod commands;
 
 mod app_ext;
 pub(crate) mod app_state;
 mod app_waker;
 mod apply;
-pub(crate) mod commands;
 mod entering;
 #[cfg(target_arch = "wasm32")]
 mod failed_exit;
@@ -42,22 +80,16 @@ mod failed_exit;
 #[doc(hidden)]
 pub mod fuzzing;
 pub(crate) mod inspect;
-#[cfg(feature = "webrtc")]
-mod lobby;
 mod log_problems;
 mod machine;
-mod membership;
 mod peers;
-pub(crate) mod persistence;
 mod plugin;
 #[cfg(feature = "playtest")]
 mod provocation;
 pub(crate) mod recording;
 mod reflect_core_types;
-mod room;
 mod room_handle;
 mod room_internals;
-mod side_channels;
 
 pub(crate) use crate::state::SharedPause;
 pub use app_ext::QuorumAppExt;
@@ -84,7 +116,7 @@ pub(crate) use entering::start::DrivenByHand;
 #[cfg(feature = "webrtc")]
 pub use lobby::{ListedRoom, RoomList};
 pub use membership::voting::VoteOpened;
-pub use peers::{Leader, LeaderChanged, Learner, LinkStats, Peer, PeerOf, Peers, Permitted, Voter};
+pub use peers::{Leader, LeaderChanged, Learner, Peer, PeerOf, Peers, Permitted, Voter};
 pub use persistence::archive::{Archive, ArchivedCommand};
 pub use persistence::game_state::Parent;
 pub use persistence::going_on::{Carried, CopyKept, GoOn, NewIdentity};
@@ -109,6 +141,8 @@ pub(crate) use side_channels::whisper::Whispers;
 
 #[cfg_attr(not(with_internals), doc(hidden))]
 pub use crate::compat::{HasStart, IntoHandler};
+#[doc(no_inline)]
+pub use crate::link::LinkStats;
 pub use crate::room::{Connection, RoomCopy, RoomSave, SaveError};
 // Where the first release had it. A hidden path would make `cargo-semver-checks` take the trait for sealed.
 #[doc(no_inline)]

@@ -1,9 +1,8 @@
 //! Copies consensus's view of each room to the main world, once a frame.
 
 use super::{Room, RoomState, entering::progress::Progress};
-pub use crate::link::LinkStats;
 use crate::{
-    link::{NetworkReport, Obstacle, Route},
+    link::{LinkStats, NetworkReport, Obstacle, Route},
     raft::{NodeId, Permission, Standing, Term},
     room::{Connection, PeerStatus, RoomStatus, RoomView},
 };
@@ -11,58 +10,68 @@ use bevy_ecs::{prelude::*, query::QueryItem};
 use bevy_reflect::Reflect;
 use std::collections::BTreeMap;
 
-/// Another node in a room: a member, or a linked node that may become one.
+/// Another app in the room: a member, or a connected app that may become one. The plugin spawns one entity with this
+/// component for each of them, but none for this app.
+///
+/// The entity also has [`Permitted`] once the peer's permission is known, and [`LinkStats`] while the peer is
+/// connected.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
 /// use bevy_quorum::prelude::*;
 ///
-/// fn list(peers: Query<(&Peer, Has<Leader>, Has<Voter>, Option<&LinkStats>)>) {
-///     for (peer, leads, votes, link) in &peers {
-///         println!("{} leads: {leads}, votes: {votes}, reachable: {}", peer.node, link.is_some());
+/// fn list(peers: Query<(&Peer, Has<LinkStats>)>) {
+///     for (peer, is_connected) in &peers {
+///         println!("{} is connected: {is_connected}", peer.node);
 ///     }
 /// }
 /// ```
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, Hash, Reflect)]
 #[reflect(Component)]
 pub struct Peer {
-    /// The node's id.
+    /// The peer's id.
     pub node: NodeId,
 }
 
 /// The room of a [`Peer`]. Despawning a room despawns its peers.
+#[cfg_attr(not(with_internals), doc(hidden))]
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, Reflect)]
 #[relationship(relationship_target = Peers)]
 #[reflect(Component)]
 pub struct PeerOf(pub Entity);
 
 /// The peers of a room.
+#[cfg_attr(not(with_internals), doc(hidden))]
 #[derive(Component, Debug, Default, Reflect)]
 #[relationship_target(relationship = PeerOf, linked_spawn)]
 #[reflect(Component)]
 pub struct Peers(Vec<Entity>);
 
 /// Marks a peer that votes. On the room's entity, it marks this node.
+#[cfg_attr(not(with_internals), doc(hidden))]
 #[derive(Component, Clone, Copy, Debug, Default, Reflect)]
 #[reflect(Component)]
 pub struct Voter;
 
 /// Marks a peer that is a member but doesn't vote. On the room's entity, it marks this node.
+#[cfg_attr(not(with_internals), doc(hidden))]
 #[derive(Component, Clone, Copy, Debug, Default, Reflect)]
 #[reflect(Component)]
 pub struct Learner;
 
 /// Marks the peer that leads, as far as this node knows. On the room's entity, it marks this node.
+#[cfg_attr(not(with_internals), doc(hidden))]
 #[derive(Component, Clone, Copy, Debug, Default, Reflect)]
 #[reflect(Component)]
 pub struct Leader;
 
-/// A peer's permission in the room.
+/// A component of a [`Peer`] entity that says whether the peer is an owner, an editor or a viewer.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, Reflect)]
 #[reflect(Component)]
 pub struct Permitted(pub Permission);
 
-/// Triggered on the room's entity when this node starts following a different leader or loses its leader.
+/// Triggered on the room's entity when this app learns of a new leader, or loses its leader. The *leader* is the app
+/// that puts the room's commands in order.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -77,12 +86,12 @@ pub struct Permitted(pub Permission);
 /// ```
 #[derive(EntityEvent, Clone, Copy, Debug)]
 pub struct LeaderChanged {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
     /// The new leader, or `None` if it is unknown.
     pub leader: Option<NodeId>,
-    /// The current term.
+    /// The current term, which is a number that grows with each election.
     pub term: Term,
 }
 

@@ -26,7 +26,7 @@ use bevy_app::{MainScheduleOrder, PluginGroupBuilder, prelude::*};
 use bevy_ecs::{prelude::*, schedule::ScheduleLabel};
 use bevy_state::prelude::*;
 
-/// Everything a game needs to use rooms.
+/// The plugins that a game needs to use rooms. Add them before you spawn a [`Room`].
 ///
 /// ```
 /// use bevy_app::App;
@@ -45,12 +45,13 @@ impl PluginGroup for QuorumPlugins {
 /// Starts rooms, applies their commands, and shows their status and peers.
 pub struct QuorumPlugin;
 
-/// The stages in `PreUpdate` that update rooms, in order.
+/// The system sets in `PreUpdate` that update rooms, in the order in which they run. Systems in `Update` always run
+/// after them.
 #[derive(SystemSet, Debug, Clone, PartialEq, Eq, Hash)]
 pub enum QuorumSystems {
     /// Updates the status and the peers of rooms.
     Reflect,
-    /// Runs the handlers of committed commands and delivers whispers.
+    /// Applies committed commands to the app's replicas, triggers their events, and delivers whispers.
     Apply,
 }
 

@@ -18,40 +18,52 @@ use bevy_reflect::prelude::*;
 use bytes::Bytes;
 use std::time::Duration;
 
-/// A room that this app is in. Spawn a `Room` to enter it and despawn it to leave.
+/// A room that this app is in: a group of players with one shared state. Spawn a `Room` to enter it, and despawn that
+/// entity to leave.
 ///
-/// Leaving despawns the app's copies of the room's entities, resets its shared resources to their defaults, and settles
-/// the proposals that are still waiting.
+/// Create the `Room` with one of five functions, add options, and spawn it. Systems then reach it with `Single<&Room>`.
+///
+/// ```no_run
+/// use bevy::prelude::*;
+/// use bevy_quorum::game::*;
+///
+/// fn enter(mut commands: Commands) {
+///     let room = match std::env::args().nth(1) {
+///         Some(invitation) => Room::join(invitation),
+///         None => Room::open("wss://signal.example"),
+///     };
+///     commands.spawn(room.max_players(4).profile("my-game"));
+/// }
+///
+/// App::new().add_plugins((DefaultPlugins, QuorumPlugins)).add_systems(Startup, enter).run();
+/// ```
+///
+/// The room's entity also has the components [`RoomState`] and [`Connection`], and is the target of the room's events.
+///
+/// When the app leaves, its replicas of the shared entities are despawned, and its shared resources are reset to their
+/// defaults. Proposals that are still waiting are settled as [`Undecided`](super::Outcome::Undecided).
+///
+/// # Finding a method
+///
+/// Most games need only the first four rows. Methods that take `self` are options, which you call before spawning the
+/// room.
 ///
 /// | To … | use … |
 /// |---|---|
-/// | enter | [`solo`](Self::solo), [`open_here`](Self::open_here), [`open_online`](Self::open_online), [`open`](Self::open), [`join`](Self::join), [`join_by_code`](Self::join_by_code), [`quick_match`](Self::quick_match) |
-/// | set the rules first | [`max_players`](Self::max_players), [`only_owners_remove`](Self::only_owners_remove), [`go_on`](Self::go_on), [`lasting`](Self::lasting), [`timeout`](Self::timeout) |
-/// | invite | [`invitation`](Self::invitation), [`open_code`](Self::open_code), [`listed`](Self::listed), [`invite_here`](Self::invite_here), [`invite_at`](Self::invite_at) |
-/// | play | [`propose`](Self::propose), [`propose_within`](Self::propose_within), [`set_paused`](Self::set_paused), [`set_couch_players`](Self::set_couch_players), [`time`](Self::time) |
-/// | send without the log | [`whisper`](Self::whisper), [`whisper_to`](Self::whisper_to), [`send_to`](Self::send_to), [`add_blob`](Self::add_blob) |
-/// | keep a secret | [`hide`](Self::hide), [`peek`](Self::peek), [`key_of`](Self::key_of) |
-/// | see how things stand | [`status`](Self::status), [`is_caught_up`](Self::is_caught_up), [`read`](Self::read) |
-/// | manage players | [`remove`](Self::remove), [`set_permission`](Self::set_permission), [`renew_invitation`](Self::renew_invitation) |
-/// | keep a world | [`profile`](Self::profile), [`store`](Self::store), [`resume`](Self::resume), [`as_player`](Self::as_player), [`save`](Self::save), [`load`](Self::load), [`copies`](Self::copies), [`restore_copy`](Self::restore_copy) |
-/// | record and broadcast | [`start_broadcast`](Self::start_broadcast), [`record`](Self::record), [`replay`](Self::replay), [`watch`](Self::watch) |
-/// | choose routes | [`ice_servers`](Self::ice_servers), [`relay_only`](Self::relay_only), [`also_at`](Self::also_at), [`over`](Self::over) |
-/// | outlast absent players | [`witness`](Self::witness), [`continue_as_new`](Self::continue_as_new) |
-///
-/// ```no_run
-/// use bevy_app::prelude::*;
-/// use bevy_ecs::prelude::*;
-/// use bevy_quorum::prelude::*;
-///
-/// fn enter(mut commands: Commands) {
-///     commands.spawn(match std::env::args().nth(1) {
-///         Some(invitation) => Room::join(invitation),
-///         None => Room::open("wss://signal.example"),
-///     });
-/// }
-///
-/// App::new().add_plugins(QuorumPlugins).add_systems(Startup, enter).run();
-/// ```
+/// | enter a room | [`solo`](#method.solo), [`open_here`](#method.open_here), [`open_online`](#method.open_online), [`open`](#method.open), [`join`](#method.join) |
+/// | store it on this device | [`or_resume`](#method.or_resume), [`profile`](#method.profile), [`match_profile`](#method.match_profile), [`store`](#method.store) |
+/// | play | [`propose`](#method.propose), [`propose_within`](#method.propose_within), [`whisper`](#method.whisper), [`set_paused`](#method.set_paused), [`set_couch_players`](#method.set_couch_players) |
+/// | show the link and the status | [`invitation`](#method.invitation), [`status`](#method.status), [`is_caught_up`](#method.is_caught_up), [`time`](#method.time) |
+/// | play on while others are away | [`go_on`](#method.go_on), [`lasting`](#method.lasting), [`saved`](#method.saved), [`copies`](#method.copies) |
+/// | save and load | [`save`](#method.save), [`load`](#method.load), [`starting_from`](#method.starting_from), [`as_player`](#method.as_player) |
+/// | manage the players | [`max_players`](#method.max_players), [`only_owners_remove`](#method.only_owners_remove), [`remove`](#method.remove), [`set_permission`](#method.set_permission), [`renew_invitation`](#method.renew_invitation), [`vote_out`](#method.vote_out) |
+/// | share files | [`add_blob`](#method.add_blob), [`load_blob`](#method.load_blob), [`has_blob`](#method.has_blob) |
+/// | keep something private | [`send_to`](#method.send_to), [`whisper_to`](#method.whisper_to), [`hide`](#method.hide) |
+/// | let players in without a link | [`open_code`](#method.open_code), [`join_by_code`](#method.join_by_code), [`listed`](#method.listed), [`quick_match`](#method.quick_match) |
+/// | invite friends to a solo room | [`invite_here`](#method.invite_here), [`invite_at`](#method.invite_at) |
+/// | choose how players connect | [`timeout`](#method.timeout), [`ice_servers`](#method.ice_servers), [`relay_only`](#method.relay_only), [`also_at`](#method.also_at), [`online`](#method.online), [`over`](#method.over) |
+/// | cope with a lost majority | [`witness`](#method.witness), [`continue_as_new`](#method.continue_as_new) |
+/// | record and broadcast | [`record`](#method.record), [`replay`](#method.replay), [`start_broadcast`](#method.start_broadcast) |
 #[derive(Component, Reflect)]
 #[reflect(Component, from_reflect = false)]
 #[require(RoomState, Connection)]
@@ -106,7 +118,7 @@ fn check_plugin(world: DeferredWorld, _: HookContext) {
     }
 }
 
-/// The current stage of a room, on the room's entity.
+/// How far the app has got with entering a room, or why the room has ended. This is a component of the room's entity.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -132,13 +144,13 @@ pub enum RoomState {
     /// The store is being opened, or the room is being looked up by a code or for a quick match.
     #[default]
     Opening,
-    /// The node is looking for the room's members and waiting for their leader to admit it.
+    /// The app is looking for the room's members, or waiting for their leader to admit it.
     Joining,
-    /// This node is a member.
+    /// The app is a member of the room. It may still be loading the state; see [`Room::is_caught_up`].
     Open,
-    /// The room can't be entered or can't continue.
+    /// The room can't be entered or can't continue. The error says why, and can be shown to the player.
     Failed(RoomError),
-    /// The room was left.
+    /// The app has left the room.
     Closed,
 }
 
@@ -149,15 +161,15 @@ pub enum WhisperError {
     /// The whisper doesn't fit in one packet.
     #[error("the whisper has {bytes} bytes, but a packet holds at most {limit}; send less, or several whispers")]
     TooLarge {
-        /// The size of the whisper.
+        /// The size of the encoded whisper, in bytes.
         bytes: usize,
-        /// The limit.
+        /// The largest size that is allowed, in bytes.
         limit: usize,
     },
     /// The value can't be encoded.
     #[error("the whisper can't be encoded; whispers may contain only types that serde can serialize")]
     Unencodable,
-    /// The room has not been started yet.
+    /// The room hasn't started yet. Whisper from the frame after the one that spawns it.
     #[error("the room is not ready yet; spawn it, and whisper from the next frame on")]
     NotReady,
     /// The room failed or was left. Its [`RoomState`] says why.
@@ -165,42 +177,53 @@ pub enum WhisperError {
     Closed,
 }
 
-/// Playing, and how things stand.
+/// # Playing
+///
+/// Call these methods on a `Room` that has been spawned.
 impl Room {
-    /// Proposes a command to the room.
+    /// Proposes a command, which is a request to change the shared state. Once the room has committed the command,
+    /// every app runs its [handler](super::QuorumAppExt::add_command).
     ///
-    /// This never blocks. While the room has no majority, the command waits in a durable outbox. A
-    /// [`Settled`](super::Settled) event reports the outcome.
+    /// This call never blocks. The [`Settled`](super::Settled) event later reports the outcome, with the [`Proposal`]
+    /// that is returned here. While the room has no majority, the command waits. If the room is [stored](Self::store),
+    /// a waiting command also survives a restart.
     ///
     /// ```
-    /// # use bevy_ecs::prelude::*;
-    /// # use bevy_quorum::prelude::*;
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Strike { damage: u32 }
-    /// # impl Portable for Strike { const NAME: &'static str = "strike"; }
-    /// fn strike(room: Single<&Room>) -> Result {
-    ///     room.propose(&Strike { damage: 3 })?;
-    ///     Ok(())
+    /// use bevy::prelude::*;
+    /// use bevy_quorum::game::*;
+    /// use serde::{Deserialize, Serialize};
+    ///
+    /// #[derive(Serialize, Deserialize, Portable)]
+    /// struct Strike { damage: u32 }
+    ///
+    /// fn strike(room: Single<&Room>, keys: Res<ButtonInput<KeyCode>>) {
+    ///     if keys.just_pressed(KeyCode::Space)
+    ///         && let Err(error) = room.propose(&Strike { damage: 3 })
+    ///     {
+    ///         warn!("can't strike: {error}");
+    ///     }
     /// }
     /// ```
     ///
     /// # Errors
-    /// Returns an error if the command and its name don't fit into
-    /// [`COMMAND_BYTES_MAX`](crate::raft::COMMAND_BYTES_MAX) bytes, if 1,024 proposals already wait for a predicted
-    /// spawn, or if the room isn't ready yet or is closed.
-    /// By default, Bevy panics if a system returns an error, so ignore or log this one if the game goes on without a room.
+    /// Returns an error if the room hasn't started yet, has failed or was left. By default, Bevy panics if a system
+    /// returns an error, so ignore or log this one if the game can go on without a room.
+    ///
+    /// Also returns an error if the command and its name are larger than
+    /// [`COMMAND_BYTES_MAX`](crate::raft::COMMAND_BYTES_MAX), or if 1,024 proposals are already waiting for a
+    /// [predicted spawn](crate::realtime::ProvisionalId) to be decided.
     pub fn propose<T: Portable>(&self, value: &T) -> Result<Proposal, ProposeError> {
         self.handle.as_ref().ok_or(self.unavailable(ProposeError::NotReady, ProposeError::Closed))?.propose(value)
     }
 
-    /// Proposes a command that counts only if it reaches the room's leader within `limit`. Otherwise, it is settled as
-    /// [`Expired`](super::Outcome::Expired) once the room decides again.
+    /// Proposes a command that takes effect only if it reaches the room's leader within `limit`. A command that is too
+    /// late is settled as [`Expired`](super::Outcome::Expired), as soon as the room can commit again.
     ///
-    /// Use it for shots, jumps and everything else that must not happen long after the key was pressed. Allow for a round
-    /// trip and an election: half a second suits most games. The command also expires if this app restarts.
+    /// Use this for shots, jumps and everything else that must not happen long after the key was pressed. Allow for a
+    /// round trip and an election: half a second suits most games. The command also expires if this app restarts.
     ///
-    /// A command that was in time can still take effect late: if the leader loses its majority just then, or if it is carried.
+    /// A command that reached the leader in time can still take effect late in two cases: if the leader loses its
+    /// majority at that moment, or if the command runs again when [separated groups are merged](Self::go_on).
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -221,11 +244,13 @@ impl Room {
         handle.propose_within(limit, value)
     }
 
-    /// Requests a linearizable read.
+    /// Asks the room to confirm that this app's state is up to date. This is a linearizable read, which most games
+    /// don't need.
     ///
-    /// A peer's own state is consistent, but it may lag behind the room. The [`ReadDone`](super::ReadDone) event is
-    /// triggered once the state here includes every command that was committed anywhere in the room before this call.
-    /// That usually takes one round trip to the leader and writes nothing to the log.
+    /// An app's state is always consistent, but it may lag behind the room. After this call, the
+    /// [`ReadDone`](super::ReadDone) event is triggered as soon as the app's state includes every command that was
+    /// committed anywhere in the room before the call. That usually takes one round trip to the leader, and writes
+    /// nothing to the log.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -249,20 +274,30 @@ impl Room {
         }
     }
 
-    /// Sends a whisper to every linked peer. Whispers are unreliable and never logged. They arrive in order, so one that is
-    /// overtaken by more than a moment is dropped.
+    /// Sends a *whisper* to every connected member: a small message that may get lost and isn't part of the shared
+    /// state. Use whispers for values that change in every frame, such as a cursor.
+    ///
+    /// Register the type with [`add_whisper`](super::QuorumAppExt::add_whisper). The other apps get a
+    /// [`Whispered`](super::Whispered) event. Whispers arrive in order, so a whisper is dropped if a newer one has
+    /// overtaken it by more than a moment.
     ///
     /// ```
-    /// # use bevy_ecs::prelude::*;
-    /// # use bevy_quorum::prelude::*;
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Aim { angle: f32 }
-    /// # impl Portable for Aim { const NAME: &'static str = "aim"; }
-    /// fn aim(room: Single<&Room>) -> Result {
-    ///     room.whisper(&Aim { angle: 0.5 })?;
-    ///     Ok(())
+    /// use bevy::prelude::*;
+    /// use bevy_quorum::game::*;
+    /// use serde::{Deserialize, Serialize};
+    ///
+    /// #[derive(Serialize, Deserialize, Portable)]
+    /// struct Aim { angle: f32 }
+    ///
+    /// fn send_aim(room: Single<&Room>) {
+    ///     let _ = room.whisper(&Aim { angle: 0.5 });
     /// }
+    ///
+    /// fn show_aim(aim: On<Whispered<Aim>>) {
+    ///     info!("{} aims at {}", aim.from, aim.value.angle);
+    /// }
+    ///
+    /// App::new().add_plugins(QuorumPlugins).add_whisper::<Aim>().add_systems(Update, send_aim).add_observer(show_aim);
     /// ```
     ///
     /// # Errors
@@ -286,16 +321,32 @@ impl Room {
         sent.then_some(()).ok_or(WhisperError::Closed)
     }
 
-    /// Returns the room's status as of this frame.
+    /// Returns the room's status in this frame, which includes this player's id, the leader and the connected players.
+    ///
+    /// ```
+    /// use bevy::prelude::*;
+    /// use bevy_quorum::game::*;
+    ///
+    /// fn show_status(room: Single<&Room>) {
+    ///     let status = room.status();
+    ///     if let Some(me) = status.node {
+    ///         info!("I am {me}, and {} others are connected", status.peers.len());
+    ///     }
+    ///     if let Some(reason) = &status.blocked {
+    ///         info!("{} commands are waiting: {reason}", status.pending);
+    ///     }
+    /// }
+    /// ```
     pub fn status(&self) -> &RoomStatus {
         &self.status
     }
 
-    /// Returns whether the app has applied everything that was committed before it entered the room, and its own
-    /// [`Joined`](crate::state::Joined).
+    /// Returns whether the app has loaded the room's state. Show a loading screen until it has.
     ///
-    /// Until then, the app shows no state, or the one in its store. The [`CaughtUp`](super::CaughtUp) event reports the change. From then
-    /// on, this stays true, even if the app stalls and falls behind for a while.
+    /// The app has caught up once it has applied everything that was committed before it entered, and its own
+    /// [`Joined`](crate::state::Joined). Until then, it shows no state, or the state from its store. The
+    /// [`CaughtUp`](super::CaughtUp) event reports the change. From then on, this method returns `true`, even if the
+    /// app stalls and falls behind for a while.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -308,15 +359,11 @@ impl Room {
         self.caught_up
     }
 
-    /// Returns the room's current time, in milliseconds of [log time](LogTime).
+    /// Returns the current time on the room's clock, in milliseconds. Use it to show anything that depends on when
+    /// commands happened, such as a countdown.
     ///
-    /// Use it to show anything that depends on when commands happened, such as a countdown. It advances between
-    /// commands, never runs backwards, and is never behind a command that the app has applied. It stops while the room
-    /// has no leader. It jumps ahead when the evenings of a group that [played apart](Self::go_on) are added. Only in a
-    /// room that drops that group's commands, or in a pair, does it take the other group's time, which can be earlier.
-    ///
-    /// This is an estimate that differs from peer to peer. Handlers must use
-    /// [`Decided::time`](crate::state::Decided::time).
+    /// The value is an estimate that differs slightly from app to app. Handlers must use
+    /// [`Decided::time`](crate::state::Decided::time) instead.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -328,16 +375,30 @@ impl Room {
     ///     println!("{} s left", end.0.0.saturating_sub(room.time().0) / 1_000);
     /// }
     /// ```
+    ///
+    /// The time also advances between commands, and is never earlier than a command that the app has applied. It stops
+    /// while the room has no leader. When the work of a group that [played separately](Self::go_on) is merged, the time
+    /// jumps ahead by the time that this work took.
+    ///
+    /// The time never runs backwards, except when this app's state is replaced by another group's in a room that [drops
+    /// commands](super::GoOn::drop_commands), or that uses the deprecated `go_on_alone_after`. The app then takes the
+    /// other group's time, which can be earlier.
     pub fn time(&self) -> LogTime {
         self.shared().map_or(LogTime(0), |shared| shared.log_time())
     }
 
     /// Returns a handle for proposing from outside the app's frames, or `None` before the room is spawned.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn handle(&self) -> Option<RoomHandle> {
         self.handle.clone()
     }
 
-    /// Returns the invitation that lets others join, once the store is open. It displays as a link.
+    /// Returns the invitation, which other players pass to [`join`](Self::join). It displays as a link, so `to_string`
+    /// gives the text to send them.
+    ///
+    /// Returns `None` while the room is still [`Opening`](RoomState::Opening), and in an app that only watches a
+    /// broadcast. The invitation changes when it is [renewed](Self::renew_invitation), so read it again instead of
+    /// keeping the text.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -353,19 +414,22 @@ impl Room {
     }
 
     /// Returns the room that this one [continues](Self::continue_as_new), once the state that names it is restored.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn parent(&self) -> Option<Parent> {
         self.parent
     }
 
-    /// Returns whether this room can be [continued as a new one](Self::continue_as_new).
+    /// Returns whether this room can be passed to [`continue_as_new`](Self::continue_as_new).
     ///
-    /// The app must have applied everything that the store knew to be committed when it was opened. A witness doesn't
-    /// apply commands, so it can't continue a room. Nor can a watcher.
+    /// That is the case once the app has applied all the committed commands that were in its store when it started. A
+    /// [`witness`](Self::witness) can't continue a room, because it doesn't apply commands. Neither can an app that
+    /// only watches a broadcast.
     pub fn can_be_continued(&self) -> bool {
         self.status.node.is_some() && self.status.applied >= self.stored && !self.witness && !self.is_watcher
     }
 
     /// Returns whether this node is a [witness](Self::witness): it votes and stores the room, but doesn't play.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn is_witness(&self) -> bool {
         self.witness
     }

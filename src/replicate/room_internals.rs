@@ -11,7 +11,6 @@ use crate::{
 };
 use std::sync::{Arc, MutexGuard};
 
-/// Methods for the builder.
 impl Room {
     pub(super) fn new(entry: Result<Entry, RoomError>) -> Self {
         Self {
@@ -56,7 +55,10 @@ impl Room {
         })
     }
 
-    /// Uses the STUN and TURN servers of a page's site, and its addresses in place of those of a new room.
+    /// Uses the STUN and TURN servers of a page's `site`. A new room also uses the site's server addresses instead of
+    /// its own.
+    ///
+    /// Only available in browsers. Needs the feature `webrtc`.
     #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
     #[must_use]
     pub fn on_site(self, site: &crate::room::Site) -> Self {

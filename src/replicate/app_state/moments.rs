@@ -20,10 +20,14 @@ const LAG_MAX: f64 = 0.5;
 /// How long a spawn is also known by its alias.
 const ALIAS_LIFETIME: f64 = 1.0;
 
-/// Marks a copy whose entity has been despawned while its stream still shows how it got there. It has no
-/// [`SharedId`], and vanishes within half a second. If the same command spawns an entity with the same shared components,
-/// as a respawn does, it vanishes at once instead. What the [director's systems](crate::sync) despawn never departs, because
-/// their whole frame waits for its moment.
+/// Marks the replica of a despawned entity that is still shown, because its [stream](crate::realtime::Stream) hasn't
+/// finished playing the entity's last movement.
+///
+/// Such a replica has no [`SharedId`], and is despawned within half a second. It is despawned at once instead if the
+/// same command spawns an entity with the same shared components, as a respawn does.
+///
+/// Entities that the [director's systems](crate::sync) despawn never get this marker, because all the changes of the
+/// director's frame are delayed until the movement has been shown.
 #[derive(Component, Clone, Copy, Debug, Default)]
 #[component(clone_behavior = Ignore)]
 pub struct Departing;

@@ -18,7 +18,7 @@ use crate::{
 use bevy_ecs::{bundle::BundleScratch, entity::EntityHash, prelude::*};
 use std::{any::TypeId, collections::HashMap, sync::Arc};
 
-/// The app's copies of a room's shared entities, on the room's entity.
+/// Finds this app's `Entity` for a [`SharedId`]. This is a component of the room's entity.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -38,7 +38,7 @@ use std::{any::TypeId, collections::HashMap, sync::Arc};
 pub struct SharedEntities(pub(crate) IdMap<Entity>);
 
 impl SharedEntities {
-    /// Returns the app's copy of a shared entity, or `None` if it doesn't exist.
+    /// Returns this app's replica of the shared entity, or `None` if no entity has this id.
     #[inline]
     pub fn get(&self, id: SharedId) -> Option<Entity> {
         self.0.get(&id).copied()
@@ -55,7 +55,7 @@ impl SharedEntities {
     }
 }
 
-/// The room of a shared entity, on the app's copy of it.
+/// A component of every replica that names the entity of its room. It is useful in an app that is in several rooms.
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq)]
 #[component(immutable, clone_behavior = Ignore)]
 pub struct SharedIn(pub Entity);

@@ -3,15 +3,16 @@
 use crate::raft::{LogIndex, NodeId};
 use bevy_ecs::prelude::*;
 
-/// Triggered on the room's entity when the app has received a state without the commands that led to it.
+/// Triggered on the room's entity when the app has received a snapshot of the whole state, instead of the commands that
+/// led to it.
 ///
-/// This happens when an app joins a room whose log has been compacted, and when it has fallen far behind. The state
-/// includes the effects of all commands up to `index`, and there are no [`Committed`](crate::replicate::Committed) events for
-/// them. Observers of shared components run as usual.
+/// This happens when an app joins a room that has discarded its oldest commands, and when an app has fallen far behind.
+/// The state includes the effects of all commands up to `index`, but there are no
+/// [`Committed`](crate::replicate::Committed) events for those commands. Observers of shared components run as usual.
 ///
-/// If the state is large, its entities appear over several frames before this event, so that no frame takes long
-/// ([`ApplyBudget`](crate::replicate::ApplyBudget)). Each gets all of its components at once. No command takes effect in the
-/// meantime.
+/// If the state is large, its entities appear over several frames before this event, so that no frame takes long; see
+/// [`ApplyBudget`](crate::replicate::ApplyBudget). Each entity gets all of its components at once. No command takes
+/// effect in the meantime.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -23,21 +24,25 @@ use bevy_ecs::prelude::*;
 /// ```
 #[derive(EntityEvent, Clone, Debug)]
 pub struct StateRestored {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
     /// The last log entry that the state includes.
     pub index: LogIndex,
-    /// How this app's state differed although it had applied the same commands: the first few values, with their types
-    /// and entities. Usually empty. Otherwise, a handler isn't deterministic.
+    /// Describes the first few values, with their types and entities, in which this app's former state differed from
+    /// the snapshot although the app had applied the same commands. This is empty unless a handler isn't deterministic.
     pub differed: Vec<String>,
 }
 
-/// Triggered on the room's entity within seconds if the same commands have had other effects on a peer. The log says
-/// which commands. It is repeated at most once a minute for each peer.
+/// Triggered on the room's entity when the same commands have had different effects in this app and in another one.
+/// That means that a handler isn't [deterministic](crate#writing-handlers).
 ///
-/// If most voters agree, the others then get their state, with a [`StateRestored`] that names the values. Two players
-/// have no such majority, so tell them that the match is broken.
+/// The difference is noticed within seconds, and the log names the commands. The event is repeated at most once a
+/// minute for each peer.
+///
+/// If most voters have the same state, the other apps then receive that state, with a [`StateRestored`] event that
+/// names the differing values. In a room of two, there is no such majority, so tell the players that the match is
+/// broken.
 ///
 /// ```
 /// # use bevy_ecs::prelude::*;
@@ -50,19 +55,22 @@ pub struct StateRestored {
 #[derive(EntityEvent, Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Diverged {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
-    /// The peer. Members compare their state with the leader's.
+    /// The peer whose state differs from this app's. Each member compares its state with the leader's.
     pub peer: NodeId,
 }
 
-/// Triggered on the room's entity when this player returns to a room that has
-/// [gone on](crate::replicate::Room::go_on) without it.
+/// Triggered on the room's entity when this app has reconnected to a group that [went
+/// on](crate::replicate::Room::go_on) without it, and its state has been replaced with that group's.
 ///
-/// By then, the app shows the others' state. It respawns all entities, unless the room carries work and has no streams.
-/// The commands that this player had committed apart are proposed again: each gets a [`Restored`](crate::replicate::Restored) event
-/// after this one, and is then settled with its new outcome.
+/// The app already shows the new state by then. All replicas are despawned and spawned again, except in a room that
+/// merges commands and has no streams.
+///
+/// Unless the room [drops commands](crate::replicate::GoOn::drop_commands), the commands that this player committed
+/// while separated are proposed again. Each gets a [`Restored`](crate::replicate::Restored) event after this one, and
+/// is then settled with its new outcome.
 ///
 /// ```
 /// # use bevy_ecs::prelude::*;
@@ -75,19 +83,22 @@ pub struct Diverged {
 #[derive(EntityEvent, Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Rejoined {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
-    /// The number of commands that are proposed again.
+    /// The number of this player's commands that are proposed again.
     pub repeated: usize,
-    /// The number of commands [with a time limit](crate::replicate::Room::propose_within) that aren't.
+    /// The number of commands that aren't proposed again, because they had a [time
+    /// limit](crate::replicate::Room::propose_within).
     pub expired: usize,
-    /// The number of other players' commands that this one brings along.
+    /// The number of commands by other players of the former group that this app submits for merging.
     pub carried: usize,
-    /// The number of its former group's latest commands that it doesn't, for example because the room
-    /// [drops them](crate::replicate::GoOn::drop_commands).
+    /// The number of the former group's latest commands that this app doesn't submit for merging, for example because
+    /// the room [drops commands](crate::replicate::GoOn::drop_commands).
     pub dropped: usize,
-    /// Whether earlier commands may be lost, because this player no longer has them or their authors may no longer edit.
-    /// Outside of pairs, a [copy](crate::replicate::CopyKept) is kept unless somebody else brings them.
+    /// Whether earlier commands may be lost, because this app no longer has them or their authors may no longer edit.
+    ///
+    /// Unless another player supplies those commands, the former world is [kept as a copy](crate::replicate::CopyKept).
+    /// A room with the deprecated `go_on_alone_after` keeps no copy.
     pub has_gap: bool,
 }

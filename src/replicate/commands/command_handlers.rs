@@ -10,11 +10,12 @@ use bevy_app::App;
 use bevy_ecs::prelude::*;
 use std::{any::TypeId, collections::BTreeMap, ops::Deref, sync::Arc};
 
-/// A command that took effect. Triggered on the room's entity, after the command's handler.
+/// Triggered on the room's entity, in every app, when a command has taken effect. Observers run after the command's
+/// handler, so this is the place for sounds and effects.
 ///
-/// [`Joined`], [`Left`] and [`Tick`] have this event too, with the same fields as their handlers see.
+/// [`Joined`], [`Left`] and [`Tick`] have this event too, with the same fields that their handlers see.
 ///
-/// It dereferences to its value: `strike.damage` is `strike.value.damage`.
+/// The event dereferences to the command, so `strike.damage` is short for `strike.value.damage`.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -32,24 +33,24 @@ use std::{any::TypeId, collections::BTreeMap, ops::Deref, sync::Arc};
 /// ```
 #[derive(EntityEvent, Debug)]
 pub struct Committed<T: Portable> {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
     /// The command's index in the log, which is the same on every peer.
     pub index: LogIndex,
-    /// The node that proposed it.
+    /// The player who proposed the command.
     pub author: NodeId,
     /// The command's number among its author's commands.
     pub serial: Serial,
-    /// The log time at which the leader appended it, which is the same on every peer.
+    /// The room's time when the leader added the command to the log. It is the same in every app.
     pub time: LogTime,
-    /// Whether the app is catching up: it has just entered the room, or has missed many commands. Skip sounds and
-    /// animations then.
+    /// Whether the app is catching up, because it has just entered the room or has missed many commands. Skip sounds
+    /// and animations then.
     ///
-    /// The app's copies may already show the effects of later commands. Ticks aren't replayed, and neither are commands
-    /// that a [snapshot](crate::replicate::StateRestored) includes.
+    /// While this is `true`, the app's replicas may already show the effects of later commands. An app that is catching
+    /// up gets no events for ticks, or for the commands that a [snapshot](crate::replicate::StateRestored) includes.
     pub replayed: bool,
-    /// The proposal that it came from, on the peer that made it.
+    /// The command's [`Proposal`] if this app proposed it, and `None` in every other app.
     pub own: Option<Proposal>,
     /// The command itself.
     pub value: Arc<T>,

@@ -18,13 +18,16 @@ impl Portable for SetPaused {
     const NAME: &'static str = "quorum:pause";
 }
 
-/// Pausing.
+/// # Pausing
 impl Room {
-    /// Pauses or resumes the game for everybody, after [`share_pause`](QuorumAppExt::share_pause). Any editor can do both.
-    /// A pause also ends when the player who has set it leaves, even if nobody else is there.
+    /// Pauses or resumes the game for everybody. The app must have called [`share_pause`](QuorumAppExt::share_pause).
     ///
-    /// A pause stops every app's `Time` and fixed steps, and skips the room's ticks. Players' messages to the director wait.
-    /// Commands and [`Room::time`] go on. The resource [`SharedPause`] tells systems and handlers about it.
+    /// Any editor can pause, and any editor can resume. A pause also ends when the player who began it leaves, even if
+    /// nobody else is in the room.
+    ///
+    /// A pause stops `Time<Virtual>` and the fixed timestep in every app, and the room skips its ticks. Players'
+    /// messages to the director wait until the pause ends. Commands are still applied, and [`Room::time`] keeps
+    /// running. Systems and handlers can read the resource [`SharedPause`] to find out whether the game is paused.
     ///
     /// # Errors
     /// Returns an error if the room isn't ready yet or is closed.

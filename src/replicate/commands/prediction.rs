@@ -24,17 +24,20 @@ use std::{
     sync::Arc,
 };
 
-/// The maximum number of commands that are predicted at once. Later ones show when there is room for them again.
+/// The maximum number of commands that are predicted at once. Further commands are shown as earlier ones are settled.
 pub const PREDICTIONS_MAX: usize = 64;
 
-/// Marks the copies that show the effect of a [predicted](crate::realtime::RealtimeAppExt::predict) command.
+/// Marks a replica that shows the effect of a [predicted](crate::realtime::RealtimeAppExt::predict) command, which the
+/// room hasn't committed yet.
 ///
-/// A copy that a prediction has spawned has a [`ProvisionalId`], and gets its [`SharedId`] once the command is committed.
+/// An entity that a predicted command has spawned has a [`ProvisionalId`], and gets its [`SharedId`] once the command
+/// is committed.
 #[derive(Component, Clone, Copy, Debug, Default)]
 #[component(storage = "SparseSet", clone_behavior = Ignore)]
 pub struct Predicted;
 
-/// Stands in for the [`SharedId`] of a copy that a prediction has spawned.
+/// A component that stands in for the [`SharedId`] of an entity that a predicted command has spawned, until that
+/// command is committed.
 #[derive(Component, Clone, Copy, Debug)]
 #[component(clone_behavior = Ignore)]
 pub struct ProvisionalId {
@@ -44,11 +47,11 @@ pub struct ProvisionalId {
 }
 
 impl ProvisionalId {
-    /// Returns an id for this app's commands.
+    /// Returns an id with which this app's commands can already refer to the entity.
     ///
-    /// Such a command is predicted at once, but it and all later ones are neither sent nor stored until the spawn is decided.
-    /// Its handler gets the real id. If the spawn hasn't kept its copy, or the app leaves the room before, it gets
-    /// an id that no entity has.
+    /// A command that contains this id is predicted at once. But that command and all later ones are neither sent nor
+    /// stored until the spawning command is settled. The handler then gets the entity's real id. If the predicted
+    /// entity didn't become a real one, or if the app leaves the room first, the handler gets an id that no entity has.
     pub fn get(&self) -> SharedId {
         self.id
     }

@@ -8,11 +8,15 @@ use crate::{
 use bevy_ecs::prelude::*;
 use std::sync::Arc;
 
-/// Identifies a proposal in a room until this process leaves the room.
+/// Identifies one command that this app has proposed. [`Room::propose`](crate::replicate::Room::propose) returns it,
+/// and [`Settled`] reports its outcome.
+///
+/// It is valid only in this app, and only until the app leaves the room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Proposal(pub(crate) Ticket);
 
-/// The outcome of a proposal. Triggered on the room's entity, only on the peer that made the proposal.
+/// Triggered on the room's entity when the outcome of a proposed command is known. Only the app that proposed the
+/// command gets this event.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -27,12 +31,12 @@ pub struct Proposal(pub(crate) Ticket);
 /// ```
 #[derive(EntityEvent, Clone, Debug)]
 pub struct Settled {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
-    /// The proposal.
+    /// The value that `propose` returned for the command.
     pub proposal: Proposal,
-    /// The outcome.
+    /// Whether the command took effect, or why it didn't.
     pub outcome: Outcome,
 }
 
@@ -40,22 +44,23 @@ pub struct Settled {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Outcome {
-    /// The command was committed at this index, and this peer's state includes its effects.
+    /// The command took effect at this index of the room's log, and this app's state includes its effects.
     Committed(LogIndex),
-    /// The command was committed and then rejected on every peer by its handler or by the room's permissions.
+    /// The command has no effect in any app, because its handler rejected it or its author wasn't allowed to edit.
     Rejected {
         /// The command's index in the log.
         index: LogIndex,
-        /// The reason.
+        /// Why the command was rejected.
         reason: Reject,
     },
-    /// The outcome is lost, because this peer was away for so long that the room has forgotten its proposals. If the
-    /// command was committed, the state includes its effects. New proposals are not affected.
+    /// The outcome is unknown, because this app was away for so long that the room has forgotten its proposals. If the
+    /// command took effect, the state includes its effects. New proposals aren't affected.
     Unknown,
-    /// The command never entered the outbox.
+    /// This app refused to queue the command, so it was never sent and has no effect.
     NotAccepted(NotAccepted),
-    /// The room failed or was left before the command was settled. A durable store keeps the command, which is
-    /// [`Restored`] when the room is entered again.
+    /// The room failed or was left before the command was settled. If the room is
+    /// [stored](crate::replicate::Room::store), the command is kept, and gets a [`Restored`] event when the app enters
+    /// the room again.
     Undecided,
     /// The command had a [time limit](crate::replicate::Room::propose_within), and didn't reach the log in time. It has no effect.
     Expired,
@@ -72,10 +77,13 @@ impl Outcome {
     }
 }
 
-/// Triggered on the room's entity for each command that this node proposed before a restart and that is still waiting.
-/// After [`Rejoined`](crate::replicate::Rejoined), it is also triggered for each that has to be decided again.
+/// Triggered on the room's entity for each command that this player proposed before a restart and that is still
+/// waiting.
 ///
-/// The command will be settled like any other. A game that displays pending commands should display it again.
+/// After [`Rejoined`](crate::replicate::Rejoined), it is also triggered for each of this player's commands that is
+/// proposed again.
+///
+/// The command is later [`Settled`] like any other. A game that displays pending commands should display it again.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -91,10 +99,10 @@ impl Outcome {
 /// ```
 #[derive(EntityEvent, Debug)]
 pub struct Restored<T: Portable> {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
-    /// Identifies the command in this process.
+    /// The id under which [`Settled`] will report the command's outcome.
     pub proposal: Proposal,
     /// The command.
     pub value: Arc<T>,

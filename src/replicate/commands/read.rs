@@ -6,7 +6,7 @@ use crate::{
 };
 use bevy_ecs::prelude::*;
 
-/// Identifies a [read](crate::replicate::Room::read) in a room until this process leaves the room.
+/// Identifies one call of [`Room::read`](crate::replicate::Room::read). It is valid until this app leaves the room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Read(pub(crate) Ticket);
 
@@ -31,10 +31,10 @@ pub struct Read(pub(crate) Ticket);
 /// ```
 #[derive(EntityEvent, Clone, Copy, Debug)]
 pub struct ReadDone {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
-    /// The read.
+    /// The value that `Room::read` returned.
     pub read: Read,
     /// The last index that this app has applied, or why the read failed.
     pub outcome: Result<LogIndex, ReadError>,

@@ -10,7 +10,9 @@ use std::{collections::BTreeMap, time::Duration};
 /// A step is made again after this time, because a handler may have rejected its command.
 const REPEAT_MS: u64 = 2_000;
 
-/// Makes this player's steps in [joint rolls](JointRoll).
+/// Computes this player's contributions to a [`JointRoll`], which is a random number that the players make together.
+///
+/// Keep a `Roller` in a `Local`, and propose each step that it returns in a command of your own.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -37,9 +39,10 @@ pub struct Roller {
 }
 
 impl Roller {
-    /// Returns the step to propose now, if one is due. Call this in every frame, for every roll.
+    /// Returns the step that this player should propose now, or `None` if no step is due. Call this in every frame, for
+    /// every roll.
     ///
-    /// A player with a store can go on after a restart.
+    /// If the room is stored, a player can finish a roll after restarting the game.
     pub fn step(&mut self, room: &Room, roll: &JointRoll) -> Option<RollStep> {
         let (me, now) = (room.status().node.filter(|_| room.is_caught_up())?, room.time());
         room.status().permission.filter(|it| it.may_edit()).and(roll.awaited().next())?;

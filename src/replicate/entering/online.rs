@@ -3,32 +3,13 @@
 use crate::{
     replicate::Room,
     room::{NostrRelays, Request, RoomError},
-    wire::{InvitationError, PUBLIC_NOSTR_RELAYS, nostr_address},
+    wire::{InvitationError, nostr_address},
 };
 
-/// Rooms on the internet without a server of their own.
+/// # Meeting through Nostr relays
+///
+/// Nostr relays let players on the internet find each other without a server of your own.
 impl Room {
-    /// Opens a new room that people anywhere can [join](Self::join) with its link.
-    ///
-    /// Peers find each other through [public Nostr relays](PUBLIC_NOSTR_RELAYS), and learn their addresses from
-    /// [public STUN servers](crate::wire::PUBLIC_STUN_SERVERS) unless [`ice_servers`](Self::ice_servers) names others.
-    /// Those servers see the players' network addresses, when they play, and who shares a room. They see nothing of the
-    /// game.
-    ///
-    /// Nobody relays for such a room. Two players whose routers allow no direct connection need a third who reaches
-    /// both, or a [server](Self::open).
-    ///
-    /// ```
-    /// # use bevy_quorum::prelude::*;
-    /// let room = match std::env::args().nth(1) {
-    ///     Some(invitation) => Room::join(invitation),
-    ///     None => Room::open_online(),
-    /// };
-    /// ```
-    pub fn open_online() -> Self {
-        Self::open_at_relays(owned(PUBLIC_NOSTR_RELAYS))
-    }
-
     /// Does the same with other Nostr relays, which are `ws://` or `wss://` addresses. The link names the first four.
     #[deprecated(note = "use `Room::open_online().online_at(relays)`")]
     #[cfg_attr(not(with_internals), doc(hidden))]
@@ -36,27 +17,27 @@ impl Room {
         Self::open_at_relays(owned(relays))
     }
 
-    fn open_at_relays(relays: Vec<String>) -> Self {
+    pub(in crate::replicate) fn open_at_relays(relays: Vec<String>) -> Self {
         match relays.first() {
             Some(first) => Self::open(nostr_address(first)).online_at(relays),
             None => Self::new(Err(InvitationError::NoRendezvous.into())),
         }
     }
 
-    /// Also lets people join through public Nostr relays, as [`open_online`](Self::open_online) does. A room that is
-    /// online already keeps its relays.
+    /// Also lets players join over the internet, through the public Nostr relays that
+    /// [`open_online`](Self::open_online) uses. A room that already has Nostr relays keeps them.
     ///
     /// ```
     /// # use bevy_quorum::prelude::*;
-    /// let room = Room::resume("my-world").online();
+    /// let room = Room::open("wss://signal.example").online();
     /// ```
     #[must_use]
     pub fn online(self) -> Self {
         self.with_entry(|entry| entry.options.node.nostr_relays = NostrRelays::AtLeastPublic)
     }
 
-    /// Lets people join through these Nostr relays, in place of the public ones or any others. They are `ws://` or `wss://`
-    /// addresses, and the link names the first four.
+    /// Lets players join through these Nostr relays, instead of the public ones or any that the room had before. Each
+    /// relay is a `ws://` or `wss://` address. The invitation includes the first four.
     ///
     /// ```
     /// # use bevy_quorum::game::*;
@@ -67,8 +48,11 @@ impl Room {
         self.with_entry(|entry| entry.options.node.nostr_relays = NostrRelays::These(owned(relays)))
     }
 
-    /// Replaces the Nostr relays of a running room. Without any, this node is no longer online. The
-    /// [invitation](Self::invitation) changes a few frames later, and is stored. Other members keep theirs.
+    /// Sets the Nostr relays of a running room, for example to let friends on the internet join a solo room. With an
+    /// empty list, this app stops using Nostr relays.
+    ///
+    /// This player's [`invitation`](Self::invitation) changes a few frames later, and the change is stored. Other
+    /// members keep their own relays.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -80,14 +64,15 @@ impl Room {
     /// ```
     ///
     /// # Errors
-    /// Returns an error if an address is invalid, if the room would have none left, or if it isn't open.
+    /// Returns an error if an address is invalid, if the room would be left without any server, or if the room isn't
+    /// open.
     pub fn set_nostr_relays(&self, relays: impl IntoIterator<Item = impl AsRef<str>>) -> Result<(), RoomError> {
         let changed = self.invitation().ok_or(RoomError::NotOpen)?.clone().with_nostr_relays(relays)?;
         self.request(Request::SetRendezvous(changed.rendezvous().to_vec())).then_some(()).ok_or(RoomError::NotOpen)
     }
 }
 
-/// Rooms on a game's own transport.
+/// # Using your own transport
 #[cfg(feature = "webrtc")]
 impl Room {
     /// Opens a room that uses only this transport, and neither servers nor WebRTC. Guests call
@@ -98,31 +83,37 @@ impl Room {
         Self::solo().over(transport)
     }
 
-    /// Reaches peers through this transport, besides the servers that the link names. `Room::solo().over(transport)` opens a
-    /// room that uses neither servers nor WebRTC, and guests call `Room::join(link).over(transport)`.
+    /// Connects to other players through your own transport, in addition to any servers that the invitation names.
+    ///
+    /// For a room that uses neither servers nor WebRTC, open it with `Room::solo().over(transport)`, and join it with
+    /// `Room::join(invitation).over(transport)`. See [Networking](crate::guide::networking).
+    ///
+    /// Needs the feature `webrtc`.
     #[must_use]
     pub fn over(self, transport: impl crate::link::Transport) -> Self {
         self.with_network(|network| network.transport = Some(crate::link::SharedTransport::new(transport)))
     }
 }
 
-/// Routes that a room does without.
+/// # Turning off local discovery
 impl Room {
     /// Connects only through the websocket relay of a signaling server, and through members that are reached that way.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     #[must_use]
     pub fn without_webrtc(self) -> Self {
         self.with_network(|network| network.is_webrtc_off = true)
     }
 
-    /// Neither announces this member on the local network nor looks for others there. Otherwise, a native member does
-    /// both if the link has a [local address](crate::wire::Invitation::is_local), and listens on a TCP port for
-    /// newcomers.
+    /// Stops this app from announcing itself on the local network, and from looking for other members there.
+    ///
+    /// By default, a native app does both if the invitation has a [local address](crate::wire::Invitation::is_local).
+    /// It then also listens for newcomers on a TCP port.
     #[must_use]
     pub fn without_local_discovery(self) -> Self {
         self.with_network(|network| network.is_discovery_off = true)
     }
 }
 
-fn owned(relays: impl IntoIterator<Item = impl AsRef<str>>) -> Vec<String> {
+pub(in crate::replicate) fn owned(relays: impl IntoIterator<Item = impl AsRef<str>>) -> Vec<String> {
     relays.into_iter().map(|url| url.as_ref().to_owned()).collect()
 }

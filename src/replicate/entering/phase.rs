@@ -4,10 +4,11 @@ use crate::replicate::{Room, RoomState, app_state::shared_state::PrimaryRoom};
 use bevy_ecs::prelude::*;
 use bevy_state::prelude::*;
 
-/// Whether the app is in a room. With it, systems can run only there, or once when the app enters and leaves.
+/// A Bevy state that says whether the app is in a room. Use it to run systems only inside a room, or once when the app
+/// enters or leaves one.
 ///
-/// To use it, add `init_state::<RoomPhase>()` to the app. If the app is in several rooms, the state follows the one
-/// that it entered first. It stays `Inside` while the [`Connection`](crate::replicate::Connection) is lost.
+/// Add `init_state::<RoomPhase>()` to the app first. If the app is in several rooms, the state follows the one that it
+/// entered first. The state stays `Inside` while the [`Connection`](crate::replicate::Connection) is lost.
 ///
 /// ```
 /// use bevy::{prelude::*, state::app::StatesPlugin};
@@ -30,8 +31,9 @@ pub enum RoomPhase {
     Outside,
     /// The app doesn't have the room's current state yet.
     Entering,
-    /// The app has [caught up](crate::replicate::CaughtUp) with the room, and a player has [joined](crate::state::Joined) it.
-    /// In a new room of a game that [syncs](crate::sync), the first director is known too.
+    /// The app has [caught up](crate::replicate::CaughtUp) with the room, and the handlers for its player's
+    /// [`Joined`](crate::state::Joined) have run. In a new room of a game that [syncs](crate::sync), the first director
+    /// has been chosen too.
     Inside,
 }
 

@@ -13,9 +13,13 @@ use std::fmt;
 /// The number of keys that an app remembers.
 const RECENT_KEYS_MAX: usize = 16;
 
-/// The secret from which a player's [`NodeId`] follows. A world gives a hero only to the player who has its key.
+/// The secret key that identifies a player. The player's [`NodeId`] is derived from it.
 ///
-/// Anybody who has the key can act as that player, in every room that the player is in. So never send it with a save.
+/// A world remembers each player's hero by that id. To give a player the same hero in another room or on another
+/// device, pass their key to [`Room::as_player`].
+///
+/// Anybody who has the key can act as that player, in every room that the player is in. So keep it as secret as a
+/// password, and never send it along with a save.
 ///
 /// ```no_run
 /// use bevy_ecs::prelude::*;
@@ -31,10 +35,13 @@ const RECENT_KEYS_MAX: usize = 16;
 pub struct PlayerKey(SigningKey);
 
 impl PlayerKey {
-    /// Reads the key in a room's [store](Room::store).
+    /// Reads the player's key from the folder in which a room is [stored](Room::store).
+    ///
+    /// Needs the feature `disk`. Not available in browsers.
     ///
     /// # Errors
-    /// Returns an error if the folder has no room, or if that room is running. Call [`Room::player_key`] then.
+    /// Returns an error if the folder contains no room, or if that room is running. For a running room, call
+    /// [`Room::player_key`].
     #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
     pub fn of_store(folder: impl AsRef<std::path::Path>) -> Result<Self, crate::room::RoomError> {
         Ok(Self(crate::storage::DiskStorage::open(folder.as_ref())?.identity.key))
@@ -46,13 +53,13 @@ impl PlayerKey {
         node_id_of(self.0.verifying_key().as_bytes())
     }
 
-    /// Returns the secret, for a game that keeps it in the player's account.
+    /// Returns the secret bytes of the key, for example to keep them in the player's account.
     #[must_use]
     pub fn to_bytes(&self) -> [u8; 32] {
         self.0.to_bytes()
     }
 
-    /// Returns the key with this secret.
+    /// Restores a key from the result of [`to_bytes`](Self::to_bytes).
     #[must_use]
     pub fn from_bytes(bytes: &[u8; 32]) -> Self {
         Self(SigningKey::from_bytes(bytes))
@@ -69,18 +76,21 @@ impl fmt::Debug for PlayerKey {
     }
 }
 
-/// Being the same player elsewhere.
+/// # Being the same player in another room
 impl Room {
-    /// Returns this player's key, or `None` until the store is open.
+    /// Returns this player's secret key, or `None` while the room's store isn't open yet.
     pub fn player_key(&self) -> Option<&PlayerKey> {
         self.player_key.as_ref()
     }
 
-    /// Enters as the player with this key, which claims that player's hero in a world [from a save](Self::starting_from).
-    /// The opener calls this, and so does each friend who joins.
+    /// Enters the room as the player who has this key.
     ///
-    /// A store that has the room already keeps its own key. If the key has been in this very room with another store, the
-    /// new store counts as a duplicate of that one: see [`NewIdentity`](crate::replicate::NewIdentity).
+    /// Use this to give players their heroes back in a room that [starts from a save](Self::starting_from). The player
+    /// who opens the room calls it, and so does each friend who joins.
+    ///
+    /// If the store already contains the room, the store's key is used instead. If the key has already been used in
+    /// this same room with another store, the new store counts as a duplicate of that one; see
+    /// [`NewIdentity`](crate::replicate::NewIdentity).
     #[must_use]
     pub fn as_player(self, key: PlayerKey) -> Self {
         self.with_entry(|entry| entry.options.store.beginning.key = Some(key.0))

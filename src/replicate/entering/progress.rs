@@ -26,7 +26,7 @@ use bevy_ecs::{component::Mutable, prelude::*};
 /// ```
 #[derive(EntityEvent, Clone, Copy, Debug)]
 pub struct CaughtUp {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
     /// The last index that the app has applied.

@@ -7,19 +7,8 @@ use crate::{
 };
 use std::path::PathBuf;
 
-/// Playing alone.
+/// # Inviting players to a running room
 impl Room {
-    /// Opens a room for one player, without any socket. The game runs as it does with others, who can be
-    /// [invited](Self::invite_at) later. If such a room is [resumed](Self::or_resume) after that, it looks for them again.
-    ///
-    /// ```
-    /// # use bevy_quorum::game::*;
-    /// let room = Room::solo().or_resume("my-world").lasting();
-    /// ```
-    pub fn solo() -> Self {
-        Self::open(NO_SERVER)
-    }
-
     /// Resumes the room stored in a folder, or opens a [solo](Self::solo) room there. A room to which others have been
     /// invited looks for them again.
     #[deprecated(note = "use `Room::solo().or_resume(folder)`")]
@@ -28,8 +17,13 @@ impl Room {
         Self::solo().or_resume(folder)
     }
 
-    /// Lets others join a running room through a signaling server. The [invitation](Self::invitation) changes a few frames
-    /// later. [`set_nostr_relays`](Self::set_nostr_relays) does the same without a server of your own.
+    /// Lets other players join a running room, such as a [`solo`](Self::solo) room, through your signaling server.
+    /// `server` is its `ws://` or `wss://` address.
+    ///
+    /// The [`invitation`](Self::invitation) includes the server a few frames later. To invite players without a server
+    /// of your own, call [`set_nostr_relays`](Self::set_nostr_relays).
+    ///
+    /// Needs the feature `webrtc`.
     ///
     /// # Errors
     /// Returns an error if the address is invalid, or if the room isn't open.
@@ -42,7 +36,12 @@ impl Room {
         self.request(Request::SetRendezvous(addresses)).then_some(()).ok_or(RoomError::NotOpen)
     }
 
-    /// Does the same for the local network, with a server on this machine.
+    /// Lets players on the local network join a running room, such as a [`solo`](Self::solo) room.
+    ///
+    /// This starts a signaling server on this machine, unless the room already runs one. The
+    /// [`invitation`](Self::invitation) includes the server a few frames later.
+    ///
+    /// Needs the features `webrtc` and `signaling`. Not available in browsers.
     ///
     /// # Errors
     /// Returns an error if the server can't start, or if the room isn't open.
@@ -56,7 +55,9 @@ impl Room {
         Ok(())
     }
 
-    /// Returns whether the invitation names no place at which others could find the room.
+    /// Returns whether this is a [`solo`](Self::solo) room whose invitation doesn't name any server yet.
+    ///
+    /// Needs the feature `webrtc`.
     pub fn is_solo(&self) -> bool {
         self.invitation().is_some_and(|invitation| invitation.rendezvous() == [NO_SERVER])
     }

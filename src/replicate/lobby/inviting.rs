@@ -12,15 +12,23 @@ use crate::{
     wire::Invitation,
 };
 
-/// Codes and listings. Both work at the servers in the invitation, and on the local network if the room is for that. All
-/// editors know them, so they outlive the player who made them. Both end when the invitation is
-/// [renewed](Self::renew_invitation), and neither is stored.
+/// # Offering a code or listing a room
+///
+/// Players can find a code or a listing at the servers that the invitation names, and on the local network if the room
+/// was opened for that. Every editor knows the room's codes and its listing, so they keep working after the player who
+/// made them has left. They end when the invitation is [renewed](Self::renew_invitation), and they aren't stored.
 impl Room {
-    /// Makes a code for editing or for viewing. If the room has one, its ten minutes begin again.
+    /// Makes a short code that other players can type into [`join_by_code`](Self::join_by_code). `permission` says
+    /// whether they join as editors or as viewers.
     ///
-    /// Any number of people can [join](Self::join_by_code) with it. It ends after ten minutes or five wrong guesses. Don't
-    /// call this in every frame: each new code allows new guesses. A newcomer's code gives way to one that the room has
-    /// already, so a lobby should show [`code`](Self::code).
+    /// Any number of players can use the code. It expires after ten minutes, or after five wrong guesses. If the room
+    /// already has a code for this permission, the call returns that code and restarts its ten minutes. Don't call this
+    /// in every frame, because each new code allows new guesses.
+    ///
+    /// If a player who has just joined makes a code while the room already has one, the room's code replaces it. So a
+    /// lobby should display the result of [`code`](Self::code).
+    ///
+    /// Needs the feature `webrtc`.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -48,14 +56,19 @@ impl Room {
         Ok(ticket.code)
     }
 
-    /// Returns the code that works now, whichever editor has made it. Viewers see none.
+    /// Returns the room's current code for this permission, whichever editor [made it](Self::open_code). Returns `None`
+    /// if there is no valid code, and always for viewers.
+    ///
+    /// Needs the feature `webrtc`.
     pub fn code(&self, permission: Permission) -> Option<Code> {
         let ticket = *lock(&self.doors).code(permission).get(self.invitation()?.epoch)?;
         ticket.end(unix_time()).is_none().then_some(ticket.code)
     }
 
-    /// [Lists](Self::list) a new room as soon as it is open, and sets the rule that
-    /// [only owners remove](Self::only_owners_remove).
+    /// Lists a new room publicly as soon as it is open, so that strangers can find and join it. This also sets the rule
+    /// [`only_owners_remove`](Self::only_owners_remove). Read the warning at [`list`](Self::list) first.
+    ///
+    /// Needs the feature `webrtc`.
     ///
     /// ```
     /// # use bevy_quorum::{lobby::Listing, prelude::*};
@@ -70,15 +83,20 @@ impl Room {
         self.only_owners_remove()
     }
 
-    /// Shows the room in [lists](super::RoomList) and to [quick matches](Self::quick_match), or changes how it is shown.
-    /// `None` takes it off. The log says if a server refuses.
+    /// Lists a running room publicly, or changes its listing. The room then appears in each
+    /// [`RoomList`](super::RoomList) of the game, and can be chosen by [`quick_match`](Self::quick_match). Pass `None`
+    /// to remove the listing. If a server refuses the listing, the log says so.
     ///
-    /// **This publishes the link for editing.** Strangers and the server can then read and change everything, and see the
-    /// players' addresses unless those are [`relay_only`](Self::relay_only). The link works until it is renewed.
+    /// **Listing a room publishes its invitation for editing.** Strangers and the server can then read and change
+    /// everything. They also see the IP address of each player who doesn't use [`relay_only`](Self::relay_only). The
+    /// published invitation works until it is [renewed](Self::renew_invitation).
+    ///
+    /// Needs the feature `webrtc`.
     ///
     /// # Errors
-    /// Returns an error if this app isn't an editor in the room, if the listing is too large, if the room has no signaling
-    /// server, or if it lets every editor remove members.
+    /// Returns an error if this app isn't an editor in the room, if the listing is too large, if the room has no
+    /// signaling server, or if the room has neither the rule [`only_owners_remove`](Self::only_owners_remove) nor
+    /// [`go_on`](Self::go_on).
     pub fn list(&self, listing: Option<Listing>) -> Result<(), LobbyError> {
         let (me, invitation) = self.as_editor()?;
         listing.iter().try_for_each(|listing| self.check_listing(listing))?;
@@ -90,7 +108,10 @@ impl Room {
         Ok(())
     }
 
-    /// Returns how the room is listed, if it is. Viewers don't see that.
+    /// Returns the room's current listing. Returns `None` if the room isn't [listed](Self::list), and always for
+    /// viewers.
+    ///
+    /// Needs the feature `webrtc`.
     pub fn listing(&self) -> Option<Listing> {
         lock(&self.doors).listing.register.get(self.invitation()?.epoch)?.clone()
     }

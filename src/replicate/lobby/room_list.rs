@@ -8,8 +8,12 @@ use crate::{
 use bevy_ecs::prelude::*;
 use std::{collections::BTreeMap, time::Duration};
 
-/// Gives its entity a [`ListedRoom`] as a child for each of a game's [listed](Room::list) rooms, up to the best hundred
-/// of each server. It asks every two seconds until it is despawned.
+/// A component that fetches a game's [listed](Room::list) rooms, for a server browser.
+///
+/// Spawn it, and its entity gets one child with a [`ListedRoom`] for each room, up to the best hundred of each server.
+/// The list is refreshed every two seconds until the entity is despawned.
+///
+/// Needs the feature `webrtc`.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -33,36 +37,40 @@ pub struct RoomList {
     result: Option<Result<(), LobbyError>>,
 }
 
-/// A room in a [`RoomList`].
+/// One room in a [`RoomList`]. This is a component of a child of the list's entity.
+///
+/// Needs the feature `webrtc`.
 #[derive(Component, Clone, Debug, PartialEq)]
 pub struct ListedRoom {
-    /// Its name and data.
+    /// The name and the data with which the room was listed.
     pub listing: Listing,
-    /// The number of its players, including those who are on their way from a quick match.
+    /// The number of players in the room, including those whom a quick match has just sent there.
     pub players: usize,
-    /// Its [maximum](Room::max_players).
+    /// The [maximum number of players](Room::max_players).
     pub seats: usize,
-    /// The round trip to one of its players by way of the server, or zero on the same network.
+    /// The round-trip time to one of the room's players through the server. It is zero for a room on the local network.
     pub round_trip: Duration,
-    /// Its place in the list, from zero: rooms with a free seat first, then near ones, then fuller ones.
+    /// The room's position in the list, counted from zero. Rooms with a free seat come first, then nearby ones, then
+    /// fuller ones.
     pub position: usize,
     invitation: Invitation,
 }
 
 impl RoomList {
-    /// Lists the rooms whose [`Listing::game`] is `game`.
+    /// Creates a list of the rooms at `place` whose [`Listing::game`] is `game`.
     pub fn new(game: impl Into<String>, place: Place) -> Self {
         Self { game: game.into(), place, task: None, result: None }
     }
 
-    /// Returns whether the list is up to date, or why it is empty. Returns `None` before the first answer.
+    /// Returns the result of the latest refresh, or `None` before the first one has finished. After an error, the list
+    /// is empty.
     pub fn result(&self) -> Option<&Result<(), LobbyError>> {
         self.result.as_ref()
     }
 }
 
 impl ListedRoom {
-    /// Returns the room to spawn.
+    /// Returns a [`Room`] that joins this listed room when you spawn it.
     pub fn join(&self) -> Room {
         let room = Room::join(self.invitation.to_string());
         #[cfg(target_arch = "wasm32")]

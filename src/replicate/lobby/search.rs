@@ -43,10 +43,17 @@ pub(super) struct Skipped {
     avoided: Vec<ClusterId>,
 }
 
-/// Ways to enter a room without its link. The room is [`Opening`](RoomState::Opening) during the search, and fails with
-/// [`RoomError::Lobby`] if that finds nothing.
+/// # Entering without an invitation
+///
+/// The room's state is [`Opening`](RoomState::Opening) during the search. If the search finds nothing, the room fails
+/// with [`RoomError::Lobby`]. See [Finding rooms](crate::guide::finding_rooms).
 impl Room {
-    /// Joins the room that has this [code](Self::open_code). A link works too, so one field can take both.
+    /// Joins the room that has this short code, which one of its players has made with [`open_code`](Self::open_code).
+    /// `place` says where to look for the room.
+    ///
+    /// `text` may also be an invitation, so one text field can accept both.
+    ///
+    /// Needs the feature `webrtc`.
     ///
     /// ```
     /// # use bevy_quorum::{lobby::Place, prelude::*};
@@ -60,16 +67,22 @@ impl Room {
         }
     }
 
-    /// Joins the best [listed](Self::list) room of a game that has a free seat, or else opens one with this listing. Near
-    /// rooms come first, then fuller ones. Players who ask at the same time end up together. **Strangers become editors.**
+    /// Joins a [listed](Self::list) room of the same game that has a free seat. If there is none, this opens a new room
+    /// and lists it with `listing`.
+    ///
+    /// Nearby rooms are preferred, and then fuller ones. Players who search at the same time end up in the same room.
+    /// **Strangers join as editors**, so they can change the shared state.
+    ///
+    /// Needs the feature `webrtc`.
     ///
     /// ```
     /// # use bevy_quorum::{lobby::{Listing, Place}, prelude::*};
     /// let room = Room::quick_match(Listing::new("tanks 1.2", "Quick match"), Place::here()).max_players(4);
     /// ```
     ///
-    /// If a room is full after all, or doesn't answer before the [timeout](Self::timeout) of 20 seconds, up to three more
-    /// are tried. That doesn't happen with a [store](Self::store), a recording or a wrapped link, which are for one room.
+    /// If the chosen room turns out to be full, or doesn't answer within the [`timeout`](Self::timeout), up to three
+    /// more rooms are tried. The default timeout is 20 seconds. No further rooms are tried if you have set a
+    /// [`store`](Self::store) or called [`record`](Self::record), because those serve only one room.
     pub fn quick_match(listing: Listing, place: Place) -> Self {
         if !listing.is_valid() {
             return Self::new(Err(RoomError::Lobby(LobbyError::BadListing)));
@@ -78,8 +91,12 @@ impl Room {
         Self::after(Search::Match(listing, place, Vec::new())).only_owners_remove().timeout(timeout)
     }
 
-    /// Keeps this app's later [quick matches](Self::quick_match) away from this room. Offer it where too few play for a
-    /// [vote](Self::vote_out). A room that has removed this player is avoided in any case.
+    /// Makes this app's later [quick matches](Self::quick_match) skip this room.
+    ///
+    /// Offer this to the player where there are too few players to [vote somebody out](Self::vote_out). A room that has
+    /// removed this player is always skipped.
+    ///
+    /// Needs the feature `webrtc`.
     pub fn avoid(&self) {
         lock(&self.doors).is_avoided = true;
     }

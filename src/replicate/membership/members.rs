@@ -6,20 +6,23 @@ use crate::{
     room::{MemberError, Request},
 };
 
-/// Methods for managing members.
+/// # Managing members
 ///
-/// Editors can change and remove viewers and other editors, unless the room [forbids that](Self::only_owners_remove) or
-/// [goes on](Self::go_on) without a majority. Only owners can do the same with owners; the player who
-/// opened the room is its first one. Changes are made one after another, as soon as the room has a majority. A request
-/// is lost if this app closes before then.
+/// Each member is an owner, an editor or a viewer; see [`Permission`]. The player who opens the room is its first
+/// owner. Only owners can remove an owner or change an owner's permission. Editors can remove and change viewers and
+/// other editors, unless the room has the rule [`only_owners_remove`](Self::only_owners_remove) or
+/// [`go_on`](Self::go_on).
+///
+/// The room makes these changes one after another, as soon as it has a majority. A request is lost if this app closes
+/// before then.
 impl Room {
-    /// Removes a member. Its links end, and it can return only with a new invitation.
+    /// Removes a member from the room. The member is disconnected, and can return only with a new invitation.
     ///
-    /// All existing invitations become invalid, because the member knows them. The other members get the
-    /// [new one](Self::invitation) automatically, even if they are away at the moment.
+    /// All existing invitations become invalid, because the removed member knows them. The other members get the new
+    /// [`invitation`](Self::invitation) automatically, even if they are away at the moment.
     ///
-    /// A listed room keeps its invitation and its listing instead, and bans the member's key, as after a
-    /// [vote](Self::vote_out).
+    /// A room that is listed publicly keeps its invitation and its listing, and bans the member's key instead, as it
+    /// does after [`vote_out`](Self::vote_out).
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -33,15 +36,15 @@ impl Room {
     /// ```
     ///
     /// # Errors
-    /// Returns an error if this node may not do that, or if the room isn't ready yet or is closed.
+    /// Returns an error if this player isn't allowed to make the change, or if the room isn't ready yet or is closed.
     pub fn remove(&self, member: NodeId) -> Result<(), MemberError> {
         self.change_member(MemberChange::Remove(member))
     }
 
-    /// Changes what a member may do.
+    /// Makes a member an owner, an editor or a viewer.
     ///
-    /// If it may no longer edit, all existing invitations become invalid, as in [`remove`](Self::remove), and its
-    /// unsettled commands are rejected.
+    /// If the member may no longer edit, their unsettled commands are rejected, and all existing invitations become
+    /// invalid, as they do after [`remove`](Self::remove).
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;

@@ -6,17 +6,21 @@ use std::time::Duration;
 /// The shortest time after which a survivor goes on alone. Ordinary elections need about this long.
 const ALONE_AFTER_MIN: Duration = Duration::from_secs(2);
 
-/// Policies. All are off unless you set them.
+/// # Setting limits
 ///
-/// The rules of a room are stored in it, and hold for everybody. They count only on a room's owner, which is at first the
-/// player who opens it, so a game can use the same calls for opening and for joining. An owner that enters again with any
-/// rule replaces all of them.
+/// Call these options before you spawn the `Room`. They are all off by default.
+///
+/// `max_players` and `only_owners_remove` are *rules*, which are stored in the room and apply to everybody. A rule
+/// takes effect only in the app of one of the room's owners, so a game can make the same calls for opening and for
+/// joining. If an owner enters again with any rule, that owner's rules replace all the stored ones.
 impl Room {
-    /// Sets a rule: how many players may be in the room at once, including this one. Viewers and witnesses don't count.
+    /// Limits how many players may be in the room at once, including this one. Viewers and witnesses don't count.
     ///
-    /// Anybody beyond that [fails](crate::replicate::RoomState::Failed) with [`RoomError::Full`](crate::room::RoomError::Full),
-    /// without getting the room's state or a vote. A seat is free again once its player has left, or has been silent for
-    /// five seconds. To keep it for that player, [renew the invitation](Self::renew_invitation) when the match begins.
+    /// If another player tries to join a full room, that player's room [fails](crate::replicate::RoomState::Failed)
+    /// with [`RoomError::Full`](crate::room::RoomError::Full). That player gets neither the room's state nor a vote.
+    ///
+    /// A seat is free again once its player has left, or hasn't been heard from for five seconds. To keep the seats for
+    /// the players who began a match, call [`renew_invitation`](Self::renew_invitation) when it begins.
     ///
     /// ```
     /// # use bevy_quorum::prelude::*;
@@ -27,8 +31,8 @@ impl Room {
         self.with_rules(|rules| rules.players_max = Some(u16::try_from(players.max(1)).unwrap_or(u16::MAX)))
     }
 
-    /// Sets a rule: only owners may [remove](Self::remove) other members or [change](Self::set_permission) what they may
-    /// do.
+    /// Allows only owners to [`remove`](Self::remove) other members, or to [change their
+    /// permissions](Self::set_permission).
     #[must_use]
     pub fn only_owners_remove(self) -> Self {
         self.with_rules(|rules| rules.only_owners_remove = true)
@@ -51,10 +55,11 @@ impl Room {
         self.with_rules(|rules| rules.alone_after_ms = Some(milliseconds))
     }
 
-    /// Gives up entering the room after this time, with [`RoomError::TimedOut`](crate::room::RoomError::TimedOut).
+    /// Makes the room fail with [`RoomError::TimedOut`](crate::room::RoomError::TimedOut) if the app can't enter it
+    /// within this time.
     ///
-    /// It no longer applies once this player is [connected](crate::replicate::Connection). Connections between homes can take several
-    /// seconds.
+    /// The timeout no longer applies once this player is [connected](crate::replicate::Connection). Connecting over the
+    /// internet can take several seconds, so don't make it too short.
     ///
     /// ```
     /// # use bevy_quorum::prelude::*;

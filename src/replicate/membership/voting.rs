@@ -7,29 +7,34 @@ use crate::{
 };
 use bevy_ecs::prelude::*;
 
-/// Triggered on the room's entity when a player gets the first [vote](Room::vote_out) against it.
+/// Triggered on the room's entity when the first [vote](Room::vote_out) to remove a player has been cast.
 #[derive(EntityEvent, Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct VoteOpened {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
-    /// The player, which can be this one.
+    /// The player who would be removed. That can be this app's own player.
     pub target: NodeId,
 }
 
-/// Votes in public rooms.
+/// # Voting a player out of a public room
 impl Room {
-    /// Returns whether players can vote each other out. They can from when the room is listed until all of them have left.
+    /// Returns whether the room is public, so that players can [vote each other out](Self::vote_out). A room is public
+    /// from the moment it is listed until all of its players have left.
     pub fn is_public(&self) -> bool {
         self.shared().is_some_and(|shared| shared.view(|view| view.is_public))
     }
 
-    /// Votes for one minute to remove a player, who may also be the leader or an owner.
+    /// Votes to remove a player from a [public](Self::is_public) room. The vote lasts for one minute. Any player can be
+    /// voted out, including the leader and the owners.
     ///
-    /// That takes more than half of the other players, and at least two. A player's vote counts after 30 seconds in the room.
-    /// The removed player's room fails with [`Uninvited`](crate::room::RoomError::Uninvited), and its key is banned. Give
-    /// players a [profile](Self::profile), or they get a new key whenever they join. The room stays listed.
+    /// The player is removed once more than half of the other players, and at least two, have voted. A player's vote
+    /// counts only after that player has been in the room for 30 seconds.
+    ///
+    /// The removed player's room fails with [`Uninvited`](crate::room::RoomError::Uninvited), and their key is banned.
+    /// The room stays listed. Give players a [`profile`](Self::profile), because they otherwise get a new key whenever
+    /// they join.
     ///
     /// ```
     /// # use bevy_quorum::{prelude::*, replicate::VoteOpened};
@@ -44,8 +49,8 @@ impl Room {
     /// ```
     ///
     /// # Errors
-    /// Returns an error unless the room is open and [public](Self::is_public), and this app and the target are two of its
-    /// players.
+    /// Returns an error if the room isn't open or isn't public, if this app is a viewer, or if `target` isn't another
+    /// player in the room.
     pub fn vote_out(&self, target: NodeId) -> Result<(), MemberError> {
         let shared = self.shared().ok_or(self.unavailable(MemberError::NotReady, MemberError::Closed))?;
         if !shared.status().permission.ok_or(MemberError::NotReady)?.may_edit() {
@@ -62,12 +67,13 @@ impl Room {
         self.request(Request::Vote { target, is_cast: true }).then_some(()).ok_or(MemberError::Closed)
     }
 
-    /// Takes back this player's vote, if there is one.
+    /// Takes back this player's [vote](Self::vote_out) to remove `target`. Does nothing if there is no such vote.
     pub fn withdraw_vote(&self, target: NodeId) {
         self.request(Request::Vote { target, is_cast: false });
     }
 
-    /// Returns the votes against a player, if there are any.
+    /// Returns the current [votes](Self::vote_out) to remove `target`, or `None` if there are none. This method doesn't
+    /// cast a vote.
     pub fn vote_against(&self, target: NodeId) -> Option<OpenVote> {
         self.shared()?.view(|view| view.votes.get(&target).cloned())
     }

@@ -12,9 +12,11 @@ use serde::{Deserialize, Serialize};
 /// The kind of the blobs that contain archives.
 pub(in crate::replicate) const KIND: &str = "log";
 
-/// The commands of a room since the last [`Archived`], on the room's entity. Only apps that handle [`Archived`] have it.
+/// A list of a room's past commands, for games that show or replay a room's history.
 ///
-/// Its blobs contain the earlier commands: see [`Archive::read`].
+/// If the app has a handler for [`Archived`], the room's entity has this component. It contains the commands since the
+/// latest `Archived`. The earlier commands are in the blobs of the `Archived` commands; decode those with
+/// [`Archive::read`].
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -43,7 +45,7 @@ pub struct Archive {
 pub struct ArchivedCommand {
     /// The command's index in the log.
     pub index: LogIndex,
-    /// The log time at which the leader appended it.
+    /// The room's time when the leader added the command to the log.
     pub time: LogTime,
     pub(crate) term: Term,
     pub(crate) command: Command,
@@ -87,6 +89,7 @@ impl Archive {
 
 impl ArchivedCommand {
     /// Returns a committed command as an archive has it, or `None` if its author wasn't allowed to edit.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn of(applied: crate::raft::Applied) -> Option<Self> {
         let crate::raft::Applied { index, term, time, command, rejection } = applied;
         rejection.is_none().then_some(Self { index, time, term, command })

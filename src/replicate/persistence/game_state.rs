@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
 /// The room that another one [continues](crate::replicate::Room::continue_as_new).
+#[cfg_attr(not(with_internals), doc(hidden))]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Parent {
     /// The room's cluster.

@@ -17,11 +17,13 @@ use bevy_ecs::prelude::*;
 /// The number of changes that one call of [`Rerun::show_more`] makes.
 const SHOWN_AT_ONCE: usize = 200;
 
-/// A room's past, computed from its [`Archive`]s in a world of its own. The room itself goes on undisturbed.
+/// Computes a room's past states, by running the commands of its [`Archive`]s again in a separate Bevy `World`. The
+/// room itself isn't affected.
 ///
-/// Every step is small, so a game can spread a long history over many frames. The world's copies change only in
-/// [`show_more`](Self::show_more), by the net result of the commands. It runs observers of components, but no systems, and
-/// triggers no [`Committed`](crate::replicate::Committed).
+/// Each call does little work, so a game can spread a long history over many frames. [`carry_out`](Self::carry_out)
+/// runs the handlers, but the entities in the `World` change only in [`show_more`](Self::show_more), which applies the
+/// net result of the commands. The `World` runs the observers of components. It runs no systems, and triggers no
+/// [`Committed`](crate::replicate::Committed) events.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -59,7 +61,7 @@ pub struct Rerun {
 pub struct Bookmark(Store);
 
 impl Rerun {
-    /// Starts with the state that every room starts with. `game` registers the game's types, handlers and observers.
+    /// Creates a rerun with the state of a new room. `game` registers the game's types, handlers and observers.
     ///
     /// # Errors
     /// Returns an error if a handler uses a type that isn't replicated.
@@ -76,8 +78,9 @@ impl Rerun {
         Ok(Self { world, room, state, shown, changes: Vec::new(), next: 0, has_moved: false })
     }
 
-    /// Carries out a command that no archive has, without an author. This supplies what a room had before its first
-    /// archive, for example after an [`Upgrade`](crate::replicate::Upgrade). Call it before the archived commands.
+    /// Runs a command that isn't in any archive, and that has no author. Use this to supply the state that a room had
+    /// before its first archive, for example if the room was converted from an older store. Call it before you run the
+    /// archived commands.
     ///
     /// # Errors
     /// Returns the reason if the command can't be encoded, or if its handler rejects it.
@@ -89,7 +92,8 @@ impl Rerun {
         self.state.carry_out(&body, info).map_err(|error| Reject::because(error.to_string()))?.result
     }
 
-    /// Carries out the next command. Returns whether it is one of the game's own, and its handler has accepted it.
+    /// Runs the handler of the next archived command. Returns `true` if the command is one of the game's own, not one
+    /// of the library's, and its handler accepted it.
     ///
     /// # Errors
     /// Returns an error if this build doesn't know a command that took effect in the room.
@@ -100,7 +104,8 @@ impl Rerun {
         Ok(effects.accepted.iter().any(|accepted| !accepted.name.starts_with(RESERVED)))
     }
 
-    /// Gives the game the [`Archived`] that followed an archive's last command. `blob` is the one that it was read from.
+    /// Runs the game's handler for the [`Archived`] that followed the last command of `archive`. `blob` is the blob
+    /// that the archive was read from.
     pub fn finish_archive(&mut self, archive: &Archive, blob: Blob) {
         if let Some(end) = archive.end() {
             self.has_moved |= self.state.report_archived(&Archived { commands: blob }, end).is_some();
@@ -122,7 +127,8 @@ impl Rerun {
         self.state.replace_store(bookmark.0.clone())
     }
 
-    /// Brings a few of the world's copies up to date. Returns `false` if there was nothing left to do.
+    /// Updates some of the entities in the `World`, so that they show the commands that have run. Call it until it
+    /// returns `false`, which means that there was nothing left to update.
     ///
     /// # Errors
     /// Returns an error after [`go_to`](Self::go_to) has failed.
@@ -144,7 +150,7 @@ impl Rerun {
         Ok(true)
     }
 
-    /// Returns the world with the copies of the shared entities and resources.
+    /// Returns the `World` with the replicas of the shared entities and resources.
     pub fn world_mut(&mut self) -> &mut World {
         &mut self.world
     }

@@ -6,20 +6,39 @@ use crate::{
     room::{MemberError, Request, RoomError, RoomOptions, SavingOptions, SavingRequest, StoreLocation},
 };
 
-/// Saving at the host.
+/// # Saving a room at a host
 impl Room {
-    /// Saves the room at its host, encrypted. Anybody with the link can then go on while nobody else is there, and a viewer
-    /// can look. The room's entity gets a [`SaveStatus`](crate::saved::SaveStatus).
+    /// Keeps an encrypted copy of the room at a [host](crate::guide::hosting), so that everybody starts from the newest
+    /// world. Anybody with the invitation can then play while nobody else is online, and a viewer can look at the
+    /// world.
     ///
-    /// The host is the first of the link's servers that runs with `--saves`. Without one, the room works like any
-    /// [lasting](Self::lasting) one. It gets that rule unless it has its own, which has to carry work and to go on even offline.
-    /// Call this for rooms that you join too.
+    /// Call this both when you open a room and when you join one. The room's entity gets a
+    /// [`SaveStatus`](crate::saved::SaveStatus) to show to the player.
+    ///
+    /// Needs the feature `webrtc`.
+    ///
+    /// ```
+    /// # use bevy_quorum::game::*;
+    /// let room = match std::env::args().nth(1) {
+    ///     Some(invitation) => Room::join(invitation),
+    ///     None => Room::open("wss://host.example"),
+    /// };
+    /// let room = room.or_resume("my-farm").saved();
+    /// ```
+    ///
+    /// The host is the first of the invitation's servers that runs with `--saves`. If there is none, the room works
+    /// like any lasting room.
+    ///
+    /// This option includes [`lasting`](Self::lasting), unless you have called [`go_on`](Self::go_on) yourself. Your
+    /// own rule then has to use [`even_offline`](crate::replicate::GoOn::even_offline), and must not use
+    /// [`drop_commands`](crate::replicate::GoOn::drop_commands). Otherwise, the room fails.
     #[must_use]
     pub fn saved(self) -> Self {
         self.with_saving(SavingOptions { includes_old_rooms: true, ..SavingOptions::default() })
     }
 
     /// Does the same for a new room. A room that was made without saving waits for its [owner's word](Self::set_saved).
+    #[cfg_attr(not(with_internals), doc(hidden))]
     #[must_use]
     pub fn saved_if_new(self) -> Self {
         self.with_saving(SavingOptions::default())
@@ -39,8 +58,12 @@ impl Room {
         })
     }
 
-    /// Turns saving on for everybody, or turns it off and deletes the host's files. The players' own stores stay. It has no
-    /// effect in a room that was entered without [`saved`](Self::saved) or [`saved_if_new`](Self::saved_if_new).
+    /// Turns saving at the host on or off, for all players. Turning it off deletes the room's files at the host, but
+    /// not the players' own stores.
+    ///
+    /// This has no effect in a room that was entered without [`saved`](Self::saved).
+    ///
+    /// Needs the feature `webrtc`.
     ///
     /// # Errors
     /// Returns an error if this player doesn't own the room, or if the room isn't open.
@@ -51,8 +74,12 @@ impl Room {
         self.request(Request::Saving(SavingRequest::Turn { is_on })).then_some(()).ok_or(MemberError::Closed)
     }
 
-    /// Gives the room the token that its host [wants](crate::saved::SavingError::NeedsToken) for new rooms. One player's is
-    /// enough. The token stays in this player's store, and the others get a proof that fits only this room.
+    /// Supplies the token that a host [may require](crate::saved::SavingError::NeedsToken) before it saves a new room.
+    ///
+    /// It is enough for one player to call this. The token stays in that player's store. The other players get a proof
+    /// that is valid only for this room.
+    ///
+    /// Needs the feature `webrtc`.
     ///
     /// # Errors
     /// Returns an error if the room isn't open.

@@ -22,51 +22,56 @@ use bytes::Bytes;
 #[derive(EntityEvent, Clone, Debug)]
 #[non_exhaustive]
 pub struct Saved {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
-    /// The world.
+    /// The saved world. Write it to a file, or turn it into bytes.
     pub save: RoomSave,
-    /// The number of its blobs that the save lacks, because this device doesn't have them.
+    /// The number of blobs that the world refers to but the save lacks, because this device doesn't have them.
     pub missing_blobs: usize,
 }
 
-/// Triggered on the room's entity in every app that is there when an owner [loads](Room::load) a save. By then, the app
-/// shows the loaded world.
+/// Triggered on the room's entity, in every app in the room, when an owner [loads](Room::load) a save. The app already
+/// shows the loaded world by then.
 #[derive(EntityEvent, Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct SaveLoaded {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
-    /// Whether that happened before this app entered the room.
+    /// Whether the save was loaded before this app entered the room.
     pub replayed: bool,
 }
 
-/// Methods for saves. A room with a [store](Self::store) needs none of them to last.
+/// # Saving and loading
+///
+/// A *save* is a world that the game can write to a file. A room with a [store](Self::store) keeps its state without
+/// any saves.
 impl Room {
-    /// Saves the world as it is now. [`Saved`] follows in a moment, with the blobs.
+    /// Makes a save of the world as it is now. The save contains the shared state and its blobs, and arrives a moment
+    /// later in the [`Saved`] event.
     ///
-    /// ```
-    /// use bevy_ecs::prelude::*;
-    /// use bevy_quorum::{prelude::*, replicate::{RoomSave, Saved}};
+    /// ```no_run
+    /// use bevy::prelude::*;
+    /// use bevy_quorum::game::*;
     ///
-    /// fn save(room: Single<&Room>) -> Result {
-    ///     Ok(room.save()?)
+    /// fn save_on_f5(room: Single<&Room>, keys: Res<ButtonInput<KeyCode>>) -> Result {
+    ///     if keys.just_pressed(KeyCode::F5) {
+    ///         room.save()?;
+    ///     }
+    ///     Ok(())
     /// }
     ///
-    /// fn write(saved: On<Saved>) -> Result {
+    /// fn write_file(saved: On<Saved>) -> Result {
     ///     Ok(saved.save.write("farm.save")?)
     /// }
     ///
-    /// fn load(room: Single<&Room>) -> Result {
-    ///     room.load(&RoomSave::read("farm.save")?)?;
-    ///     Ok(())
-    /// }
+    /// App::new().add_plugins(QuorumPlugins).add_systems(Update, save_on_f5).add_observer(write_file);
     /// ```
     ///
     /// # Errors
-    /// Returns an error if the room has no world to save at the moment.
+    /// Returns an error if the room has no world to save at the moment, for example because it is still loading or has
+    /// ended.
     pub fn save(&self) -> Result<(), SaveError> {
         let state = self.machine()?;
         let machine = state.lock();
@@ -76,21 +81,38 @@ impl Room {
         self.complete(machine.save()?)
     }
 
-    /// Saves one of the [copies](Self::copies) in the same way.
+    /// Makes a save of one of the [`copies`](Self::copies). The save arrives a moment later in the [`Saved`] event.
     ///
     /// # Errors
-    /// Returns an error if the room has ended.
+    /// Returns an error if the room has ended, or if the copy is damaged.
     pub fn save_copy(&self, copy: &RoomCopy) -> Result<(), SaveError> {
         self.complete(self.save_of(copy)?)
     }
 
-    /// Replaces the world of this room for everybody. Its link, members and rules stay, and its time doesn't go back.
+    /// Replaces the room's world with a saved one, for every player. Only an owner can do this.
     ///
-    /// Each player keeps the replaced world as a [copy](crate::replicate::CopyKept). Players who weren't in the saved world join it,
-    /// and those who are absent leave it. [`Settled`](crate::replicate::Settled) reports the outcome, and [`SaveLoaded`] tells all apps.
+    /// The room keeps its invitation, its members and its rules, and its time doesn't go back. Each player keeps the
+    /// replaced world as a [copy](Self::copies). Players who are in the room but weren't in the saved world get a
+    /// [`Joined`](crate::state::Joined), and players in the save who are absent now get a [`Left`](crate::state::Left).
+    ///
+    /// [`Settled`](crate::replicate::Settled) reports the outcome to this app, and every app gets the [`SaveLoaded`]
+    /// event.
+    ///
+    /// ```no_run
+    /// use bevy::prelude::*;
+    /// use bevy_quorum::game::*;
+    ///
+    /// fn load_on_f9(room: Single<&Room>, keys: Res<ButtonInput<KeyCode>>) -> Result {
+    ///     if keys.just_pressed(KeyCode::F9) {
+    ///         room.load(&RoomSave::read("farm.save")?)?;
+    ///     }
+    ///     Ok(())
+    /// }
+    /// ```
     ///
     /// # Errors
-    /// Returns an error if this player isn't an owner, or if the save doesn't fit this game or this room.
+    /// Returns an error if the app hasn't [caught up](Self::is_caught_up), if this player isn't an owner, if this build
+    /// of the game can't read the save, or if the save is too large for the room.
     pub fn load(&self, save: &RoomSave) -> Result<Proposal, SaveError> {
         let state = self.machine()?;
         let handle = self.handle.as_ref().filter(|_| self.is_caught_up()).ok_or(SaveError::NotReady)?;
@@ -123,14 +145,15 @@ impl Room {
         self.load(&self.save_of(copy)?)
     }
 
-    /// Lets a new room begin with a saved world. If the save doesn't fit the game, the room fails before it creates its store.
+    /// Makes a new room start with a saved world. If this build of the game can't read the save, the room fails before
+    /// it creates its store.
     ///
-    /// With [`or_resume`](Self::or_resume), the save is used only if no room is stored yet. So a game can ship a
-    /// starting world.
+    /// With [`or_resume`](Self::or_resume), the save is used only if no room is stored yet. A game can use that to ship
+    /// a starting world.
     ///
-    /// A hero belongs to its player's key, and a save has no keys. The opener is the same player as in the save if this app
-    /// has played as that player since it started, or if both rooms are in one [profile](Self::profile). Otherwise, call
-    /// [`as_player`](Self::as_player).
+    /// A hero belongs to its player's key, and a save contains no keys. The player who opens the room gets their hero
+    /// back if this app has played as that player since it started, or if the old room and the new one are in the same
+    /// [`profile`](Self::profile). Otherwise, call [`as_player`](Self::as_player).
     ///
     /// ```no_run
     /// # use bevy_quorum::{prelude::*, replicate::{PlayerKey, RoomSave}};

@@ -31,7 +31,7 @@ use std::collections::{BTreeMap, VecDeque};
 #[derive(EntityEvent, Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Upgraded {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
 }

@@ -13,9 +13,9 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, io::Read, sync::Arc, time::Duration};
 
-/// The maximum size of a recording. A recorder stops there.
+/// The maximum size of a recording, in bytes. Recording stops when this size is reached.
 pub const RECORDING_BYTES_MAX: usize = 256 * 1024 * 1024;
-/// The maximum number of commands and packets in a recording. A recorder stops there.
+/// The maximum number of commands and packets in a recording. Recording stops when this number is reached.
 pub const RECORDING_EVENTS_MAX: usize = 4_000_000;
 
 const MAGIC: &[u8] = b"bevy_quorum replay\n";
@@ -109,7 +109,8 @@ pub struct Recording {
 }
 
 impl Recording {
-    /// Reads a recording. One that ends early, because its game has crashed, is [incomplete](Self::is_complete).
+    /// Reads a recording. A recording that ends early, for example because the game crashed, can still be read and
+    /// played; see [`is_complete`](Self::is_complete).
     ///
     /// # Errors
     /// Returns an error if this isn't a recording, if it is damaged or too large, or if it has nothing to show.

@@ -21,7 +21,8 @@ use std::{sync::Arc, task::Waker, time::Duration};
 const SAMPLES_AHEAD: Duration = Duration::from_millis(300);
 const SPEED_MAX: f32 = 16.0;
 
-/// Controls a [replay](Room::replay), on the room's entity. It follows Bevy's `Time<Real>`.
+/// Controls a [replay](Room::replay): it pauses, seeks and changes the speed. This is a component of the room's entity.
+/// The replay advances with Bevy's `Time<Real>`.
 #[derive(Component)]
 pub struct Playback {
     cue: Cue,
@@ -48,12 +49,14 @@ pub(in crate::replicate) struct Cue {
     is_paused: bool,
 }
 
-/// Replays.
+/// # Replaying a match
 impl Room {
-    /// Plays a [recording](Self::record) in place of a room. [`Playback`] pauses and seeks.
+    /// Returns a `Room` that plays a [recording](Self::record) when you spawn it. Use the [`Playback`] component of its
+    /// entity to pause and seek.
     ///
-    /// The app is the recorded player, but as a viewer: nothing is `Mine`, and proposals aren't accepted. The room fails
-    /// with a [`ReplayError`] if another build of the game has made the recording.
+    /// The app has the id of the player who made the recording, but is a viewer: no entity is marked as `Mine`, and
+    /// proposals aren't accepted. The room fails with a [`ReplayError`] if a build of the game with other types or
+    /// handlers made the recording.
     ///
     /// ```no_run
     /// use bevy_quorum::{prelude::*, replay::Recording};
@@ -76,32 +79,33 @@ impl Playback {
         &self.cue.recording
     }
 
-    /// Returns the time since the recording's beginning. It stops at the end.
+    /// Returns the current position, as the time since the beginning of the recording. The position stops at the end.
     pub fn position(&self) -> Duration {
         self.cue.position
     }
 
-    /// Goes to a position. The room is entered again there, so all copies are new.
+    /// Jumps to a position in the recording. All replicas are despawned and spawned again, as if the app had entered
+    /// the room at that moment.
     pub fn seek(&mut self, position: Duration) {
         (self.cue.position, self.has_jumped) = (position.min(self.cue.recording.duration()), true);
     }
 
-    /// Returns whether it is paused.
+    /// Returns whether the replay is paused.
     pub fn is_paused(&self) -> bool {
         self.cue.is_paused
     }
 
-    /// Pauses or resumes.
+    /// Pauses or resumes the replay.
     pub fn set_paused(&mut self, is_paused: bool) {
         self.cue.is_paused = is_paused;
     }
 
-    /// Returns the speed. It begins at 1.
+    /// Returns the replay's speed, where 1 is real time. That is the default.
     pub fn speed(&self) -> f32 {
         self.cue.speed
     }
 
-    /// Sets the speed, from 0 to 16.
+    /// Sets the replay's speed, where 1 is real time. The value is clamped to the range from 0 to 16.
     pub fn set_speed(&mut self, speed: f32) {
         self.cue.speed = if speed.is_nan() { 1.0 } else { speed.clamp(0.0, SPEED_MAX) };
     }

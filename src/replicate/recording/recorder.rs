@@ -33,13 +33,14 @@ struct Writer {
     fingerprints_due: Moment,
 }
 
-/// Recording.
+/// # Recording a match
 impl Room {
-    /// Records what this app sees of the room, from entering it to leaving it. [`Room::replay`] plays that back.
+    /// Writes a recording of what this app sees, from entering the room until leaving it, to `sink`. [`Room::replay`]
+    /// plays the recording back.
     ///
-    /// A recording has the commands, the shared state, up to 64 MiB of its blobs, the streamed values, and the whispers to
-    /// everybody. It has no keys, no invitation and no private messages. Each event is written at once, so a crash loses
-    /// nothing. If writing fails, the log says so and the game goes on.
+    /// A recording contains the commands, the shared state, up to 64 MiB of blobs, the streamed values, and the
+    /// whispers that were sent to everybody. It contains no keys, no invitation and no private messages. Each event is
+    /// written at once, so a crash loses nothing. If writing fails, the log says so and the game continues.
     ///
     /// ```no_run
     /// # use bevy_quorum::prelude::*;

@@ -25,9 +25,12 @@ use std::{
 /// enough for one that needs more memory than anybody has, and exits if a graphics card can't handle one.
 const PICTURE_SIDE_MAX: usize = 4_096;
 
-/// Lets Bevy's asset loaders load [blobs](crate::state::Blob). Add it before `DefaultPlugins`.
+/// Lets Bevy's `AssetServer` load [blobs](crate::state::Blob), with `blob.to_string()` as the asset's path. Add this
+/// plugin before `DefaultPlugins`.
 ///
 /// Pictures that are wider or higher than 4,096 pixels aren't loaded, because some graphics cards can't show them.
+///
+/// Needs the feature `assets`.
 ///
 /// ```no_run
 /// use bevy::prelude::*;

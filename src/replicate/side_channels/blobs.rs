@@ -12,47 +12,47 @@ use bevy_ecs::prelude::*;
 use bytes::Bytes;
 use std::collections::BTreeMap;
 
-/// The bytes of a blob have arrived that this app wanted to [load](Room::load_blob). Triggered on the room's entity.
+/// Triggered on the room's entity with the bytes of a blob that this app has requested with [`Room::load_blob`].
 #[derive(EntityEvent, Clone, Debug)]
 pub struct BlobLoaded {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
-    /// The blob.
+    /// The id of the blob.
     pub blob: BlobId,
-    /// Its bytes.
+    /// The blob's contents.
     pub bytes: Bytes,
 }
 
-/// A blob doesn't arrive, or there is no space to share one. Triggered on the room's entity, for blobs that the room refers
-/// to and for those that this app loads.
+/// Triggered on the room's entity when a blob can't be downloaded, or when there is no space to share one. This covers
+/// the blobs that the shared state refers to, and those that this app [loads](Room::load_blob).
 ///
-/// A missing blob still arrives when somebody who has it comes back, or when there is space for it.
+/// A missing blob still arrives later, when a player who has it comes back, or when there is space for it.
 #[derive(EntityEvent, Clone, Copy, Debug)]
 pub struct BlobUnavailable {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
-    /// The blob.
+    /// The id of the blob.
     pub blob: BlobId,
-    /// The reason.
+    /// Why the blob is unavailable.
     pub problem: BlobProblem,
 }
 
-/// Why a blob can't be shared.
+/// Why a blob can't be shared or loaded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum BlobError {
-    /// It is too large.
+    /// The data is larger than [`BLOB_BYTES_MAX`].
     #[error("a blob of {bytes} bytes is larger than the limit of {BLOB_BYTES_MAX}; make it smaller")]
     TooLarge {
-        /// Its size.
+        /// The size of the data, in bytes.
         bytes: usize,
     },
-    /// Its kind isn't a file extension.
+    /// The `kind` isn't a file extension of up to 16 lowercase letters and digits.
     #[error("{kind:?} isn't the kind of a blob; use a file extension of up to 16 lowercase letters and digits")]
     BadKind {
-        /// The kind.
+        /// The kind that was passed.
         kind: String,
     },
     /// The room isn't ready yet, or it is closed.
@@ -60,12 +60,15 @@ pub enum BlobError {
     NotOpen,
 }
 
-/// Methods for large data.
+/// # Sharing files
+///
+/// A *blob* is data that is too large for a command, such as an image or a level.
 impl Room {
-    /// Shares large data with the room. Returns a reference to it for commands and components.
+    /// Shares large data with the room. Returns a small [`Blob`] that refers to the data, which you can put in commands
+    /// and components.
     ///
     /// `kind` is a file extension, such as `png`. The other members download the bytes as soon as a shared entity has
-    /// the returned [`Blob`] as a component. Until then, this app keeps them. It takes about a millisecond per
+    /// the returned `Blob` as a component. Until then, this app keeps the bytes. The call takes about a millisecond per
     /// megabyte.
     ///
     /// ```
@@ -94,10 +97,10 @@ impl Room {
         Ok(blob)
     }
 
-    /// Loads the bytes of a blob. [`BlobLoaded`] is triggered as soon as they are here, and [`BlobUnavailable`] if they
-    /// can't be fetched at the moment.
+    /// Requests the bytes of a blob. [`BlobLoaded`] is triggered as soon as this device has them. [`BlobUnavailable`]
+    /// is triggered if they can't be downloaded at the moment.
     ///
-    /// Bevy's asset loaders do this on their own: see [`BlobAssetPlugin`](crate::replicate::BlobAssetPlugin).
+    /// For images, sounds and other assets, you can add `BlobAssetPlugin` and use Bevy's `AssetServer` instead.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -134,16 +137,20 @@ impl Room {
         self.shared().is_some_and(|shared| shared.complete_blobs().contains(&blob.key()))
     }
 
-    /// Returns the blobs that are still being downloaded. A download begins a moment after its [`Blob`] appears, so use
-    /// [`has_blob`](Self::has_blob) to learn whether one is here.
+    /// Returns the progress of each blob that is being downloaded.
+    ///
+    /// A download begins a moment after its [`Blob`] appears in the shared state. So use [`has_blob`](Self::has_blob)
+    /// to find out whether a blob has arrived.
     pub fn downloads(&self) -> BTreeMap<BlobId, BlobProgress> {
         self.shared().map(|shared| shared.downloads()).unwrap_or_default()
     }
 
-    /// Returns how much of a large state has arrived from the other players, in compressed bytes.
+    /// Returns how much of the room's state this app has downloaded from the other players, in compressed bytes. Use it
+    /// for a progress bar while joining.
     ///
-    /// This is `None` before and after the download, and for states below 256 KiB, so show a loading screen until
-    /// [`is_caught_up`](Self::is_caught_up). A download from the host shows in the room's `SaveStatus`.
+    /// Returns `None` before and after the download, and for states below 256 KiB. So keep the loading screen until
+    /// [`is_caught_up`](Self::is_caught_up) returns `true`. A download from the host of a saved room is reported in the
+    /// room's `SaveStatus` instead.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;

@@ -8,13 +8,17 @@ use crate::{
     wire::InvitationError,
 };
 
-/// [Broadcasts](crate::feed), for more people than a room can have as members.
+/// # Broadcasting
+///
+/// A [broadcast](crate::guide::broadcasts) lets more people watch than a room can have as members. They pass its link
+/// to [`join`](Self::join).
 impl Room {
     /// Watches a broadcast. [`join`](Self::join) does the same with the text of such a link.
     ///
     /// The app sees the room as a viewer does, up to a second later. It has no [invitation](Self::invitation), stores
     /// nothing and sends nothing. Streamed components follow only their checkpoints. The room fails with
     /// [`RoomError::Uninvited`] when its links are renewed.
+    #[cfg_attr(not(with_internals), doc(hidden))]
     pub fn watch(link: WatchLink) -> Self {
         let mut room =
             Self::enter(OpenMode::Resume { rendezvous: None }).with_entry(|entry| entry.watches = Some(link));
@@ -22,25 +26,30 @@ impl Room {
         room
     }
 
-    /// Starts to publish the room's state, its blobs and the editors' whispers to everybody. `server` is the `ws://` or
-    /// `wss://` address of a `host` that runs with `--feeds`, usually the room's signaling server.
+    /// Starts to broadcast the room's state, its blobs, and the whispers that editors send to everybody. `server` is
+    /// the `ws://` or `wss://` address of a host that runs with `--feeds`, which is usually the room's signaling
+    /// server.
     ///
-    /// The room's entity then gets an [`Audience`](crate::feed::Audience) with the link. The broadcast goes on through
-    /// changes of the leader, until it is stopped or all editors have left.
+    /// The room's entity then gets an [`Audience`](crate::feed::Audience), which has the link for watchers. The
+    /// broadcast continues when the leader changes. It ends when it is stopped, or when all editors have left.
+    ///
+    /// Needs the feature `webrtc`.
     ///
     /// # Errors
-    /// Returns an error if the address is invalid, if this node may not edit, or if the room isn't open.
+    /// Returns an error if the address is invalid, if this app is a viewer, or if the room isn't open.
     pub fn start_broadcast(&self, server: impl Into<String>) -> Result<(), RoomError> {
         let server = server.into();
         crate::wire::check_address(&server)?;
         self.set_broadcast(Some(server))
     }
 
-    /// Stops the broadcast. Watchers keep what they have, and their link works again if it is started again. To shut them
-    /// out for good, [renew the invitation](Self::renew_invitation).
+    /// Stops the broadcast. Watchers keep the state that they have received, and their link works again if the
+    /// broadcast is restarted. To make that link invalid, call [`renew_invitation`](Self::renew_invitation).
+    ///
+    /// Needs the feature `webrtc`.
     ///
     /// # Errors
-    /// Returns an error if this node may not edit, or if the room isn't open.
+    /// Returns an error if this app is a viewer, or if the room isn't open.
     pub fn stop_broadcast(&self) -> Result<(), RoomError> {
         self.set_broadcast(None)
     }

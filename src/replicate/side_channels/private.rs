@@ -11,7 +11,7 @@ use bevy_ecs::prelude::*;
 use serde::{Serialize, de::DeserializeOwned};
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// A [reliable message](Room::send_to) for this app. Triggered on the room's entity.
+/// Triggered on the room's entity when a member has sent this app a private message with [`Room::send_to`].
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -31,28 +31,31 @@ use std::sync::atomic::{AtomicU64, Ordering};
 #[derive(EntityEvent, Debug)]
 #[non_exhaustive]
 pub struct Received<T: Portable> {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
-    /// The node that sent it.
+    /// The member who sent the message.
     pub from: NodeId,
-    /// What that node may do. Viewers can send messages too.
+    /// The sender's permission. Viewers can send messages too.
     pub permission: Permission,
-    /// The value.
+    /// The message.
     pub value: T,
 }
 
-/// Triggered on the room's entity if the receiver of a [message](Room::send_to) hasn't confirmed it within 30 seconds, or
-/// already has 1,024 unconfirmed ones. The message may have arrived nevertheless, but it isn't sent again.
+/// Triggered on the room's entity, in the sender's app, when a [private message](Room::send_to) may not have arrived.
+/// The message isn't sent again.
+///
+/// That happens if the receiver hasn't confirmed the message within 30 seconds, or if 1,024 messages to that receiver
+/// are already unconfirmed.
 #[derive(EntityEvent, Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Undelivered {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
-    /// The receiver.
+    /// The member to whom the message was sent.
     pub to: NodeId,
-    /// The message's [name](Portable::NAME).
+    /// The [name](Portable::NAME) of the message's type.
     pub name: &'static str,
 }
 
@@ -64,7 +67,7 @@ pub enum MessageError {
     #[error("the message has {bytes} bytes, but at most {MESSAGE_BYTES_MAX} are allowed; send several messages")]
     #[non_exhaustive]
     TooLarge {
-        /// The size of the message.
+        /// The size of the encoded message, in bytes.
         bytes: usize,
     },
     /// The value can't be encoded.
@@ -98,9 +101,12 @@ impl Hiding {
     }
 }
 
-/// Methods for private things. Everything else in a room can be read by every member, including viewers.
+/// # Keeping things private
+///
+/// Every member of a room, including viewers, can read all commands and the whole shared state. These methods share
+/// something with only one member, or with nobody yet.
 impl Room {
-    /// Sends a [whisper](Self::whisper) to one member only. It is lost if that member isn't linked.
+    /// Sends a [`whisper`](Self::whisper) to one member only. The whisper is lost if that member isn't connected.
     ///
     /// # Errors
     /// Returns the same errors as [`whisper`](Self::whisper).
@@ -108,11 +114,13 @@ impl Room {
         self.send_whisper(Some(to), value)
     }
 
-    /// Sends a reliable message to one member, which may be this one. Its app gets a [`Received`].
+    /// Sends a reliable, private message to one member, which may be this app itself. Register the type with
+    /// [`add_private_message`](crate::replicate::QuorumAppExt::add_private_message). The receiver gets a [`Received`]
+    /// event.
     ///
-    /// Messages to the same member arrive once and in order, but in no particular order with commands. They go over the
-    /// encrypted link between the two, and are never stored: a message is lost if either app leaves before it has arrived.
-    /// [`Undelivered`] reports those that the receiver doesn't confirm.
+    /// Messages to the same member arrive once and in order. Their order relative to commands isn't defined. They
+    /// travel over the encrypted connection between the two apps, and are never stored, so a message is lost if either
+    /// app leaves before it has arrived. [`Undelivered`] reports each message that the receiver doesn't confirm.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -138,7 +146,8 @@ impl Room {
         is_sent.then_some(()).ok_or(self.unavailable(MessageError::NotReady, MessageError::Closed))
     }
 
-    /// Hides a value, so that a command can commit to it without showing it. See [`Hidden`].
+    /// Hides a value, such as a sealed bid, so that a command can contain it without showing it to the other players.
+    /// This player can reveal the value later, but can't change it. See [`Hidden`].
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;
@@ -158,13 +167,17 @@ impl Room {
         Hidden::new(node, secret, self.hiding().next_nonce(secret), value).map_err(|_| ProposeError::Unencodable)
     }
 
-    /// Returns a value that this player has hidden in this room, or `None` if it is somebody else's.
+    /// Returns the value inside `hidden` if this player [hid](Self::hide) it in this room. Returns `None` for another
+    /// player's value.
     pub fn peek<T: Serialize + DeserializeOwned>(&self, hidden: &Hidden<T>) -> Option<T> {
         self.open_hidden(hidden).map(|(value, _)| value)
     }
 
-    /// Returns the key that opens such a value, or `None` if it is somebody else's. Put the key into a command to reveal
-    /// the value to everybody, or [send](Self::send_to) it to one member.
+    /// Returns the key that opens `hidden` if this player [hid](Self::hide) it in this room. Returns `None` for another
+    /// player's value.
+    ///
+    /// To reveal the value to everybody, put the key in a command. To reveal it to one member, send the key with
+    /// [`send_to`](Self::send_to).
     pub fn key_of<T: Serialize + DeserializeOwned>(&self, hidden: &Hidden<T>) -> Option<HiddenKey> {
         self.open_hidden(hidden).map(|(_, key)| key)
     }

@@ -17,9 +17,11 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The maximum number of kinds that the log reports as unknown or unreadable.
 const WARNINGS_MAX: usize = 64;
 
-/// A whisper from another peer. Triggered on the room's entity. Whispers that arrive after a newer one are dropped.
+/// Triggered on the room's entity when another member's [whisper](Room::whisper) arrives. A whisper that arrives after
+/// a newer one is dropped.
 ///
-/// If an observer panics, the whisper is dropped and the app goes on. What the observer changed until then stays.
+/// If an observer panics, the whisper is dropped and the app keeps running. The changes that the observer made before
+/// the panic aren't undone.
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -35,14 +37,14 @@ const WARNINGS_MAX: usize = 64;
 /// ```
 #[derive(EntityEvent, Debug)]
 pub struct Whispered<T: Portable> {
-    /// The room.
+    /// The room's entity.
     #[event_target]
     pub room: Entity,
-    /// The node that sent it.
+    /// The member who sent the whisper.
     pub from: NodeId,
-    /// What that node may do. Viewers can whisper too, for example to show their cursors.
+    /// The sender's permission. Viewers can whisper too, for example to show their cursors.
     pub permission: Permission,
-    /// The value.
+    /// The whispered value.
     pub value: T,
 }
 
