@@ -5,7 +5,12 @@
 //! the folder of its profile. Kill either game, and start it again with the other one's link: it has its cards back.
 
 use bevy::{app::*, log, prelude::*};
-use bevy_quorum::{LOG_FILTER, prelude::*, replicate::Roller, state::*};
+use bevy_quorum::{
+    LOG_FILTER,
+    prelude::*,
+    replicate::{GoOn, Roller},
+    state::*,
+};
 use serde::{Deserialize, Serialize};
 use std::{sync::mpsc, time::Duration};
 
@@ -170,11 +175,10 @@ fn name() -> String {
     std::env::args().nth(1).unwrap_or("ada".into())
 }
 
-#[expect(deprecated, reason = "with `go_on`, a returning player misses the news of their own return")]
 fn enter(mut commands: Commands) {
     let room = std::env::args().nth(2).map_or_else(Room::open_here, |link| Room::join(link).serve_signaling());
     commands.spawn(
-        room.profile(name()).max_players(2).go_on_alone_after(Duration::from_secs(3)).timeout(Duration::from_secs(30)),
+        room.profile(name()).max_players(2).go_on(GoOn::after(Duration::from_secs(3))).timeout(Duration::from_secs(30)),
     );
 }
 

@@ -43,7 +43,7 @@ impl Portable for SetPlayers {
     const NAME: &'static str = COUCH;
 }
 
-/// Several players at one app.
+/// # Several players at one app
 impl Room {
     /// Sets how many people play at this app, from 1 to 8. The game has to call
     /// [`allow_couch`](super::RealtimeAppExt::allow_couch) first.

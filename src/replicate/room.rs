@@ -301,7 +301,7 @@ impl Room {
     /// ```
     ///
     /// # Errors
-    /// Returns an error if the value doesn't fit into [`WHISPER_BYTES_MAX`] bytes, or if the room isn't ready yet or is
+    /// Returns an error if the value doesn't fit into 1,000 bytes, or if the room isn't ready yet or is
     /// closed.
     pub fn whisper<T: Portable>(&self, value: &T) -> Result<(), WhisperError> {
         self.send_whisper(None, value)

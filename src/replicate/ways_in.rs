@@ -79,7 +79,7 @@ impl Room {
     /// ```
     ///
     /// The players find each other through [public Nostr relays](PUBLIC_NOSTR_RELAYS). They learn their own public
-    /// addresses from [public STUN servers](crate::wire::PUBLIC_STUN_SERVERS), unless
+    /// addresses from the public STUN servers of Cloudflare and Google, unless
     /// [`ice_servers`](Self::ice_servers) names others. Those servers see the players' network addresses, when they
     /// play, and who shares a room. They see none of the game's data.
     ///

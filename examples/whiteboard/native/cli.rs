@@ -49,7 +49,7 @@ pub struct Arguments {
     /// The whiteboard's web page, to which links should lead: https://host/path
     #[arg(long, value_name = "URL", value_parser = page_url)]
     pub page: Option<String>,
-    /// Tries a link for up to 12 seconds, prints a report without the link's key, and exits with 1 if nobody was
+    /// Tries a link for up to 20 seconds, prints a report without the link's key, and exits with 1 if nobody was
     /// reached
     #[arg(long, value_name = "LINK", conflicts_with = "invitation")]
     pub check_connection: Option<String>,

@@ -250,6 +250,9 @@ pub struct Carried {
 ///
 /// A player who was away at the time gets the event on returning. [`RoomCopy::missing`] says how much work is missing.
 ///
+/// In a saved room, one split can cause several events, because the other group keeps saving newer states of its world. Each
+/// newer copy replaces the copies whose work it contains. So list [`Room::copies`] instead of collecting the events' copies.
+///
 /// ```
 /// use bevy::prelude::*;
 /// use bevy_quorum::game::*;

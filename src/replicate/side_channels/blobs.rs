@@ -43,7 +43,7 @@ pub struct BlobUnavailable {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum BlobError {
-    /// The data is larger than [`BLOB_BYTES_MAX`].
+    /// The data is larger than 256 MiB.
     #[error("a blob of {bytes} bytes is larger than the limit of {BLOB_BYTES_MAX}; make it smaller")]
     TooLarge {
         /// The size of the data, in bytes.
@@ -85,7 +85,7 @@ impl Room {
     /// ```
     ///
     /// # Errors
-    /// Returns an error if the data is larger than [`BLOB_BYTES_MAX`], if `kind` isn't a file extension, or if the room
+    /// Returns an error if the data is larger than 256 MiB, if `kind` isn't a file extension, or if the room
     /// isn't open.
     pub fn add_blob(&self, bytes: impl Into<Bytes>, kind: &str) -> Result<Blob, BlobError> {
         let bytes = bytes.into();

@@ -134,7 +134,7 @@ impl Room {
     /// ```
     ///
     /// # Errors
-    /// Returns an error if the value doesn't fit into [`MESSAGE_BYTES_MAX`] bytes, or if the room isn't ready yet or is
+    /// Returns an error if the value doesn't fit into 950 bytes, or if the room isn't ready yet or is
     /// closed.
     pub fn send_to<T: Portable>(&self, to: NodeId, value: &T) -> Result<(), MessageError> {
         let body = wire::encode(value).map_err(|_| MessageError::Unencodable)?;
