@@ -5,12 +5,7 @@
 //! the folder of its profile. Kill either game, and start it again with the other one's link: it has its cards back.
 
 use bevy::{app::*, log, prelude::*};
-use bevy_quorum::{
-    LOG_FILTER,
-    prelude::*,
-    replicate::{GoOn, Roller},
-    state::*,
-};
+use bevy_quorum::{LOG_FILTER, prelude::*, replicate::Roller, state::*};
 use serde::{Deserialize, Serialize};
 use std::{sync::mpsc, time::Duration};
 
@@ -175,11 +170,10 @@ fn name() -> String {
     std::env::args().nth(1).unwrap_or("ada".into())
 }
 
+/// A revealed card can't be taken back, so this room needs a majority: while one player is away, the other one's moves wait.
 fn enter(mut commands: Commands) {
     let room = std::env::args().nth(2).map_or_else(Room::open_here, |link| Room::join(link).serve_signaling());
-    commands.spawn(
-        room.profile(name()).max_players(2).go_on(GoOn::after(Duration::from_secs(3))).timeout(Duration::from_secs(30)),
-    );
+    commands.spawn(room.profile(name()).max_players(2).timeout(Duration::from_secs(60)));
 }
 
 fn sit(room: Single<&Room>) -> Result {

@@ -20,7 +20,7 @@ fn round(player: &Console) -> (u64, String) {
 }
 
 #[test]
-fn a_duel_goes_on_when_its_host_is_killed_and_the_host_returns_for_a_rematch() {
+fn a_duel_waits_for_its_killed_host_who_returns_and_plays_a_rematch() {
     let folder = tempfile::tempdir().unwrap();
     let ada = start(folder.path(), &["ada"]);
     let bob = start(folder.path(), &["bob", &link(&ada)]);
@@ -36,8 +36,9 @@ fn a_duel_goes_on_when_its_host_is_killed_and_the_host_returns_for_a_rematch() {
     let (second, _) = round(&bob);
 
     drop(ada);
+    bob.after("the connection is lost");
+    // This bid waits for Ada.
     bob.type_in("3");
-    bob.after("\"bob\" has bid");
 
     let ada = start(folder.path(), &["ada", &link]);
     bob.after("\"ada\" is back");
