@@ -1,5 +1,6 @@
-//! The docs name only tests that exist, and their Rust code compiles.
+//! The docs name only tests that exist, their links work, and their Rust code compiles.
 
+mod links;
 #[cfg(all(feature = "playtest", feature = "signaling", feature = "transform", feature = "webrtc"))]
 #[rustfmt::skip]
 mod snippets;

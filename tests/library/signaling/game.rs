@@ -4,9 +4,10 @@ use super::client::TIMEOUT;
 use bevy_app::{App, AppExit};
 use bevy_ecs::prelude::*;
 use bevy_quorum::prelude::*;
+use bevy_quorum_examples::tcp::transport::Tcp;
 use std::{
     io::{BufRead, BufReader, Write},
-    net::TcpStream,
+    net::{TcpListener, TcpStream},
     thread,
     time::{Duration, Instant},
 };
@@ -87,6 +88,73 @@ fn a_game_returns_to_its_room_on_the_local_network_in_one_call() {
         cluster
     });
     assert_eq!(rooms[0], rooms[1]);
+}
+
+/// Returns the invitation and the player's id in a room that a game enters alone.
+fn visit(room: Room) -> (Invitation, Option<NodeId>) {
+    let mut game = Game::start(room);
+    until_open(&mut [&mut game]);
+    let seen = (game.room().invitation().unwrap().clone(), game.room().status().node);
+    game.exit();
+    seen
+}
+
+#[test]
+fn a_player_who_joins_with_or_resume_is_the_same_member_each_time() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut host = Game::start(Room::open_here());
+    until_open(&mut [&mut host]);
+    let link = host.room().invitation().unwrap().to_string();
+    let nodes = [(); 2].map(|()| {
+        let mut guest = Game::start(Room::join(&link).or_resume(folder.path()));
+        until_open(&mut [&mut host, &mut guest]);
+        let node = guest.room().status().node.unwrap();
+        guest.exit();
+        until_open(&mut [&mut host]);
+        node
+    });
+    assert_eq!(nodes[0], nodes[1]);
+}
+
+#[test]
+fn an_online_room_with_or_resume_is_the_same_room_each_time() {
+    let folder = tempfile::tempdir().unwrap();
+    let room = || Room::open_online().online_at(["ws://127.0.0.1:9"]).or_resume(folder.path());
+    let (invitation, node) = visit(room());
+    assert!(matches!(invitation.rendezvous(), [relay] if relay.starts_with("ws://127.0.0.1:9")), "{invitation:?}");
+    assert_eq!(visit(room()), (invitation, node));
+}
+
+#[test]
+fn a_room_that_continues_another_never_resumes_a_stored_one() {
+    let folder = tempfile::tempdir().unwrap();
+    visit(Room::solo().or_resume(folder.path()));
+    let mut game = Game::start(Room::solo());
+    game.until("the first room", |world, room| world.get::<Room>(room).unwrap().is_caught_up());
+    let continued = Room::continue_as_new(game.room, "ws://127.0.0.1:9").or_resume(folder.path());
+    let continued = game.app.world_mut().spawn(continued).id();
+    game.until("the refusal", |world, _| matches!(world.get(continued), Some(RoomState::Failed(_))));
+    assert!(matches!(game.state(), RoomState::Open));
+}
+
+#[test]
+#[expect(deprecated, reason = "released programs rely on it")]
+fn open_or_resume_here_resumes_its_room() {
+    let folder = tempfile::tempdir().unwrap();
+    let [first, second] = [(); 2].map(|()| visit(Room::open_or_resume_here(folder.path())));
+    assert_eq!((first.0.cluster, first.1), (second.0.cluster, second.1));
+}
+
+#[test]
+#[expect(deprecated, reason = "released programs rely on it")]
+fn open_over_lets_a_guest_join_through_the_transport() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let stream = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+    let mut host = Game::start(Room::open_over(Tcp::new(vec![], Some(listener))));
+    until_open(&mut [&mut host]);
+    let link = host.room().invitation().unwrap().to_string();
+    let mut guest = Game::start(Room::join(link).over(Tcp::new(vec![stream], None)));
+    until_open(&mut [&mut host, &mut guest]);
 }
 
 #[cfg(feature = "transform")]
