@@ -15,7 +15,7 @@ pub enum Failure {
     TakenName(String),
     #[error("{} exists already; choose another name", .0.display())]
     Exists(PathBuf),
-    #[error("{0} is neither a checkout of bevy_quorum nor a git URL; name one with --library")]
+    #[error("{0} is not a checkout of bevy_quorum, a git URL or a version; name one with --library")]
     NoLibrary(String),
     #[error(
         "a playtest needs the crate bevy_quorum_devtools. Add it to [dependencies], and add its `PlaytestPlugin` before \

@@ -3,6 +3,7 @@
 use crate::Failure;
 use bevy_quorum_pages::OrFail;
 use rustc_version::Version;
+use semver::VersionReq;
 use std::{
     env, fs,
     path::{self, Path, PathBuf},
@@ -11,8 +12,14 @@ use toml::Value;
 
 const MANIFEST: &str = include_str!("../template/Cargo.toml.in");
 /// The versions that the library is tested with. A game's first build drops the crates that it doesn't need.
-const LOCK_FILE: &str = include_str!("../../Cargo.lock");
-const LOCK_FILE_FOR_BEVY_0_20: &str = include_str!("../../bevy_0_20/Cargo.lock");
+const LOCK_FILE: &str = cfg_select! {
+    packaged => { include_str!("../locks/bevy_0_19.lock") }
+    _ => { include_str!("../../Cargo.lock") }
+};
+const LOCK_FILE_FOR_BEVY_0_20: &str = cfg_select! {
+    packaged => { include_str!("../locks/bevy_0_20.lock") }
+    _ => { include_str!("../../bevy_0_20/Cargo.lock") }
+};
 const RUST_FOR_BEVY_0_20: Version = Version::new(1, 97, 1);
 const FILES: [(&str, &str); 8] = [
     (".gitignore", "/target\n/playtests\n/profile\n"),
@@ -34,8 +41,8 @@ pub struct Arguments {
     /// The version of Bevy. Default: the newest that your compiler can build.
     #[arg(long, value_parser = ["0.19", "0.20"])]
     bevy: Option<String>,
-    /// A checkout or a git URL of bevy_quorum. Default: the one that this tool was installed from.
-    #[arg(long, value_name = "DIR|URL")]
+    /// A checkout, a git URL or a version of bevy_quorum. Default: the one that this tool was installed from.
+    #[arg(long, value_name = "DIR|URL|VERSION")]
     library: Option<String>,
 }
 
@@ -44,6 +51,7 @@ pub struct Arguments {
 enum Library {
     Checkout(PathBuf),
     Git { url: String, commit: Option<String> },
+    Registry { version: String },
 }
 
 pub fn run(Arguments { name: folder, bevy, library }: &Arguments) -> Result<(), Failure> {
@@ -91,17 +99,26 @@ fn package_name(folder: &Path) -> Result<String, Failure> {
     if TAKEN_NAMES.split(' ').any(|taken| taken == name) { Err(Failure::TakenName(name)) } else { Ok(name) }
 }
 
+/// Accepts what a manifest accepts, such as `0.1` or `=0.1.5`, except for a bare wildcard: `x` is probably a wrong folder.
+fn is_version(text: &str) -> bool {
+    VersionReq::parse(text).is_ok_and(|version| version != VersionReq::STAR)
+}
+
 impl Library {
     fn named(text: &str) -> Result<Self, Failure> {
         match path::absolute(text) {
             _ if text.contains("://") => Ok(Self::Git { url: text.into(), commit: None }),
             Ok(path) if path.join("devtools/Cargo.toml").exists() => Ok(Self::Checkout(path)),
+            _ if is_version(text) => Ok(Self::Registry { version: text.into() }),
             _ => Err(Failure::NoLibrary(text.into())),
         }
     }
 
     /// Returns the source of this program. Cargo keeps a list of what it has installed beside the folder `bin`.
     fn own() -> Result<Self, Failure> {
+        if cfg!(packaged) {
+            return Ok(Self::Registry { version: env!("CARGO_PKG_VERSION").into() });
+        }
         let list = env::current_exe().and_then(|program| fs::read_to_string(program.with_file_name("../.crates.toml")));
         let checkout = || Self::named(&Path::new(env!("CARGO_MANIFEST_DIR")).with_file_name("").to_string_lossy());
         list.ok().and_then(|list| Self::installed_from_git(&list)).map_or_else(checkout, Ok)
@@ -123,6 +140,7 @@ impl Library {
                 keys.push(("path", path.display().to_string()));
             }
             Self::Git { url, commit } => keys.extend([("git", url)].into_iter().chain(commit.map(|it| ("rev", it)))),
+            Self::Registry { version } => keys.push(("version", version)),
         }
         Vec::from_iter(keys.into_iter().map(|(key, value)| format!("{key} = {}", Value::from(value)))).join(", ")
     }
@@ -134,6 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[cfg_attr(packaged, ignore = "needs a checkout")]
     fn a_new_game_depends_on_the_packages_for_its_bevy_and_replaces_nothing() {
         let root = tempfile::tempdir().unwrap();
         let new = |name: &str, bevy: &str| {
@@ -151,6 +170,44 @@ mod tests {
         for name in ["2048", "my game", "a\"b", "Zoë", "test"] {
             assert!(new(name, "0.19").is_err() && !root.path().join(name).exists(), "{name}");
         }
+    }
+
+    #[test]
+    fn a_version_gives_a_game_the_crates_of_the_registry_and_the_tested_lock_file() {
+        for (bevy, suffix, lock_file) in [("0.19", "", LOCK_FILE), ("0.20", "_for_bevy_0_20", LOCK_FILE_FOR_BEVY_0_20)]
+        {
+            let root = tempfile::tempdir().unwrap();
+            let game = root.path().join("coins");
+            run(&Arguments { name: game.clone(), bevy: Some(bevy.into()), library: Some("0.1".into()) }).unwrap();
+            let manifest: toml::Table = fs::read_to_string(game.join("Cargo.toml")).unwrap().parse().unwrap();
+            for (table, name) in [
+                ("dependencies", "bevy_quorum"),
+                ("dependencies", "bevy_quorum_devtools"),
+                ("dev-dependencies", "bevy_quorum"),
+            ] {
+                let keys = &manifest[table][name];
+                assert_eq!(keys["version"].as_str(), Some("0.1"));
+                assert_eq!(keys.get("package").and_then(Value::as_str).unwrap_or(name), format!("{name}{suffix}"));
+                assert_eq!(keys.get("path").or(keys.get("git")), None);
+            }
+            assert_eq!(fs::read_to_string(game.join("Cargo.lock")).unwrap(), lock_file);
+        }
+    }
+
+    #[test]
+    fn a_wrong_folder_is_not_taken_for_a_version() {
+        for text in ["0.1", "0.1.5", "=0.1.5", ">=0.1.5, <0.3", "0.2.0-rc.1"] {
+            assert!(matches!(Library::named(text), Ok(Library::Registry { version }) if version == text), "{text}");
+        }
+        for text in ["", "x", "*", "v0.1.5", "0.1.5.2", "0.1/", "../missing"] {
+            assert!(matches!(Library::named(text), Err(Failure::NoLibrary(_))), "{text}");
+        }
+    }
+
+    #[test]
+    fn only_a_packaged_tool_gives_its_games_the_crates_of_the_registry() {
+        let keys = Library::own().unwrap().dependency("bevy_quorum", None, false);
+        assert_eq!(keys == format!("version = {:?}", env!("CARGO_PKG_VERSION")), cfg!(packaged), "{keys}");
     }
 
     #[test]

@@ -97,6 +97,15 @@ fn a_new_game_gets_only_tested_versions() {
     assert!(used.is_subset(&tested), "untested: {:?}", Vec::from_iter(used.difference(&tested)));
 }
 
+/// The generator rejects modules that were built with a different version of `wasm-bindgen`.
+#[test]
+fn wasm_bindgen_and_its_generator_have_the_same_version() {
+    let lock = fs::read_to_string("../Cargo.lock").unwrap();
+    let version = |name: &str| lock.split(&format!("name = \"{name}\"\nversion = ")).nth(1)?.lines().next();
+    assert!(version("wasm-bindgen").is_some());
+    assert_eq!(version("wasm-bindgen"), version("wasm-bindgen-cli-support"));
+}
+
 /// Writes a program that prints how it was started. Its feature `tools` adds an empty crate named like the playtest tools.
 fn write_probe(folder: &Path) {
     let manifest = r#"

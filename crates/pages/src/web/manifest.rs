@@ -150,13 +150,4 @@ mod tests {
         let error = manifest(&json!({ "examples": [{ "name": "chess" }] })).expect_err("a title is missing");
         assert!(error.to_string().contains("an example's title"), "{error}");
     }
-
-    /// The generator rejects modules that were built with a different version of `wasm-bindgen`.
-    #[test]
-    fn wasm_bindgen_and_its_generator_have_the_same_version() {
-        let lock = include_str!("../../../../Cargo.lock");
-        let version = |name: &str| lock.split(&format!("name = \"{name}\"\nversion = ")).nth(1)?.lines().next();
-        assert!(version("wasm-bindgen").is_some());
-        assert_eq!(version("wasm-bindgen"), version("wasm-bindgen-cli-support"));
-    }
 }
