@@ -8,13 +8,18 @@ use super::{
 use crate::{
     lifecycle::OnRemove,
     raft::NodeId,
-    replicate::{Committed, Connection, DirectionHooks, LinkStats, Peer, PeerOf, Room, SharedIn},
+    replicate::{
+        Committed, Connection, DirectionHooks, LinkStats, Peer, PeerOf, Room, SharedIn, app_state::moments::Moments,
+    },
     room::LONG_FRAME_MAX,
     state::{Left, StreamCommand},
     wire::streams::Standing,
 };
 use bevy_ecs::{entity_disabling::Disabled, prelude::*};
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 /// An owner is silent after this many seconds. `Left` would take five after a crash, and never comes for a hidden tab.
 const SILENCE: f64 = 1.5;
@@ -136,8 +141,8 @@ impl Streams {
         Candidate { node, focus, delay }
     }
 
-    /// Returns an owner's record if it is silent.
-    fn silent(&mut self, node: NodeId, linked: &[NodeId]) -> Option<&mut Watched> {
+    /// Returns an owner's record if it is silent. `present` has the players who are in the room according to the log.
+    fn silent(&mut self, node: NodeId, linked: &[NodeId], present: &BTreeSet<NodeId>) -> Option<&mut Watched> {
         let (now, line) = (self.now, self.lines.get(&node));
         // It has only handed over, or it is back.
         self.owners
@@ -150,8 +155,10 @@ impl Streams {
         let watched = self.owners.all.entry(node).or_insert_with(new);
         watched.owned_at = now;
         watched.left_at.take_if(|left_at| line.is_some_and(|line| line.heard_at > *left_at + LAST_PACKET));
+        // This app gets no `Left` for a player who has left before it entered, such as a stored world's last director.
+        let left_earlier = line.is_none() && !present.is_empty() && !present.contains(&node);
         // The leader may have lost a member that this app still hears.
-        let has_left = watched.left_at.is_some() && !linked.contains(&node);
+        let has_left = (watched.left_at.is_some() || left_earlier) && !linked.contains(&node);
         if !has_left && line.is_some_and(|line| line.is_running_editor(silence_max)) {
             (watched.silent_at, watched.not_before, watched.pause) = (now, now, SILENCE);
         } else if has_left || now >= watched.silent_at {
@@ -196,7 +203,7 @@ impl Streams {
 }
 
 pub(super) fn review(
-    mut rooms: Query<(Entity, &Room, &Connection, Option<&Focus>, &mut Streams)>,
+    mut rooms: Query<(Entity, &Room, &Connection, Option<&Focus>, &Moments, &mut Streams)>,
     changed: Query<(), (Changed<Owner>, Allow<Disabled>)>,
     copies: Query<(Entity, &Owner, &SharedIn, Has<Mine>, Has<Stale>), Allow<Disabled>>,
     directors: Query<(), With<Director>>,
@@ -205,10 +212,11 @@ pub(super) fn review(
     links: Query<(&PeerOf, &LinkStats, &Peer)>,
     mut commands: Commands,
 ) {
-    for (entity, room, connection, focus, mut streams) in &mut rooms {
+    for (entity, room, connection, focus, moments, mut streams) in &mut rooms {
         let status = room.status();
-        let may_own =
-            room.is_caught_up() && !streams.owners.is_loading && status.permission.is_some_and(|it| it.may_edit());
+        // A build that is about to be turned away must not run its own rules on the others' world.
+        let is_ready = room.is_caught_up() && !streams.owners.is_loading && !moments.has_build_conflict;
+        let may_own = is_ready && status.permission.is_some_and(|it| it.may_edit());
         let own = status.node.filter(|_| may_own && *connection != Connection::Ended);
         let now = streams.now;
         streams.owners.follow_leader(status.leader, status.node, now);
@@ -227,7 +235,8 @@ pub(super) fn review(
         for (copy, owner, _, was_mine, was_stale) in copies.iter().filter(|(_, _, room, ..)| room.0 == entity) {
             // An entity that this app gives away keeps moving until that is decided.
             let is_mine = own.is_some_and(|own| owner.node() == own || (was_mine && owner.is_predicted()));
-            let silent = (!running.contains(&owner.node())).then(|| streams.silent(owner.node(), &status.peers));
+            let silent = (!running.contains(&owner.node()))
+                .then(|| streams.silent(owner.node(), &status.peers, &moments.present));
             running.extend(matches!(silent, Some(None)).then_some(owner.node()));
             let silent = silent.flatten();
             // A game that syncs decides itself when its app is ready to direct.

@@ -97,8 +97,13 @@ fn apply_updates(world: &mut World, rooms: &mut QueryState<Entity, With<Room>>) 
         room.apply_updates(world, frame);
         prediction::refresh(world, room.entity);
         super::app_state::revival::revive_changed(world, room.entity);
+        let has_build_conflict = world.get::<Progress>(room.entity).is_some_and(|it| it.conflict_since.is_some());
         with(world, room.entity, |it: &mut Moments| {
             let machine = room.state.lock();
+            it.has_build_conflict = has_build_conflict;
+            if it.present != machine.shown().present {
+                it.present.clone_from(&machine.shown().present);
+            }
             it.knows_owner_commands = machine.shown().knows_owner_commands();
             it.carries_work = machine.state().store().work.is_carried;
         });

@@ -23,12 +23,12 @@
 //! # How a command changes the state
 //!
 //! 1. The game registers its shared types, and a *handler* for each type of command, with the methods of
-//! [`QuorumAppExt`].
+//!    [`QuorumAppExt`].
 //! 2. A system calls [`Room::propose`] with a command.
 //! 3. The room's *leader*, which is one of the players' apps, adds the command to the room's *log*. The command is
-//! *committed* once a majority of the voting members have stored it.
+//!    *committed* once a majority of the voting members have stored it.
 //! 4. Every app runs the command's handler, in the order of the log, and updates its replicas. If the handler accepts
-//! the command, every app gets a [`Committed`] event.
+//!    the command, every app gets a [`Committed`] event.
 //! 5. The app that proposed the command gets a [`Settled`] event with the [`Outcome`].
 //!
 //! The module [`state`](crate::state) has the types that handlers work with. A game can also share what its ordinary

@@ -148,7 +148,11 @@ pub enum RoomState {
     Joining,
     /// The app is a member of the room. It may still be loading the state; see [`Room::is_caught_up`].
     Open,
-    /// The room can't be entered or can't continue. The error says why, and can be shown to the player.
+    /// The room can't be entered or can't continue. The error says why, and can be shown to the player. Some errors end
+    /// with advice for the game's developer.
+    ///
+    /// The replicas that the app had received stay until you despawn the room, and may be only a part of the world. So
+    /// leave the game's screen and despawn the room instead of playing on.
     Failed(RoomError),
     /// The app has left the room.
     Closed,

@@ -242,12 +242,13 @@ pub enum StateError {
     #[error("the room's state is unreadable; it is damaged, or belongs to another game")]
     Malformed,
     /// A player who was in the room first has the same version of a shared type, but with other fields or variants.
-    /// Both players have to install the same version of the game. As the developer, raise a type's version whenever you
-    /// change the type.
+    /// Both players have to install the same version of the game. As the developer, raise the version of a
+    /// [`Portable`](crate::state::Portable) type whenever you change the type. A type that is only synced has no version
+    /// to raise, and gets this error whenever two builds differ in it.
     #[error(
         "the others play another version of the game: {name:?} has other fields or variants there; \
          install the version that they have, or ask them to update; \
-         as the developer, raise a type's version whenever it changes"
+         as the developer, raise the version of a `Portable` type whenever it changes"
     )]
     #[non_exhaustive]
     OtherLayout {

@@ -11,7 +11,7 @@ use std::fmt;
 #[non_exhaustive]
 pub enum SaveStatus {
     /// None of the servers in the room's invitation has offered to save the room so far. A host does that only if it
-    /// runs with `--saves`.
+    /// runs with `--saves`. A player who is new to the room also has this status until the host's first answer.
     Unavailable,
     /// The host could save the room, but saving is turned off. An owner of the room can turn it on with
     /// [`Room::set_saved`](crate::replicate::Room::set_saved).
@@ -75,7 +75,7 @@ pub struct SaveProgress {
 impl fmt::Display for SaveStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Unavailable => f.write_str("No server offers to save this"),
+            Self::Unavailable => f.write_str("No server has offered to save this yet"),
             Self::Off => f.write_str("Saving online is off"),
             Self::Loading { percent } => write!(f, "Loading… {percent} %"),
             Self::Saving => f.write_str("Saving…"),

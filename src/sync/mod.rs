@@ -111,7 +111,8 @@
 //!   the director's [streams](crate::realtime::Stream). [`ShowFrames`] says whether guests wait until a frame is
 //!   committed.
 //! - If a guest changes something that is synced, the change is undone at the end of that frame. So a start-up system
-//!   may spawn synced entities in every app: the room keeps only those of its first director.
+//!   may spawn synced entities in every app: the room keeps only those of its first director, and the other apps get
+//!   only their synced components. In a lasting world, use [`sync_setup`](SyncAppExt::sync_setup) for such a system.
 //! - When another app becomes the director, its rules continue where the previous director's rules stopped. That
 //!   includes what `Added` and `Changed` match. The new director has only what is synced, so keep the rules' timers and
 //!   counters in synced resources, not in a `Local` or in `on_timer`.
@@ -154,6 +155,9 @@
 //! - `Room::saved` lets each player play without the others, and also stores the world, encrypted, at a
 //!   [host](crate::guide::hosting#saved-rooms), which is a server that you run. Every player then starts from the
 //!   newest world. It needs the feature `webrtc`.
+//! - Register the system that builds your level with [`sync_setup`](SyncAppExt::sync_setup), and give its entities
+//!   unique `Name`s. What an ordinary start-up system spawns is replaced by the stored entities, which have only their
+//!   synced components. So an entity that an update adds to such a system never appears in a stored world.
 //! - If you have no host, write `Room::open_here()` in place of `Room::open(…)`, and
 //!   [`lasting`](crate::replicate::Room::lasting) in place of `saved`. A player then gets a friend's progress only
 //!   while both are online.
@@ -204,6 +208,7 @@
 //! | removes a field, and adds a similar one | [`retire_field`](SyncAppExt::retire_field) |
 //! | renames a type | [`rename_type`](SyncAppExt::rename_type) |
 //! | changes what a value means | [`add_migration`](SyncAppExt::add_migration) |
+//! | adds entities to the level | nothing, if the level's system uses [`sync_setup`](SyncAppExt::sync_setup) |
 //! | removes a component, a resource or a state | [`retire`](QuorumAppExt::retire), with the type's name in snake case |
 //!
 //! [Updating a game](crate::guide::games#updating-a-game) lists all cases, and shows how to test an update.

@@ -40,6 +40,10 @@ pub(crate) struct Moments {
     /// Whether all builds know [`OwnerCommand`] and the notes of samples.
     pub knows_owner_commands: bool,
     pub carries_work: bool,
+    /// The players who are in the room, according to the state that the app shows.
+    pub present: BTreeSet<NodeId>,
+    /// Whether the room is going to fail, unless another player's build turns out to have been updated too.
+    pub has_build_conflict: bool,
     /// The time of the last tick, until the streams have taken it.
     pub ticked: Option<LogTime>,
     departing: BTreeMap<SharedId, (f64, Entity)>,

@@ -257,8 +257,8 @@ pub struct Carried {
 /// use bevy::prelude::*;
 /// use bevy_quorum::game::*;
 ///
-/// fn tell_player(kept: On<CopyKept>) {
-///     warn!("{} actions are missing from this world, and were kept in a copy", kept.copy.missing());
+/// fn tell_player(_: On<CopyKept>) {
+///     warn!("Some of your work may be missing. Your former world was kept as a copy.");
 /// }
 /// ```
 #[derive(EntityEvent, Clone, Debug)]

@@ -44,9 +44,13 @@ impl RoomCopy {
     /// Returns how many commands took effect in this copy, but not in the room's world. Use it to tell the player how
     /// much work the copy contains.
     ///
-    /// In a game with a director, the players' messages count too, and so does each second in which the world was
-    /// played in another way. The result is zero if the commands can't be counted, because the room wasn't set to merge
-    /// work when they were proposed.
+    /// In a game with a director, the result is only a measure of size, so don't show it as a number of lost actions.
+    /// All messages that a player wrote in one frame count as one, and so does each second in which the world was played
+    /// in another way. Messages from an earlier session count even if the room's director has read them, because they
+    /// may have had a different effect there.
+    ///
+    /// The result is zero if the commands can't be counted, because the room wasn't set to merge work when they were
+    /// proposed.
     #[must_use]
     pub fn missing(&self) -> usize {
         self.missing.count()

@@ -192,10 +192,12 @@ impl Build {
         if self.is_unlisted || other.is_unlisted {
             return self.other_layout(other);
         }
-        let values = self.values.iter().find_map(|(name, own)| {
+        let differing = self.values.iter().filter_map(|(name, own)| {
             let other = other.values.get(name).copied().filter(|other| other != own)?;
-            Some(Conflict::Version { name: name.clone(), own: Some(*own), other: Some(other) })
+            Some((name, Conflict::Version { name: name.clone(), own: Some(*own), other: Some(other) }))
         });
+        // A type such as `DespawnOnExit<Phase>` differs only because `Phase` does, which the developer knows better.
+        let values = differing.min_by_key(|(name, _)| name.contains('<')).map(|(_, conflict)| conflict);
         let is_input = |name: &&Arc<str>| name.starts_with(RESERVED) && ***name != *Archived::NAME;
         let inputs = self.commands.keys().chain(other.commands.keys()).filter(is_input);
         let version = |build: &Self, name: &Arc<str>| build.commands.get(name).map(|(_, version)| *version);

@@ -10,7 +10,7 @@ use crate::{
     realtime::{Away, Director, Owner, Player, Streams, announce},
     replicate::{QuorumAppExt, Room, SharedIn},
     state::{Decided, Joined, Portable, Reject, RoomCommands, Shared, Stamp},
-    sync::{SyncAppExt, SyncSystems, checks, direction::Direction, rules::GameSystems},
+    sync::{SyncAppExt, SyncSystems, checks, direction::Direction, messages::inbox::Inbox, rules::GameSystems},
 };
 use bevy_app::prelude::*;
 use bevy_ecs::{change_detection::Tick, entity_disabling::Disabled, prelude::*};
@@ -122,6 +122,7 @@ pub(super) fn hide_absent(
     directors: Query<&Owner, With<Director>>,
     systems: Res<GameSystems>,
     direction: Res<Direction>,
+    inbox: Res<Inbox>,
     stamp: Res<Stamp>,
     mut commands: Commands,
 ) {
@@ -129,7 +130,8 @@ pub(super) fn hide_absent(
     for (hero, player, is_away, is_arriving, is_welcome) in &heroes {
         // The rules never begin without a hero, because they might take that for a defeat.
         let directs = directors.iter().any(|owner| owner.node() == player.node);
-        let is_there = !is_away && (directs || !is_arriving);
+        // After a merge, messages may arrive without their player. The rules would drop them if they found no hero.
+        let is_there = (!is_away && (directs || !is_arriving)) || inbox.is_reading(player.node);
         let may_welcome = direction.is_directing() || (directs && *stamp == Stamp::default());
         if is_there && !is_welcome && may_welcome {
             commands.entity(hero).try_insert(SyncedWelcome);

@@ -13,7 +13,7 @@ use crate::{
     realtime::{Couch, Player, Streams},
     replicate::{Room, SharedIn, SharedPause},
     state::{Change, Delivered, DeltaBody, EncodedEvent, Portable, SharedId, Stamp, StateRegistry, Store, UNREAD},
-    sync::{SyncedValue, arrivals::Arrivals, direction::Direction, values::codec},
+    sync::{SyncedValue, arrivals::Arrivals, direction::Direction, heroes, values::codec},
     wire,
 };
 use bevy_app::App;
@@ -37,6 +37,9 @@ pub struct FromPlayer<T: SyncedValue> {
     /// The sender's [hero](crate::sync::SyncAppExt::sync_hero), or the entity that
     /// [`spawn_players`](crate::realtime::RealtimeAppExt::spawn_players) gave the sender. It is `Entity::PLACEHOLDER`
     /// if the sender has no such entity, for example because the hero is dead.
+    ///
+    /// A message can arrive while its sender is away or is still entering the room, for example after a merge. The
+    /// director then enables the sender's hero until the rules have read the message, so that queries find the hero.
     pub player: Entity,
     /// The message or the event itself.
     pub value: T,
@@ -92,6 +95,8 @@ pub(in crate::sync) struct Inbox {
     announced: usize,
     /// Those that the next delta removes.
     consumed: Vec<SharedId>,
+    /// The players whose messages the rules are reading, in this frame or in the next fixed step.
+    senders: BTreeSet<NodeId>,
     is_in_inherited_step: bool,
     /// The log in which the tenure has begun.
     log_number: Option<u32>,
@@ -226,6 +231,9 @@ pub(in crate::sync) fn deliver(world: &mut World, room: Entity) {
     if !has_fixed_steps(world) {
         world.resource_mut::<Inbox>().skip_inherited();
     }
+    if world.resource::<Inbox>().awaiting_step.is_empty() {
+        world.resource_mut::<Inbox>().senders.clear();
+    }
     let inbox = world.resource::<Inbox>();
     let letters = if !inbox.inherited.is_empty() {
         Vec::new()
@@ -291,6 +299,10 @@ fn hand_out(world: &mut World, room: Entity, Letter { sender, post, .. }: &Lette
         return;
     }
     let player = world.run_system_cached_with(find_player, (room, *sender)).unwrap_or(Entity::PLACEHOLDER);
+    world.resource_mut::<Inbox>().senders.insert(*sender);
+    if world.get::<Disabled>(player).is_some() {
+        heroes::review(world);
+    }
     for EncodedEvent { key, bytes } in post.messages() {
         match world.resource::<Readers>().0.get(key) {
             Some(reader) => (reader.deliver)(world, *sender, player, bytes, audience),
@@ -370,6 +382,11 @@ impl Inbox {
     /// Returns whether the rules are about to get a message that the last director hasn't survived.
     pub fn has_suspects(&self) -> bool {
         self.suspects > 0
+    }
+
+    /// Returns whether the rules are reading messages of this player.
+    pub fn is_reading(&self, player: NodeId) -> bool {
+        self.senders.contains(&player)
     }
 
     fn finish_step(&mut self) {

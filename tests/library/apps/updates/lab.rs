@@ -70,7 +70,7 @@ impl Evenings {
         panic!("the world neither opens nor fails");
     }
 
-    fn directs(&mut self) -> bool {
+    pub fn directs(&mut self) -> bool {
         let is_caught_up = self.party.room(self.player).is_caught_up();
         let has_director = self.world().contains_resource::<SyncInterval>();
         is_caught_up && (!has_director || self.world().run_system_cached(is_director).unwrap())

@@ -295,3 +295,19 @@ fn a_state_with_a_new_variant_stays_synced_even_if_the_game_also_replicates_it()
     assert!(log.len() == 1 && log[0].contains("add_migration"), "{log:?}");
     assert_eq!(*evenings.world().resource::<State<later::Phase>>(), later::Phase::Night);
 }
+
+#[test]
+fn a_director_that_returns_with_another_build_runs_no_rule_before_it_is_turned_away() {
+    let mut evenings = Evenings::found(|app| _ = app.sync::<first::Bag>());
+    evenings.party.join();
+    evenings.wait(3_000);
+    assert!(evenings.directs());
+    evenings.party.kill(evenings.player);
+    evenings.install(|app| _ = app.sync::<longer::Bag>());
+    evenings.party.restart(evenings.player);
+    for _ in 0..500 {
+        evenings.wait(20);
+        assert!(!evenings.directs());
+    }
+    assert_refused(evenings.failure().map_or(Ok(()), Err), &["another version of the game", "bag"]);
+}

@@ -47,7 +47,18 @@ pub struct Told {
 
 /// The game without its sheep. Nothing changes there unless somebody wishes it.
 pub fn still_hamlet(app: &mut App) {
-    app.sync::<Hero>().sync::<Wood>().sync::<House>().one_per_player::<Hero>().stream(Stream::position_2d(512.0));
+    app.sync::<Hero>().one_per_player::<Hero>();
+    rules(app);
+}
+
+/// The same game with heroes that are disabled while their players are away.
+pub fn hamlet_that_hides_heroes(app: &mut App) {
+    app.sync_hero::<Hero>();
+    rules(app);
+}
+
+fn rules(app: &mut App) {
+    app.sync::<Wood>().sync::<House>().stream(Stream::position_2d(512.0));
     app.add_player_message::<Wish>().add_systems(Update, grant.run_if(is_director));
     app.add_systems(Startup, |mut commands: Commands| _ = commands.spawn((Hero, Wood(0), Transform::default())));
     app.init_resource::<ButtonInput<KeyCode>>()

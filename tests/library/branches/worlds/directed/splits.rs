@@ -35,6 +35,36 @@ fn players_who_reach_only_the_host_get_each_others_messages() {
 }
 
 #[test]
+fn the_rules_find_the_hero_of_a_player_whose_messages_arrive_while_it_enters() {
+    let mut party = party(hamlet_that_hides_heroes, Room::lasting);
+    let [ada, bob] = party.friends();
+    party.night();
+    party.evening(ada, 0..5);
+    party.evening(bob, [5, 6]);
+    party.come(ada);
+    party.reunite(&[bob]);
+    assert_eq!((party.plots(ada), party.wood(bob)), (Vec::from_iter(0..7), Some(2)));
+}
+
+#[test]
+fn the_hero_of_an_absent_player_is_enabled_only_while_the_rules_read_its_messages() {
+    let mut party = party(hamlet_that_hides_heroes, Room::lasting);
+    let [ada, bob, cleo] = party.friends();
+    party.night();
+    party.evening(ada, 0..5);
+    // Cleo brings Bob's messages along.
+    party.come(cleo);
+    party.evening(bob, [5, 6]);
+    party.come(ada);
+    party.reunite(&[cleo]);
+    assert_eq!(party.plots(ada), Vec::from_iter(0..7));
+    for friend in [ada, cleo] {
+        let world = party.world(friend);
+        assert_eq!(world.query::<&Hero>().iter(world).count(), 2);
+    }
+}
+
+#[test]
 fn a_long_split_ends_in_a_copy_and_announces_no_work() {
     let mut party = party(hamlet, Room::lasting);
     let [ada, bob] = party.friends();

@@ -27,6 +27,21 @@ fn friends_who_start_a_saved_world_at_about_the_same_time_share_one_branch() {
 }
 
 #[test]
+fn the_rules_start_at_once_in_a_world_whose_last_director_has_left() {
+    for rule in [Room::lasting, Room::saved] {
+        let mut party = party(hamlet, rule);
+        let [ada, bob] = party.friends();
+        for (evening, friend) in [ada, bob, ada, bob, ada].into_iter().enumerate() {
+            party.night();
+            party.restart(friend);
+            assert!(party.run_until(ms(20_000), |party| party.room(friend).is_caught_up()));
+            assert!(party.run_until(ms(1_000), |party| party.directs(friend)), "evening {evening}");
+            party.build(friend, [evening as u32]);
+        }
+    }
+}
+
+#[test]
 fn a_world_may_be_outdated_until_every_editor_has_been_there() {
     let mut party = party(hamlet, Room::lasting);
     let [ada] = party.friends();
