@@ -95,7 +95,7 @@ pub enum SaveError {
     #[error("this save is from another game or another version of it: {0}")]
     State(#[from] StateError),
     /// The file can't be read or written. Check the path, its permissions and the free space.
-    #[error("can't use the file {path}: {kind}")]
+    #[error("can't use the file {path}: {}", in_plain_words(*kind))]
     #[non_exhaustive]
     File {
         /// The file's path.
@@ -115,6 +115,14 @@ pub enum SaveError {
     /// the game has no shared state, or has a handler that doesn't take `In<Decided<T>>`.
     #[error("only players can save and load, in a game with shared state whose handlers all take `In<Decided<T>>`")]
     Unsupported,
+}
+
+/// Rust calls a missing file "entity not found", which a Bevy developer would misread.
+fn in_plain_words(kind: std::io::ErrorKind) -> String {
+    match kind {
+        std::io::ErrorKind::NotFound => "it or its folder doesn't exist".to_owned(),
+        _ => kind.to_string(),
+    }
 }
 
 impl RoomSave {

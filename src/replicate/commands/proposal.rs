@@ -40,7 +40,10 @@ pub struct Settled {
     pub outcome: Outcome,
 }
 
-/// The outcome of a proposal. Every proposal is settled exactly once.
+/// The outcome of a proposal.
+///
+/// Every proposal is settled once. In a room that [goes on without a majority](crate::replicate::Room::go_on), a merge can
+/// decide a command again. The app may then get [`Restored`] and a second [`Settled`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Outcome {

@@ -22,8 +22,13 @@ pub(super) struct Acquaintances {
 impl Machine {
     pub(super) fn summary(&self) -> Summary {
         let store = self.state.store();
-        let others = store.current_builds().filter(|(member, _)| Some(*member) != self.horizon.node);
-        let too_new = others.flat_map(|(_, other)| self.state.registry().build().newer_than(&other.build)).collect();
+        let own = self.state.registry().build();
+        let mut too_new = Vec::new();
+        for (_, other) in store.current_builds().filter(|(member, _)| Some(*member) != self.horizon.node) {
+            too_new.extend(own.newer_than(&other.build));
+            // The room rejects every version of such a command, until the player with the older build has updated.
+            too_new.extend(own.without_common_version(&other.build).map(|name| (name, 0..=u16::MAX)));
+        }
         let has_director = self.state.registry().handles(crate::wire::POST);
         Summary { applied: self.applied, tally: store.work.tally.clone(), too_new, has_director }
     }
@@ -54,7 +59,7 @@ impl Machine {
     }
 
     /// An absent member's build counts for ten minutes of log time, which stands still while the room is closed. So this
-    /// forgets it at once if the member left before this process began, or may no longer edit.
+    /// forgets it at once if the member left before this process began, may no longer edit, or would be turned away with it.
     pub(super) fn forget_old_builds(&mut self) {
         let store = self.state.store();
         let Some((handle, own)) = self.handle.as_ref().zip(self.horizon.node) else { return };
@@ -69,8 +74,10 @@ impl Machine {
             if settled.contains(&member) || self.entrance == Entrance::CatchingUp {
                 continue;
             }
-            let may_return =
-                met.contains(&member) && handle.shared().permission_of(member).is_some_and(Permission::may_edit);
+            let build = self.state.registry().build();
+            let is_turned_away = build.conflict(&absent.build).is_some();
+            let may_edit = handle.shared().permission_of(member).is_some_and(Permission::may_edit);
+            let may_return = met.contains(&member) && may_edit && !is_turned_away;
             if may_return
                 || handle.shared().view(|view| view.status.leader != Some(own))
                 || !store.others_know_saves(own)
@@ -78,7 +85,9 @@ impl Machine {
                 continue;
             }
             settled.insert(member);
-            forgotten.extend(self.state.registry().build().newer_than(&absent.build).map(|_| member));
+            let holds_back = build.newer_than(&absent.build).next().is_some()
+                || build.without_common_version(&absent.build).next().is_some();
+            forgotten.extend(holds_back.then_some(member));
         }
         if !forgotten.is_empty() {
             self.request(Request::Announce(seal(&ForgetBuilds(forgotten)).expect("it contains only numbers")));

@@ -235,6 +235,8 @@ pub struct Carried {
     /// The player who proposed the commands. That may be this player, or a player who has left.
     pub author: NodeId,
     /// The [name](crate::state::Portable::NAME) of the commands' type.
+    ///
+    /// Names that begin with `quorum:` are the library's own commands, such as the parts of a loaded save.
     pub name: String,
     /// The number of commands that took effect.
     pub commands: usize,

@@ -30,7 +30,7 @@ pub(crate) trait Runner: Send + Sync {
 pub(crate) struct Summary {
     pub applied: LogIndex,
     pub tally: Tally,
-    /// The commands and versions that this build knows, but another player's doesn't yet.
+    /// The commands and versions that the room would reject until a player has updated.
     pub too_new: Vec<(Arc<str>, RangeInclusive<u16>)>,
     /// Whether the game syncs, so that a world can have work that no command stands for.
     pub has_director: bool,

@@ -239,7 +239,10 @@ impl StateWorld {
                 self.show_seats();
                 accepted.push(self.run_command(envelope, info)?);
             }
-            _ => accepted.push(self.run_command(envelope, info)?),
+            _ => {
+                envelope.version = self.readable_version(envelope);
+                accepted.push(self.run_command(envelope, info)?);
+            }
         }
         Ok(())
     }
@@ -292,6 +295,20 @@ impl StateWorld {
         let known = self.store.current_builds().filter_map(|(_, member)| member.build.latest_of(name)).min();
         let is_same = |new: &u16| *new > version && self.store.descriptions.have_same_layout(name, version, *new);
         known.filter(is_same).unwrap_or(version)
+    }
+
+    /// Returns the version as which this build reads a command. The log may have commands from before an update, for example
+    /// after a crash. If the update has only changed their rules, the game has written no migration for them.
+    fn readable_version(&self, command: Envelope) -> u16 {
+        let Envelope { name, version, .. } = command;
+        let Some(own) = self.registry.latest_of(name).filter(|own| *own > version) else { return version };
+        if self.registry.build().understands(name, version) {
+            return version;
+        }
+        let stored = self.store.descriptions.get(name, true, version);
+        let described = self.registry.descriptions().iter().find(|it| it.is_command && it.name == name);
+        let has_same_layout = stored.zip(described).is_some_and(|(stored, described)| stored.has_layout_of(described));
+        if has_same_layout { own } else { version }
     }
 
     /// Returns whether everybody in the room can carry out a command. Every peer gets the same answer.

@@ -78,6 +78,11 @@ impl Arriving {
 }
 
 impl Description {
+    /// Returns whether the bytes of a value mean the same in both.
+    pub fn has_layout_of(&self, other: &Self) -> bool {
+        self.schema.root().disagreement(other.schema.root(), Agreement::Positional).is_none()
+    }
+
     fn is_for(&self, name: &str, is_command: bool, version: u16) -> bool {
         self.version == version && self.is_command == is_command && self.name == name
     }
@@ -109,9 +114,7 @@ impl Descriptions {
     /// Returns whether the bytes of one version of a command mean the same in another.
     pub fn have_same_layout(&self, command: &str, one: u16, other: u16) -> bool {
         let both = self.get(command, true, one).zip(self.get(command, true, other));
-        both.is_some_and(|(one, other)| {
-            one.schema.root().disagreement(other.schema.root(), Agreement::Positional).is_none()
-        })
+        both.is_some_and(|(one, other)| one.has_layout_of(other))
     }
 
     /// Takes a part of a member's list. Of two members that send theirs at once, the later one counts.

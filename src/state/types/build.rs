@@ -177,6 +177,15 @@ impl Build {
         )
     }
 
+    /// Returns the game's commands that both builds have, but in no common version.
+    pub fn without_common_version<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = Arc<str>> + 'a {
+        let is_apart = |name: &Arc<str>, &(oldest, latest): &(u16, u16)| {
+            other.commands.get(name).is_some_and(|&(first, last)| last < oldest || latest < first)
+        };
+        let apart = self.commands.iter().filter(move |(name, own)| is_games_command(name) && is_apart(name, own));
+        apart.map(|(name, _)| name.clone())
+    }
+
     /// Returns what this build would do differently with the same log, apart from its commands.
     pub fn other_input(&self, other: &Self) -> Option<&'static str> {
         match () {

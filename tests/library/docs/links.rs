@@ -58,7 +58,7 @@ fn the_links_from_items_to_guides_lead_to_headings() {
         let links = targets(&text).filter_map(|target| target.split_once("guide::")?.1.split_once('#'));
         for (module, anchor) in links {
             checked += 1;
-            if !has_anchor(&in_repository(&format!("docs/{}.md", module.replace('_', "-"))), anchor) {
+            if !has_anchor(&in_repository(format!("docs/{}.md", module.replace('_', "-"))), anchor) {
                 broken.push(format!("{}: {module}#{anchor}", source.display()));
             }
         }

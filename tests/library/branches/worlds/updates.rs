@@ -295,6 +295,67 @@ fn work_with_a_new_command_waits_in_a_copy_until_the_friend_has_updated() {
 }
 
 #[test]
+fn the_last_commands_before_a_crash_run_under_the_rules_of_their_new_version() {
+    // The store gets the state only every few seconds, and has just the commands after that.
+    for count in [3, 6, 9] {
+        let (mut party, installed) = updatable(true, first);
+        let [ada] = party.friends();
+        party.act(ada, Do::Earn(100));
+        party.wait(10);
+        (0..count).for_each(|_| party.act(ada, WallUp));
+        party.kill(ada);
+        installed.set(with_new_version);
+        party.start(&[ada]);
+        assert_eq!(walls(&mut party, ada).len(), count);
+    }
+}
+
+#[test]
+fn an_evening_with_a_commands_old_version_waits_until_its_player_has_updated() {
+    let (mut party, installed) = updatable(true, first);
+    let [ada, bob] = party.friends();
+    party.night();
+    party.start(&[bob]);
+    party.act(bob, Do::Earn(10));
+    party.act(bob, WallUp);
+    installed.set(with_new_version);
+    party.restart(ada);
+    party.split(&[ada]);
+    party.toil(ada, 50);
+    party.meet();
+    assert_eq!((walls(&mut party, ada).len(), party.room(bob).copies().len()), (0, 1));
+    party.quit(bob);
+    party.start(&[bob]);
+    assert_eq!((walls(&mut party, ada).len(), party.room(bob).copies().len()), (1, 0));
+}
+
+#[test]
+fn a_build_that_was_turned_away_blocks_no_command() {
+    fn with_both_changes(app: &mut App) {
+        with_new_version(app);
+        app.add_command(|_: In<Decided<Joined>>| Ok(()));
+    }
+
+    for is_host_newer in [false, true] {
+        let [hosts, guests]: [Edition; 2] =
+            if is_host_newer { [with_both_changes, first] } else { [first, with_both_changes] };
+        let (mut party, installed) = updatable(true, hosts);
+        let [ada] = party.friends();
+        installed.set(guests);
+        let bob = party.invite(ada);
+        party.wait(15);
+        assert!(party.failure(bob).is_some());
+        party.act(ada, Do::Earn(10));
+        if is_host_newer {
+            party.act(ada, LaterWallUp)
+        } else {
+            party.act(ada, WallUp)
+        }
+        assert_eq!(walls(&mut party, ada).len(), 1, "{:?}", party.told(ada).rejections);
+    }
+}
+
+#[test]
 fn a_long_log_is_replaced_with_a_snapshot_before_a_player_leaves() {
     let config = bevy_quorum::raft::Config { mark_entries: 100_000, ..default() };
     let mut party = strict(valley).config(config);
