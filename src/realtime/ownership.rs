@@ -214,8 +214,10 @@ pub(super) fn review(
 ) {
     for (entity, room, connection, focus, moments, mut streams) in &mut rooms {
         let status = room.status();
-        // A build that is about to be turned away must not run its own rules on the others' world.
-        let is_ready = room.is_caught_up() && !streams.owners.is_loading && !moments.has_build_conflict;
+        // A build that is about to be turned away must not begin to run its own rules on the others' world. One that is playing
+        // already goes on, because a friend who connects may just not have announced the same update yet.
+        let is_unwelcome = moments.has_build_conflict && streams.owners.own.is_none();
+        let is_ready = room.is_caught_up() && !streams.owners.is_loading && !is_unwelcome;
         let may_own = is_ready && status.permission.is_some_and(|it| it.may_edit());
         let own = status.node.filter(|_| may_own && *connection != Connection::Ended);
         let now = streams.now;

@@ -95,9 +95,8 @@ impl<T: Streamable> Sampler<'_, '_, T> {
         // At a meeting, the checkpoint of a friend who has only adopted a thing would move it back.
         let logged = (moments.carries_work && !note.is_early).then(|| track.committed.clone());
         // Only its owner's group can move any other entity.
-        let space = stream.space.filter(|_| own.owner.is_adoptable());
-        let distance = space.zip(logged.as_ref()).map(|(space, logged)| (space.difference)(logged, &value));
-        let stride = distance.map_or(Stride::ANY, Stride::of);
+        let contested = logged.as_ref().filter(|_| own.owner.is_adoptable());
+        let stride = contested.and_then(|logged| stream.stride(&value, logged)).unwrap_or(Stride::ANY);
         Some(Taken { id, value, on_platform, note, happenings, logged, stride })
     }
 }

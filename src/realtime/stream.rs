@@ -259,10 +259,20 @@ impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Stream<T> {
 
     /// Returns whether a checkpoint with this value would change the committed one.
     pub(super) fn differs(&self, value: &T, committed: &T) -> bool {
-        let mut bytes = Vec::new();
         // Unpacking and packing again may give other bytes.
-        let unpacked = self.packing.pack(value, &mut bytes).then(|| self.unpacked(&bytes, committed)).flatten();
-        unpacked.is_some_and(|unpacked| !self.packs_alike(&unpacked, committed))
+        self.after_checkpoint(value, committed).is_some_and(|unpacked| !self.packs_alike(&unpacked, committed))
+    }
+
+    /// Returns how far a checkpoint with this value would move an entity, or `None` if the type isn't a place.
+    pub(super) fn stride(&self, value: &T, committed: &T) -> Option<Stride> {
+        let difference = self.space?.difference;
+        Some(Stride::of(difference(committed, &self.after_checkpoint(value, committed)?)))
+    }
+
+    /// Returns what a checkpoint with this value would make of the committed one.
+    fn after_checkpoint(&self, value: &T, committed: &T) -> Option<T> {
+        let mut bytes = Vec::new();
+        self.packing.pack(value, &mut bytes).then(|| self.unpacked(&bytes, committed))?
     }
 
     /// Returns whether two values differ in the parts that samples leave out.

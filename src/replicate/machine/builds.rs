@@ -23,12 +23,11 @@ impl Machine {
     pub(super) fn summary(&self) -> Summary {
         let store = self.state.store();
         let own = self.state.registry().build();
-        let mut too_new = Vec::new();
-        for (_, other) in store.current_builds().filter(|(member, _)| Some(*member) != self.horizon.node) {
-            too_new.extend(own.newer_than(&other.build));
-            // The room rejects every version of such a command, until the player with the older build has updated.
-            too_new.extend(own.without_common_version(&other.build).map(|name| (name, 0..=u16::MAX)));
-        }
+        let others = store.current_builds().filter(|(member, _)| Some(*member) != self.horizon.node);
+        let others = Vec::from_iter(others.map(|(_, other)| &other.build));
+        let mut too_new = Vec::from_iter(others.iter().flat_map(|other| own.newer_than(other)));
+        // The room rejects every version of such a command, until the player with the older build has updated.
+        too_new.extend(own.without_common_version(&others).into_iter().map(|name| (name, 0..=u16::MAX)));
         let has_director = self.state.registry().handles(crate::wire::POST);
         Summary { applied: self.applied, tally: store.work.tally.clone(), too_new, has_director }
     }
@@ -86,7 +85,7 @@ impl Machine {
             }
             settled.insert(member);
             let holds_back = build.newer_than(&absent.build).next().is_some()
-                || build.without_common_version(&absent.build).next().is_some();
+                || !build.without_common_version(&[&absent.build]).is_empty();
             forgotten.extend(holds_back.then_some(member));
         }
         if !forgotten.is_empty() {

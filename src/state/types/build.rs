@@ -177,13 +177,17 @@ impl Build {
         )
     }
 
-    /// Returns the game's commands that both builds have, but in no common version.
-    pub fn without_common_version<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = Arc<str>> + 'a {
-        let is_apart = |name: &Arc<str>, &(oldest, latest): &(u16, u16)| {
-            other.commands.get(name).is_some_and(|&(first, last)| last < oldest || latest < first)
-        };
-        let apart = self.commands.iter().filter(move |(name, own)| is_games_command(name) && is_apart(name, own));
-        apart.map(|(name, _)| name.clone())
+    /// Returns the game's commands of which this build and those others that have them know no common version.
+    pub fn without_common_version(&self, others: &[&Self]) -> Vec<Arc<str>> {
+        let mut apart = Vec::new();
+        for (name, own) in self.commands.iter().filter(|(name, _)| is_games_command(name)) {
+            let ranges = others.iter().filter_map(|other| other.commands.get(name));
+            let (oldest, latest) = ranges.fold(*own, |common, other| (common.0.max(other.0), common.1.min(other.1)));
+            if oldest > latest {
+                apart.push(name.clone());
+            }
+        }
+        apart
     }
 
     /// Returns what this build would do differently with the same log, apart from its commands.

@@ -222,6 +222,13 @@ pub(in crate::sync) fn follow(world: &mut World, changes: &[Change]) {
     inbox.committed.extend(added.into_iter().map(|(id, Unread { sender, post, .. })| Letter { id, sender, post }));
 }
 
+/// Begins a frame. The last frame's messages have been read, unless they still wait for a fixed step.
+pub(super) fn forget_senders(mut inbox: ResMut<Inbox>) {
+    if inbox.awaiting_step.is_empty() {
+        inbox.senders.clear();
+    }
+}
+
 /// Gives the director's systems the messages that have arrived.
 pub(in crate::sync) fn deliver(world: &mut World, room: Entity) {
     // Systems in `FixedUpdate` wouldn't read them.
@@ -230,9 +237,6 @@ pub(in crate::sync) fn deliver(world: &mut World, room: Entity) {
     }
     if !has_fixed_steps(world) {
         world.resource_mut::<Inbox>().skip_inherited();
-    }
-    if world.resource::<Inbox>().awaiting_step.is_empty() {
-        world.resource_mut::<Inbox>().senders.clear();
     }
     let inbox = world.resource::<Inbox>();
     let letters = if !inbox.inherited.is_empty() {

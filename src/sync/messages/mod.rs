@@ -51,7 +51,8 @@ pub(super) fn plugin(app: &mut App) {
         .init_resource::<events::SyncedEvents>()
         .init_resource::<posting::Outbox>()
         .init_resource::<inbox::Readers>()
-        .init_resource::<inbox::Inbox>();
+        .init_resource::<inbox::Inbox>()
+        .add_systems(bevy_app::First, inbox::forget_senders);
     super::rules::clockwork::sync_bookkeeping::<trial::SyncedTrial>(app);
     effects::plugin(app);
 }
