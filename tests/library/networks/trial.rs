@@ -142,12 +142,14 @@ impl Trial {
     pub fn wait_for_agreement(&mut self) -> State {
         let deadline = Instant::now() + TIMEOUT;
         loop {
+            // The states could otherwise be older than a reply that arrives later in the round.
+            let were_all_answered = self.clients.waiting() == 0;
             self.party.request_states();
             let round = Instant::now() + STATE_INTERVAL;
             while let Some(reply) = self.party.receive(round) {
                 self.clients.receive(reply);
             }
-            if let Some(state) = self.common_state() {
+            if let Some(state) = self.common_state().filter(|_| were_all_answered) {
                 return state;
             }
             assert!(Instant::now() < deadline, "the peers still differ: {}", self.differences());
@@ -157,7 +159,7 @@ impl Trial {
     fn common_state(&self) -> Option<State> {
         let state = self.party.seats[0].state.clone()?;
         let same = self.party.seats.iter().all(|seat| seat.state.as_ref() == Some(&state));
-        (same && state.pending == 0 && self.clients.waiting() == 0 && self.party.is_complete()).then_some(state)
+        (same && state.pending == 0 && self.party.is_complete()).then_some(state)
     }
 
     fn differences(&self) -> String {
