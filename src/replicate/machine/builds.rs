@@ -73,14 +73,13 @@ impl Machine {
             if settled.contains(&member) || self.entrance == Entrance::CatchingUp {
                 continue;
             }
+            if handle.shared().view(|view| view.status.leader != Some(own)) || !store.others_know_saves(own) {
+                break;
+            }
             let build = self.state.registry().build();
-            let is_turned_away = build.conflict(&absent.build).is_some();
             let may_edit = handle.shared().permission_of(member).is_some_and(Permission::may_edit);
-            let may_return = met.contains(&member) && may_edit && !is_turned_away;
-            if may_return
-                || handle.shared().view(|view| view.status.leader != Some(own))
-                || !store.others_know_saves(own)
-            {
+            let may_return = met.contains(&member) && may_edit && build.conflict(&absent.build).is_none();
+            if may_return {
                 continue;
             }
             settled.insert(member);
