@@ -22,8 +22,8 @@ const CATCHING_UP: Duration = Duration::from_secs(3);
 
 #[derive(Default)]
 pub struct History {
-    /// The party's time, which the test sets.
-    pub now: Duration,
+    /// The party's time, as the apps' frames tell it.
+    now: Duration,
     frames: HashMap<u64, Frame>,
     /// How many of the directors' observations have been compared, and how many were excused.
     pub compared: usize,
@@ -54,6 +54,8 @@ type Snapshot = (Phase, Vec<(u32, u32, bool, Vec<u32>)>);
 #[derive(Resource)]
 struct Diary {
     history: Arc<Mutex<History>>,
+    /// The party's time when this app started.
+    started: Duration,
     dice: Dice,
     seen: Vec<Seen>,
     /// The director's frame that this app has shown last.
@@ -105,6 +107,7 @@ pub fn game(history: Arc<Mutex<History>>, seed: u64) -> impl Fn(&mut App) {
         let dice = Dice::new(seed * 1_000 + apps.replace(apps.get() + 1));
         app.insert_resource(Diary {
             history: history.clone(),
+            started: history.lock().unwrap().now,
             dice,
             seen: Vec::new(),
             shown: 0,
@@ -269,11 +272,13 @@ fn end_frame(world: &mut World) {
     let is_inside = world.query::<&Room>().iter(world).any(Room::is_caught_up);
     let snapshot = world.run_system_cached(snapshot).unwrap();
     let id = world.resource::<FrameId>().0;
+    let running_for = world.resource::<Time<Real>>().elapsed();
     let diary = world.resource_mut::<Diary>().into_inner();
     let seen = std::mem::take(&mut diary.seen);
     let previous = std::mem::replace(&mut diary.shown, if is_inside { id } else { 0 });
     let was_interrupted = std::mem::take(&mut diary.was_interrupted);
     let mut history = diary.history.lock().unwrap();
+    history.now = history.now.max(diary.started + running_for);
     if is_directing {
         let at = history.now;
         history.frames.insert(id, Frame { previous, at, seen, world: snapshot });

@@ -71,7 +71,6 @@ fn disturbed_directors_show_everybody_their_own_frames() {
         }
         let play = |party: &mut Party, milliseconds| {
             party.play_for(ms(milliseconds), |party, guest, random| {
-                history.lock().unwrap().now = party.now() - Moment::ZERO;
                 if random().is_multiple_of(8) {
                     party.world(guest).write_message(diary::Wish);
                 }
