@@ -3,8 +3,9 @@
 use super::lab::{Evenings, assert_refused};
 use crate::log::Log;
 use bevy::{ecs::component::Mutable, platform::collections::HashMap, prelude::*};
-use bevy_quorum::{game::*, sync::SyncedValue};
+use bevy_quorum::{game::*, playtest::Conditions, sync::SyncedValue};
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
 /// Stores a value, and opens the world with a build that syncs `New` instead.
 fn convert<Old, New>(old: Old, declare: fn(&mut App)) -> Result<New, String>
@@ -310,4 +311,29 @@ fn a_director_that_returns_with_another_build_runs_no_rule_before_it_is_turned_a
         assert!(!evenings.directs());
     }
     assert_refused(evenings.failure().map_or(Ok(()), Err), &["another version of the game", "bag"]);
+}
+
+#[test]
+fn a_director_goes_on_while_a_friend_arrives_who_has_not_announced_the_same_update_yet() {
+    let mut evenings = Evenings::found(|app| _ = app.sync::<first::Bag>());
+    let [early, late] = [(); 2].map(|()| evenings.party.join());
+    evenings.wait(3_000);
+    for guest in [evenings.player, early, late] {
+        evenings.party.kill(guest);
+    }
+    evenings.install(|app| _ = app.sync::<longer::Bag>());
+    evenings.party.restart(evenings.player);
+    evenings.party.restart(early);
+    evenings.wait(10_000);
+    if !evenings.directs() {
+        evenings.player = early;
+    }
+
+    evenings.party.restart(late);
+    evenings.party.network().condition_all(Conditions::round_trip(Duration::from_millis(300)).into());
+    for _ in 0..500 {
+        assert!(evenings.directs());
+        evenings.wait(20);
+    }
+    assert!(evenings.party.room(late).is_caught_up());
 }
