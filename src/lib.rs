@@ -227,8 +227,9 @@
 //!   it was apart is discarded. `open_or_join`, `room_while` and the game that `cargo quorum new` creates use this setting.
 //! - Otherwise, the group that has done less work has its state replaced. Its commands run again on the remaining
 //!   state, at most once each and in order. They get the same random numbers as before, and the time between them passes
-//!   again, with its ticks. **The room keeps the work that it has accepted. If some of that work can't be merged, the
-//!   room [tells the player](replicate::CopyKept) and keeps a copy of the replaced world.**
+//!   again, with its ticks. **If one of those commands is rejected now, the room
+//!   [tells the player](replicate::CopyKept) and keeps a copy of the replaced world.** A command that is accepted again
+//!   can have another result, and then no copy is kept.
 //! - Until they reconnect, two groups can take the same coin, and a read sees only its own group's commands.
 //!
 //! [`Room::lasting`](replicate::Room::lasting) sets this rule for a world that friends play in at different times.

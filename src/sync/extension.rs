@@ -185,6 +185,7 @@ pub trait SyncAppExt: std::borrow::BorrowMut<App> {
     /// reads that frame's messages again. So read the messages in every frame or in every fixed step, and keep their
     /// effects in synced values.
     ///
+    /// - If the sender's app crashes, the messages of its last two frames may be lost.
     /// - In some [kinds of room](crate::guide::choosing), the effects of a message can be discarded later, if its
     ///   sender was in a group that was cut off from the other players.
     /// - If a rule answers a message by proposing a command, the command is committed after the message's other

@@ -119,8 +119,8 @@ impl Room {
     /// let relayed = Room::join(invitation).ice_servers(["stun:stun.example:3478".into(), relay]);
     /// ```
     ///
-    /// The room [fails](crate::replicate::RoomState::Failed) if the servers can't be combined; see
-    /// [`IceServer::merged`].
+    /// The room [fails](crate::replicate::RoomState::Failed) if an address is invalid, or if a TURN server's
+    /// credentials are missing or differ from those of another TURN server.
     #[must_use]
     pub fn ice_servers(self, servers: impl IntoIterator<Item = impl Into<IceServer>>) -> Self {
         self.with_network(|network| network.ice_servers = servers.into_iter().map(Into::into).collect())

@@ -33,6 +33,9 @@ impl Room {
 
     /// Allows only owners to [`remove`](Self::remove) other members, or to [change their
     /// permissions](Self::set_permission).
+    ///
+    /// Any editor can still list the room with `Room::list`. A majority of the players can then vote anybody out,
+    /// including an owner.
     #[must_use]
     pub fn only_owners_remove(self) -> Self {
         self.with_rules(|rules| rules.only_owners_remove = true)
@@ -46,7 +49,8 @@ impl Room {
     /// and a [`Rejoined`](crate::replicate::Rejoined) event, and what it has committed alone is proposed again. So a command that was
     /// accepted while its author was alone can be rejected later.
     ///
-    /// A room with three or more voters still needs its majority.
+    /// A room with three or more voters still needs its majority. A player can go on alone about 4,000 times in one
+    /// room, and after that waits for the other player.
     #[deprecated(note = "use `go_on(GoOn::after(silence))`; the guide on compatibility lists the differences")]
     #[cfg_attr(not(with_internals), doc(hidden))]
     #[must_use]

@@ -89,6 +89,9 @@ impl Room {
     /// With this rule, only owners may [`remove`](Self::remove) members, change their permissions or renew the
     /// invitation. The rule is stored in the room. An owner can change its settings by entering with other ones, but
     /// can't remove it.
+    ///
+    /// Any editor can still list the room with `Room::list`. A majority of the players can then vote anybody out,
+    /// including an owner.
     #[must_use]
     pub fn go_on(self, GoOn(mut rule): GoOn) -> Self {
         let shortest = if rule.even_offline { PATIENCE_MIN } else { ONLINE_PATIENCE_MIN };

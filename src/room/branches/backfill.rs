@@ -18,7 +18,8 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// The number of ranges that fit into a notice.
 const RANGES_MAX: usize = 32;
 /// The most that a node downloads after one snapshot, in bytes. A newcomer lacks the room's whole history, which other
-/// branches usually have, so it takes less.
+/// branches usually have, so it takes less. A world that needs more commands is kept as a copy, unless another member
+/// carries them.
 const BYTES_MAX: usize = 16 * 1024 * 1024;
 const NEWCOMER_BYTES_MAX: usize = 1024 * 1024;
 /// The number of answers that a node lends at once.

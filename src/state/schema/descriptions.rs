@@ -10,7 +10,8 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// The maximum size of all descriptions in a world, and their maximum number.
+/// The maximum size of all descriptions in a world, and their maximum number. Every version of a type counts. An update of
+/// the game can neither check nor convert a type whose description didn't fit.
 pub(crate) const DESCRIPTIONS_BYTES_MAX: usize = 1024 * 1024;
 const DESCRIPTIONS_MAX: usize = 4_096;
 const PART_BYTES: usize = 4_000;

@@ -98,6 +98,8 @@ impl Portable for Build {
 }
 
 impl Build {
+    /// Describes this build in at most `COMMAND_BYTES_MAX` bytes. In a longer list, hashes replace the details, so an error may
+    /// not name the type that differs. If even the names don't fit, only builds with the same types and commands can play together.
     pub fn of(registry: &StateRegistry) -> Self {
         // Builds without a handler for upgrades would take it for a conflict, even in a room that was never upgraded.
         let commands = registry.commands().filter(|(name, _)| *name != UPGRADE);

@@ -14,7 +14,8 @@ use std::{collections::BTreeMap, time::Duration};
 
 /// How often a node asks its peers to pack the snapshot. Notices can get lost, and new peers arrive.
 const ASK_INTERVAL: Duration = Duration::from_millis(500);
-/// The largest list, in bytes. That of the largest snapshot with the smallest parts fits.
+/// The largest list, in bytes. That of the largest snapshot with the smallest parts fits. If a list or a part is too large,
+/// the leader sends the whole snapshot instead.
 const LIST_BYTES_MAX: usize = 384 * 1024;
 /// How much has to arrive before the node waits for more. Otherwise, a single slow peer could delay it for good.
 const PROGRESS_BYTES: usize = 64 * 1024;

@@ -1,4 +1,4 @@
-//! The limits that `docs/limits.md` states for a converted value.
+//! The limits for a converted value, beyond which an update refuses the world.
 
 use super::*;
 
