@@ -6,6 +6,8 @@
 mod splits;
 
 pub(super) use splits::SPLIT_MAX;
+#[cfg(feature = "webrtc")]
+pub use splits::is_short;
 
 use super::{
     journal::{Journal, kept_in},

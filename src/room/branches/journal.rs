@@ -162,6 +162,12 @@ fn without_time_limit(kept: &Kept) -> Kept {
     Kept { body: if expires { Expiring::expired() } else { kept.body.clone() }, ..kept.clone() }
 }
 
+/// Returns the commands that count in a part of the log, each with its past.
+#[cfg(feature = "webrtc")]
+pub fn commands_in(stretch: &Stretch, commit: LogIndex) -> Vec<Kept> {
+    with_pasts(stretch, LogIndex(0), commit).0
+}
+
 /// Returns the commands that count after `shared`, each with its past. Also returns what the stretch adds to the ledger.
 fn with_pasts(stretch: &Stretch, shared: LogIndex, commit: LogIndex) -> (Vec<Kept>, KeptIds) {
     let mut replica = stretch.start();

@@ -99,7 +99,11 @@ impl Meeting {
 
     /// Returns the part of a world's work that comes before rulings in its rank.
     pub fn directed(&self, work: u64) -> u64 {
-        if self.has_director == Some(true) { work } else { 0 }
+        if self.has_director() { work } else { 0 }
+    }
+
+    pub fn has_director(&self) -> bool {
+        self.has_director == Some(true)
     }
 
     pub fn note_offline(&mut self, now: Moment, rule: Rule) {

@@ -2,10 +2,10 @@
 
 mod arrival;
 mod backfill;
-mod carrier;
+pub(super) mod carrier;
 mod copy;
 pub(super) mod former;
-mod journal;
+pub(super) mod journal;
 mod meeting;
 mod moves;
 mod neighbours;

@@ -242,7 +242,8 @@ impl Saving<'_, '_, '_> {
         self.saver.heads.loaded = has_to_wait.then_some(loaded);
     }
 
-    /// Treats a world like one that this node has left itself. Returns `false` if that has to wait.
+    /// Treats a world like one that this node has left itself, unless the node [yields](Self::yields_to) to it. Returns
+    /// `false` if that has to wait.
     fn merge(&mut self, loaded: &Loaded, journal: &SavedJournal) -> bool {
         let summary = self.room.background.runner().filter(|_| self.may_merge()).and_then(|runner| runner.summary());
         let Some((summary, ledger)) = summary.zip(self.node().ledger()) else { return false };
@@ -253,6 +254,9 @@ impl Saving<'_, '_, '_> {
             self.give_up_on(&loaded.head, Section::ALL);
             return true;
         };
+        if self.yields_to(loaded, journal) {
+            return self.adopt(loaded);
+        }
         let missing = world.missing_in(ledger, &summary.tally).all();
         let lacking = world.decided.without(&ledger.ids());
         let commit = self.node().commit();

@@ -11,6 +11,7 @@ mod status;
 mod uploading;
 mod watching;
 mod world;
+mod yielding;
 
 pub(crate) use setting::{SavingOptions, SavingRequest};
 

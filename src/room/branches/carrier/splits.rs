@@ -37,7 +37,8 @@ pub fn judge(lacking: &mut [Kept], recent: &KeptIds) {
     }
 }
 
-fn is_short(lacking: &[Kept]) -> bool {
+/// Returns whether the play in these commands is short enough for its messages to be carried.
+pub fn is_short(lacking: &[Kept]) -> bool {
     let pasts = open_work(lacking).filter_map(|kept| kept.past);
     let length: Duration = pasts.map(|past| Duration::from_millis(past.pause_ms.into()).min(PAUSE_MAX)).sum();
     length <= SPLIT_MAX

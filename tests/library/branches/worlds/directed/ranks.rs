@@ -29,6 +29,35 @@ fn a_stroll_gives_way_to_an_evening_of_building_and_stays_as_a_copy() {
 }
 
 #[test]
+fn busy_seconds_that_were_never_saved_give_way_to_a_long_and_quiet_evening() {
+    for crashes in [false, true] {
+        let mut party = party(hamlet, Room::saved);
+        let friends @ [ada, bob] = party.friends();
+        party.night();
+        party.come(ada);
+        party.host().is_down = true;
+        party.build(ada, 0..20);
+        if crashes {
+            party.kill(ada);
+        }
+        party.night();
+        party.host().is_down = false;
+        party.come(bob);
+        party.build(bob, [20, 21]);
+        party.stroll(bob, LONG_EVENING + 20);
+        party.night();
+
+        party.come(ada);
+        party.wait(20);
+        assert_eq!(party.plots(ada), Vec::from_iter(0..22));
+        party.night();
+        party.reunite(&friends);
+        assert_eq!(party.plots(bob), Vec::from_iter(0..22));
+        assert_eq!(party.told(bob).copies, 0);
+    }
+}
+
+#[test]
 fn a_changed_permission_holds_in_the_world_with_more_work() {
     for rule in [Room::lasting, Room::saved] {
         let (mut party, friends @ [ada, bob]) = with_an_old_world(rule);
