@@ -50,6 +50,8 @@ pub(super) struct Loaded {
     pub world: SavedWorld,
     /// Only a merge downloads this.
     journal: Option<SavedJournal>,
+    /// Whether the leader [yields](Saving::yields_to) to this world instead of merging it, once that is decided.
+    is_yielded_to: Option<bool>,
 }
 
 impl Heads {
@@ -204,7 +206,7 @@ impl Saving<'_, '_, '_> {
                 let fate = if self.lacks_work_of(&world) { Fate::Apart } else { Fate::Included(LogIndex(0)) };
                 self.saver.heads.fates.insert(head.id, fate);
             } else {
-                self.saver.heads.loaded = Some(Loaded { head: head.clone(), world, journal });
+                self.saver.heads.loaded = Some(Loaded { head: head.clone(), world, journal, is_yielded_to: None });
             }
         } else {
             self.give_up_on(head, sections);
@@ -230,22 +232,27 @@ impl Saving<'_, '_, '_> {
 
     /// Adopts or merges a downloaded world as soon as that is possible, unless it is no longer needed.
     pub(super) fn use_loaded(&mut self) {
-        let Some(loaded) = self.saver.heads.loaded.take() else { return };
+        let Some(mut loaded) = self.saver.heads.loaded.take() else { return };
         let has_to_wait = match &loaded.journal {
             None => self.better_head().is_some_and(|head| head.id == loaded.head.id) && !self.adopt(&loaded),
+            Some(_) if !self.leads() || self.worse_head().is_none_or(|(_, head)| head.id != loaded.head.id) => false,
+            Some(_) if !self.may_merge() => true,
             Some(journal) => {
-                self.worse_head().is_some_and(|(_, head)| head.id == loaded.head.id)
-                    && self.leads()
-                    && !self.merge(&loaded, journal)
+                let yields = loaded.is_yielded_to.unwrap_or_else(|| self.yields_to(&loaded, journal));
+                loaded.is_yielded_to = Some(yields);
+                if yields {
+                    self.is_shut_out() || self.room.shutdown.asked_at.is_some() || !self.adopt(&loaded)
+                } else {
+                    !self.merge(&loaded, journal)
+                }
             }
         };
         self.saver.heads.loaded = has_to_wait.then_some(loaded);
     }
 
-    /// Treats a world like one that this node has left itself, unless the node [yields](Self::yields_to) to it. Returns
-    /// `false` if that has to wait.
+    /// Treats a world like one that this node has left itself. Returns `false` if that has to wait.
     fn merge(&mut self, loaded: &Loaded, journal: &SavedJournal) -> bool {
-        let summary = self.room.background.runner().filter(|_| self.may_merge()).and_then(|runner| runner.summary());
+        let summary = self.room.background.runner().and_then(|runner| runner.summary());
         let Some((summary, ledger)) = summary.zip(self.node().ledger()) else { return false };
         if summary.applied < self.saver.uploads.carried_at {
             return false;
@@ -254,9 +261,6 @@ impl Saving<'_, '_, '_> {
             self.give_up_on(&loaded.head, Section::ALL);
             return true;
         };
-        if self.yields_to(loaded, journal) {
-            return self.adopt(loaded);
-        }
         let missing = world.missing_in(ledger, &summary.tally).all();
         let lacking = world.decided.without(&ledger.ids());
         let commit = self.node().commit();
@@ -290,7 +294,7 @@ impl Saving<'_, '_, '_> {
     }
 
     /// Returns `None` if the state can't be decoded.
-    fn former_world(&self, saved: &SavedWorld) -> Option<(FormerWorld, Tally)> {
+    pub(super) fn former_world(&self, saved: &SavedWorld) -> Option<(FormerWorld, Tally)> {
         let reader = self.room.branches.reader?;
         let (state, tally) = (reader.patched)(saved.stretch.snapshot.as_ref().map(|it| &it.state[..]), &saved.patches)?;
         let end = saved.end();

@@ -52,11 +52,6 @@ impl Opening {
             adopted: None,
         }
     }
-
-    /// Returns whether enough time has passed since this leader last went on from another world.
-    pub fn may_adopt(&self, now: Moment) -> bool {
-        now >= self.next_adoption
-    }
 }
 
 impl Saving<'_, '_, '_> {
@@ -112,7 +107,7 @@ impl Saving<'_, '_, '_> {
     pub(super) fn better_head(&self) -> Option<Arc<Head>> {
         let opening = &self.saver.opening;
         let may_change = (self.is_saver() || self.needs_other_heads())
-            && (opening.may_adopt(self.now) || self.saver.uploads.worked_at <= opening.adopted_until)
+            && (self.now >= opening.next_adoption || self.saver.uploads.worked_at <= opening.adopted_until)
             && !self.room.branches.carrier.is_carrying();
         if !(may_change || self.is_opening()) || self.is_shut_out() || self.room.shutdown.asked_at.is_some() {
             return None;

@@ -8,7 +8,7 @@ use super::{Saving, heads::Loaded, world::SavedJournal};
 use crate::{
     raft::{Kept, KeptIds, Ledger},
     room::branches::{carrier::is_short, journal::commands_in},
-    wire::is_load,
+    wire::{is_load, is_post},
 };
 
 impl Saving<'_, '_, '_> {
@@ -17,11 +17,7 @@ impl Saving<'_, '_, '_> {
         let node = self.node();
         let is_under_present_name = self.saver.names.present.listing.heads.iter().any(|listed| listed.id == head.id);
         let has_director = self.room.branches.meeting.has_director();
-        if !has_director
-            || !is_under_present_name
-            || self.needs_other_heads()
-            || !self.saver.opening.may_adopt(self.now)
-        {
+        if !has_director || !is_under_present_name || self.needs_other_heads() {
             return false;
         }
         let own_ids = node.ledger().map(Ledger::ids).unwrap_or_default();
@@ -30,7 +26,8 @@ impl Saving<'_, '_, '_> {
         let only_saved = saved_ids.without(&own_ids);
         let saved_log = commands_in(&world.stretch, world.last().index);
         let (saved_play, _) = pick(&only_saved, journal.commands(&only_saved).into_iter().chain(saved_log));
-        if is_short(&saved_play) {
+        // Other commands than the players' posts are carried from a session of any length.
+        if is_short(&saved_play) || !saved_play.iter().any(|kept| is_post(&kept.body)) {
             return false;
         }
 
@@ -38,7 +35,8 @@ impl Saving<'_, '_, '_> {
         let own_journal = self.room.branches.carrier.journal.commands().cloned();
         let (own_play, missing) = pick(&own_ids.without(&saved_ids), own_journal.chain(own_log));
         // A carried load would replace the long session, and leave no copy of it.
-        missing.lasting().is_empty() && is_short(&own_play) && !own_play.iter().any(|kept| is_load(&kept.body))
+        let has_load = own_play.iter().any(|kept| is_load(&kept.body));
+        missing.lasting().is_empty() && is_short(&own_play) && !has_load && self.former_world(world).is_some()
     }
 }
 
