@@ -2,7 +2,7 @@
 
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Host, Story, chromium, cleanUp, showsPixel, until } from "./lab.mjs";
+import { Host, Story, chromium, cleanUp, isNear, showsPixel, until } from "./lab.mjs";
 
 after(cleanUp);
 
@@ -17,9 +17,9 @@ async function click({ page }, [x, y]) {
 }
 
 function shows({ page, logs }, number, content) {
-    const red = { soil: 92, crop: 168 }[content];
+    const color = { soil: [92, 66, 44], crop: [168, 128, 16] }[content];
     const farm = { page, picture: () => logs.join("\n") };
-    return showsPixel(farm, `${content} on plot ${number}`, plot(number), (pixel) => Math.abs(pixel[0] - red) < 10);
+    return showsPixel(farm, `${content} on plot ${number}`, plot(number), isNear(color));
 }
 
 async function plant(farm, number) {
@@ -37,6 +37,8 @@ test("two friends farm on different evenings, meet, and return to a save", async
     await plant(ada, 0);
     let bob = await open("bob");
     await shows(bob, 0, "crop");
+    // A newcomer can show the farm before its store records that it is a member. Only a member can play alone later.
+    await plant(bob, 3);
     await bob.page.close();
 
     await plant(ada, 1);
