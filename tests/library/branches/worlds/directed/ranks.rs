@@ -58,6 +58,38 @@ fn busy_seconds_that_were_never_saved_give_way_to_a_long_and_quiet_evening() {
 }
 
 #[test]
+fn friends_who_return_together_with_unsaved_seconds_continue_from_the_long_evening() {
+    let mut party = party(hamlet, Room::saved);
+    let friends @ [ada, bob, cy] = party.friends();
+    party.night();
+    party.come(ada);
+    party.come(cy);
+    party.host().is_down = true;
+    party.build(ada, 0..10);
+    party.build(cy, 10..20);
+    party.night();
+    party.host().is_down = false;
+    party.come(bob);
+    party.build(bob, [20, 21]);
+    party.stroll(bob, LONG_EVENING + 20);
+    party.night();
+
+    // The host answers only once one of the two leads the other.
+    party.host().is_down = true;
+    party.come(ada);
+    party.come(cy);
+    party.host().is_down = false;
+    party.wait(60);
+    for friend in [ada, cy] {
+        assert_eq!(party.plots(friend), Vec::from_iter(0..22));
+    }
+    party.night();
+    party.reunite(&friends);
+    assert_eq!(party.plots(bob), Vec::from_iter(0..22));
+    assert_eq!(party.told(bob).copies, 0);
+}
+
+#[test]
 fn a_changed_permission_holds_in_the_world_with_more_work() {
     for rule in [Room::lasting, Room::saved] {
         let (mut party, friends @ [ada, bob]) = with_an_old_world(rule);
