@@ -20,7 +20,7 @@ defaults:
     shell: bash
 
 env:
-  RUSTUP_TOOLCHAIN: "1.95"
+  RUSTUP_TOOLCHAIN: "1.100"
   # A runner is only guaranteed 14 GB of disk space, and incremental builds would take several of them.
   CARGO_INCREMENTAL: "0"
 

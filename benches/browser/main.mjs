@@ -10,7 +10,7 @@
 //     cargo bench --all-features --bench board -- --drawing 10000 > target/drawing.excalidraw
 //     npm ci --prefix tests/browser && npm ci --prefix tests/excalidraw
 //     export QUORUM_PAGES=target/pages QUORUM_HOST=target/release/host
-//     export QUORUM_WHITEBOARD=target/release/examples/whiteboard QUORUM_PEER=target/release/deps/processes-…
+//     export QUORUM_WHITEBOARD=target/release/examples/whiteboard QUORUM_PEER=target/release/build/…
 //     export QUORUM_DRAWING=target/drawing.excalidraw
 //     node benches/browser/main.mjs
 //

@@ -2,7 +2,7 @@
 
 use crate::{game, joining, player::Player, slow_line};
 use bevy_quorum::prelude::*;
-use bevy_quorum_test_support::console::Console;
+use bevy_quorum_test_support::{console::Console, program::profile_folder};
 use std::{
     path::Path,
     process::Command,
@@ -16,8 +16,7 @@ const PAUSE: Duration = Duration::from_secs(3);
 pub fn measure() {
     let [saves, pages] = [0; 2].map(|_| tempfile::tempdir().expect("a temporary folder can be created"));
     write_state(pages.path());
-    let bench = std::env::current_exe().expect("this program has a path");
-    let mut command = Command::new(bench.ancestors().nth(2).expect("benchmarks are built in `deps`").join("host"));
+    let mut command = Command::new(profile_folder().join("host"));
     command.args(["--listen", "127.0.0.1:0", "--saves"]).arg(saves.path()).arg("--pages").arg(pages.path());
     let host = Console::start(command.env("RUST_LOG", "warn"));
     let address = host.after("serving: http://").trim_end_matches('/').parse().expect("the host prints its address");

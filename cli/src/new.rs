@@ -2,7 +2,6 @@
 
 use crate::Failure;
 use bevy_quorum_pages::OrFail;
-use rustc_version::Version;
 use semver::VersionReq;
 use std::{
     env, fs,
@@ -20,7 +19,6 @@ const LOCK_FILE_FOR_BEVY_0_20: &str = cfg_select! {
     packaged => { include_str!("../locks/bevy_0_20.lock") }
     _ => { include_str!("../../bevy_0_20/Cargo.lock") }
 };
-const RUST_FOR_BEVY_0_20: Version = Version::new(1, 97, 1);
 const FILES: [(&str, &str); 8] = [
     (".gitignore", "/target\n/playtests\n/profile\n"),
     ("README.md", include_str!("../template/README.md")),
@@ -38,9 +36,9 @@ const TAKEN_NAMES: &str = "build deps examples incremental alloc core std test b
 pub struct Arguments {
     /// The game's folder, which also names its package.
     name: PathBuf,
-    /// The version of Bevy. Default: the newest that your compiler can build.
-    #[arg(long, value_parser = ["0.19", "0.20"])]
-    bevy: Option<String>,
+    /// The version of Bevy.
+    #[arg(long, value_parser = ["0.19", "0.20"], default_value = "0.20")]
+    bevy: String,
     /// A checkout, a git URL or a version of bevy_quorum. Default: the one that this tool was installed from.
     #[arg(long, value_name = "DIR|URL|VERSION")]
     library: Option<String>,
@@ -61,12 +59,7 @@ pub fn run(Arguments { name: folder, bevy, library }: &Arguments) -> Result<(), 
         return Err(Failure::Exists(folder.clone()));
     }
 
-    let newest = newest_bevy(rustc_version::version().ok());
-    let bevy = bevy.as_deref().unwrap_or(newest);
     let is_newer = bevy == "0.20";
-    if is_newer && bevy != newest {
-        eprintln!("warning: Bevy 0.20 needs Rust {RUST_FOR_BEVY_0_20}; update your compiler before you build the game");
-    }
     let values = [
         ("{{name}}", name),
         ("{{bevy}}", bevy.to_owned()),
@@ -84,10 +77,6 @@ pub fn run(Arguments { name: folder, bevy, library }: &Arguments) -> Result<(), 
     println!("The game is in {}, and uses Bevy {bevy}.", folder.display());
     println!("Go there, and run `cargo quorum run` or `cargo quorum playtest`.");
     Ok(())
-}
-
-fn newest_bevy(rust: Option<Version>) -> &'static str {
-    if rust.is_some_and(|rust| rust >= RUST_FOR_BEVY_0_20) { "0.20" } else { "0.19" }
 }
 
 fn package_name(folder: &Path) -> Result<String, Failure> {
@@ -155,9 +144,8 @@ mod tests {
     #[cfg_attr(packaged, ignore = "needs a checkout")]
     fn a_new_game_depends_on_the_packages_for_its_bevy_and_replaces_nothing() {
         let root = tempfile::tempdir().unwrap();
-        let new = |name: &str, bevy: &str| {
-            run(&Arguments { name: root.path().join(name), bevy: Some(bevy.into()), library: None })
-        };
+        let new =
+            |name: &str, bevy: &str| run(&Arguments { name: root.path().join(name), bevy: bevy.into(), library: None });
         let read =
             |folder: &Path| fs::read_to_string(folder.join("Cargo.toml")).unwrap().parse::<toml::Table>().unwrap();
         for (name, bevy) in [("old-game", "0.19"), ("new_game", "0.20")] {
@@ -178,7 +166,7 @@ mod tests {
         {
             let root = tempfile::tempdir().unwrap();
             let game = root.path().join("coins");
-            run(&Arguments { name: game.clone(), bevy: Some(bevy.into()), library: Some("0.1".into()) }).unwrap();
+            run(&Arguments { name: game.clone(), bevy: bevy.into(), library: Some("0.1".into()) }).unwrap();
             let manifest: toml::Table = fs::read_to_string(game.join("Cargo.toml")).unwrap().parse().unwrap();
             for (table, name) in [
                 ("dependencies", "bevy_quorum"),
@@ -208,15 +196,6 @@ mod tests {
     fn only_a_packaged_tool_gives_its_games_the_crates_of_the_registry() {
         let keys = Library::own().unwrap().dependency("bevy_quorum", None, false);
         assert_eq!(keys == format!("version = {:?}", env!("CARGO_PKG_VERSION")), cfg!(packaged), "{keys}");
-    }
-
-    #[test]
-    fn the_compiler_limits_the_version_of_bevy() {
-        for (rust, bevy) in
-            [("1.95.0", "0.19"), ("1.97.0", "0.19"), ("1.97.1", "0.20"), ("1.100.0-nightly", "0.20"), ("", "0.19")]
-        {
-            assert_eq!(newest_bevy(rust.parse().ok()), bevy, "{rust}");
-        }
     }
 
     #[test]

@@ -65,20 +65,11 @@ fn locked_crates(file: &Path) -> BTreeSet<String> {
 }
 
 #[test]
-#[cfg(unix)]
-fn a_new_game_gets_the_newest_bevy_that_the_compiler_can_build() {
-    for (rust, bevy) in [("1.95.0", "0.19"), ("1.97.1", "0.20")] {
-        let folder = tempfile::tempdir().unwrap();
-        let compiler = folder.path().join("rustc");
-        let answer = format!("rustc\nhost: any\ncommit-hash: unknown\ncommit-date: unknown\nrelease: {rust}");
-        fs::write(&compiler, format!("echo '{answer}'")).unwrap();
-        let mut new = Command::new(env!("CARGO_BIN_EXE_cargo-quorum"));
-        new.args(["quorum", "new", "coins"]).current_dir(&folder).env("RUSTC_WRAPPER", "sh").env("RUSTC", compiler);
-        assert_eq!(errors(&new.output().unwrap()), "");
-        let manifest: toml::Table =
-            fs::read_to_string(folder.path().join("coins/Cargo.toml")).unwrap().parse().unwrap();
-        assert_eq!(manifest["dependencies"]["bevy"]["version"].as_str(), Some(bevy));
-    }
+fn a_new_game_gets_the_newest_bevy_by_default() {
+    let folder = tempfile::tempdir().unwrap();
+    assert_eq!(errors(&quorum(folder.path(), &["new", "coins"])), "");
+    let manifest: toml::Table = fs::read_to_string(folder.path().join("coins/Cargo.toml")).unwrap().parse().unwrap();
+    assert_eq!(manifest["dependencies"]["bevy"]["version"].as_str(), Some("0.20"));
 }
 
 #[test]

@@ -9,7 +9,8 @@ use crate::{
 };
 use bevy::prelude::*;
 use bevy_quorum::{game::*, wire::Invitation};
-use std::{env, path::PathBuf, process::Command};
+use bevy_quorum_test_support::program::profile_folder;
+use std::process::Command;
 
 const CASTLE: Game = Game { plugin, describe: |world, _| castle::describe(world) };
 
@@ -28,11 +29,6 @@ fn delivered(player: &Player) -> usize {
 
 fn resume(lab: &Lab, name: &str) -> Player {
     Player::start(CASTLE, Room::open(lab.url()).or_resume(lab.path(name)).lasting())
-}
-
-fn host_program() -> PathBuf {
-    // <target>/<profile>/deps/<this test>
-    env::current_exe().unwrap().parent().unwrap().with_file_name("host")
 }
 
 fn with_sign(player: &mut Player, text: &str) -> Entity {
@@ -133,7 +129,7 @@ fn a_killed_guest_takes_over_and_reads_his_own_message_once() {
 fn a_newcomer_gets_a_saved_castle_from_the_host_alone_and_reads_its_message() {
     let lab = Lab::new();
     Stored::unpack(FIFTH, "saves", &lab.path("saves"));
-    let mut command = Command::new(host_program());
+    let mut command = Command::new(profile_folder().join("host"));
     let host = Console::start(command.args(["--listen", "127.0.0.1:0", "--saves"]).arg(lab.path("saves")));
     let server = format!("ws{}", host.after("serving: http"));
     let stored = Stored::expected(FIFTH, "saved-castle");

@@ -17,9 +17,7 @@ pub fn program(name: &str) -> PathBuf {
     if let Some(whiteboard) = env::var_os("QUORUM_WHITEBOARD") {
         return PathBuf::from(whiteboard).with_file_name(file);
     }
-    let test = env::current_exe().unwrap();
-    // <target>/<profile>/deps/<this test>
-    let profile = test.ancestors().nth(2).unwrap();
+    let profile = profile_folder();
     let program = profile.join("examples").join(file);
     if let Err(problem) = check_up_to_date(&program) {
         let release = if profile.ends_with("release") { " --release" } else { "" };
@@ -27,6 +25,12 @@ pub fn program(name: &str) -> PathBuf {
         panic!("the example {name} {problem}; run `cargo build{release} --workspace --all-features --example {name}`");
     }
     program
+}
+
+/// Returns the folder of the profile that this test or benchmark was built with, such as `target/debug`.
+pub fn profile_folder() -> PathBuf {
+    // <target>/<profile>/build/<package>/<hash>/out/<this program>
+    env::current_exe().unwrap().ancestors().nth(5).unwrap().to_owned()
 }
 
 /// Compares a program's age with that of its sources, which Cargo lists beside it as a rule for `make`.

@@ -125,7 +125,7 @@ mod platform {
             Err(_) => return Err(LinkError::Unreachable { url: server, kind: ErrorKind::NotConnected }),
         };
         reached();
-        let close_events = meta.observe(Filter::Pointer(WsEvent::is_closed).into()).await;
+        let close_events = meta.observe(Filter::Pointer(WsEvent::is_closed).into());
         let close_events = close_events.expect("the observers of a socket are never closed");
         let (sink, stream) = socket.split();
         Ok((Writer(sink), Reader { server, stream, close_events }))

@@ -1,6 +1,6 @@
 //! A copy-on-write view of a file: changes stay in memory.
 
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 use std::{
     collections::BTreeMap,
     fs::File,
@@ -37,11 +37,11 @@ impl Overlay {
 }
 
 impl StorageBackend for Overlay {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(self.layers().len)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let mut layers = self.layers();
         layers.check_range(offset, out.len())?;
         for_each_block(offset, out.len(), |block, within, range| {
@@ -54,7 +54,7 @@ impl StorageBackend for Overlay {
         })
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         let mut layers = self.layers();
         if len < layers.len {
             layers.truncate(len)?;
@@ -63,11 +63,11 @@ impl StorageBackend for Overlay {
         Ok(())
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         Ok(())
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         let mut layers = self.layers();
         layers.check_range(offset, data.len())?;
         for_each_block(offset, data.len(), |block, within, range| {
@@ -122,7 +122,7 @@ fn for_each_block(
     offset: u64,
     count: usize,
     mut each: impl FnMut(u64, usize, std::ops::Range<usize>) -> io::Result<()>,
-) -> io::Result<()> {
+) -> Result<(), BackendError> {
     let mut done = 0;
     while done < count {
         let position = offset + done as u64;

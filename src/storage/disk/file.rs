@@ -5,7 +5,7 @@ use crate::{
     raft::Durable,
     storage::{Identity, StorageError, table_changes::Writer},
 };
-use redb::{Builder, Database, Error};
+use redb::{Builder, CompactionMode, Database, Error};
 use std::{
     fs::{self, File},
     io,
@@ -61,7 +61,7 @@ pub(super) fn compact(path: &Path, database: &mut Database) -> Result<(), Error>
     let used = stats.allocated_pages() * stats.page_size() as u64;
     let length = fs::metadata(path)?.len();
     if used <= COMPACTED_BYTES_MAX && length.saturating_sub(used) >= FREE_BYTES_MIN.max(length / 10) {
-        database.compact()?;
+        database.compact(CompactionMode::Balanced)?;
     }
     Ok(())
 }

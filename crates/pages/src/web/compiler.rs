@@ -1,7 +1,8 @@
 //! Finds a compiler that builds for browsers and runs it.
 //!
-//! Rustup downloads the standard library for browsers. Debian packages only its source, which Debian's compiler can
-//! build. Cargo supports that only on nightly or with `RUSTC_BOOTSTRAP`.
+//! Rustup downloads the standard library for browsers. Distributions often have that library only for a second, older
+//! compiler. Debian packages only its source, which Debian's compiler can build. Cargo supports that only on nightly or
+//! with `RUSTC_BOOTSTRAP`.
 
 use super::{
     Profile, TARGET, WORKER,
@@ -16,15 +17,18 @@ use std::{
     process::{Command, Stdio},
 };
 
+/// The variable that names the folder with the distribution's `rustc` and `cargo`.
+const DISTRIBUTION_VARIABLE: &str = "QUORUM_WEB_RUST";
 /// The folder of Debian's compiler. A different compiler may come first on the `PATH`.
-const DISTRIBUTION: &str = "/usr/bin";
+const DEBIAN_FOLDER: &str = "/usr/bin";
+const LINKER: &str = "wasm-ld";
 
 /// Where the standard library for browsers comes from.
 #[derive(clap::ValueEnum, Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// The default compiler has it, or rustup downloads it.
     Installed,
-    /// Debian's compiler builds it from source.
+    /// The compiler in /usr/bin or in the folder QUORUM_WEB_RUST has it, or builds it from source.
     Distribution,
 }
 
@@ -46,7 +50,7 @@ impl Compiler {
             Some(kind) => kind.works().then_some(kind),
         };
         // Nothing is downloaded while a compiler on this machine can do the job.
-        let download = || requested != Some(Kind::Distribution) && add_target() && has_standard_library();
+        let download = || requested != Some(Kind::Distribution) && add_target() && Kind::Installed.works();
         let kind = kind.or_else(|| download().then_some(Kind::Installed)).ok_or(Failure::NoCompiler)?;
         Ok(Self {
             kind,
@@ -112,23 +116,24 @@ impl Compiler {
     }
 
     fn for_browsers(&self, subcommand: &str, profile: Profile) -> Command {
-        let mut command = self.cargo();
-        command.args([subcommand, "--target", TARGET, "--profile", profile.name()]);
+        let mut command = self.cargo(subcommand);
+        command.args(["--profile", profile.name()]);
         // Clippy only gets the options that follow its name.
         command.args(self.config.iter().map(|setting| format!("--config={setting}")));
         command
     }
 
-    /// Returns a cargo command with the settings that this compiler needs.
-    pub fn cargo(&self) -> Command {
+    /// Returns a cargo command for browsers, with the settings that this compiler needs.
+    pub fn cargo(&self, subcommand: &str) -> Command {
         let mut command = match self.kind {
             Kind::Installed => cargo(),
-            Kind::Distribution => {
-                let mut command = Command::new(Path::new(DISTRIBUTION).join("cargo"));
-                distribution_environment(&mut command);
-                command
-            }
+            Kind::Distribution => distribution_cargo(),
         };
+        command.args([subcommand, "--target", TARGET]);
+        if self.kind == Kind::Distribution {
+            // The code in pages also compiles with Debian's compiler, which is older than the manifests require.
+            command.arg("--ignore-rust-version");
+        }
         command.env("CARGO_TARGET_DIR", &self.target_directory);
         command
     }
@@ -159,8 +164,11 @@ impl Kind {
 
     fn works(self) -> bool {
         match self {
-            Self::Installed => has_standard_library(),
-            Self::Distribution => has_source_and_linker(),
+            Self::Installed => has_standard_library(Command::new("rustc")),
+            Self::Distribution => {
+                let has_library = has_standard_library(distribution_program("rustc")) || has_source_and_linker();
+                has_library && distribution_folder().join("cargo").exists()
+            }
         }
     }
 
@@ -181,31 +189,53 @@ impl fmt::Display for Compiler {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.kind {
             Kind::Installed => write!(f, "the default compiler"),
-            Kind::Distribution => write!(f, "{DISTRIBUTION}/rustc, its standard library built from source"),
+            Kind::Distribution => {
+                let rustc = distribution_folder().join("rustc");
+                write!(f, "{}, even if a crate requires a newer compiler", rustc.display())
+            }
         }
     }
 }
 
-/// Makes Debian's cargo use Debian's compiler and lets it build the standard library.
-fn distribution_environment(command: &mut Command) {
+fn distribution_folder() -> PathBuf {
+    env::var_os(DISTRIBUTION_VARIABLE).map_or_else(|| DEBIAN_FOLDER.into(), PathBuf::from)
+}
+
+/// Returns a command for one of the distribution's programs, which finds the others on its `PATH`.
+fn distribution_program(name: &str) -> Command {
+    let folder = distribution_folder();
+    let mut command = Command::new(folder.join(name));
     let path = env::var_os("PATH").unwrap_or_default();
-    let first = env::join_paths([PathBuf::from(DISTRIBUTION)].into_iter().chain(env::split_paths(&path)));
+    let first = env::join_paths([folder].into_iter().chain(env::split_paths(&path)));
     command
         .env("PATH", first.unwrap_or(path))
-        .env("RUSTC_BOOTSTRAP", "1")
-        // `cargo clippy` ignores the option `-Zbuild-std`.
-        .env("CARGO_UNSTABLE_BUILD_STD", "std,panic_abort")
-        .env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_LINKER", "wasm-ld")
         // The cargo that started this program sets these to its own toolchain.
         .env_remove("RUSTUP_TOOLCHAIN")
         .env_remove("RUSTC")
         .env_remove("LD_LIBRARY_PATH");
+    command
 }
 
-/// Returns whether the default compiler has the standard library for browsers. Rustup names the library's folder even
+/// Returns the distribution's cargo, which builds the standard library for browsers if it is missing.
+fn distribution_cargo() -> Command {
+    let mut command = distribution_program("cargo");
+    if !has_standard_library(distribution_program("rustc")) {
+        command
+            .env("RUSTC_BOOTSTRAP", "1")
+            // `cargo clippy` ignores the option `-Zbuild-std`.
+            .env("CARGO_UNSTABLE_BUILD_STD", "std,panic_abort");
+    }
+    // Debian's compilers don't bring their own linker.
+    if distribution_folder().join(LINKER).exists() {
+        command.env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_LINKER", LINKER);
+    }
+    command
+}
+
+/// Returns whether a compiler has the standard library for browsers. The compiler names the library's folder even
 /// before it exists.
-fn has_standard_library() -> bool {
-    let folder = printed_path(Command::new("rustc").args(["--print", "target-libdir", "--target", TARGET]));
+fn has_standard_library(mut rustc: Command) -> bool {
+    let folder = printed_path(rustc.args(["--print", "target-libdir", "--target", TARGET]));
     let Some(files) = folder.and_then(|folder| std::fs::read_dir(folder).ok()) else { return false };
     files.flatten().any(|file| file.file_name().to_string_lossy().starts_with("libstd-"))
 }
@@ -218,12 +248,9 @@ fn add_target() -> bool {
 }
 
 fn has_source_and_linker() -> bool {
-    let folder = Path::new(DISTRIBUTION);
-    let mut rustc = Command::new(folder.join("rustc"));
-    distribution_environment(&mut rustc);
-    let sysroot = printed_path(rustc.args(["--print", "sysroot"]));
+    let sysroot = printed_path(distribution_program("rustc").args(["--print", "sysroot"]));
     let source = sysroot.map(|sysroot| sysroot.join("lib/rustlib/src/rust/library/std/Cargo.toml"));
-    source.is_some_and(|source| source.exists()) && ["cargo", "wasm-ld"].iter().all(|name| folder.join(name).exists())
+    source.is_some_and(|source| source.exists()) && distribution_folder().join(LINKER).exists()
 }
 
 /// Returns the path that a command prints.
@@ -257,17 +284,17 @@ mod tests {
     }
 
     #[test]
-    fn debians_compiler_comes_first_and_may_build_the_standard_library() {
+    fn the_distributions_compiler_comes_first_and_may_be_older() {
         let compiler = Compiler {
             kind: Kind::Distribution,
             target_directory: "/target-web".into(),
             packages: Vec::new(),
             config: Vec::new(),
         };
-        let command = compiler.cargo();
+        let command = compiler.cargo("build");
         let variable = |name: &str| command.get_envs().find(|(key, _)| *key == name).and_then(|(_, value)| value);
-        assert!(variable("PATH").is_some_and(|path| path.to_string_lossy().starts_with("/usr/bin")));
-        assert_eq!(variable("RUSTC_BOOTSTRAP"), Some("1".as_ref()));
+        assert_eq!(env::split_paths(variable("PATH").unwrap_or_default()).next(), Some(distribution_folder()));
+        assert_eq!(Vec::from_iter(command.get_args()), ["build", "--target", TARGET, "--ignore-rust-version"]);
         assert_eq!(variable("CARGO_TARGET_DIR"), Some("/target-web".as_ref()));
     }
 }

@@ -80,9 +80,8 @@ impl PageBuilder {
         let profile = self.profile;
         site::claim(out, root)?;
         println!("building for browsers with {}; the first build takes many minutes", self.compiler);
-        let mut cargo = self.compiler.cargo();
-        let module =
-            self.game.compile(cargo.args(["build", "--target", TARGET]).args(self.options_for(profile)))?.executable;
+        let mut cargo = self.compiler.cargo("build");
+        let module = self.game.compile(cargo.args(self.options_for(profile)))?.executable;
 
         let scripts = if audience == Audience::Testers { &SCRIPTS } else { &SCRIPTS[..1] };
         let assets = Assets::new(out.join(CODE), profile);

@@ -28,22 +28,13 @@ impl Program {
             messages.iter().filter(|message| list(&message["target"]["crate_types"]).any(|kind| kind == "dylib"));
         let files =
             dynamic.flat_map(|message| list(&message["filenames"])).map(text).filter(|file| file.ends_with(DLL_SUFFIX));
-        let mut libraries: Vec<_> = files.flat_map(|file| with_hashed_names(file.as_ref())).collect();
+        let mut libraries: Vec<_> = files.map(PathBuf::from).collect();
         if !libraries.is_empty() {
             let folder = printed_path(Command::new("rustc").args(["--print", "target-libdir"]));
             libraries.extend(libraries_in(&folder.unwrap_or_default(), &format!("{DLL_PREFIX}std-")));
         }
         Some(Self { executable, libraries })
     }
-}
-
-/// Cargo may report a link to a library, while the game asks for the original in `deps`.
-fn with_hashed_names(reported: &Path) -> Vec<PathBuf> {
-    let length = |file: &Path| file.metadata().map(|metadata| metadata.len()).ok();
-    let stem = reported.file_stem().unwrap_or_default().to_string_lossy();
-    let mut originals = libraries_in(&reported.with_file_name("deps"), &stem);
-    originals.retain(|original| length(original) == length(reported));
-    if originals.is_empty() { vec![reported.into()] } else { originals }
 }
 
 fn libraries_in(folder: &Path, prefix: &str) -> Vec<PathBuf> {

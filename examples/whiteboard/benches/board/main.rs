@@ -10,7 +10,7 @@ mod drawing;
 mod join;
 
 use bevy_quorum::signaling::SignalingServer;
-use bevy_quorum_test_support::{line, relay as turn};
+use bevy_quorum_test_support::{line, program::profile_folder, relay as turn};
 use serde_json::Value;
 use std::{
     env, fs,
@@ -50,9 +50,7 @@ fn main() {
 
 /// Returns the whiteboard that was built with the same profile as this benchmark.
 fn built_whiteboard() -> PathBuf {
-    let bench = env::current_exe().expect("this program has a path");
-    let profile = bench.parent().and_then(Path::parent).expect("benchmarks are built in `deps`");
-    profile.join("examples").join(format!("whiteboard{}", env::consts::EXE_SUFFIX))
+    profile_folder().join("examples").join(format!("whiteboard{}", env::consts::EXE_SUFFIX))
 }
 
 /// Fills a board without a window. Returns how many elements it has then.

@@ -4,7 +4,7 @@ use super::{PictureError, damaged, svg};
 use crate::drawing::fonts::Face;
 use image::RgbaImage;
 use resvg::usvg::{
-    self, Group, ImageHrefResolver, Paint, Tree,
+    self, FontdbResolver, Group, ImageHrefResolver, Paint, Resolvers, Tree,
     fontdb::{Database, Source},
     roxmltree::{Document, Node, ParsingOptions},
 };
@@ -30,7 +30,9 @@ const TILE_SIDE_MAX: f32 = 4_096.0;
 /// Parsing and drawing are recursive.
 const STACK_BYTES: usize = 256 * 1024 * 1024;
 
-static FONTS: LazyLock<Arc<Database>> = LazyLock::new(|| {
+static FONTS: LazyLock<FontdbResolver> = LazyLock::new(|| FontdbResolver::new(load_fonts));
+
+fn load_fonts() -> Database {
     let mut fonts = Database::new();
     for file in Face::ALL.iter().filter_map(|face| face.file().bytes()) {
         fonts.load_font_source(Source::Binary(Arc::new(file)));
@@ -41,8 +43,8 @@ static FONTS: LazyLock<Arc<Database>> = LazyLock::new(|| {
     fonts.set_cursive_family(Face::PatrickHand.name());
     let fixed = fonts.faces().find(|face| face.monospaced).and_then(|face| face.families.first().cloned());
     fixed.into_iter().for_each(|(family, _)| fonts.set_monospace_family(family));
-    Arc::new(fonts)
-});
+    fonts
+}
 
 /// Draws on a thread of its own, which also keeps a panic in the library from ending the program.
 pub fn draw(file: &[u8]) -> Result<RgbaImage, PictureError> {
@@ -70,13 +72,9 @@ fn parse(text: &str) -> Result<Tree, PictureError> {
     let ids = document.descendants().filter_map(|node| Some((node.attribute("id")?, node))).collect();
     Budget { ids, left: COST_MAX }.spend(document.root_element(), 0).ok_or(PictureError::TooComplex)?;
     let nothing = ImageHrefResolver { resolve_data: Box::new(|_, _, _| None), resolve_string: Box::new(|_, _| None) };
-    let options = usvg::Options {
-        image_href_resolver: nothing,
-        font_family: Face::Inter.name().to_owned(),
-        fontdb: FONTS.clone(),
-        ..usvg::Options::default()
-    };
-    Tree::from_xmltree(&document, &options).map_err(|_| damaged("it isn't a valid SVG picture"))
+    let resolvers = Resolvers { image_href: nothing, font: &*FONTS };
+    let options = usvg::Options { font_family: Face::Inter.name().to_owned(), ..usvg::Options::default() };
+    Tree::from_xmltree(&document, &options, &resolvers).map_err(|_| damaged("it isn't a valid SVG picture"))
 }
 
 /// Adds up what a picture costs. A few hundred bytes of elements that use each other can stand for millions.

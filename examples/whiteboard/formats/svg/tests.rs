@@ -11,12 +11,15 @@ use tiny_skia::{Pixmap, Transform};
 
 /// Draws an image with nothing but the fonts that it contains.
 fn rendered(svg: &str, width: u32, height: u32) -> Pixmap {
-    let mut options = usvg::Options::default();
+    let mut fonts = usvg::fontdb::Database::new();
     for font in svg.split("data:font/ttf;base64,").skip(1) {
-        options.fontdb_mut().load_font_data(STANDARD.decode(font.split(')').next().unwrap()).unwrap());
+        fonts.load_font_data(STANDARD.decode(font.split(')').next().unwrap()).unwrap());
     }
+    let fonts = usvg::FontdbResolver::new(|| fonts);
+    let resolvers = usvg::Resolvers { font: &fonts, ..usvg::Resolvers::default() };
+    let tree = usvg::Tree::from_str(svg, &usvg::Options::default(), &resolvers).unwrap();
     let mut canvas = Pixmap::new(width, height).unwrap();
-    resvg::render(&usvg::Tree::from_str(svg, &options).unwrap(), Transform::from_scale(2.0, 2.0), &mut canvas.as_mut());
+    resvg::render(&tree, Transform::from_scale(2.0, 2.0), &mut canvas.as_mut());
     canvas
 }
 
