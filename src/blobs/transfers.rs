@@ -111,7 +111,7 @@ impl Transfers {
         self.change(key, |blob| match group {
             Some(group) => blob.restore(group, bytes),
             None => {
-                let hashes = bytes.chunks_exact(32).filter_map(|hash| hash.try_into().ok()).collect();
+                let hashes = bytes.as_chunks::<32>().0.to_vec();
                 // Damaged hashes are requested from others.
                 let _ = blob.receive_hashes(None, hashes);
             }

@@ -137,7 +137,7 @@ impl Streams {
     }
 
     fn candidate(&self, node: NodeId, focus: Option<Focus>, standing: Standing) -> Candidate {
-        let delay = Some(standing.delay()).filter(|_| Some(node) != self.succession.heir);
+        let delay = (Some(node) != self.succession.heir).then_some(standing.delay());
         Candidate { node, focus, delay }
     }
 

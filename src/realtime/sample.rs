@@ -85,8 +85,8 @@ impl<T: Streamable> Sampler<'_, '_, T> {
             (_, Some(SharedChildOf(id))) => Frame::Entity(id.0),
             (None, None) => Frame::World,
         };
-        let note = Some(Note { frame, is_early: !is_decided || own.owner.is_predicted() })
-            .filter(|_| moments.knows_owner_commands);
+        let note =
+            moments.knows_owner_commands.then_some(Note { frame, is_early: !is_decided || own.owner.is_predicted() });
         let on_platform = on_platform.filter(|_| note.is_some()).map(|(_, value)| value);
         let note = note.or(is_decided.then(Note::default))?;
         let differs_from_log =

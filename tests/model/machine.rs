@@ -229,8 +229,8 @@ impl Machine {
     }
 
     fn restore(&mut self, snapshot: &Snapshot) {
-        let numbers = snapshot.state.chunks_exact(8).map(|bytes| u64::from_le_bytes(bytes.try_into().expect("eight")));
+        let numbers = snapshot.state.as_chunks().0.iter().map(|bytes| u64::from_le_bytes(*bytes));
         let numbers: Vec<u64> = numbers.collect();
-        self.applied = numbers.chunks_exact(2).map(|pair| (NodeId(pair[0]), Serial(pair[1]))).collect();
+        self.applied = numbers.as_chunks().0.iter().map(|&[node, serial]| (NodeId(node), Serial(serial))).collect();
     }
 }

@@ -123,7 +123,7 @@ impl Model for Scope {
         let mut next = State { milestone: None, ..state.clone() };
         self.apply(&mut next, &event)?;
         let changed = next.machines != state.machines || next.network != state.network || next.violation.is_some();
-        Some(next).filter(|_| changed)
+        changed.then_some(next)
     }
 
     fn within_boundary(&self, state: &State) -> bool {

@@ -38,7 +38,7 @@ fn time_frames(app: &mut App) {
 
 /// Returns the median of the mean of two frames, because only every second one sends.
 fn typical(app: &mut App) -> f64 {
-    let pairs = app.world().resource::<Times>().1.chunks_exact(2).map(|pair| (pair[0] + pair[1]) / 2.0);
+    let pairs = app.world().resource::<Times>().1.as_chunks().0.iter().map(|[first, second]| (first + second) / 2.0);
     Spread::of(&pairs.collect::<Vec<_>>()).median
 }
 

@@ -141,7 +141,7 @@ fn draw(canvas: &mut Pixmap, drawn: &Drawn, transform: Transform) {
 
 /// Returns the corners of all triangles, always in the same direction. So, together they are one area without gaps.
 fn oriented(triangles: &Triangles) -> impl Iterator<Item = [[f32; 2]; 3]> + '_ {
-    triangles.indices.chunks_exact(3).map(|corners| {
+    triangles.indices.as_chunks::<3>().0.iter().map(|corners| {
         let [a, b, c] = [corners[0], corners[1], corners[2]].map(|index| triangles.vertices[index as usize]);
         let area = (b[0] - a[0]) * (c[1] - a[1]) - (c[0] - a[0]) * (b[1] - a[1]);
         if area < 0.0 { [a, c, b] } else { [a, b, c] }

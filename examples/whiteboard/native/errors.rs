@@ -2,7 +2,7 @@
 
 use crate::formats::OpenError;
 use bevy_quorum::wire::InvitationError;
-use std::{io, net::SocketAddr, path::PathBuf, process::ExitCode};
+use std::{io, net::SocketAddr, path::PathBuf};
 
 #[derive(Debug, thiserror::Error)]
 pub enum Failure {
@@ -49,10 +49,9 @@ impl Failure {
         }
     }
 
-    /// Prints the error on standard error and returns the exit code.
-    pub fn report(&self) -> ExitCode {
+    /// Prints the error on standard error.
+    pub fn report(&self) {
         eprintln!("whiteboard: {}", one_line(&self.to_string()));
-        ExitCode::from(self.code())
     }
 }
 

@@ -43,7 +43,10 @@ pub fn main() -> std::process::ExitCode {
     match run() {
         Ok(AppExit::Success) => std::process::ExitCode::SUCCESS,
         Ok(AppExit::Error(code)) => code.get().into(),
-        Err(failure) => failure.report(),
+        Err(failure) => {
+            failure.report();
+            failure.code().into()
+        }
     }
 }
 

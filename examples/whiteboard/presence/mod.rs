@@ -191,7 +191,7 @@ fn send_text(rooms: Query<&Room>, writing: Res<Writing>, mut sent: Local<Option<
     for room in &rooms {
         let _ = room.whisper(&text);
     }
-    *sent = Some((text, Instant::now())).filter(|_| !is_over);
+    *sent = (!is_over).then_some((text, Instant::now()));
 }
 
 /// Returns the latest part of the stroke under the pen.

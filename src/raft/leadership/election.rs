@@ -91,7 +91,7 @@ impl Node {
         }
         self.reset_election_timer();
         if let RoleState::Follower(following) = &mut self.role {
-            following.successor = Some(from).filter(|_| transfer);
+            following.successor = transfer.then_some(from);
         }
         self.send_vote(from);
     }

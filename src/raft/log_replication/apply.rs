@@ -62,7 +62,7 @@ impl Node {
         for entry in self.log.entries_between(first, self.commit) {
             let Payload::Command(command) = &entry.payload else { break };
             self.applied = entry.index;
-            own = own.max(Some(command.serial).filter(|_| command.author == self.id));
+            own = own.max((command.author == self.id).then_some(command.serial));
             if let Some(ledger) =
                 self.sessions.ledger.as_mut().filter(|_| forgets && command.author == Founding::AUTHOR)
             {
@@ -106,7 +106,7 @@ impl Node {
                 break;
             }
             (last, shared) = (entry.index, Some(rejection));
-            own = own.max(Some(command.serial).filter(|_| command.author == self.id));
+            own = own.max((command.author == self.id).then_some(command.serial));
         }
         self.applied = last.max(first);
         if let Some(own) = own {

@@ -115,7 +115,7 @@ impl Membership {
         let mut after = self.clone();
         if self.needs_new_invitations(request.change) {
             let is_next = self.invitations.epoch.checked_add(1) == Some(request.invitations.epoch);
-            after.invitations = Some(request.invitations).filter(|_| is_next)?;
+            after.invitations = is_next.then_some(request.invitations)?;
         }
         match request.change {
             MemberChange::Remove(node) => drop(after.members.remove(&node)?),

@@ -222,7 +222,7 @@ impl CopyWriter {
     /// Returns the copy of the parent that a change sets.
     fn new_parent(&self, world: &World, change: &Change) -> Option<Entity> {
         let Change::Set { kind, value, .. } = change else { return None };
-        let bytes = Some(&value.bytes).filter(|_| Some(*kind) == self.child_of)?;
+        let bytes = (Some(*kind) == self.child_of).then_some(&value.bytes)?;
         let SharedChildOf(parent) = wire::decode(bytes, bytes.len()).ok()?;
         world.get::<SharedEntities>(self.room)?.get(parent).filter(|parent| world.get_entity(*parent).is_ok())
     }

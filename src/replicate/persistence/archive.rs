@@ -83,7 +83,7 @@ impl Archive {
         let bytes = wire::encode(&self).expect("numbers and bytes can always be encoded");
         let content = Content::new(bytes.into()).filter(|_| !self.commands.is_empty())?;
         let length = content.bytes().len();
-        Some((Blob::new(content.id(), length, KIND)?, content)).filter(|_| length <= DECODE_BYTES_MAX)
+        (length <= DECODE_BYTES_MAX).then_some((Blob::new(content.id(), length, KIND)?, content))
     }
 }
 
@@ -107,7 +107,7 @@ impl ArchivedCommand {
         let (past, body) = Past::split(&self.command.body);
         let body = match Expiring::open(body) {
             Some(expiring) => {
-                Some(expiring.command).filter(|_| !expiring.is_over(past.map_or(self.time, |past| past.time)))?
+                (!expiring.is_over(past.map_or(self.time, |past| past.time))).then_some(expiring.command)?
             }
             None => body,
         };

@@ -157,7 +157,7 @@ impl Meeting {
                 let mut leaders = self.neighbours.fellows(now, node).filter(|(_, it)| it.stance == Stance::Leading);
                 leaders.find(|(peer, _)| node.leader() == Some(*peer)).map(|(_, it)| it.rank)
             }
-            _ => Some(own.rank).filter(|_| self.has_counted(now, node)),
+            _ => self.has_counted(now, node).then_some(own.rank),
         };
         let rank = rank.filter(|_| now >= self.next_move);
         let best = rank.and_then(|rank| self.better_branch(now, node, own, rank));

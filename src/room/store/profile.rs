@@ -28,7 +28,7 @@ pub(crate) fn in_profile(folder: &Path, mode: OpenMode, mut beginning: Beginning
         None => {
             let has_lost_store = matches!(&mode, OpenMode::Join(invitation) if profile.has_entered(invitation.cluster));
             if beginning.key.is_none() {
-                beginning.key = Some(profile.key()?).filter(|_| super::may_reuse_key(has_lost_store));
+                beginning.key = super::may_reuse_key(has_lost_store).then_some(profile.key()?);
             }
             let (identity, durable) = mode.create(beginning)?;
             DiskStorage::create(&profile.room(identity.invitation.cluster), &identity, &durable)?

@@ -71,7 +71,7 @@ impl Blob {
         let is_valid = length <= BLOB_BYTES_MAX
             && (1..=KIND_BYTES_MAX).contains(&kind.len())
             && kind.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit());
-        Some(Self { id, length: length.try_into().ok()?, kind: kind.to_owned() }).filter(|_| is_valid)
+        is_valid.then_some(Self { id, length: length.try_into().ok()?, kind: kind.to_owned() })
     }
 
     /// Returns the hash of the bytes.

@@ -121,6 +121,6 @@ impl Change {
             let has_key = if named { key.is_string() } else { key.as_f64().is_some() };
             return has_key.then(|| Self::Put { table, key, sealed: sealed.clone() });
         }
-        Some(Self::Remove { table, first: key.as_f64()?, last: what.as_f64()? }).filter(|_| !named)
+        (!named).then_some(Self::Remove { table, first: key.as_f64()?, last: what.as_f64()? })
     }
 }

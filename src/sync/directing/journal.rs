@@ -153,7 +153,7 @@ fn last_values(world: &World, entity: Entity, id: SharedId, since: Option<Tick>)
     let changed = entity.archetype().components().iter().filter_map(|component| {
         let kind = registry.by_type(world.components().get_info(*component)?.type_id()?)?;
         let of = Some(registry.get(kind)).filter(|of| entity.get::<Unsynced>().is_none_or(|it| !it.has(of.type_id)))?;
-        let Some(since) = since else { return Some(kind).filter(|_| of.suits_deltas(id) && of.name != Owner::NAME) };
+        let Some(since) = since else { return (of.suits_deltas(id) && of.name != Owner::NAME).then_some(kind) };
         let has_changed = entity.get_change_ticks_by_id(*component)?.is_changed(since, world.read_change_tick());
         (of.is_synced && has_changed && !(is_others && of.stream.is_some())).then_some(kind)
     });

@@ -21,6 +21,7 @@ pub fn open(bucket_and_prefix: &str) -> Result<Box<dyn ObjectStore>, AnyError> {
     }
     check_address(&builder)?;
     // This fails only if the program has chosen a provider already.
+    #[allow(deprecated, reason = "rustls prefers a provider with post-quantum algorithms, but WebRTC brings ring")]
     let _ = rustls::crypto::ring::default_provider().install_default();
     // Players give up after a few seconds, and try again by themselves.
     let retries = RetryConfig { max_retries: 2, retry_timeout: Duration::from_secs(5), ..RetryConfig::default() };

@@ -98,6 +98,7 @@ async fn accepts_certificate(host: &bevy_quorum_host::Host, certificate: &rcgen:
 
     let mut roots = RootCertStore::empty();
     roots.add(certificate.der().clone()).unwrap();
+    #[allow(deprecated, reason = "rustls prefers a provider with post-quantum algorithms, but WebRTC brings ring")]
     let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()));
     let config =
         config.with_safe_default_protocol_versions().unwrap().with_root_certificates(roots).with_no_client_auth();

@@ -288,7 +288,7 @@ impl Drafts {
 
     fn wait(&mut self, proposal: Proposal, action: Action) {
         self.version += 1;
-        self.latest = Some(proposal).filter(|_| action.is_change()).or(self.latest);
+        self.latest = action.is_change().then_some(proposal).or(self.latest);
         self.waiting.insert(proposal, Draft { action, since: Instant::now() });
     }
 }

@@ -94,7 +94,7 @@ mod tests {
         let bits: Vec<_> = codes.flat_map(|(code, count)| (0..count).map(move |bit| (code >> bit & 1) as u8)).collect();
         let letter =
             |bits: &[u8]| (0..128).find(|it| digit(*it) == Some(bits.iter().fold(0, |all, bit| all * 2 + bit)));
-        let packed: String = bits.chunks_exact(6).map(|bits| char::from(letter(bits).unwrap())).collect();
+        let packed: String = bits.as_chunks::<6>().0.iter().map(|bits| char::from(letter(bits).unwrap())).collect();
         assert!(matches!(unpack(&packed), Err(OpenError::TooLargeUnpacked)));
     }
 }

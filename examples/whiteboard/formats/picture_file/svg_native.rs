@@ -71,7 +71,8 @@ fn parse(text: &str) -> Result<Tree, PictureError> {
     let document = document.map_err(|error| damaged(format!("its SVG is faulty in line {}", error.pos().row)))?;
     let ids = document.descendants().filter_map(|node| Some((node.attribute("id")?, node))).collect();
     Budget { ids, left: COST_MAX }.spend(document.root_element(), 0).ok_or(PictureError::TooComplex)?;
-    let nothing = ImageHrefResolver { resolve_data: Box::new(|_, _, _| None), resolve_string: Box::new(|_, _| None) };
+    let nothing =
+        ImageHrefResolver { resolve_data: Box::new(|_, _, _, _| None), resolve_string: Box::new(|_, _, _| None) };
     let resolvers = Resolvers { image_href: nothing, font: &*FONTS };
     let options = usvg::Options { font_family: Face::Inter.name().to_owned(), ..usvg::Options::default() };
     Tree::from_xmltree(&document, &options, &resolvers).map_err(|_| damaged("it isn't a valid SVG picture"))

@@ -159,7 +159,7 @@ pub fn select(
             let is_double = last_press.is_some_and(|(before, when, frames)| {
                 (when.elapsed() < DOUBLE_CLICK || frames <= DOUBLE_CLICK_FRAMES) && before.distance(at) < reach
             });
-            *last_press = Some((at, Instant::now(), 0)).filter(|_| !is_double);
+            *last_press = (!is_double).then_some((at, Instant::now(), 0));
             if is_double {
                 abandon(&mut gesture, hands.shown, hands.selection);
                 texts.write_batch(hands.double_click(view.to_board(at), view.zoom));
@@ -343,7 +343,7 @@ impl Hands<'_> {
         let keeps_proportions = would_distort || held.shift != has(Kind::Picture);
         let grabbed = frame.at(handle, 0.0);
         let corner = Rect::from_center_size(grabbed + by, Vec2::ZERO);
-        let corner = Some(corner).filter(|_| !keeps_proportions && frame.is_upright());
+        let corner = (!keeps_proportions && frame.is_upright()).then_some(corner);
         let by = by + self.snap(corner, handle.0, drag, zoom, held);
         let growth = if handle.0.y < 0.0 { Growth::Up } else { Growth::Down };
         self.changed(drag, |before, now| {

@@ -48,6 +48,7 @@ impl Store {
     }
 
     fn bucket(gateway: Gateway) -> Self {
+        #[allow(deprecated, reason = "rustls prefers a provider with post-quantum algorithms, but WebRTC brings ring")]
         let _ = rustls::crypto::ring::default_provider().install_default();
         let scratch = tempfile::tempdir().unwrap();
         let prefix = format!("test{}", scratch.path().file_name().unwrap().display());

@@ -39,7 +39,7 @@ pub fn commands() -> Vec<MessageType> {
         command::<AddStroke, 0>(|any| bytes((any.new_id(), any.flip(), any.stroke(), any.byte()))),
         command::<AddShape, 0>(|any| {
             let (shape, route) = (shape(any, Extremes::look), any.route());
-            bytes((shape, Some(route).filter(|_| any.rarely()), any.maybe(Extremes::holds)))
+            bytes((shape, any.rarely().then_some(route), any.maybe(Extremes::holds)))
         }),
         command::<AddShape, 0>(|any| bytes((line(any, Extremes::look), any.maybe(Extremes::route), Some(any.holds())))),
         command::<AddShape, 0>(short_text),
