@@ -148,11 +148,9 @@ fn reflect_own_node(room: &mut EntityCommands, status: &RoomStatus) {
 
 /// A room is open as soon as this node is a member. It never returns to an earlier state.
 fn advance(state: &mut Mut<RoomState>, status: &RoomStatus) {
-    let Some(node) = status.node else { return };
-    let member = status.voters.contains(&node) || status.learners.contains(&node);
-    match (&**state, member) {
+    match (&**state, status.is_member()) {
         (RoomState::Opening | RoomState::Joining, true) => **state = RoomState::Open,
-        (RoomState::Opening, false) => **state = RoomState::Joining,
+        (RoomState::Opening, false) if status.node.is_some() => **state = RoomState::Joining,
         _ => {}
     }
 }

@@ -70,6 +70,13 @@ pub struct RoomStatus {
     pub state_error: Option<StateError>,
 }
 
+impl RoomStatus {
+    /// Returns whether this node is one of the voters or learners.
+    pub(crate) fn is_member(&self) -> bool {
+        self.node.is_some_and(|node| self.voters.contains(&node) || self.learners.contains(&node))
+    }
+}
+
 /// Whether this app is connected to a signaling server, through which newcomers find the room. It is the field
 /// `rendezvous` of [`RoomStatus`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Reflect)]

@@ -10,8 +10,8 @@ use bevy_ecs::{component::Mutable, prelude::*};
 /// Triggered on the room's entity once the app has applied everything that was committed before it entered the room, and
 /// its own [`Joined`](crate::state::Joined).
 ///
-/// This happens once each time a room is entered. From then on, the app shows the current state. See also
-/// [`Room::is_caught_up`](crate::replicate::Room::is_caught_up).
+/// This happens once each time a room is entered. The room is [`Open`](crate::replicate::RoomState::Open) by then, and
+/// from then on, the app shows the current state. See also [`Room::is_caught_up`](crate::replicate::Room::is_caught_up).
 ///
 /// ```
 /// use bevy_ecs::prelude::*;
@@ -78,7 +78,8 @@ impl Progress {
     /// Returns whether `CaughtUp` is due. Viewers never join.
     pub fn may_enter(&self, room: &Room) -> bool {
         let is_ready = self.has_history && (self.has_joined || room.status().permission == Some(Permission::Viewer));
-        is_ready && !room.is_caught_up() && self.end == End::Running
+        // The log can reach the app before the status that makes the room `RoomState::Open`.
+        is_ready && room.status().is_member() && !room.is_caught_up() && self.end == End::Running
     }
 }
 

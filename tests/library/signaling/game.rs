@@ -138,6 +138,26 @@ fn a_room_that_continues_another_never_resumes_a_stored_one() {
 }
 
 #[test]
+fn a_room_is_open_when_the_app_catches_up_even_if_its_frame_stalls() {
+    let mut app = App::new();
+    let room = app.add_plugins(QuorumPlugins).world_mut().spawn_empty().id();
+    // Consensus runs between the moment at which the frame reads the room's status and that at which it applies the log.
+    let enter_and_stall = move |world: &mut World| {
+        if world.get::<Room>(room).is_none() {
+            world.entity_mut(room).insert(Room::solo());
+            thread::sleep(Duration::from_millis(300));
+        }
+    };
+    app.add_systems(bevy::app::PreUpdate, enter_and_stall.after(QuorumSystems::Reflect).before(QuorumSystems::Apply));
+    app.add_observer(|_: On<CaughtUp>, room: Single<(&Room, &RoomState)>| {
+        assert!(matches!(room.1, RoomState::Open), "{:?}", room.1);
+        assert!(room.0.status().node.is_some());
+    });
+    let mut game = Game { app, room };
+    game.until("catching up", |world, room| world.get::<Room>(room).is_some_and(Room::is_caught_up));
+}
+
+#[test]
 #[expect(deprecated, reason = "released programs rely on it")]
 fn open_or_resume_here_resumes_its_room() {
     let folder = tempfile::tempdir().unwrap();
