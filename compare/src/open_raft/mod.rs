@@ -15,8 +15,9 @@ use futures_util::{
 };
 use network::{Network, Router};
 use openraft::{
-    Config, OptionalSend, RaftTypeConfig, SnapshotPolicy, async_runtime::watch::WatchReceiver,
-    raft::responder::Responder,
+    Config, OptionalSend, RaftTypeConfig, SnapshotPolicy,
+    async_runtime::watch::WatchReceiver,
+    raft::{WriteOption, responder::Responder},
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -44,7 +45,9 @@ impl RaftTypeConfig for Types {
     type Term = u64;
     type LeaderId = openraft::impls::leader_id_std::LeaderId<u64, u64>;
     type Vote = openraft::Vote<Self::LeaderId>;
-    type Payload = openraft::EntryPayload<Command, u64, ()>;
+    type Membership = openraft::impls::Membership<u64, ()>;
+    type MembershipEdit = openraft::impls::ChangeMembers<u64, ()>;
+    type Payload = openraft::EntryPayload<Command, Self::Membership>;
     type Entry = openraft::Entry<<Self::LeaderId as openraft::vote::RaftLeaderId>::Committed, Self::Payload>;
     type Responder<T: OptionalSend + 'static> = Counter;
     type Batch<T: OptionalSend + 'static> = openraft::impls::InlineBatch<T>;
@@ -238,7 +241,7 @@ async fn propose_many(raft: &Raft, supply: &mut Supply, load: Load) -> Result<()
         let count = half.min(left);
         left -= count;
         let commands = (0..count).map(|_| Command(supply.next(load.bytes).into()));
-        let responses = raft.client_write_many(commands).await.expect("the node is running");
+        let responses = raft.client_write_many(commands, WriteOption::default()).await.expect("the node is running");
         let previous = if load.window == 1 { Some(responses) } else { in_flight.replace(responses) };
         wait_for_all(previous).await?;
     }

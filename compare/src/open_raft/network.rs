@@ -9,9 +9,7 @@ use openraft::{
     alias::{SnapshotOf, VoteOf},
     error::{RPCError, ReplicationClosed, StreamingError, Unreachable},
     network::{RPCOption, stream_append_sequential},
-    raft::{
-        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult, VoteRequest, VoteResponse,
-    },
+    raft::{AppendEntriesRequest, AppendResult, SnapshotResponse, VoteRequest, VoteResponse},
 };
 use serde::{Serialize, de::DeserializeOwned};
 use std::sync::{
@@ -117,18 +115,18 @@ impl RaftNetworkV2<Types> for Network {
         &mut self,
         request: AppendEntriesRequest<Types>,
         _: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types>, Failure> {
+    ) -> Result<AppendResult<Types>, Failure> {
         let request = self.router.carry(request);
         let response = self.target()?.append_entries(request).await.map_err(|error| unreachable(&error))?;
         self.target()?;
-        Ok(self.router.carry(response))
+        Ok(response.map(|matched| self.router.carry(matched)))
     }
 
     fn stream_append<'s, S>(
         &'s mut self,
         input: S,
         option: RPCOption,
-    ) -> BoxFuture<'s, Result<BoxStream<'s, Result<StreamAppendResult<Types>, Failure>>, Failure>>
+    ) -> BoxFuture<'s, Result<BoxStream<'s, Result<AppendResult<Types>, Failure>>, Failure>>
     where
         S: Stream<Item = AppendEntriesRequest<Types>> + OptionalSend + Unpin + 'static,
     {
@@ -145,7 +143,7 @@ impl RaftNetworkV2<Types> for Network {
         let results = target.stream_append(input.map(move |request| router.carry(request)));
         let results = results.map(move |result| {
             responses.target()?;
-            let result: StreamAppendResult<Types> = result.map_err(|error| unreachable(&error))?;
+            let result: AppendResult<Types> = result.map_err(|error| unreachable(&error))?;
             Ok(result.map(|matched| responses.router.carry(matched)))
         });
         async { Ok(results.boxed()) }.boxed()
