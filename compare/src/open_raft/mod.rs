@@ -159,6 +159,7 @@ impl Contender for OpenRaft {
                 raft.trigger().elect(true).await.expect("the node is running");
                 tokio::time::sleep(POLL * 50).await;
             }
+            until_acknowledged(raft).await;
         });
         assert_ne!(old, new);
         self.leader = new;
@@ -208,14 +209,19 @@ async fn start_cluster(router: &Router, states: &[State], settings: Settings) ->
     router.connect(&rafts);
     let voters: BTreeSet<u64> = (0..rafts.len() as u64).collect();
     rafts[0].initialize(voters).await.expect("a new cluster");
-    while rafts[0].current_leader().await != Some(0) {
-        tokio::time::sleep(POLL).await;
-    }
+    until_acknowledged(&rafts[0]).await;
     rafts
 }
 
 fn last_index(raft: &Raft) -> u64 {
     raft.metrics().borrow_watched().last_log_index.unwrap_or(0)
+}
+
+/// A leader refuses commands until a majority has acknowledged it.
+async fn until_acknowledged(leader: &Raft) {
+    while leader.metrics().borrow_watched().last_quorum_acked.is_none() {
+        tokio::time::sleep(POLL).await;
+    }
 }
 
 /// Proposes commands one by one and counts them when they are applied.
