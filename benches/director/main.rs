@@ -1,7 +1,8 @@
-//! Measures how long a key takes to show its effect in a director's game, before and after the director crashes. The
-//! players are processes with stores, connected over WebRTC with a round trip of 100 ms.
+//! Measures how long a key takes to show its effect in a director's game, before and after the director crashes, and
+//! if the rules also despawn something. The players are processes with stores, connected over WebRTC with a round trip of
+//! 100 ms.
 //!
-//! `cargo bench --all-features --bench director` takes about three minutes and needs coturn. A word such as `players=4`
+//! `cargo bench --all-features --bench director` takes about four minutes and needs coturn. A word such as `players=4`
 //! selects the cases that contain it.
 
 mod player;
@@ -49,11 +50,15 @@ fn measure(lines: &Lines, name: &str, players: u64) {
     }
     println!("{name} at first: {}", key_times(&peers));
 
-    peers.tell_all("crash if directing");
+    peers.tell_all(player::CRASH_IF_DIRECTING);
     let [crash, takeover] = ["crashing ", "directing "].map(|start| peers.wait_for(start).parse::<f64>());
     println!("{name} without rules: {:.0} ms", takeover.expect("it is a time") - crash.expect("it is a time"));
     start(&mut peers, players, &invitation);
     println!("{name} after the crash: {}", key_times(&peers));
+
+    peers.forget_ended();
+    peers.tell_all(player::DESPAWN_FORMER_ANSWERS);
+    println!("{name} with despawns: {}", key_times(&peers));
 }
 
 /// Describes how long keys take, in milliseconds.

@@ -13,10 +13,14 @@ use std::{
 
 /// The first argument of such a process.
 pub const MARK: &str = "--player";
+/// The lines that such a process understands on its standard input.
+pub const CRASH_IF_DIRECTING: &str = "crash if directing";
+pub const DESPAWN_FORMER_ANSWERS: &str = "despawn former answers";
 const FRAME: Duration = Duration::from_nanos(16_666_667);
 const FRAMES_PER_KEY: u32 = 13;
 
 static IS_DIRECTING: AtomicBool = AtomicBool::new(false);
+static DESPAWNS_FORMER_ANSWERS: AtomicBool = AtomicBool::new(false);
 
 #[derive(Message, Reflect, Clone, Copy)]
 struct Key {
@@ -24,20 +28,14 @@ struct Key {
     pressed: f64,
 }
 
-/// The latest key of a player.
+/// The entity with which the rules answer a key.
 #[derive(Component, Reflect)]
 struct Answer(Key);
 
 /// Arguments: a signaling server or an invitation, the TURN server, and the store's folder.
 pub fn run(arguments: &[String]) -> ! {
     let [target, server, store] = arguments else { panic!("{MARK} takes three arguments") };
-    thread::spawn(|| {
-        // This process ends with its parent, or at any line from it while it directs. Either way, it tells nobody.
-        if io::stdin().lock().lines().map_while(Result::ok).any(|_| IS_DIRECTING.load(Ordering::Relaxed)) {
-            println!("crashing {}", now());
-        }
-        process::exit(0);
-    });
+    thread::spawn(obey_parent);
     let mut app = App::new();
     app.add_plugins((TimePlugin, QuorumPlugins))
         .sync::<Answer>()
@@ -56,6 +54,19 @@ pub fn run(arguments: &[String]) -> ! {
     }
 }
 
+/// Ends this process when its parent ends or asks for a crash. Either way, the other players aren't told.
+fn obey_parent() {
+    for line in io::stdin().lock().lines().map_while(Result::ok) {
+        if line == DESPAWN_FORMER_ANSWERS {
+            DESPAWNS_FORMER_ANSWERS.store(true, Ordering::Relaxed);
+        } else if line == CRASH_IF_DIRECTING && IS_DIRECTING.load(Ordering::Relaxed) {
+            println!("crashing {}", now());
+            break;
+        }
+    }
+    process::exit(0);
+}
+
 /// Returns the time that all processes share, in milliseconds.
 fn now() -> f64 {
     SystemTime::UNIX_EPOCH.elapsed().expect("the clock is set").as_secs_f64() * 1e3
@@ -70,8 +81,10 @@ fn press(room: Single<&Room>, mut keys: MessageWriter<Key>, mut frames: Local<u3
 
 fn answer(mut keys: MessageReader<FromPlayer<Key>>, answers: Query<(Entity, &Answer)>, mut commands: Commands) {
     for key in keys.read() {
-        for (former, _) in answers.iter().filter(|(_, answer)| answer.0.process == key.process) {
-            commands.entity(former).try_despawn();
+        if DESPAWNS_FORMER_ANSWERS.load(Ordering::Relaxed) {
+            for (former, _) in answers.iter().filter(|(_, answer)| answer.0.process == key.process) {
+                commands.entity(former).try_despawn();
+            }
         }
         commands.spawn((Answer(key.value), Synced));
     }

@@ -39,6 +39,11 @@ impl Peers {
         self.processes.push(process);
     }
 
+    /// Call this after a process has ended on purpose, because [`Self::tell_all`] fails for such a process.
+    pub fn forget_ended(&mut self) {
+        self.processes.retain_mut(|process| process.try_wait().expect("it is a child process").is_none());
+    }
+
     pub fn tell_all(&mut self, order: &str) {
         let inputs = self.processes.iter_mut().filter_map(|process| process.stdin.as_mut());
         inputs.for_each(|input: &mut ChildStdin| writeln!(input, "{order}").expect("the peer is running"));
