@@ -2,7 +2,7 @@
 //! against lightyear and bevy_replicon, in one process, on one core, in alternating runs.
 //!
 //! `cargo run --release --manifest-path compare/Cargo.toml -- core` prints tables and a ratio for each case. `--quick`
-//! takes a few minutes, with a wider spread. `--only "window=1 "` runs only the cases whose names contain this text;
+//! makes shorter runs, with a wider spread. `--only "window=1 "` runs only the cases whose names contain this text;
 //! `repair` and `frugality` are names, too. `-- replication` compares shared components, `-- keys` how
 //! soon a key shows its effect, and `-- streams` streams.
 //! `-- profile CONTENDER ROUNDS` repeats one case for a profiler.
