@@ -126,7 +126,7 @@ fn the_garbage_of_a_rush_of_visitors_is_deleted_later() {
     assert_eq!(visit_and_draw(&mut party, &link), VISITORS + 1);
 }
 
-/// Reconnects the players, and returns how many bytes they have sent by the time that they all have these strokes.
+/// Reconnects the players, checks that each ends up with this many strokes, and returns how many bytes they have sent.
 fn meeting_bytes(party: &mut Party, strokes: usize) -> u64 {
     let before = party.network().bytes_sent();
     party.meet();
