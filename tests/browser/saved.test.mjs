@@ -77,10 +77,15 @@ test("a page that is hidden saves without waiting for a pause, in a request that
         }
         return count;
     };
-    await drawUntilSave();
-    await board.hide();
+    const hideWithUnsavedWork = async (strokesBefore) => {
+        await board.wait("an unsaved stroke", (status) => status.strokes > strokesBefore && status.pending === 0);
+        await board.hide();
+    };
+    const firstCount = await drawUntilSave();
+    // The count begins before the page is hidden, because the save may be sent before `hide` returns.
+    const [secondCount] = await Promise.all([drawUntilSave(), hideWithUnsavedWork(firstCount)]);
     // While somebody draws, a visible page would save after 30 strokes.
-    assert.ok((await drawUntilSave()) < 15);
+    assert.ok(secondCount < 15, `the page saved only after ${secondCount} strokes`);
     assert.equal((await saves()).at(-1), true);
 });
 
