@@ -7,6 +7,7 @@ mod cache;
 mod camera;
 mod committed;
 mod depth;
+mod draw_order;
 pub mod footprint;
 mod grid;
 mod ink;
@@ -70,6 +71,7 @@ impl Plugin for CanvasPlugin {
                         camera::aim,
                         grid::follow_camera,
                         cache::cull,
+                        draw_order::sort_moved_meshes,
                         cache::redraw_while_stretched,
                         redraw_while_waiting,
                     ),
