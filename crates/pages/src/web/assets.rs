@@ -55,9 +55,9 @@ impl Assets {
         let optimiser = (profile == Profile::Web).then(Optimiser::find).flatten();
         match (&optimiser, profile) {
             (Some(optimiser), _) => println!("optimising modules with {optimiser}"),
-            (None, Profile::Web) => println!(
-                "optional: wasm-opt 116 or later (`npm install -g binaryen`) makes downloads about 2 % smaller"
-            ),
+            (None, Profile::Web) => {
+                println!("optional: wasm-opt 116 or later (`npm install -g binaryen`) makes downloads slightly smaller")
+            }
             (None, Profile::WebTest) => {}
         }
         Self { parent, profile, optimiser }

@@ -1,4 +1,4 @@
-//! Runs wasm-opt, if it is installed. This makes a module's download about 2 % smaller.
+//! Runs wasm-opt, if it is installed. This makes a module's download slightly smaller.
 
 use crate::failure::{Failure, OrFail};
 use std::{
