@@ -1,10 +1,12 @@
 // With a graphics card, the whiteboard keeps its meshes visible from frame to frame, and doesn't cache their pixels.
 
+import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, test } from "node:test";
+import { fileURLToPath } from "node:url";
 import { choose, follow } from "./input.mjs";
-import { Board, Host, chromium, cleanUp, folder, isNear, showsPixel } from "./lab.mjs";
+import { Board, Host, chromium, cleanUp, folder, isNear, settle, showsPixel, until } from "./lab.mjs";
 
 afterEach(cleanUp);
 
@@ -13,13 +15,66 @@ const BLUE = [40, 100, 180];
 const VIEWPORT = { width: 1000, height: 640 };
 const MIDDLE = [VIEWPORT.width / 2, VIEWPORT.height / 2];
 
+const WORKSHEET = fileURLToPath(new URL("../../examples/whiteboard/tests/support/first_hour/worksheet.pdf", import.meta.url));
+/** The colours of the worksheet's first and last page, and a point on each while the window shows all three. */
+const FIRST_PAGE = { color: [255, 200, 200], point: [365, 350] };
+const LAST_PAGE = { color: [200, 200, 255], point: [875, 350] };
+
 /** Runs in the page, and makes WebGL report the name of a graphics card. The software renderer still draws. */
 function claimGraphicsCard() {
     const UNMASKED_RENDERER = 0x9246;
     const { getParameter } = WebGL2RenderingContext.prototype;
     WebGL2RenderingContext.prototype.getParameter = function (parameter) {
-        return parameter === UNMASKED_RENDERER ? "NVIDIA GeForce" : getParameter.call(this, parameter);
+        if (parameter !== UNMASKED_RENDERER) return getParameter.call(this, parameter);
+        window.hasAskedForGraphicsCard = true;
+        return "NVIDIA GeForce";
     };
+}
+
+/** Runs in the page, and counts the requests to the worker that reads PDF documents, and its answers. */
+function watchReader() {
+    window.reader = { requests: 0, answers: 0 };
+    const { postMessage } = Worker.prototype;
+    Worker.prototype.postMessage = function (message, transfer) {
+        if (message?.request) {
+            window.reader.requests += 1;
+            this.addEventListener("message", () => (window.reader.answers += 1), { once: true });
+        }
+        postMessage.call(this, message, transfer);
+    };
+}
+
+async function openWithGraphicsCard() {
+    const host = await Host.start();
+    const prepare = async (page) => {
+        await page.evaluateOnNewDocument(claimGraphicsCard);
+        await page.evaluateOnNewDocument(watchReader);
+    };
+    const board = await Board.open(await chromium(), host.url, { viewport: VIEWPORT, query: "&name=Ada", prepare });
+    await board.wait("a leader", (status) => status.role === "leader");
+    assert.ok(await board.page.evaluate(() => window.hasAskedForGraphicsCard), "the board reads the card's name");
+    return board;
+}
+
+/** Changes the zoom, and waits until the pages have been drawn for it. Until then, they show their earlier pixels. */
+async function zoomAndWaitForPages({ page }, zoom) {
+    const counts = () => page.evaluate(() => window.reader);
+    const before = await counts();
+    await zoom();
+    await until("the pages at the new zoom", async () => {
+        const { answers } = await counts();
+        await settle(page, 8);
+        const { requests } = await counts();
+        return requests > before.requests && answers === requests;
+    });
+}
+
+async function zoomIn(page, point) {
+    await page.mouse.move(...point);
+    await page.keyboard.down("Control");
+    for (let turn = 0; turn < 12; turn++) await page.mouse.wheel({ deltaY: -120 });
+    await settle(page);
+    await page.keyboard.up("Control");
 }
 
 /** Adds a picture of one colour in the middle of the window. */
@@ -38,10 +93,7 @@ async function addPicture(board, color) {
 }
 
 test("a picture that is sent to the back disappears behind another one", async () => {
-    const host = await Host.start();
-    const prepare = (page) => page.evaluateOnNewDocument(claimGraphicsCard);
-    const board = await Board.open(await chromium(), host.url, { viewport: VIEWPORT, query: "&name=Ada", prepare });
-    await board.wait("a leader", (status) => status.role === "leader");
+    const board = await openWithGraphicsCard();
     await addPicture(board, BROWN);
     await addPicture(board, BLUE);
     await board.wait("both pictures", (status) => status.elements.picture === 2 && status.pending === 0);
@@ -50,4 +102,20 @@ test("a picture that is sent to the back disappears behind another one", async (
         await follow(board.page, instruction);
     }
     await showsPixel(board, "the first picture in front", MIDDLE, isNear(BROWN));
+});
+
+// A page's depth falls when pages beneath it leave the window. The pages' order is random, but at most one of these two
+// is the lowest.
+test("a page of a PDF stays in front of its blank paper when the other pages leave the window", async () => {
+    const board = await openWithGraphicsCard();
+    await choose(board.page, WORKSHEET);
+    await follow(board.page, "choose Add");
+    await board.wait("the pages", (status) => status.elements.picture === 3 && status.pending === 0);
+
+    for (const { color, point } of [LAST_PAGE, FIRST_PAGE]) {
+        await zoomAndWaitForPages(board, () => follow(board.page, "key shift+1"));
+        await showsPixel(board, `the small page in ${color}`, point, isNear(color));
+        await zoomAndWaitForPages(board, () => zoomIn(board.page, point));
+        await showsPixel(board, `the large page in ${color}`, point, isNear(color));
+    }
 });

@@ -1,7 +1,8 @@
 //! Keeps the order in which translucent meshes are drawn in step with their depths.
 //!
 //! Bevy sorts such a mesh by the depth that it had when it became visible, and ignores later changes of its `Transform`.
-//! So a picture that is sent to the back would still be drawn over its neighbours.
+//! So a picture that is sent to the back would still be drawn over its neighbours, and a document's blank paper could
+//! cover its page.
 
 use super::footprint::Footprint;
 use bevy::prelude::*;
@@ -19,7 +20,7 @@ mod tests {
     use bevy::sprite_render::{EntitiesNeedingSpecialization, check_entities_needing_specialization};
 
     #[test]
-    fn only_a_mesh_with_a_new_depth_is_sorted_again() {
+    fn only_a_mesh_that_has_moved_is_sorted_again() {
         let mut app = App::new();
         app.add_plugins((TaskPoolPlugin::default(), AssetPlugin::default()))
             .init_asset::<Mesh>()
