@@ -112,6 +112,7 @@ test("a page of a PDF stays in front of its blank paper when the other pages lea
     await follow(board.page, "choose Add");
     await board.wait("the pages", (status) => status.elements.picture === 3 && status.pending === 0);
 
+    // The last page comes first, so that each page first becomes visible while all three are in the window.
     for (const { color, point } of [LAST_PAGE, FIRST_PAGE]) {
         await zoomAndWaitForPages(board, () => follow(board.page, "key shift+1"));
         await showsPixel(board, `the small page in ${color}`, point, isNear(color));
