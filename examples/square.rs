@@ -77,7 +77,7 @@ fn show_invitation(room: Single<(&Room, &RoomState), Changed<RoomState>>) {
 }
 
 /// The app's copy of the shared entity can have any other components, too.
-fn add_sprite(square: On<Add, Square>, mut commands: Commands) {
+fn add_sprite(square: On<Add<Square>>, mut commands: Commands) {
     commands.entity(square.entity).insert(Sprite::from_color(Color::srgb(0.9, 0.4, 0.1), Vec2::splat(80.0)));
 }
 

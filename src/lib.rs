@@ -66,7 +66,7 @@
 //! ```
 //!
 //! In the app, the replicas are ordinary entities. Add sprites and sounds in observers of their components, for example
-//! `On<Add, Coin>`, and look for changes with `Changed<Coin>`. All components of an entity arrive at once. A player who
+//! `On<Add<Coin>>`, and look for changes with `Changed<Coin>`. All components of an entity arrive at once. A player who
 //! joins late sees only what exists by then. What the app changes in its replicas doesn't reach the others.
 //!
 //! # Entering a room
@@ -262,8 +262,8 @@
 //! | `page`, `signaling` | What a web page needs, and a signaling server inside your program. |
 //! | [`room`], [`link`], [`wire`], [`raft`], [`blobs`], [`storage`] | The errors, ids, settings and limits that the modules above mention. |
 //!
-//! The modules in the last row also contain the crate's internals, which this documentation leaves out. Programs that use them
-//! keep working. To see them, run `cargo doc` with `RUSTDOCFLAGS='--cfg with_internals'`.
+//! The modules in the last row also contain the crate's internals, which this documentation leaves out. They can change in
+//! any release.
 
 // On docs.rs, each item names the feature that it needs.
 #![cfg_attr(docsrs, feature(doc_cfg))]
@@ -272,19 +272,18 @@
 pub mod replicate;
 
 pub mod blobs;
-mod compat;
 #[cfg(feature = "webrtc")]
 pub mod feed;
 pub mod game;
 // `tests/library/docs/` compiles the manual's code, which has too little context for rustdoc's tests.
 #[cfg(all(doc, not(doctest)))]
 pub mod guide;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub mod inspect;
-pub mod lifecycle;
 pub mod link;
 #[cfg(feature = "webrtc")]
 pub mod lobby;
+mod migrate;
 mod mutex;
 #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
 pub mod page;
@@ -326,9 +325,6 @@ struct Readme;
 
 /// Rooms, commands, peers and consensus, for tools. Games import [`game`].
 pub mod prelude {
-    #[doc(hidden)]
-    #[allow(deprecated)]
-    pub use crate::replicate::AppBell;
     #[cfg(feature = "assets")]
     pub use crate::replicate::BlobAssetPlugin;
     #[doc(no_inline)]

@@ -24,7 +24,7 @@
 //! }
 //! ```
 
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use crate::replicate::recording::{RECORDING_BYTES_MAX, RECORDING_EVENTS_MAX};
 pub use crate::{
     replicate::{

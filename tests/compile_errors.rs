@@ -18,12 +18,6 @@ struct Attack {
     target: Entity,
 }
 
-// says: the field of `Decided` with the same name hides this one
-#[derive(Serialize, Deserialize, Portable)]
-struct PlayCard {
-    index: usize,
-}
-
 // says: choose another one with #[portable(name = "…")]
 #[derive(Serialize, Deserialize, Portable)]
 struct PlayerInventorySlotSelectionChanged;
@@ -55,7 +49,7 @@ fn with_time(_: In<Decided<Tick>>, _: Res<Time>) -> Result<(), Reject> {
 }
 
 fn game(app: &mut App) {
-    // says: returns `Result<(), Reject>`
+    // says: to return `Result<(), Reject>`
     app.add_command(without_result);
     // says: write `Shared` instead of `Query`, `RoomCommands` instead of `Commands`
     app.add_command(with_query);

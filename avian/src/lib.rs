@@ -17,7 +17,7 @@
 //! App::new()
 //!     .add_plugins((MinimalPlugins, QuorumPlugins, PhysicsPlugins::default(), QuorumPhysicsPlugin::new(512.0)))
 //!     .spawn_players(|_| CharacterBody)
-//!     .add_observer(|hero: On<Add, Player>, mut commands: Commands| {
+//!     .add_observer(|hero: On<Add<Player>>, mut commands: Commands| {
 //!         commands.entity(hero.entity).insert(Collider::circle(0.5));
 //!     });
 //! # }

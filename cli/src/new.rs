@@ -12,12 +12,8 @@ use toml::Value;
 const MANIFEST: &str = include_str!("../template/Cargo.toml.in");
 /// The versions that the library is tested with. A game's first build drops the crates that it doesn't need.
 const LOCK_FILE: &str = cfg_select! {
-    packaged => { include_str!("../locks/bevy_0_19.lock") }
+    packaged => { include_str!("../locks/workspace.lock") }
     _ => { include_str!("../../Cargo.lock") }
-};
-const LOCK_FILE_FOR_BEVY_0_20: &str = cfg_select! {
-    packaged => { include_str!("../locks/bevy_0_20.lock") }
-    _ => { include_str!("../../bevy_0_20/Cargo.lock") }
 };
 const FILES: [(&str, &str); 8] = [
     (".gitignore", "/target\n/playtests\n/profile\n"),
@@ -36,9 +32,6 @@ const TAKEN_NAMES: &str = "build deps examples incremental alloc core std test b
 pub struct Arguments {
     /// The game's folder, which also names its package.
     name: PathBuf,
-    /// The version of Bevy.
-    #[arg(long, value_parser = ["0.19", "0.20"], default_value = "0.20")]
-    bevy: String,
     /// A checkout, a git URL or a version of bevy_quorum. Default: the one that this tool was installed from.
     #[arg(long, value_name = "DIR|URL|VERSION")]
     library: Option<String>,
@@ -52,29 +45,25 @@ enum Library {
     Registry { version: String },
 }
 
-pub fn run(Arguments { name: folder, bevy, library }: &Arguments) -> Result<(), Failure> {
+pub fn run(Arguments { name: folder, library }: &Arguments) -> Result<(), Failure> {
     let name = package_name(folder)?;
     let library = library.as_deref().map_or_else(Library::own, Library::named)?;
     if folder.exists() && !fs::read_dir(folder).is_ok_and(|mut files| files.next().is_none()) {
         return Err(Failure::Exists(folder.clone()));
     }
 
-    let is_newer = bevy == "0.20";
     let values = [
         ("{{name}}", name),
-        ("{{bevy}}", bevy.to_owned()),
-        ("{{bevy_egui}}", if is_newer { "0.43" } else { "0.42" }.into()),
         ("{{wasm_bindgen}}", bevy_quorum_pages::web::bindings_version()),
-        ("{{library}}", library.dependency("bevy_quorum", None, is_newer)),
-        ("{{devtools}}", library.dependency("bevy_quorum_devtools", Some("devtools"), is_newer)),
+        ("{{library}}", library.dependency(None)),
+        ("{{devtools}}", library.dependency(Some("devtools"))),
     ];
     let manifest = values.iter().fold(MANIFEST.to_owned(), |text, (key, value)| text.replace(key, value));
     ["src", "assets"].iter().try_for_each(|inner| fs::create_dir_all(folder.join(inner))).or_fail(folder)?;
-    let lock_file = if is_newer { LOCK_FILE_FOR_BEVY_0_20 } else { LOCK_FILE };
-    for (file, text) in FILES.into_iter().chain([("Cargo.toml", &*manifest), ("Cargo.lock", lock_file)]) {
+    for (file, text) in FILES.into_iter().chain([("Cargo.toml", &*manifest), ("Cargo.lock", LOCK_FILE)]) {
         fs::write(folder.join(file), text).or_fail(&folder.join(file))?;
     }
-    println!("The game is in {}, and uses Bevy {bevy}.", folder.display());
+    println!("The game is in {}.", folder.display());
     println!("Go there, and run `cargo quorum run` or `cargo quorum playtest`.");
     Ok(())
 }
@@ -120,17 +109,16 @@ impl Library {
         Some(Self::Git { url: url.split('?').next()?.into(), commit: Some(commit.into()) })
     }
 
-    /// Returns the keys of a dependency on one of the library's packages.
-    fn dependency(&self, package: &str, folder: Option<&str>, is_newer: bool) -> String {
-        let mut keys = Vec::from_iter(is_newer.then(|| ("package", format!("{package}_for_bevy_0_20"))));
-        match self.clone() {
+    /// Returns the keys of a dependency on the package in this folder of the repository.
+    fn dependency(&self, folder: Option<&str>) -> String {
+        let keys = match self.clone() {
             Self::Checkout(mut path) => {
-                path.extend(is_newer.then_some("bevy_0_20").into_iter().chain(folder));
-                keys.push(("path", path.display().to_string()));
+                path.extend(folder);
+                vec![("path", path.display().to_string())]
             }
-            Self::Git { url, commit } => keys.extend([("git", url)].into_iter().chain(commit.map(|it| ("rev", it)))),
-            Self::Registry { version } => keys.push(("version", version)),
-        }
+            Self::Git { url, commit } => [("git", url)].into_iter().chain(commit.map(|it| ("rev", it))).collect(),
+            Self::Registry { version } => vec![("version", version)],
+        };
         Vec::from_iter(keys.into_iter().map(|(key, value)| format!("{key} = {}", Value::from(value)))).join(", ")
     }
 }
@@ -142,44 +130,39 @@ mod tests {
 
     #[test]
     #[cfg_attr(packaged, ignore = "needs a checkout")]
-    fn a_new_game_depends_on_the_packages_for_its_bevy_and_replaces_nothing() {
+    fn a_new_game_has_the_librarys_bevy_and_replaces_nothing() {
         let root = tempfile::tempdir().unwrap();
-        let new =
-            |name: &str, bevy: &str| run(&Arguments { name: root.path().join(name), bevy: bevy.into(), library: None });
+        let new = |name: &str| run(&Arguments { name: root.path().join(name), library: None });
         let read =
             |folder: &Path| fs::read_to_string(folder.join("Cargo.toml")).unwrap().parse::<toml::Table>().unwrap();
-        for (name, bevy) in [("old-game", "0.19"), ("new_game", "0.20")] {
-            new(name, bevy).unwrap();
+        for name in ["one-game", "another_game"] {
+            new(name).unwrap();
             let game = &read(&root.path().join(name))["dependencies"];
             let tools = &read(game["bevy_quorum_devtools"]["path"].as_str().unwrap().as_ref())["dependencies"];
             assert!(["bevy", "bevy_egui"].iter().all(|name| game[name]["version"] == tools[name]["version"]));
-            assert!(matches!(new(name, bevy), Err(Failure::Exists(_))));
+            assert!(matches!(new(name), Err(Failure::Exists(_))));
         }
         for name in ["2048", "my game", "a\"b", "Zoë", "test"] {
-            assert!(new(name, "0.19").is_err() && !root.path().join(name).exists(), "{name}");
+            assert!(new(name).is_err() && !root.path().join(name).exists(), "{name}");
         }
     }
 
     #[test]
     fn a_version_gives_a_game_the_crates_of_the_registry_and_the_tested_lock_file() {
-        for (bevy, suffix, lock_file) in [("0.19", "", LOCK_FILE), ("0.20", "_for_bevy_0_20", LOCK_FILE_FOR_BEVY_0_20)]
-        {
-            let root = tempfile::tempdir().unwrap();
-            let game = root.path().join("coins");
-            run(&Arguments { name: game.clone(), bevy: bevy.into(), library: Some("0.1".into()) }).unwrap();
-            let manifest: toml::Table = fs::read_to_string(game.join("Cargo.toml")).unwrap().parse().unwrap();
-            for (table, name) in [
-                ("dependencies", "bevy_quorum"),
-                ("dependencies", "bevy_quorum_devtools"),
-                ("dev-dependencies", "bevy_quorum"),
-            ] {
-                let keys = &manifest[table][name];
-                assert_eq!(keys["version"].as_str(), Some("0.1"));
-                assert_eq!(keys.get("package").and_then(Value::as_str).unwrap_or(name), format!("{name}{suffix}"));
-                assert_eq!(keys.get("path").or(keys.get("git")), None);
-            }
-            assert_eq!(fs::read_to_string(game.join("Cargo.lock")).unwrap(), lock_file);
+        let root = tempfile::tempdir().unwrap();
+        let game = root.path().join("coins");
+        run(&Arguments { name: game.clone(), library: Some("0.2".into()) }).unwrap();
+        let manifest: toml::Table = fs::read_to_string(game.join("Cargo.toml")).unwrap().parse().unwrap();
+        for (table, name) in [
+            ("dependencies", "bevy_quorum"),
+            ("dependencies", "bevy_quorum_devtools"),
+            ("dev-dependencies", "bevy_quorum"),
+        ] {
+            let keys = &manifest[table][name];
+            assert_eq!(keys["version"].as_str(), Some("0.2"));
+            assert_eq!(keys.get("path").or(keys.get("git")), None);
         }
+        assert_eq!(fs::read_to_string(game.join("Cargo.lock")).unwrap(), LOCK_FILE);
     }
 
     #[test]
@@ -194,14 +177,14 @@ mod tests {
 
     #[test]
     fn only_a_packaged_tool_gives_its_games_the_crates_of_the_registry() {
-        let keys = Library::own().unwrap().dependency("bevy_quorum", None, false);
+        let keys = Library::own().unwrap().dependency(None);
         assert_eq!(keys == format!("version = {:?}", env!("CARGO_PKG_VERSION")), cfg!(packaged), "{keys}");
     }
 
     #[test]
     fn a_tool_from_git_gives_its_games_the_same_commit() {
         let list = "[v1]\n'cargo-quorum 0.1.0 (git+https://a.example/q?branch=b#12ab)' = ['cargo-quorum']";
-        let keys = Library::installed_from_git(list).unwrap().dependency("bevy_quorum", None, false);
+        let keys = Library::installed_from_git(list).unwrap().dependency(None);
         assert_eq!(keys, r#"git = "https://a.example/q", rev = "12ab""#);
     }
 }

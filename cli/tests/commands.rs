@@ -32,8 +32,8 @@ fn assert_accepted(lines: &[&str]) {
 #[test]
 fn the_command_lines_of_3097101_are_accepted() {
     assert_accepted(&[
-        "new test --bevy 0.19 --library ../bevy_quorum",
-        "new test --bevy 0.20 --library https://a.example/quorum",
+        "new test --library ../bevy_quorum",
+        "new test --library https://a.example/quorum",
         "web --profile web --out site --package game --bin game --features a,b --no-default-features",
         "web --profile quick -p game --example demo -F a -F b",
         "web --profile web-test",
@@ -75,7 +75,7 @@ fn a_new_game_gets_the_newest_bevy_by_default() {
 #[test]
 fn a_new_game_gets_only_tested_versions() {
     let folder = tempfile::tempdir().unwrap();
-    assert!(quorum(folder.path(), &["new", "coins", "--bevy", "0.19"]).status.success());
+    assert!(quorum(folder.path(), &["new", "coins"]).status.success());
     let game = folder.path().join("coins");
     let tested = locked_crates(Path::new("../Cargo.lock"));
     assert_eq!(locked_crates(&game.join("Cargo.lock")), tested);

@@ -3,7 +3,6 @@
 use bevy::prelude::*;
 use bevy_quorum::{
     inspect::{LogTail, LoggedCommand},
-    lifecycle::OnAdd,
     prelude::*,
     raft::Term,
     realtime::{Mine, Streams},
@@ -76,7 +75,7 @@ impl Plugin for FiguresPlugin {
     fn build(&self, app: &mut App) {
         app.init_resource::<Figures>()
             .init_resource::<Counters>()
-            .add_observer(|room: OnAdd<Room>, mut commands: Commands| {
+            .add_observer(|room: On<Add<Room>>, mut commands: Commands| {
                 _ = commands.entity(room.entity).try_insert(LogTail::default())
             })
             .add_observer(|settled: On<Settled>, mut counters: ResMut<Counters>| {

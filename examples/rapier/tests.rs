@@ -10,7 +10,7 @@ use things::*;
 fn another_players_ball_is_kicked_and_rolls_on_after_a_crash() {
     let (mut party, [ada, bob, cleo]) = trio(|app| {
         app.add_plugins((TaskPoolPlugin::default(), TransformPlugin, plugin)).replicate::<Thing>();
-        app.add_observer(|add: On<Add, Body>, mut commands: Commands| {
+        app.add_observer(|add: On<Add<Body>>, mut commands: Commands| {
             commands.entity(add.entity).insert((Collider::ball(0.5), GravityScale(0.0)));
         });
         app.add_command(|it: In<Decided<Thing>>, mut room: RoomCommands| {

@@ -119,12 +119,12 @@ fn begin_round(art: Res<Art>, mut score: ResMut<Score>, mut commands: Commands) 
     ));
 }
 
-fn dress_slime(added: On<Add, Slime>, art: Res<Art>, mut commands: Commands) {
+fn dress_slime(added: On<Add<Slime>>, art: Res<Art>, mut commands: Commands) {
     let body = (RigidBody::Dynamic, Collider::circle(13.0), LockedAxes::ROTATION_LOCKED);
     commands.entity(added.entity).insert((blob(&art, Color::srgb(0.4, 0.9, 0.4), 26.0), body));
 }
 
-fn dress_ripple(added: On<Add, Ripple>, art: Res<Art>, mut commands: Commands) {
+fn dress_ripple(added: On<Add<Ripple>>, art: Res<Art>, mut commands: Commands) {
     commands.entity(added.entity).insert(Sprite {
         image: art.ring.clone(),
         custom_size: Some(Vec2::ZERO),

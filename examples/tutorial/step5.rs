@@ -49,7 +49,7 @@ fn berry(at: Vec3) -> impl Bundle {
     (Berry, Transform::from_translation(at), Synced)
 }
 
-fn dress_berry(added: On<Add, Berry>, mut commands: Commands) {
+fn dress_berry(added: On<Add<Berry>>, mut commands: Commands) {
     commands.entity(added.entity).insert(berry_sprite());
 }
 

@@ -53,13 +53,13 @@ mod tree;
 mod uploads;
 mod window;
 
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use crate::wire::{BLOB_BYTES_MAX, BlobId, BlobKey, BlobMessage};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use content::Content;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use effect::{BlobEffect, Priority};
 pub use effect::{BlobProblem, BlobProgress};
 pub(crate) use store::{BlobStore, StoredPart};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use transfers::Transfers;

@@ -55,7 +55,7 @@ impl WatchLink {
     }
 
     /// Returns the name under which the server knows the feed.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn name(&self) -> FeedName {
         FeedName(self.0.name)
     }

@@ -39,13 +39,13 @@ pub use error::FeedError;
 pub(crate) use head::{Ending, FeedWhisper};
 pub use link::WatchLink;
 pub(crate) use publisher::{Farewell, Publisher};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use reader::Event;
 pub(crate) use reader::Parts;
 pub use reader::{News, Reader};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use record::{FeedName, UPLOAD_BYTES_MAX, Upload};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use store::{Store, StoreError};
 
 use bevy_ecs::component::Component;

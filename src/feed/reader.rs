@@ -82,7 +82,7 @@ pub enum Event {
     Mark(LogPosition),
     /// A snapshot replaces the state.
     Restore(Arc<Snapshot>),
-    /// The log starts over, because a survivor has [gone on alone](crate::replicate::Room::go_on_alone_after).
+    /// The log starts over, because the broadcast follows another [branch](crate::replicate::Room::go_on).
     Restart,
 }
 

@@ -92,7 +92,7 @@ impl IceServer {
     /// # Errors
     /// Returns an error if an address is invalid, or if a relay's credentials are missing or differ from another
     /// relay's.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn merged<'a>(servers: impl IntoIterator<Item = &'a Self>) -> Result<Self, IceServerError> {
         let mut merged = Self::default();
         for server in servers {

@@ -18,10 +18,10 @@ mod error;
 mod forwarding;
 mod ice;
 #[cfg(any(test, feature = "playtest"))]
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub mod in_process;
 #[cfg(feature = "webrtc")]
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub mod matchbox;
 #[cfg(feature = "webrtc")]
 pub(crate) mod meet;
@@ -48,39 +48,39 @@ mod transport;
 #[cfg(feature = "webrtc")]
 mod tunnel;
 
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use crate::wire::{DATAGRAM_BYTES_MAX, FRAME_BYTES_MAX, Plane};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use authentication::Credentials;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use connection::UNPROVEN_BYTES_MAX;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use error::LinkError;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use forwarding::FORWARDED_BYTES_PER_SECOND;
 pub use ice::{IceServer, IceServerError};
 #[cfg(all(feature = "webrtc", not(target_arch = "wasm32")))]
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use net::tcp::reach_server;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use outstanding::UNANSWERED_BYTES_MAX;
 pub use peer::LinkStats;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use peer::NODE_LINKS_MAX;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use refusal::{RefusalKind, RefusalReason, Refusals};
 pub use report::{NetworkReport, Obstacle};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use report::{ServerKind, ServerReport};
 pub use route::Route;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use session_event::{SendError, SessionEvent, UnlinkReason};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use sessions::{
     FOREIGN_FRAMES_SHOWN, FRAMES_PER_POLL, LINKS_MAX, MISSING_MAX, PeerSessions, REFUSAL_PATIENCE, SIGNALS_MAX,
     SIGNALS_PER_SECOND, UNPROVEN_LINKS_MAX,
 };
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use timing::{
     ABANDONED_AFTER, ANNOUNCE_INTERVAL, HANDSHAKE_TIMEOUT, HELLO_INTERVAL, MISSING_GRACE, PING_INTERVAL,
     REVIEW_INTERVAL, SEEK_INTERVAL, SILENCE_MAX, SLOW_PING_INTERVAL, STALLED_AFTER,
@@ -89,10 +89,6 @@ pub use timing::{
 pub(crate) use transport::SharedTransport;
 #[cfg(feature = "webrtc")]
 pub use transport::{Transport, TransportEvent};
-
-#[doc(hidden)]
-#[allow(deprecated)]
-pub use crate::compat::names::{LinkSessions as Sessions, MISSING_PATIENCE, RETELL_INTERVAL, SessionStats};
 
 use crate::raft::NodeId;
 use bytes::Bytes;
@@ -105,7 +101,7 @@ fn parallel_max(plane: Plane) -> usize {
 
 /// One of the four channels to a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub enum Lane {
     /// Whispers, and consensus messages that fit in one packet. Lost packets aren't resent.
     Unreliable,
@@ -153,7 +149,7 @@ impl Lane {
 
 /// Identifies a connection. A link never uses an id twice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub struct LinkId(pub u64);
 
 /// Identifies the encrypted channel below a connection: a hash of the certificates that both ends use for it.
@@ -161,12 +157,12 @@ pub struct LinkId(pub u64);
 /// Both ends of a connection have the same value, and no two connections do. A proof of identity that includes it is
 /// worthless on any other connection, so nobody can pass it on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub struct ChannelBinding(pub [u8; 32]);
 
 /// An event of a [`Link`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub enum LinkEvent {
     /// A connection opened.
     Opened {
@@ -211,7 +207,7 @@ pub enum LinkEvent {
 
 /// Whether newcomers can find this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub enum Rendezvous {
     /// The link is connecting to the signaling servers.
     Connecting,
@@ -235,7 +231,7 @@ pub(crate) struct LocalServers {
 pub(crate) type LocalServersSink = Box<dyn Fn(LocalServers) + Send>;
 
 /// A transport that carries frames to the peers it finds at the rendezvous.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub trait Link: Send + 'static {
     /// Returns the next event.
     fn poll(&mut self) -> Option<LinkEvent>;
@@ -259,23 +255,13 @@ pub trait Link: Send + 'static {
 
     /// Stops connecting to a node through other members.
     fn stop_seeking(&mut self, plane: Plane, node: NodeId) {
-        #[allow(deprecated)]
-        self.rest(plane, node);
+        let _ = (plane, node);
     }
-
-    #[doc(hidden)]
-    #[deprecated(note = "write `stop_seeking`")]
-    fn rest(&mut self, _plane: Plane, _node: NodeId) {}
 
     /// Receives a signal from `from`, forwarded by another member.
     fn receive_signal(&mut self, plane: Plane, from: NodeId, sealed: String) {
-        #[allow(deprecated)]
-        self.hear(plane, from, sealed);
+        let _ = (plane, from, sealed);
     }
-
-    #[doc(hidden)]
-    #[deprecated(note = "write `receive_signal`")]
-    fn hear(&mut self, _plane: Plane, _from: NodeId, _sealed: String) {}
 
     /// Returns how an open connection reaches its peer. A link that wraps another has to pass on this call and the next
     /// four.

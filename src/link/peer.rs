@@ -30,7 +30,7 @@ pub struct LinkStats {
     /// component [`Route`](super::Route) says which.
     pub relayed: Option<bool>,
     /// When the last consensus frame arrived, by the local node's clock.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     #[reflect(ignore)]
     pub heard_at: Moment,
     /// The number of frames received.

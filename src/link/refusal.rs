@@ -51,10 +51,6 @@ pub enum RefusalReason {
     /// The peer refused us.
     #[error("the peer ended the link: {0}")]
     ByPeer(ByeReason),
-    /// No longer occurs.
-    #[deprecated(note = "an older build is refused with `FrameError::Version`; call `other_version` to recognise that")]
-    #[error("the peer needs an update, because this room goes on without a majority")]
-    Outdated,
 }
 
 /// A kind of refusal. Each kind has its own count.
@@ -78,10 +74,9 @@ pub enum RefusalKind {
 
 impl RefusalReason {
     /// Returns the kind under which this reason is counted.
-    #[expect(deprecated)]
     pub fn kind(self) -> RefusalKind {
         match self {
-            Self::Frame(FrameError::Version { .. }) | Self::Outdated => RefusalKind::Version,
+            Self::Frame(FrameError::Version { .. }) => RefusalKind::Version,
             Self::Frame(_) | Self::OutOfPlace => RefusalKind::Malformed,
             Self::OtherSession | Self::OtherCluster => RefusalKind::Foreign,
             Self::ForgedId | Self::OwnId | Self::WrongPlane | Self::ReplayedHello | Self::Unproven | Self::TimedOut => {

@@ -21,7 +21,7 @@ use std::{fmt, net::IpAddr};
 #[non_exhaustive]
 pub struct NetworkReport {
     /// The servers at which this node looks for others.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub servers: Vec<ServerReport>,
     /// The addresses of the STUN and TURN servers that the next connection would use.
     pub ice_servers: Vec<String>,

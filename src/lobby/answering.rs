@@ -74,7 +74,6 @@ impl Answering {
                 let own = topic.relays.events.own;
                 let (_, letter) = batches::read(&event).into_iter().find(|(to, _)| to.is_none_or(|to| to == own))?;
                 let answer = self.answer(now, guest, letter)?;
-                self.batches.note_build(guest, &event);
                 self.batches.push(now, guest, answer);
             }
             Heard::RelaysReady => {}

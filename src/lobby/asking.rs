@@ -110,7 +110,7 @@ impl Asking {
     fn knock(&mut self, now: Moment, topic: &mut Topic) {
         self.knock_at = now + KNOCK_AGAIN.after(self.knocks);
         self.knocks += 1;
-        self.publish(now, topic, &batches::knock());
+        self.publish(now, topic, &json!([null, Letter::Knock]));
         for (server, keeper) in &self.contacts {
             topic.signal(*server, *keeper, json!(Letter::Knock));
         }

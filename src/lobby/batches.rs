@@ -12,7 +12,7 @@ use crate::{
 use matchbox_socket::PeerId;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::{collections::VecDeque, time::Duration};
+use std::time::Duration;
 
 /// How long a letter waits for others, and the same once the last minute has had more than one exchange.
 const GATHERING: Duration = Duration::from_millis(300);
@@ -24,11 +24,6 @@ const WAITING_MAX: usize = 64;
 /// A letter with its receiver. `None` stands for everybody.
 pub type Addressed = (Option<PeerId>, Letter);
 
-/// Returns the knock of a guest that reads batches. Release 4 reads this spelling, but writes another.
-pub fn knock() -> Value {
-    json!([null, { "Knock": null }])
-}
-
 /// Returns the letters in an event.
 pub fn read(event: &Value) -> Vec<Addressed> {
     let single = Addressed::deserialize(event).map(|letter| vec![letter]);
@@ -38,23 +33,13 @@ pub fn read(event: &Value) -> Vec<Addressed> {
 /// The letters that wait for an event.
 pub struct Batches {
     waiting: Vec<(PeerId, Letter)>,
-    /// The guests of release 4, which need an event for each letter. They have to reach the room to learn that they must update.
-    older_guests: VecDeque<PeerId>,
     budget: Budget,
     due: Moment,
 }
 
 impl Batches {
     pub fn new() -> Self {
-        Self { waiting: Vec::new(), older_guests: VecDeque::new(), budget: EVENTS, due: Moment::ZERO }
-    }
-
-    /// Learns from a guest's event whether it reads batches.
-    pub fn note_build(&mut self, guest: PeerId, event: &Value) {
-        if event[1] == "Knock" {
-            self.older_guests.push_front(guest);
-            self.older_guests.truncate(WAITING_MAX);
-        }
+        Self { waiting: Vec::new(), budget: EVENTS, due: Moment::ZERO }
     }
 
     pub fn push(&mut self, now: Moment, guest: PeerId, letter: Letter) {
@@ -74,19 +59,15 @@ impl Batches {
 
     /// Returns the next event, if one is due.
     pub fn pop(&mut self, clock: &mut Clock) -> Option<Value> {
-        let (first, _) = self.waiting.first()?;
-        if !clock.is_due(self.due.max(self.budget.available_at(1))) {
+        if self.waiting.is_empty() || !clock.is_due(self.due.max(self.budget.available_at(1))) {
             return None;
         }
         self.budget.take(clock.now, 1);
-        if self.older_guests.contains(first) {
-            return Some(json!(self.waiting.remove(0)));
-        }
         let mut bytes = 0;
         let batch = self.waiting.extract_if(.., |addressed| {
             let is_first = bytes == 0;
             bytes += json!(addressed).to_string().len();
-            !self.older_guests.contains(&addressed.0) && (is_first || bytes <= BATCH_BYTES_MAX)
+            is_first || bytes <= BATCH_BYTES_MAX
         });
         Some(json!(batch.collect::<Vec<_>>()))
     }
@@ -112,19 +93,13 @@ mod tests {
     }
 
     #[test]
-    fn guests_share_an_event_unless_they_have_release_4() {
+    fn guests_share_an_event() {
         let guest = |number| PeerId(uuid::Uuid::from_u128(number));
         let mut batches = Batches::new();
         for number in (0..8).chain(0..8) {
-            batches
-                .note_build(guest(number), &if number == 3 { json!((None::<PeerId>, Letter::Knock)) } else { knock() });
             batches.push(Moment::ZERO, guest(number), Letter::Offer(u32::MAX, vec![255; 33]));
         }
         let events = Vec::from_iter(std::iter::from_fn(|| batches.pop(&mut Clock::new(Moment::ZERO + GATHERING))));
-        assert_eq!(Vec::from_iter(events.iter().map(|event| read(event).len())), [7, 1]);
-
-        let read_as_released = |event: &Value| serde_json::from_str::<Addressed>(&event.to_string()).ok();
-        assert_eq!(read_as_released(&events[1]).and_then(|(to, _)| to), Some(guest(3)));
-        assert_eq!(read_as_released(&knock()), Some((None, Letter::Knock)));
+        assert_eq!(Vec::from_iter(events.iter().map(|event| read(event).len())), [8]);
     }
 }

@@ -55,20 +55,20 @@ mod trace;
 #[cfg(all(feature = "webrtc", not(target_arch = "wasm32")))]
 mod transport;
 
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use cluster::Cluster;
 #[cfg(feature = "webrtc")]
 pub use host::PartyHost;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use machine::{Answer, absorb};
 pub use network::Conditions;
 pub use party::{FRAME, Guest, Party};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use referee::Check;
 pub use rehearsal::Rehearsal;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use sim::{Action, Coverage, History, Operation, Outcome, Reply, Simulation};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use stepping::{InFlight, Observation};
 #[cfg(all(feature = "webrtc", not(target_arch = "wasm32")))]
 pub use transport::check_transport;

@@ -1,7 +1,6 @@
 //! Plays a game's commands without a network, to test its handlers.
 
 use crate::{
-    compat::HandlerKinds,
     raft::{Command, LogIndex, LogTime, NodeId, Serial, Term},
     replicate::{
         Archive, ArchivedCommand, QuorumPlugins, RoomState, Whispers,
@@ -85,7 +84,7 @@ impl Rehearsal {
         let world = self.app.world();
         let differences = shared_state::store(world, self.room).differences(twin.store(), 3);
         assert!(
-            result == twins && differences.is_empty() || HandlerKinds::of(world) != HandlerKinds::InRoom,
+            result == twins && differences.is_empty(),
             "the handler of {:?} isn't deterministic: in a restored world, its result is {twins:?} instead of \
              {result:?}; {}",
             T::NAME,
@@ -95,7 +94,7 @@ impl Rehearsal {
     }
 
     fn carry_out(&mut self, body: &[u8], info: CommandInfo, replayed: bool) -> Result<(), Reject> {
-        let executed = self.state.lock().execute(body, info, Some(self.app.world()));
+        let executed = self.state.lock().execute(body, info);
         let mut executed = executed.unwrap_or_else(|error| panic!("{error}"));
         executed.replayed = replayed;
         show_executed(self.app.world_mut(), self.room, executed)

@@ -49,12 +49,12 @@ pub struct Config {
     pub uncommitted_bytes_max: usize,
     /// Whether this node takes snapshots. If so, its driver has to answer
     /// [`Effect::Snapshot`](super::Effect::Snapshot). Without snapshots the log is never compacted.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub makes_snapshots: bool,
     /// The size in bytes from which on this node fetches a snapshot from all members, instead of receiving it from the
     /// leader. Its driver has to look after [`Node::wanted_snapshot`](super::Node::wanted_snapshot). By default, every
     /// snapshot comes from the leader.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fetch_bytes_min: u64,
     /// The leader asks for the next snapshot when the log has grown by this many bytes. The default is 4 MiB.
     pub mark_bytes: usize,
@@ -74,7 +74,7 @@ pub struct Config {
     /// The maximum number of a node's reads that wait at the same time. The default is 4,096.
     pub reads_max: usize,
     /// A mistake that the node makes on purpose to prove that the checks detect it.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     #[cfg(feature = "playtest")]
     pub mutant: Option<Mutant>,
 }

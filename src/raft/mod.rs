@@ -39,64 +39,60 @@ pub(crate) use branching::kept::{Kept, KeptId};
 pub(crate) use branching::kept_ids::{IdRange, KeptIds};
 pub(crate) use branching::ledger::{Founding, Ledger, Rule, Ruling};
 pub(crate) use branching::past::{Past, Verdict};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use clients::backpressure::Queue;
 pub use clients::blocked::Blocked;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use clients::sessions::{ClientSessions, Decision, RECENT_MAX, Rejection};
 pub use config::Config;
 pub(crate) use dice::Dice;
 pub use ids::{LogIndex, LogTime, NodeId, Serial, Term};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use ids::{LogPosition, ReadId, WriteId};
 pub use input_and_effect::NotAccepted;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use input_and_effect::{Applied, Batch, Effect, Input, Joiner};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use leadership::priority::PRIORITY_DEFAULT;
 #[cfg(feature = "webrtc")]
 pub(crate) use log_replication::replica::Replica;
 pub(crate) use log_replication::replica::Stretch;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use members::membership::MEMBERS_MAX;
 pub use members::membership::Permission;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use members::membership::{InvitationKeys, Member, Membership, Standing};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use members::membership_change::ChangeRefused;
 pub use members::membership_request::ChangeForbidden;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use members::membership_request::{MemberChange, MembershipRequest};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use message::{Marked, Message, MessageBody};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use moment::Moment;
 #[cfg(feature = "playtest")]
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use mutant::{BranchMutant, Mutant};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use node::Node;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use persistence::entries::Entries;
 pub use persistence::entry::COMMAND_BYTES_MAX;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use persistence::entry::{Command, Entry, Payload};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use persistence::persistent_state::{Ballot, Durable, Write};
 pub(crate) use snapshots::snapshot::SnapshotImage;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use snapshots::snapshot::{Digest, SNAPSHOT_BYTES_MAX, Snapshot};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use snapshots::snapshot_fetch::WantedSnapshot;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use status::{Follower, Status};
 pub use status::{Role, Trouble};
-#[cfg_attr(not(with_internals), doc(hidden))]
-pub use trace::{Action, Reason, Step};
-
 #[doc(hidden)]
-#[allow(deprecated)]
-pub use crate::compat::names::{Deed, Holdup, Load, RaftSessions as Sessions, Refusal, Rejected, RoleKind, Why};
+pub use trace::{Action, Reason, Step};
 
 #[cfg(not(feature = "playtest"))]
 pub(crate) use mutant::{BranchMutant, Mutant};

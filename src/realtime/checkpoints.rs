@@ -6,7 +6,6 @@ use super::{
     outgoing::{Item, Outgoing},
 };
 use crate::{
-    lifecycle::OnDiscard,
     raft::LogIndex,
     replicate::{Committed, Room},
     room::Request,
@@ -143,7 +142,7 @@ pub(super) fn note_committed(command: On<Committed<StreamCommand>>, mut rooms: Q
 }
 
 /// Commits the last values before the app leaves a room.
-pub(super) fn save_on_leaving(left: OnDiscard<Room>, rooms: Query<(Entity, &Room, &Streams)>, estate: Estate) {
+pub(super) fn save_on_leaving(left: On<Discard<Room>>, rooms: Query<(Entity, &Room, &Streams)>, estate: Estate) {
     rooms.get(left.entity).into_iter().for_each(|room| save_rest(room, &estate));
 }
 

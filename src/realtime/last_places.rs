@@ -8,7 +8,6 @@ use super::{
     track::{Streamable, Track},
 };
 use crate::{
-    lifecycle::OnRemove,
     raft::{LogIndex, NodeId},
     replicate::{Room, SharedIn},
     state::{SharedChildOf, SharedId},
@@ -61,7 +60,7 @@ pub(super) fn add_systems<T: Streamable>(app: &mut App) {
 }
 
 fn keep<T: Streamable>(
-    despawned: OnRemove<SharedIn>,
+    despawned: On<Remove<SharedIn>>,
     own: Query<(Held, &T), Allow<Disabled>>,
     rooms: Query<&Room>,
     of: StreamOf<T>,

@@ -7,7 +7,6 @@ use super::{
     taking::TakingPlugin,
 };
 use crate::{
-    lifecycle::{OnDiscard, OnInsert},
     replicate::{
         self, QuorumAppExt, QuorumSystems, Room, SharedIn,
         app_state::{
@@ -22,7 +21,7 @@ use bevy_ecs::{entity_disabling::Disabled, prelude::*};
 use std::time::Duration;
 
 /// How long the players who have loaded a level wait for the others.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub const LOADING_PATIENCE: Duration = Duration::from_secs(30);
 /// How long a step may take to reach the log, before it is proposed again.
 pub(super) const LIFETIME: Duration = Duration::from_secs(2);
@@ -188,7 +187,7 @@ fn load_again(respawned: On<Respawned>, mut loaders: Query<&mut Loader>) {
     }
 }
 
-fn begin(inserted: OnInsert<Streams>, mut rooms: Query<&mut Streams>, mut commands: Commands) {
+fn begin(inserted: On<Insert<Streams>>, mut rooms: Query<&mut Streams>, mut commands: Commands) {
     rooms.get_mut(inserted.entity).into_iter().for_each(|mut streams| streams.owners.is_loading = true);
     commands.entity(inserted.entity).try_insert((Loader::default(), Unplaced::default()));
 }
@@ -196,7 +195,7 @@ fn begin(inserted: OnInsert<Streams>, mut rooms: Query<&mut Streams>, mut comman
 type Remains<'w, 's> =
     Query<'w, 's, Entity, (With<Scenery>, Or<(Without<SharedIn>, With<Departing>)>, Allow<Disabled>)>;
 
-fn end(ended: OnDiscard<Streams>, loaders: Query<&Loader>, remains: Remains, mut commands: Commands) {
+fn end(ended: On<Discard<Streams>>, loaders: Query<&Loader>, remains: Remains, mut commands: Commands) {
     if loaders.get(ended.entity).is_ok_and(|loader| loader.round.is_some()) {
         remains.iter().for_each(|entity| commands.entity(entity).try_despawn());
     }

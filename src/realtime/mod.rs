@@ -160,7 +160,7 @@ pub trait RealtimeAppExt {
     /// # use bevy::prelude::*;
     /// # use bevy_quorum::game::*;
     /// /// Local components are added in an observer, which runs in every app.
-    /// fn add_sprite(added: On<Add, RoomPlayer>, mut commands: Commands) {
+    /// fn add_sprite(added: On<Add<RoomPlayer>>, mut commands: Commands) {
     ///     commands.entity(added.entity).insert(Sprite::default());
     /// }
     ///

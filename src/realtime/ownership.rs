@@ -6,7 +6,6 @@ use super::{
     orphans::{Candidate, Families, Orphan},
 };
 use crate::{
-    lifecycle::OnRemove,
     raft::NodeId,
     replicate::{
         Committed, Connection, DirectionHooks, LinkStats, Peer, PeerOf, Room, SharedIn, app_state::moments::Moments,
@@ -280,6 +279,6 @@ fn set_marker<C: Component + Default>(commands: &mut Commands, copy: Entity, has
     }
 }
 
-pub(super) fn unmark(removed: OnRemove<Owner>, mut commands: Commands) {
+pub(super) fn unmark(removed: On<Remove<Owner>>, mut commands: Commands) {
     commands.entity(removed.entity).try_remove::<(Mine, Stale)>();
 }

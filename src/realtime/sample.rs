@@ -10,7 +10,6 @@ use super::{
     track::{Streamable, Track},
 };
 use crate::{
-    lifecycle::OnRemove,
     replicate::{Room, SharedIn, app_state::moments::Moments, recording::Recorder},
     state::{SharedChildOf, SharedId, Stride},
     wire::streams::{Batch, Frame, Note},
@@ -140,7 +139,7 @@ fn remember_steps<T: Streamable>(
 }
 
 fn bid_farewell<T: Streamable>(
-    despawned: OnRemove<SharedIn>,
+    despawned: On<Remove<SharedIn>>,
     mut own: Query<Own<T>, (With<Mine>, Allow<Disabled>)>,
     rooms: Query<(&Room, &Moments)>,
     sampler: Sampler<T>,

@@ -24,7 +24,7 @@ use std::collections::VecDeque;
 
 /// The maximum number of one stream's samples that wait for the log to name their entity or their sender. Beyond that, the
 /// oldest is dropped. None waits for longer than a second.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub const WAITING_SAMPLES_MAX: usize = 4_096;
 const WAIT_MAX: f64 = 1.0;
 

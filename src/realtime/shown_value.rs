@@ -6,7 +6,7 @@ use bevy_ecs::prelude::*;
 use serde::{Deserialize, Serialize};
 
 /// What one app shows for a streamed component of an entity with an owner. Playtests compare these.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShownValue {
     /// The entity.

@@ -243,7 +243,7 @@ impl<T: Component<Mutability = Mutable> + SharedValue + Clone> Stream<T> {
     }
 
     pub(super) fn packs_alike(&self, one: &T, other: &T) -> bool {
-        // One buffer holds both. With a vector from a closure for each, Rust 1.95 has freed one twice when optimising.
+        // One buffer holds both, which saves an allocation.
         let mut bytes = Vec::new();
         let length = self.packing.pack(one, &mut bytes).then_some(bytes.len());
         length.is_some_and(|length| self.packing.pack(other, &mut bytes) && bytes[..length] == bytes[length..])

@@ -11,7 +11,6 @@ use super::{
     timeline::Source,
 };
 use crate::{
-    lifecycle::{OnDiscard, OnInsert, OnRemove},
     raft::{Moment, NodeId},
     replicate::{Room, app_state::moments::Moments},
     wire::streams::{Batch, StreamHeader},
@@ -76,7 +75,7 @@ pub(super) struct Inbound {
 }
 
 /// How streams fare between this app and one peer.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct StreamStats {
@@ -88,7 +87,7 @@ pub struct StreamStats {
 
 impl Streams {
     /// Returns the figures for a peer, or `None` if its app hasn't been heard from.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn stats(&self, peer: NodeId) -> Option<StreamStats> {
         let Line { clock, budget, .. } = self.lines.get(&peer)?;
         Some(StreamStats {
@@ -98,7 +97,7 @@ impl Streams {
     }
 
     /// Returns the number of samples that [wait](super::WAITING_SAMPLES_MAX) for the log.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn waiting_samples(&self) -> usize {
         self.incoming.iter().map(|incoming| incoming.waiting.len()).sum()
     }
@@ -130,7 +129,7 @@ pub(super) fn of_stream<T: Default>(all: &mut Vec<T>, stream: usize) -> &mut T {
 }
 
 /// Gives each room new streams, even if it replaces another one on the same entity. A witness has none.
-pub(super) fn begin(inserted: OnInsert<Room>, rooms: Query<&Room>, mut commands: Commands) {
+pub(super) fn begin(inserted: On<Insert<Room>>, rooms: Query<&Room>, mut commands: Commands) {
     let mut room = commands.entity(inserted.entity);
     if rooms.get(inserted.entity).is_ok_and(Room::is_witness) {
         room.try_remove::<(Streams, Moments)>();
@@ -139,11 +138,11 @@ pub(super) fn begin(inserted: OnInsert<Room>, rooms: Query<&Room>, mut commands:
     }
 }
 
-pub(super) fn end(removed: OnRemove<Room>, mut commands: Commands) {
+pub(super) fn end(removed: On<Remove<Room>>, mut commands: Commands) {
     commands.entity(removed.entity).try_remove::<(Streams, Moments)>();
 }
 
-pub(super) fn despawn_departing(ended: OnDiscard<Moments>, rooms: Query<&Moments>, mut commands: Commands) {
+pub(super) fn despawn_departing(ended: On<Discard<Moments>>, rooms: Query<&Moments>, mut commands: Commands) {
     rooms
         .get(ended.entity)
         .into_iter()

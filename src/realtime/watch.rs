@@ -2,7 +2,6 @@
 
 use super::{Placed, tokens::PassingTokens};
 use crate::{
-    lifecycle::{OnAdd, OnRemove},
     replicate::{SharedEntities, SharedIn, app_state::shared_state::PrimaryRoom},
     state::{Portable, SharedChildOf, SharedId, StateRegistry, Synced, ValueType},
     wire::{self, WireError},
@@ -149,10 +148,10 @@ pub(crate) fn component<T: Component>(app: &mut App, kind: usize) {
         });
     };
     app.world_mut().resource_mut::<Watchers>().all.push((kind, Box::new(find)));
-    app.add_observer(move |removed: OnRemove<T>, ids: Ids, mut noticed: ResMut<Noticed>| {
+    app.add_observer(move |removed: On<Remove<T>>, ids: Ids, mut noticed: ResMut<Noticed>| {
         noticed.removed.extend(ids.get(removed.entity).map(|id| Key { id, kind }));
     });
-    app.add_observer(|added: OnAdd<T>, ids: Ids, mut noticed: ResMut<Noticed>| {
+    app.add_observer(|added: On<Add<T>>, ids: Ids, mut noticed: ResMut<Noticed>| {
         noticed.has_additions |= ids.get(added.entity).is_some();
     });
 }
@@ -204,14 +203,14 @@ impl Ids<'_, '_> {
 }
 
 pub(crate) fn notice_spawn(
-    added: OnAdd<Synced>,
+    added: On<Add<Synced>>,
     local: Query<(), (Without<SharedIn>, Allow<Disabled>)>,
     mut noticed: ResMut<Noticed>,
 ) {
     noticed.spawned.extend(local.contains(added.entity).then_some(added.entity));
 }
 
-pub(crate) fn notice_despawn(removed: OnRemove<Synced>, ids: Ids, mut noticed: ResMut<Noticed>) {
+pub(crate) fn notice_despawn(removed: On<Remove<Synced>>, ids: Ids, mut noticed: ResMut<Noticed>) {
     noticed.despawned.extend(ids.get(removed.entity));
 }
 

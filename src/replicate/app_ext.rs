@@ -3,10 +3,7 @@
 #[cfg(debug_assertions)]
 use super::app_state::local_changes;
 use super::{app_state::states, commands::command_handlers::CommandEvents, side_channels::whisper};
-use crate::{
-    compat::{HasStart, IntoHandler},
-    state::{CommandHandler, HandlerParam, Portable, ReplaceComponent, SharedValue, StateRegistry, Tick, ValueType},
-};
+use crate::state::{CommandHandler, Portable, ReplaceComponent, SharedValue, StateRegistry, Tick, ValueType};
 use bevy_app::App;
 use bevy_ecs::prelude::*;
 use bevy_state::state::FreelyMutableState;
@@ -71,10 +68,7 @@ pub trait QuorumAppExt {
     ///
     /// # Panics
     /// Panics if another command has the same name.
-    fn add_command<T: Portable, M: ?Sized>(
-        &mut self,
-        handler: impl IntoHandler<T, M, Params: HandlerParam>,
-    ) -> &mut Self;
+    fn add_command<T: Portable, M: 'static>(&mut self, handler: impl CommandHandler<T, M>) -> &mut Self;
 
     /// Registers a handler that every app runs each time that `interval` has passed on the room's clock. The clock runs
     /// while the room has a leader.
@@ -113,13 +107,13 @@ pub trait QuorumAppExt {
     ///
     /// ```
     /// use bevy::prelude::*;
-    /// use bevy_quorum::{game::*, lifecycle::OnAdd};
+    /// use bevy_quorum::game::*;
     /// use serde::{Deserialize, Serialize};
     ///
     /// #[derive(Component, Serialize, Deserialize, Portable)]
     /// struct Coin { value: u32 }
     ///
-    /// fn show_coin(added: OnAdd<Coin>, mut commands: Commands) {
+    /// fn show_coin(added: On<Add<Coin>>, mut commands: Commands) {
     ///     commands.entity(added.entity).insert(Sprite::from_color(Color::WHITE, Vec2::splat(16.0)));
     /// }
     ///
@@ -188,7 +182,7 @@ pub trait QuorumAppExt {
     ///
     /// # Panics
     /// Panics if another component or resource has the same name.
-    fn replicate_resource<T: Resource + Portable + HasStart>(&mut self) -> &mut Self;
+    fn replicate_resource<T: Resource + Portable + Default>(&mut self) -> &mut Self;
 
     /// Registers a type for [`Room::whisper`](super::Room::whisper) and `On<Whispered<T>>`.
     ///
@@ -308,7 +302,7 @@ pub trait QuorumAppExt {
     ///
     /// # Panics
     /// Panics if another component or resource has the same name.
-    fn replicate_state<S: FreelyMutableState + Resource + Portable + HasStart>(&mut self) -> &mut Self
+    fn replicate_state<S: FreelyMutableState + Resource + Portable + Default>(&mut self) -> &mut Self
     where
         Self: BorrowMut<App>,
     {
@@ -342,12 +336,9 @@ pub trait QuorumAppExt {
 }
 
 impl QuorumAppExt for App {
-    fn add_command<T: Portable, M: ?Sized>(
-        &mut self,
-        handler: impl IntoHandler<T, M, Params: HandlerParam>,
-    ) -> &mut Self {
+    fn add_command<T: Portable, M: 'static>(&mut self, handler: impl CommandHandler<T, M>) -> &mut Self {
         self.world_mut().get_resource_or_init::<CommandEvents>().add::<T>();
-        handler.register(self.world_mut());
+        self.world_mut().get_resource_or_init::<StateRegistry>().add_handler(handler);
         self
     }
 
@@ -373,7 +364,7 @@ impl QuorumAppExt for App {
         self
     }
 
-    fn replicate_resource<T: Resource + Portable + HasStart>(&mut self) -> &mut Self {
+    fn replicate_resource<T: Resource + Portable + Default>(&mut self) -> &mut Self {
         self.world_mut().get_resource_or_init::<StateRegistry>().add_type(ValueType::resource::<T>());
         #[cfg(debug_assertions)]
         local_changes::watch_resource::<T>(self, T::NAME);

@@ -116,7 +116,7 @@ impl Room {
     /// Enters another room than this one would, with the same rules and configuration. It uses none of this one's stores
     /// and servers.
     #[must_use]
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn redirect(self, to: Redirection) -> Self {
         let Redirection { invitation, opens, store } = to;
         self.start_over(if opens { OpenMode::Found(invitation) } else { OpenMode::Join(invitation) }).with_entry(
@@ -132,7 +132,7 @@ impl Room {
 
     /// Puts a link of the caller's own between the room and its connections, for example to simulate a bad network.
     #[must_use]
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn wrap_link(self, wrap: impl FnOnce(Box<dyn Link>) -> Box<dyn Link> + Send + Sync + 'static) -> Self {
         self.with_entry(|entry| entry.options.node.wrappers.push(Box::new(wrap)))
     }
@@ -141,7 +141,7 @@ impl Room {
     /// committed. A viewer's request is ignored.
     ///
     /// Each member encodes its whole state for this, so don't ask in every frame.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn request_digest(&self) {
         self.request(Request::Announce(state::seal(&AskForDigest).expect("it has no fields")));
     }
@@ -150,13 +150,13 @@ impl Room {
     /// [`RoomStatus::snapshot`](crate::room::RoomStatus::snapshot) shows the result.
     ///
     /// Does nothing unless this node leads, and the previous snapshot is complete.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn request_snapshot(&self) {
         self.request(Request::Mark);
     }
 
     /// Returns the names of this app's unsettled commands, oldest first.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn pending_commands(&self) -> Vec<String> {
         self.pending().map(|pending| pending.commands().map(|command| name_of(command)).collect()).unwrap_or_default()
     }

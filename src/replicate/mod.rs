@@ -121,9 +121,7 @@ pub use persistence::archive::{Archive, ArchivedCommand};
 pub use persistence::game_state::Parent;
 pub use persistence::going_on::{Carried, CopyKept, GoOn, NewIdentity};
 pub use persistence::saving::{SaveLoaded, Saved};
-#[cfg_attr(not(with_internals), doc(hidden))]
-pub use persistence::upgrade::{Upgrade, Upgraded};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use plugin::QuorumPlugin;
 pub(crate) use plugin::{BeforeExit, leave_at_exit};
 pub use plugin::{QuorumPlugins, QuorumSystems};
@@ -139,17 +137,7 @@ pub use side_channels::whisper::Whispered;
 #[cfg(feature = "playtest")]
 pub(crate) use side_channels::whisper::Whispers;
 
-#[cfg_attr(not(with_internals), doc(hidden))]
-pub use crate::compat::{HasStart, IntoHandler};
 #[doc(no_inline)]
 pub use crate::link::LinkStats;
+pub use crate::migrate::upgrade::{Upgrade, Upgraded};
 pub use crate::room::{Connection, RoomCopy, RoomSave, SaveError};
-// Where the first release had it. A hidden path would make `cargo-semver-checks` take the trait for sealed.
-#[doc(no_inline)]
-pub use crate::state::Portable;
-#[doc(hidden)]
-#[allow(deprecated)]
-pub use crate::{
-    compat::{InFrame, names::AppBell},
-    state::{NAME_BYTES_MAX, REASON_BYTES_MAX, Reject},
-};

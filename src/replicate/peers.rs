@@ -34,33 +34,33 @@ pub struct Peer {
 }
 
 /// The room of a [`Peer`]. Despawning a room despawns its peers.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 #[derive(Component, Clone, Copy, Debug, PartialEq, Eq, Reflect)]
 #[relationship(relationship_target = Peers)]
 #[reflect(Component)]
 pub struct PeerOf(pub Entity);
 
 /// The peers of a room.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 #[derive(Component, Debug, Default, Reflect)]
 #[relationship_target(relationship = PeerOf, linked_spawn)]
 #[reflect(Component)]
 pub struct Peers(Vec<Entity>);
 
 /// Marks a peer that votes. On the room's entity, it marks this node.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 #[derive(Component, Clone, Copy, Debug, Default, Reflect)]
 #[reflect(Component)]
 pub struct Voter;
 
 /// Marks a peer that is a member but doesn't vote. On the room's entity, it marks this node.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 #[derive(Component, Clone, Copy, Debug, Default, Reflect)]
 #[reflect(Component)]
 pub struct Learner;
 
 /// Marks the peer that leads, as far as this node knows. On the room's entity, it marks this node.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 #[derive(Component, Clone, Copy, Debug, Default, Reflect)]
 #[reflect(Component)]
 pub struct Leader;

@@ -18,10 +18,7 @@ use super::{
     recording::{self, Playback},
     side_channels::{blobs, whisper::Whispers},
 };
-use crate::{
-    lifecycle::OnInsert,
-    state::{SharedId, StateRegistry},
-};
+use crate::state::{SharedId, StateRegistry};
 use bevy_app::{MainScheduleOrder, PluginGroupBuilder, prelude::*};
 use bevy_ecs::{prelude::*, schedule::ScheduleLabel};
 use bevy_state::prelude::*;
@@ -118,7 +115,7 @@ impl Plugin for QuorumPlugin {
 }
 
 /// Starts a room as soon as it is inserted, even if it replaces another one on the same entity.
-fn start_room(inserted: OnInsert<Room>, mut commands: Commands) {
+fn start_room(inserted: On<Insert<Room>>, mut commands: Commands) {
     let room = inserted.entity;
     commands.queue(move |world: &mut World| start::start(world, room));
 }

@@ -385,14 +385,13 @@ impl Room {
     /// jumps ahead by the time that this work took.
     ///
     /// The time never runs backwards, except when this app's state is replaced by another group's in a room that [drops
-    /// commands](super::GoOn::drop_commands), or that uses the deprecated `go_on_alone_after`. The app then takes the
-    /// other group's time, which can be earlier.
+    /// commands](super::GoOn::drop_commands). The app then takes the other group's time, which can be earlier.
     pub fn time(&self) -> LogTime {
         self.shared().map_or(LogTime(0), |shared| shared.log_time())
     }
 
     /// Returns a handle for proposing from outside the app's frames, or `None` before the room is spawned.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn handle(&self) -> Option<RoomHandle> {
         self.handle.clone()
     }
@@ -418,7 +417,7 @@ impl Room {
     }
 
     /// Returns the room that this one [continues](Self::continue_as_new), once the state that names it is restored.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn parent(&self) -> Option<Parent> {
         self.parent
     }
@@ -433,7 +432,7 @@ impl Room {
     }
 
     /// Returns whether this node is a [witness](Self::witness): it votes and stores the room, but doesn't play.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn is_witness(&self) -> bool {
         self.witness
     }

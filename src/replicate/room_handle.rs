@@ -40,7 +40,7 @@ use std::{
 ///     std::thread::spawn(move || room.propose(&Found { prime: 65_537 }));
 /// }
 /// ```
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 #[derive(Clone)]
 pub struct RoomHandle {
     requests: Sender<Request>,

@@ -13,6 +13,7 @@ use super::{
 };
 use crate::{
     link::{Credentials, PeerSessions},
+    migrate,
     raft::{Config, LogIndex, Moment, Node, NodeId, Serial, WriteId},
     storage::{Damage, Identity, Opened, StorageError},
 };
@@ -95,13 +96,15 @@ impl ConsensusWorld {
         let mut node = Node::new(identity.node(), config, seed, durable, now);
         #[cfg(feature = "playtest")]
         node.set_branch_mutant(options.mutant);
+        let has_patches = !patches.is_empty();
         let mut patches = Patches::new(options.is_stored && options.runner.is_some(), patches);
         if patches.is_on() && (is_new || node.last() == LogIndex(0)) {
             branches.shelf.adopt();
         }
-        if let Some(check) = options.check_old_store.filter(|_| !branches.shelf.is_adopted()) {
-            check(node.id(), &node.stretch(node.last()))?;
+        if let Some(check) = options.check_old_store.filter(|_| !has_patches) {
+            check(node.id(), &node.stretch(node.last()), branches.shelf.is_adopted())?;
         }
+        branches.inherited = migrate::pairs::rule_of(&node, options.rules_in_state);
         patches.start(&mut node, &mut branches.shelf);
         #[cfg(feature = "webrtc")]
         let saver = options
@@ -228,7 +231,7 @@ impl ConsensusWorld {
         if self.replacement.is_none() || self.get::<Store>().lock().poll()? != Some(REPLACEMENT) {
             return Ok(());
         }
-        let Some(Replacement { durable, key, rejoin }) = self.replacement.take() else { return Ok(()) };
+        let Some(Replacement { durable, key }) = self.replacement.take() else { return Ok(()) };
         let id = match key {
             Some(key) => self.change_key(key)?,
             None => self.node().id(),
@@ -249,7 +252,7 @@ impl ConsensusWorld {
         // The app keeps what it shows until the other branch has arrived.
         let catch_up = if is_arriving { LogIndex(u64::MAX) } else { stored };
         let horizon = Horizon { node: Some(id), history: stored, catch_up, is_known: false };
-        self.get::<Bridge>().0.shared.rejoin(rejoin, horizon);
+        self.get::<Bridge>().0.shared.rejoin(None, horizon);
         self.get::<Effects>().delivered = LogIndex(0);
         self.world.entity_mut(self.node).insert((ConsensusNode(node), History::new(horizon, stored)));
         Ok(())

@@ -227,16 +227,6 @@ pub enum StateError {
         /// The handler's reason.
         reason: Arc<str>,
     },
-    /// No longer occurs, because a resource that the app hasn't inserted gets its default.
-    #[deprecated(note = "this no longer occurs; remove the pattern")]
-    #[doc(hidden)]
-    #[error("the resource {name:?} is missing")]
-    Missing { name: &'static str },
-    /// No longer occurs, because the log reports it.
-    #[deprecated(note = "this no longer occurs; remove the pattern")]
-    #[doc(hidden)]
-    #[error("the resource {name:?} can't be encoded")]
-    Unencodable { name: &'static str },
     /// The room's state can't be decoded at all. It is damaged, or belongs to another game. Check that the invitation,
     /// the store or the save is for this game.
     #[error("the room's state is unreadable; it is damaged, or belongs to another game")]
@@ -267,10 +257,18 @@ pub enum StateError {
         /// The name of the command or event that this build handles differently.
         name: Arc<str>,
     },
-    /// No longer occurs, because synced types are converted. [`NotConverted`](Self::NotConverted) says why if that fails.
-    #[error("the room has {name:?} with other fields than this build")]
-    #[doc(hidden)]
-    OtherFields { name: &'static str },
+    /// The store has commands without the state that they led to, and they may have begun with a value that the app had
+    /// inserted. The store is left unchanged. As the developer, implement `Default` with the value that the world began
+    /// with, and don't insert another one.
+    #[error(
+        "this world stays unchanged, because it may have begun with another `{name}` than this version of the game \
+         would use; as the developer, move its starting value from `insert_resource` into its `Default`"
+    )]
+    #[non_exhaustive]
+    OtherStart {
+        /// The name of the resource's type.
+        name: &'static str,
+    },
     /// The stored world has a type with other fields or variants, whose values this build would misread or lose. The
     /// world is left unchanged. As the developer, add the call that `reason` names, such as `rename_field` or
     /// `add_migration`.

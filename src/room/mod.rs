@@ -45,7 +45,7 @@ pub(crate) use app_updates::{Horizon, LogUpdate, Rejoin, Renumbering, Ticket, Up
 pub use branches::RoomCopy;
 pub(crate) use bridge::*;
 pub use connection::Connection;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use consensus_world::ConsensusWorld;
 pub(crate) use driver::*;
 pub use error::{MemberError, ProposeError, ReadError, RoomError, StateError};
@@ -60,7 +60,7 @@ pub use save::{RoomSave, SaveError};
 pub(crate) use saving::{SavingOptions, SavingRequest};
 #[cfg(all(feature = "webrtc", target_arch = "wasm32"))]
 pub use site::{Site, SiteError};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use status::PeerStatus;
 pub(crate) use status::RoomView;
 pub use status::{RendezvousState, RoomStatus};
@@ -70,12 +70,8 @@ pub(crate) use systems::{
     ABSENCE_MIN, AppRole, BlobReply, BlobRequest, Capture, LONG_FRAME_MAX, MISSED_MAX, OutgoingMessage, Patch,
     ReferenceReader, Runner, Summary,
 };
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use systems::{LEAVE_TIMEOUT, RoomSystems};
 pub(crate) use tail::{Tail, TailCommand, TailUpdate};
 pub(crate) use time::*;
 pub(crate) use transport::{NetworkOptions, Transport};
-
-#[doc(hidden)]
-#[allow(deprecated)]
-pub use crate::{compat::names::LEAVE_PATIENCE, raft::Role};

@@ -79,8 +79,9 @@ pub(crate) struct NodeOptions {
     pub runner: Option<Box<dyn Runner>>,
     /// Whether the store outlasts the process, here or at a host.
     pub is_stored: bool,
-    /// Checks that the game would compute the same state from a store of an earlier release as it did then.
-    pub check_old_store: Option<Box<dyn FnOnce(NodeId, &Stretch) -> Result<(), StateError> + Send + Sync>>,
+    /// Checks that the game would compute the same state from a store without patches as it did then. The last
+    /// argument says whether the store has notes, which those of earlier releases lack.
+    pub check_old_store: Option<Box<dyn FnOnce(NodeId, &Stretch, bool) -> Result<(), StateError> + Send + Sync>>,
     /// The kinds of the game's whispers to everybody, which a broadcast carries.
     pub public_whispers: BTreeSet<u64>,
 }

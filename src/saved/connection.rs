@@ -2,7 +2,7 @@
 
 use super::{
     Keys, SavingError,
-    protocol::{ANSWER_BYTES_MAX, FIRST_GREETING, GREETING, Outcome, Response, Route},
+    protocol::{ANSWER_BYTES_MAX, GREETING, Outcome, Response, Route},
 };
 use crate::{
     feed::{FeedError, http::Client},
@@ -74,10 +74,10 @@ async fn send(client: &mut Client, route: Route, body: Bytes) -> Result<Bytes, S
     })
 }
 
-/// Finds out why a server doesn't know a route.
+/// Finds out why a server doesn't know a route. A host from before orders had tickets answers this one.
 async fn identify(client: &mut Client) -> SavingError {
-    match client.request(Route::Heads.word(), None, ANSWER_BYTES_MAX).await {
-        Ok(bytes) if bytes.starts_with(FIRST_GREETING) => SavingError::HostOutdated,
+    match client.request("heads", None, ANSWER_BYTES_MAX).await {
+        Ok(bytes) if bytes.starts_with(b"bevy_quorum saves 1\n") => SavingError::HostOutdated,
         Ok(bytes) if bytes.is_empty() => SavingError::NotOffered,
         _ => SavingError::Intercepted,
     }

@@ -24,7 +24,7 @@ mod client;
 mod connection;
 mod forward;
 mod head;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub mod hosting;
 mod keys;
 mod listing;

@@ -11,8 +11,6 @@ use std::collections::BTreeSet;
 
 /// Begins every request and every answer, so that neither a proxy's page nor its error is taken for the host's.
 pub(super) const GREETING: &[u8] = b"bevy_quorum saves 2\n";
-/// Begins the answers of the protocol's first version, whose requests have no greeting.
-pub(super) const FIRST_GREETING: &[u8] = b"bevy_quorum saves 1\n";
 /// The maximum size of a request's body, in bytes.
 pub const REQUEST_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The maximum size of a file. The largest part fits, even if it doesn't compress.
@@ -35,8 +33,6 @@ pub(super) const FILES_MAX: usize = 16_384;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Route {
-    /// `GET …/saves/NAME/heads` lists what is saved, for the protocol's first version.
-    Heads,
     /// `POST …/saves/NAME/parts` downloads parts.
     Parts,
     /// `POST …/saves/NAME/order` changes files.
@@ -49,14 +45,13 @@ impl Route {
     /// Reads a request's path. A room's name is a public key, like a feed's.
     pub fn parse(path: &str) -> Option<(FeedName, Self)> {
         let (name, word) = path.rsplit_once("/saves/")?.1.split_once('/')?;
-        let routes = [Self::Heads, Self::Parts, Self::Order, Self::Watch];
+        let routes = [Self::Parts, Self::Order, Self::Watch];
         let route = routes.into_iter().find(|route| route.word() == word)?;
         Some((FeedName::from_hex(name)?, route))
     }
 
     pub(super) fn word(self) -> &'static str {
         match self {
-            Self::Heads => "heads",
             Self::Parts => "parts",
             Self::Order => "order",
             Self::Watch => "watch",

@@ -175,7 +175,7 @@ pub enum SavingError {
 
 impl SavingError {
     /// Returns the HTTP status with which a host reports this error.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn http_status(self) -> u16 {
         match self {
             Self::Damaged | Self::BadRequest => 400,

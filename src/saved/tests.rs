@@ -243,21 +243,19 @@ fn a_replayed_order_changes_nothing() {
     for files in [host.all(), BTreeMap::new()] {
         *host.files.lock().unwrap() = files.clone();
         host.post(Route::Order, &recorded).unwrap();
-        assert_eq!(host.send(Route::Order, recorded.clone()).status, 400, "it passes as the first version");
+        assert_eq!(host.send(Route::Order, recorded.clone()).status, 400, "it passes without its greeting");
         assert_eq!(host.all(), files);
     }
 }
 
 #[test]
-fn the_first_version_of_the_protocol_saves_lists_and_gets_its_errors_as_statuses() {
+fn an_order_without_a_ticket_changes_nothing() {
     let (host, first) = Host::new();
-    let second = head(&host.keys, 1);
-    let order = host.keys.sign(Kind::Order, FileId::default(), &encode(&save(&second, Some(&first))));
-    let receipt = (BTreeSet::<FileId>::new(), BTreeSet::from([second.id]));
-    assert_eq!(host.send(Route::Order, order).body, [&b"bevy_quorum saves 1\n"[..], &encode(&receipt)].concat());
-    let index = (vec![second.file], false, false);
-    assert_eq!(host.send(Route::Heads, Bytes::new()).body, [&b"bevy_quorum saves 1\n"[..], &encode(&index)].concat());
-    assert_eq!(host.send(Route::Order, Bytes::new()).status, 400);
+    let before = host.all();
+    let order = host.keys.sign(Kind::Order, FileId::default(), &encode(&save(&head(&host.keys, 1), Some(&first))));
+    assert_eq!(host.send(Route::Order, order.clone()).status, 400);
+    host.post(Route::Order, &order).unwrap();
+    assert_eq!(host.all(), before);
 }
 
 #[test]

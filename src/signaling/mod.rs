@@ -46,22 +46,22 @@ mod service;
 mod stun;
 mod websocket;
 
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use client_address::{client_address, client_address_behind};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use connection_limit::{ConnectionLimit, ConnectionPermit};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use limits::Limits;
 #[cfg(feature = "webrtc")]
 pub(crate) use local::{LocalDiscovery, LocalSearch};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use refusal::Refusal;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use relay::RelayLimits;
 pub use server::SignalingServer;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use server::reachable_ip;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use service::{PAGE, Signaling, Statistics, is_websocket};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use stun::StunServer;

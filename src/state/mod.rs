@@ -49,7 +49,7 @@
 
 mod arrival;
 mod change;
-mod delta;
+pub(crate) mod delta;
 #[doc(hidden)]
 pub mod derive_support;
 mod execution;
@@ -86,19 +86,19 @@ pub(crate) use execution::load::Load;
 pub(crate) use execution::presence::COUCH;
 pub(crate) use for_app::Requirements;
 pub use handlers::decided::Decided;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use handlers::handler::CommandHandler;
 pub(crate) use handlers::handler::CommandValue;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use handlers::handler_param::{HandlerParam, SharedData, SharedFilter};
 pub use handlers::lookup::Lookup;
 pub use handlers::random::Random;
 pub(crate) use handlers::recorder::Trigger;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use handlers::reject::REASON_BYTES_MAX;
 pub use handlers::reject::{OrReject, Reject};
 pub use handlers::room_commands::RoomCommands;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use handlers::shared::Combinations;
 pub use handlers::shared::{NotShared, NotSingle, Shared};
 pub use id::SharedId;
@@ -112,7 +112,7 @@ pub(crate) use ownership::{
     stride::Stride,
 };
 pub(crate) use panics::catch_decoding;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use portable::NAME_BYTES_MAX;
 pub use portable::Portable;
 pub(crate) use portable::{Envelope, is_later, kind, seal};
@@ -128,7 +128,7 @@ pub(crate) use types::generic_names::intern;
 pub(crate) use types::registry::StateRegistry;
 pub(crate) use types::registry::TypeUse;
 pub(crate) use types::synced_types::{HASHED_VERSIONS, Synced};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use types::value_type::ReplaceComponent;
 pub use types::value_type::SharedValue;
 pub(crate) use types::value_type::{Access, ValueType, required_by};

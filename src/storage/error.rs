@@ -44,7 +44,7 @@ pub enum StorageError {
         /// The damaged file.
         path: PathBuf,
         /// What is damaged.
-        #[cfg_attr(not(with_internals), doc(hidden))]
+        #[doc(hidden)]
         damage: Damage,
     },
     /// The store has a format that this build can't read, and was left unchanged. The player should open it with the
@@ -112,7 +112,7 @@ impl StorageError {
     }
 
     /// Creates the error for a failed operation on `path`.
-    pub(super) fn io(path: &Path, source: io::Error) -> Self {
+    pub(crate) fn io(path: &Path, source: io::Error) -> Self {
         let (path, kind, source) = (path.to_owned(), source.kind(), Arc::new(source));
         match kind {
             ErrorKind::StorageFull | ErrorKind::QuotaExceeded => Self::Full { path, source },

@@ -18,7 +18,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 /// The contents of a store.
 #[derive(Debug)]
-pub(super) struct Contents {
+pub(crate) struct Contents {
     pub identity: Identity,
     pub durable: Durable,
     pub shelf: Shelf,
@@ -28,7 +28,7 @@ pub(super) struct Contents {
 
 /// Why a store can't be used.
 #[derive(Debug)]
-pub(super) enum Refusal<E> {
+pub(crate) enum Refusal<E> {
     Version(u16),
     Damage(Damage),
     /// An old store has this many bytes, which don't fit into the snapshot of a new one.
@@ -43,10 +43,10 @@ impl<E> From<Damage> for Refusal<E> {
 }
 
 /// A function that is called with each record in a numbered table.
-pub(super) type Each<'a, E> = &'a mut dyn FnMut(u64, &[u8]) -> Result<(), Refusal<E>>;
+pub(crate) type Each<'a, E> = &'a mut dyn FnMut(u64, &[u8]) -> Result<(), Refusal<E>>;
 
 /// Read access to a store's tables.
-pub(super) trait Records {
+pub(crate) trait Records {
     /// The database's error type.
     type Error;
 
@@ -83,7 +83,7 @@ pub(super) fn read<R: Records>(records: &R) -> Result<Contents, Refusal<R::Error
 }
 
 /// The table of named values.
-pub(super) struct Meta<'a, R>(pub &'a R);
+pub(crate) struct Meta<'a, R>(pub &'a R);
 
 impl<R: Records> Meta<'_, R> {
     pub fn value<T: Serialize + DeserializeOwned>(&self, what: &'static str) -> Result<T, Refusal<R::Error>> {
@@ -99,7 +99,7 @@ fn read_snapshot<R: Records>(meta: &Meta<R>) -> Result<Option<Snapshot>, Refusal
 }
 
 /// Reads both parts of the snapshot without decoding them: the room's own, and the game's state.
-pub(super) fn read_state<R: Records>(meta: &Meta<R>) -> Result<Option<(Bytes, Bytes)>, Refusal<R::Error>> {
+pub(crate) fn read_state<R: Records>(meta: &Meta<R>) -> Result<Option<(Bytes, Bytes)>, Refusal<R::Error>> {
     let damage = || Refusal::from(Damage::Value { what: "snapshot" });
     let room: Option<Bytes> = meta.value(ROOM)?;
     let size = usize::try_from(meta.value::<u64>(STATE_BYTES)?).ok().filter(|size| *size <= SNAPSHOT_BYTES_MAX);
@@ -123,7 +123,7 @@ pub(super) fn read_state<R: Records>(meta: &Meta<R>) -> Result<Option<(Bytes, By
     }
 }
 
-pub(super) fn read_log<R: Records, E: Serialize + DeserializeOwned>(
+pub(crate) fn read_log<R: Records, E: Serialize + DeserializeOwned>(
     records: &R,
     base: LogIndex,
     index_of: fn(&E) -> LogIndex,
@@ -153,7 +153,7 @@ fn read_shelf<R: Records>(records: &R) -> Result<Shelf, Refusal<R::Error>> {
     Ok(shelf)
 }
 
-pub(super) fn read_outbox<R: Records>(records: &R) -> Result<BTreeMap<Serial, Bytes>, Refusal<R::Error>> {
+pub(crate) fn read_outbox<R: Records>(records: &R) -> Result<BTreeMap<Serial, Bytes>, Refusal<R::Error>> {
     let mut outbox = BTreeMap::new();
     records.each(Table::Outbox, &mut |number, sealed| {
         let body = unseal(Table::Outbox, &number.to_le_bytes(), sealed).ok_or(Damage::Value { what: "outbox" })?;
@@ -176,7 +176,7 @@ fn check(durable: &Durable) -> Result<(), Damage> {
     check_outbox(&durable.outbox, durable.last_serial)
 }
 
-pub(super) fn check_outbox(outbox: &BTreeMap<Serial, Bytes>, last_serial: Serial) -> Result<(), Damage> {
+pub(crate) fn check_outbox(outbox: &BTreeMap<Serial, Bytes>, last_serial: Serial) -> Result<(), Damage> {
     match (outbox.first_key_value(), outbox.last_key_value()) {
         (_, Some((last, _))) if *last > last_serial => Err(Damage::Value { what: LAST_SERIAL }),
         // Commands are numbered without gaps and settled in order.

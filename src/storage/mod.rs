@@ -13,41 +13,39 @@
 #[cfg(all(feature = "disk", target_arch = "wasm32"))]
 mod browser;
 #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
-mod disk;
+pub(crate) mod disk;
 mod error;
 mod identity;
 mod job;
 #[cfg(feature = "disk")]
-mod load;
+pub(crate) mod load;
 mod memory;
 mod progress;
 #[cfg(feature = "disk")]
-mod record;
+pub(crate) mod record;
 #[cfg(feature = "disk")]
 mod table_changes;
-#[cfg(feature = "disk")]
-mod upgrade;
 mod write_checks;
 
 #[cfg(all(feature = "disk", target_arch = "wasm32"))]
 pub(crate) use browser::ask_to_keep;
 #[cfg(all(feature = "disk", target_arch = "wasm32"))]
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use browser::{BrowserPlace, BrowserStorage};
 #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use disk::DiskStorage;
 #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
 pub(crate) use disk::{Profile, match_profile};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use error::Damage;
 pub use error::StorageError;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use identity::Identity;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use memory::{MemoryDisk, MemoryStorage};
 #[cfg(feature = "disk")]
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use record::STORE_VERSION;
 
 use crate::{
@@ -59,11 +57,11 @@ use ed25519_dalek::SigningKey;
 use std::{fmt, task::Waker};
 
 /// Numbered items that a store keeps beside its log, even if that is replaced.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub type Shelf = std::collections::BTreeMap<u32, Bytes>;
 
 /// A node's store.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub trait Storage: Send + 'static {
     /// Queues `write`. Never blocks. Each write becomes durable atomically, in the order of submission.
     ///
@@ -122,7 +120,7 @@ pub trait Storage: Send + 'static {
 }
 
 /// An open store and its contents. Dropping the storage completes all submitted writes.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub struct Opened {
     /// The store to write to.
     pub storage: Box<dyn Storage>,

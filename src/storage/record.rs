@@ -2,7 +2,7 @@
 //!
 //! The database checks its own pages. These checksums also detect values that were moved or changed by another program.
 
-/// The version of the storage format that this program reads and writes.
+/// The version with which a store begins.
 ///
 /// A store gets version 8 once something is put on its [shelf](super::Shelf). This program reads versions 5 to 8.
 pub const STORE_VERSION: u16 = 5;
@@ -13,7 +13,7 @@ pub(super) const SHELF_START: u64 = 1 << 32;
 
 /// The tables of a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Table {
+pub(crate) enum Table {
     /// The values stored under the names below.
     Meta,
     /// The log entries, by index.
@@ -38,12 +38,12 @@ impl Table {
 /// The [`STORE_VERSION`], which is read before anything else.
 pub(super) const VERSION: &str = "version";
 /// The private half of the node's key.
-pub(super) const KEY: &str = "key";
-pub(super) const INVITATION: &str = "invitation";
+pub(crate) const KEY: &str = "key";
+pub(crate) const INVITATION: &str = "invitation";
 pub(super) const BALLOT: &str = "ballot";
-pub(super) const COMMIT: &str = "commit index";
+pub(crate) const COMMIT: &str = "commit index";
 /// The position before the log's first entry.
-pub(super) const BASE: &str = "base";
+pub(crate) const BASE: &str = "base";
 /// The room's own part of the latest snapshot, if there is one.
 pub(super) const ROOM: &str = "room";
 /// The size of that snapshot's state.
@@ -51,9 +51,9 @@ pub(super) const STATE_BYTES: &str = "size of the state";
 /// The session of the commands in the outbox.
 pub(super) const SESSION: &str = "session";
 /// The last serial assigned to a command.
-pub(super) const LAST_SERIAL: &str = "last serial";
+pub(crate) const LAST_SERIAL: &str = "last serial";
 /// The number of transactions completed so far.
-pub(super) const GROUPS: &str = "count of changes";
+pub(crate) const GROUPS: &str = "count of changes";
 
 /// The size of the chunks that a state is split into. Any size can be read.
 ///

@@ -35,7 +35,7 @@ pub trait SyncAppExt: std::borrow::BorrowMut<App> {
     /// struct Berry;
     ///
     /// /// This runs in every app, so the sprite needn't be synced.
-    /// fn add_sprite(added: On<Add, Berry>, mut commands: Commands) {
+    /// fn add_sprite(added: On<Add<Berry>>, mut commands: Commands) {
     ///     commands.entity(added.entity).insert(Sprite::default());
     /// }
     ///

@@ -70,7 +70,7 @@
 //! }
 //!
 //! /// Observers run in every app, so the sprite doesn't have to be synced.
-//! fn add_tree_sprite(added: On<Add, Tree>, mut commands: Commands) {
+//! fn add_tree_sprite(added: On<Add<Tree>>, mut commands: Commands) {
 //!     commands.entity(added.entity).insert(Sprite::from_color(Color::srgb(0.1, 0.6, 0.2), Vec2::splat(30.0)));
 //! }
 //!
@@ -259,8 +259,8 @@ mod extension;
 mod following;
 mod heroes;
 mod messages;
-mod names;
-mod recognition;
+pub(crate) mod names;
+pub(crate) mod recognition;
 mod revert;
 mod rules;
 mod setup;

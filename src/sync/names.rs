@@ -6,13 +6,17 @@ use bevy_utils::prelude::ShortName;
 use std::any::type_name;
 
 /// The crates that begin with `bevy_` and whose systems and types are no game's own. Games often have such a name too.
-const ENGINE_CRATES: &str = "a11y animation anti_alias app asset audio camera color core_pipeline dev_tools diagnostic ecs egui \
-    gilrs gizmos gizmos_render gltf image input input_focus light log material math mesh pbr picking platform post_process quorum \
-    quorum_avian quorum_devtools reflect render scene shader sprite sprite_render state text time transform \
-    transform_interpolation ui ui_render ui_widgets window winit world_serialization";
+///
+/// Stored worlds have hashes of the other components' names, so adding a crate that games have used needs a
+/// [migration](crate::migrate::type_hashes).
+const ENGINE_CRATES: &str = "a11y android animation anti_alias app asset audio camera camera_controller clipboard color \
+    core_pipeline curve derive dev_tools diagnostic ecs egui extract feathers gilrs gizmos gizmos_render gltf image input \
+    input_focus light log material math mesh pbr picking platform post_process ptr quorum quorum_avian quorum_devtools reflect \
+    remote render scene shader shape solari sprite sprite_render state tasks text time transform transform_interpolation ui \
+    ui_render ui_widgets utils window winit world_serialization";
 
 /// Returns the crate of a type or a function.
-pub(super) fn crate_of(name: &str) -> &str {
+pub(crate) fn crate_of(name: &str) -> &str {
     let path = name.split(':').next().unwrap_or_default();
     // Bevy names a piped or adapted system like `Pipe(first, second)`.
     path.rsplit(['(', '<', ' ']).next().unwrap_or_default()
@@ -44,4 +48,26 @@ pub(super) fn message_of(name: &str) -> Option<&str> {
 pub(super) fn short(name: &str) -> String {
     // A closure is best known by the function that contains it.
     ShortName(name.trim_end_matches("::{{closure}}")).to_string()
+}
+
+#[cfg(all(test, not(target_arch = "wasm32"), feature = "webrtc"))]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use serde_json::Value;
+    use std::process::Command;
+
+    #[test]
+    fn every_crate_of_bevy_is_listed() {
+        let options = ["metadata", "--format-version=1", "--locked", "--filter-platform=host-tuple"];
+        let output = Command::new(env!("CARGO")).args(options).output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        let metadata: Value = serde_json::from_slice(&output.stdout).unwrap();
+        let mut packages = metadata["packages"].as_array().unwrap().iter();
+        let engine = packages.find(|package| package["name"] == "bevy_internal").unwrap();
+        // This includes the optional ones.
+        let dependencies = engine["dependencies"].as_array().unwrap().iter().map(|it| it["name"].as_str().unwrap());
+        let missing = Vec::from_iter(dependencies.filter(|name| name.starts_with("bevy_") && !is_engines(name)));
+        assert_eq!(missing, [""; 0]);
+    }
 }

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 /// Hashes of what the game has given an entity. Zero stands for a name or a place that it doesn't have.
 #[derive(Reflect, Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Traits {
+pub(crate) struct Traits {
     pub name: u32,
     /// The game's own types of components, including the local ones.
     pub types: u32,
@@ -51,7 +51,7 @@ impl Traits {
         let registry = world.resource::<StateRegistry>();
         let components = entity.archetype().components().iter().filter_map(|it| world.components().get_info(*it));
         for component in components.filter(|component| !names::is_engines(&component.name())) {
-            traits.types = traits.types.wrapping_add(hash(names::short(&component.name()).as_bytes()));
+            traits.types = traits.types.wrapping_add(hash_of_type(&component.name()));
             let shared =
                 component.type_id().and_then(|type_id| registry.by_type(type_id)).map(|kind| registry.get(kind));
             let mut bytes = Vec::new();
@@ -71,6 +71,11 @@ impl Traits {
     pub fn resembles(self, other: Self) -> bool {
         self.may_be(other) && (self.types == other.types || (self.place != 0 && self.place == other.place))
     }
+}
+
+/// Returns what a component adds to [`Traits::types`].
+pub(crate) fn hash_of_type(name: &str) -> u32 {
+    hash(names::short(name).as_bytes())
 }
 
 fn hash(bytes: &[u8]) -> u32 {

@@ -7,7 +7,6 @@ use super::{
     watch::{self, Key, Noticed, Search, Watchers},
 };
 use crate::{
-    lifecycle::OnDiscard,
     replicate::{
         SharedEntities, SharedIn,
         app_state::{replicas, revival, shared_state::PrimaryRoom},
@@ -74,7 +73,7 @@ pub(super) fn discard_spawns(world: &mut World) {
 
 /// The spawns that aren't shared yet belong to the match that this app leaves, unless that has never begun.
 pub(super) fn discard_on_leaving(
-    left: OnDiscard<SharedEntities>,
+    left: On<Discard<SharedEntities>>,
     primary: Res<PrimaryRoom>,
     stamp: Res<Stamp>,
     mut commands: Commands,

@@ -16,7 +16,7 @@ use std::fmt;
 /// [`Connection::OtherVersion`](crate::room::Connection::OtherVersion) tells the players who has to update.
 /// Invitations, codes, stores and a host's HTTP routes don't depend on this number, so they stay valid when it is
 /// raised.
-pub const PROTOCOL_VERSION: u16 = 7;
+pub const PROTOCOL_VERSION: u16 = 8;
 
 /// The largest frame on an unreliable lane, in bytes. It fits in one SCTP packet, so a lost packet loses only one
 /// frame.

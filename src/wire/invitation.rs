@@ -20,7 +20,7 @@ pub const INVITATION_CHARS_MAX: usize = 4 * 1024;
 pub const INVITATION_BYTES_MAX: usize = 1_200;
 
 /// The version of the format of links. People keep links, so every later build has to read this one.
-pub(super) const LINK_VERSION: u16 = 6;
+pub(crate) const LINK_VERSION: u16 = 6;
 /// The character before the version in a link's fragment.
 const MARK: char = 'q';
 /// Begins a link that has no page to lead to.
@@ -56,10 +56,10 @@ pub struct Invitation {
     /// The id of the room.
     pub cluster: ClusterId,
     /// The secret with which the room's peers find each other and encrypt their signals.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub meeting: Secret,
     /// The secret that proves this invitation.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub secret: Secret,
     /// The generation of the invitation's secret. The room gets a new secret, with a higher number, when a member is
     /// removed or may no longer edit.
@@ -92,7 +92,7 @@ impl Invitation {
     }
 
     /// Creates an invitation to the same room with a new secret. Returns `None` if this invitation is for viewing.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     #[must_use]
     pub fn renewed(&self, epoch: u32) -> Option<Self> {
         self.permission.may_edit().then(|| Self { secret: Secret::random(), epoch, ..self.clone() })
@@ -166,7 +166,7 @@ impl Invitation {
     }
 
     /// Returns the key that encrypts signals between peers that want to connect.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     #[must_use]
     pub fn signal_key(&self) -> Secret {
         Secret::from_bytes(self.meeting.derive(SIGNAL_CONTEXT, &self.cluster.0))
@@ -174,7 +174,7 @@ impl Invitation {
 
     /// Returns the key that signs the proof of this invitation. Editors know the key for viewing too, but viewers
     /// don't know the one for editing.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     #[must_use]
     pub fn signing_key(&self) -> SigningKey {
         let context = if self.permission.may_edit() { EDITING_KEY_CONTEXT } else { VIEWING_KEY_CONTEXT };
@@ -182,7 +182,7 @@ impl Invitation {
     }
 
     /// Returns the public keys with which everybody checks invitations of this epoch.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     #[must_use]
     pub fn keys(&self) -> InvitationKeys {
         let viewing = SigningKey::from_bytes(&self.viewing_secret().derive(VIEWING_KEY_CONTEXT, &self.cluster.0));
@@ -254,7 +254,7 @@ impl FromStr for Invitation {
 }
 
 /// Returns the encoded fields of a link that has this version and is intact.
-pub(super) fn link_bytes(text: &str, version: u16) -> Result<Vec<u8>, InvitationError> {
+pub(crate) fn link_bytes(text: &str, version: u16) -> Result<Vec<u8>, InvitationError> {
     read_link(text, (MARK, version))
 }
 

@@ -11,69 +11,66 @@ mod codec;
 mod decoder;
 mod encoder;
 mod error;
-mod former_room;
 mod frame;
 mod ids;
-mod invitation;
+pub(crate) mod invitation;
 pub(crate) mod listing;
 mod meeting;
 mod notice;
 mod online;
-mod outdated_link;
 mod room_commands;
 mod secret;
-mod signaling_address;
+pub(crate) mod signaling_address;
 pub(crate) mod streams;
 mod tally;
 
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
+pub use crate::migrate::outdated_link::OutdatedLink;
+#[doc(hidden)]
 pub use blob::BLOB_BYTES_MAX;
 pub use blob::BlobId;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use blob::{
     BlobIdError, BlobKey, BlobMessage, CHUNK_BYTES, GROUP_CHUNKS, GROUPS_MAX, GroupSet, PIECE_BYTES, SOUGHT_MAX,
 };
 pub use codec::decode;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use codec::{DECODE_BYTES_MAX, decode_canonical, encode};
 pub(crate) use codec::{decode_front, decode_prefix, decode_with, encode_finite_onto, encode_onto, is_finite};
 pub use error::InvitationError;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use error::WireError;
-pub(crate) use former_room::FormerRoom;
 pub use frame::PROTOCOL_VERSION;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use frame::WHISPER_BYTES_MAX;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use frame::{
     ByeReason, DATAGRAM_BYTES_MAX, FRAME_BYTES_MAX, Frame, FrameBody, FrameError, HEADER_BYTES, Hello, NEIGHBOURS_MAX,
     PassedSignal, Payload, Plane, Proof, SIGNAL_BYTES_MAX, SessionTag, Whisper,
 };
 pub use ids::ClusterId;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use ids::node_id_of;
 pub use invitation::Invitation;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use invitation::{INVITATION_BYTES_MAX, INVITATION_CHARS_MAX};
 #[cfg(feature = "webrtc")]
 pub(crate) use invitation::{read_link, this_page, write_link};
 pub(crate) use meeting::{Ask, Rank, Stance, Welcome, Where};
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use notice::MESSAGE_BYTES_MAX;
-pub(crate) use notice::{Ban, Branch, Moderation, Notice, NumberedMessage};
+pub(crate) use notice::{Ban, Moderation, Notice, NumberedMessage};
 pub use online::PUBLIC_NOSTR_RELAYS;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use online::PUBLIC_STUN_SERVERS;
 #[cfg(feature = "webrtc")]
 pub(crate) use online::is_default_relay;
 pub(crate) use online::{NO_SERVER, nostr_address, nostr_relay};
-#[cfg_attr(not(with_internals), doc(hidden))]
-pub use outdated_link::OutdatedLink;
 pub(crate) use room_commands::{
     ARRIVAL, BLOB_ANNOUNCEMENT, Expiring, LOAD, Merged, POST, RESERVED, Rules, SIGN_OF_ANSWERS, SIGN_OF_PLAY, Worth,
     bare, is_checkpoint, is_from_room, is_kept, is_load, is_post, is_sign, name_of, type_of,
 };
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use secret::Secret;
 #[cfg(feature = "playtest")]
 pub(crate) use secret::SeededSecrets;
@@ -82,7 +79,7 @@ pub(crate) use secret::random_bytes;
 pub(crate) use secret::tests;
 #[cfg(all(feature = "signaling", not(target_arch = "wasm32")))]
 pub(crate) use signaling_address::is_local_ip;
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub use signaling_address::{RENDEZVOUS_BYTES_MAX, RENDEZVOUS_MAX};
 #[cfg(feature = "webrtc")]
 pub(crate) use signaling_address::{check as check_address, host_of, is_private_host, origin};

@@ -2,7 +2,7 @@
 //! that don't know it ignore.
 
 use super::{Ask, BlobKey, Payload, WHISPER_BYTES_MAX, Welcome, Where, Whisper, decode, encode};
-use crate::raft::{Digest, KeptIds, LogIndex, LogPosition, NodeId, Serial, Term};
+use crate::raft::{Digest, KeptIds, LogIndex, LogPosition, NodeId, Term};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
@@ -33,9 +33,6 @@ pub(crate) enum Notice {
         branch: u64,
         sample: Vec<(LogIndex, u64)>,
     },
-    /// The sender has heard from a later branch of the log than its own, and wants to follow it.
-    AskForBranch,
-    Branch(Branch),
     /// What the sender knows of the room's broadcast, in the encoding of `room::systems::broadcast`.
     Broadcast(Bytes),
     Where(Where),
@@ -118,19 +115,6 @@ pub(crate) struct NumberedMessage {
     pub number: u64,
     pub kind: u64,
     pub body: Bytes,
-}
-
-/// What the leader of a branch knows about a member that is on another one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Branch {
-    /// The leader's term.
-    pub term: Term,
-    /// The branch began no later than this.
-    pub first: LogIndex,
-    /// The member's session, if it has one.
-    pub session: Option<LogIndex>,
-    /// The last command of that session.
-    pub last: Option<Serial>,
 }
 
 impl Notice {

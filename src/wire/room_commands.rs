@@ -27,7 +27,7 @@ pub(crate) const SIGN_OF_ANSWERS: &[u8] = b"\x0bquorum:post\0\0\x01\0\0";
 pub(crate) struct Rules {
     pub players_max: Option<u16>,
     pub only_owners_remove: bool,
-    /// How long the survivor of a pair waits for its leader before it goes on alone.
+    /// Only the logs of stored [pairs](crate::migrate::pairs) set this.
     pub alone_after_ms: Option<u32>,
 }
 

@@ -12,7 +12,7 @@ pub const RENDEZVOUS_BYTES_MAX: usize = 256;
 const SHOWN_CHARS_MAX: usize = 80;
 
 /// Checks that there are one to [`RENDEZVOUS_MAX`] valid addresses.
-pub(super) fn check_all(addresses: &[String]) -> Result<(), InvitationError> {
+pub(crate) fn check_all(addresses: &[String]) -> Result<(), InvitationError> {
     match addresses.len() {
         0 => Err(InvitationError::NoRendezvous),
         1..=RENDEZVOUS_MAX => addresses.iter().try_for_each(|address| check(address)),

@@ -13,10 +13,10 @@ use bytes::Bytes;
 use std::iter::from_fn;
 
 /// The maximum number of streamed types in a game.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub const STREAMS_MAX: usize = 64;
 /// The maximum size of one streamed value, in bytes.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub const SAMPLE_BYTES_MAX: usize = 255;
 
 /// The kind of the whispers that carry packets.

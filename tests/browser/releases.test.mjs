@@ -1,18 +1,18 @@
-// The page opens the boards that the first two releases stored in IndexedDB. `tests/releases/stores/README.md` describes them.
+// The page opens the boards that the releases stored in IndexedDB. `tests/releases/stores/README.md` describes them.
 
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, test } from "node:test";
 import { gunzipSync } from "node:zlib";
-import { Board, Host, chromium, cleanUp, crash, firefox, strokes, until } from "./lab.mjs";
+import { press } from "./input.mjs";
+import { Board, Host, chromium, cleanUp, crash, firefox, settle, strokes, until } from "./lab.mjs";
 
 afterEach(cleanUp);
 
-/** Returns the digest as earlier releases compute it. */
-const releasedDigest = (status) => status.digest_without_pictures ?? status.digest;
-
 const STORES = new URL("../releases/stores/", import.meta.url);
+/** The first four releases left the pictures out of their digests. */
+const WITH_PICTURES = JSON.parse(await readFile(new URL("digests-with-pictures.json", STORES), "utf8"));
 
 /** Returns what a release showed for a store, with its link on this host. */
 async function expectation(host, release, name) {
@@ -44,7 +44,7 @@ async function restore(browser, host, release, name) {
 }
 
 function shows(board, { strokes: count, digest }) {
-    return board.wait("the stored board", (status) => status.strokes === count && releasedDigest(status) === digest);
+    return board.wait("the stored board", (status) => status.strokes === count && status.digest === digest);
 }
 
 for (const [release, name] of [["49ecc69", "page"], ["49ecc69", "page-killed"], ["13dc858", "page"]]) {
@@ -77,9 +77,26 @@ test("13dc858: a page that was killed has its snapshot, its blobs and its pendin
     const expected = await expectation(host, "13dc858", "page-killed");
     await restore(browser, host, "13dc858", "page-killed");
     const board = await Board.open(browser, expected.link);
-    await board.wait("the stored board", (status) => releasedDigest(status) === expected.committed && status.pending === 2);
+    await board.wait("the stored board", (status) => status.digest === WITH_PICTURES[expected.committed] && status.pending === 2);
     await board.wait("the picture and the history", (status) => status.blobs.held === 2);
 });
+
+for (const [name, launch] of Object.entries({ chromium, firefox })) {
+    test(`b14225a9: ${name} opens the board with its files, and redoes and undoes its stored steps`, async () => {
+        const [host, browser] = [await Host.start(), await launch()];
+        const expected = await expectation(host, "b14225a9", "page");
+        await restore(browser, host, "b14225a9", "page");
+        const board = await Board.open(browser, expected.link);
+        assert.equal((await shows(board, expected)).node, expected.node);
+        await board.wait("the picture and the document", ({ blobs }) => blobs.held === 2 && blobs.wanted === 0);
+        await board.page.focus("#board");
+        for (const [keys, digest] of [["ctrl+shift+z", expected.redone], ["ctrl+z", expected.digest], ["ctrl+z", expected.undone]]) {
+            await settle(board.page);
+            await press(board.page, keys);
+            await board.wait(keys, (status) => status.pending === 0 && status.digest === digest);
+        }
+    });
+}
 
 test("49ecc69: a browser without the board says that its link is too old", async () => {
     const [host, browser] = [await Host.start(), await chromium()];

@@ -1,11 +1,11 @@
 //! The library's modules are layers, as `DESIGN.md` shows: a module imports only from those below it.
 
-use crate::sources::upward_imports;
+use crate::sources::{files, upward_imports};
 use bevy_quorum_test_support::in_repository;
 
 /// From the bottom up. Modules in one row don't import each other.
 const LAYERS: [&[&str]; 13] = [
-    &["raft", "lifecycle", "mutex", "LOG_FILTER"],
+    &["raft", "mutex", "LOG_FILTER"],
     &["wire"],
     &["blobs", "link", "storage"],
     &["feed", "signaling"],
@@ -17,14 +17,23 @@ const LAYERS: [&[&str]; 13] = [
     &["page", "realtime"],
     &["sync"],
     &["game", "playtest"],
-    &["compat", "guide"],
+    &["migrate", "guide"],
 ];
 
 #[test]
-fn imports_point_only_downwards_except_for_the_first_releases_names_and_handlers() {
-    let may_use_compat = ["raft/mod.rs", "link/mod.rs", "room/mod.rs", "replicate/", "playtest/rehearsal.rs"];
+fn imports_point_only_downwards_except_for_migrations() {
     let mut upwards = upward_imports(&in_repository("src"), &LAYERS);
-    upwards
-        .retain(|import| !(import.ends_with(" compat") && may_use_compat.iter().any(|file| import.starts_with(file))));
+    // Each layer reads its own stored data, and a migration needs that layer's types.
+    upwards.retain(|import| !import.ends_with(" migrate") || import.starts_with("raft/"));
     assert_eq!(upwards, [""; 0]);
+}
+
+#[test]
+fn every_public_export_is_listed_by_name() {
+    for file in files(&in_repository("src"), "rs") {
+        let source = std::fs::read_to_string(&file).unwrap();
+        for export in source.split("pub use ").skip(1).filter_map(|rest| rest.split(';').next()) {
+            assert!(!export.contains('*'), "{}: list the items of `pub use {export}`", file.display());
+        }
+    }
 }

@@ -1,10 +1,10 @@
-//! Games open what they have stored with either release.
+//! Games open what they have stored with earlier releases.
 
 use crate::{
     console::Console,
     program::program,
     programs::{game_13dc858 as second, game_49ecc69 as first},
-    stores::{FIRST, SECOND, Stored, THIRD},
+    stores::{FIRST, SECOND, SIXTH, Stored, THIRD},
     support::{Lab, TIMEOUT},
 };
 use bevy_app::{App, AppExit};
@@ -119,21 +119,33 @@ fn a_game_of_the_first_release_has_its_resources_and_goes_on() {
 }
 
 #[test]
-fn a_game_whose_handlers_were_rewritten_opens_its_old_store() {
-    fn rewritten(app: &mut App) {
-        app.replicate_resource::<second::Bank>().replicate_resource::<first::Purses>();
-        app.add_command(|withdraw: In<Decided<first::Withdraw>>, mut bank: ResMut<second::Bank>| {
+fn a_game_that_still_inserts_its_starting_value_is_refused_unless_a_snapshot_has_the_value() {
+    #[derive(Resource, Default, serde::Serialize, serde::Deserialize, Portable)]
+    struct Bank(u32);
+    fn half_converted(app: &mut App) {
+        app.insert_resource(Bank(1_000)).replicate_resource::<Bank>().replicate_resource::<first::Purses>();
+        app.add_command(|withdraw: In<Decided<first::Withdraw>>, mut bank: ResMut<Bank>| {
             bank.0 = bank.0.checked_sub(withdraw.coins).or_reject("the bank has less")?;
             Ok(())
         });
     }
-    for (name, bank) in [("game", 880), ("game-killed", 385)] {
+    for (release, name) in [(FIRST, "game"), (SIXTH, "bank")] {
         let lab = Lab::new();
-        Stored::unpack(FIRST, name, &lab.path("ada"));
-        let mut ada = Player::resume(rewritten, &lab, "ada");
+        Stored::unpack(release, name, &lab.path("ada"));
+        for _ in 0..2 {
+            let error = Player::resume(half_converted, &lab, "ada").failure();
+            assert!(error.contains("Bank") && error.contains("`Default`"), "{error}");
+        }
+        let mut ada = Player::resume(first::game, &lab, "ada");
         ada.catch_up();
-        assert_eq!(ada.resource::<second::Bank>().0, bank);
+        assert_eq!(ada.resource::<first::Bank>().0, 880);
     }
+
+    let lab = Lab::new();
+    Stored::unpack(FIRST, "game-killed", &lab.path("ada"));
+    let mut ada = Player::resume(half_converted, &lab, "ada");
+    ada.catch_up();
+    assert_eq!(ada.resource::<Bank>().0, 385);
 }
 
 #[test]
@@ -141,9 +153,9 @@ fn a_game_without_replicated_state_gets_every_old_command() {
     #[derive(Resource, Default)]
     struct Seen(Vec<(u32, bool)>);
     fn stateless(app: &mut App) {
-        app.init_resource::<Seen>().add_command(|withdraw: In<Committed<first::Withdraw>>, mut seen: ResMut<Seen>| {
-            seen.0.push((withdraw.coins, withdraw.replayed));
-            Ok(())
+        app.init_resource::<Seen>().add_command(|_: In<Decided<first::Withdraw>>| Ok(()));
+        app.add_observer(|withdraw: On<Committed<first::Withdraw>>, mut seen: ResMut<Seen>| {
+            seen.0.push((withdraw.value.coins, withdraw.replayed));
         });
     }
     let lab = Lab::new();

@@ -1,5 +1,4 @@
-//! Programs that were written for a release keep working, and what they have stored keeps opening. The whiteboard and the
-//! host have such tests of their own.
+//! What the releases have stored keeps opening. The whiteboard has such tests of its own.
 #![cfg(unix)]
 #![allow(clippy::unwrap_used)]
 
@@ -7,10 +6,9 @@
 mod support;
 
 mod farm;
-mod frame_handlers;
 mod games;
-mod names;
 mod new_game;
+mod orchard;
 mod player;
 mod programs;
 mod realtime_game;

@@ -1,5 +1,4 @@
-//! The game that `cargo quorum new` wrote in `3097101` opens what it stored, and runs in that release's playtests.
-//! The game of `b3dbea96` has the same rules.
+//! The game that `cargo quorum new` wrote in `3097101` opens what it stored, and today's runs in a playtest.
 
 use crate::{
     program::program,
@@ -54,20 +53,11 @@ fn its_recording_leads_to_the_same_state() {
 
 /// People's scripts contain these words. Add to them, but don't change them.
 #[test]
-fn a_playtest_takes_the_variables_and_commands_of_3097101() {
-    let mut game = Command::new(program("game_3097101"));
+fn a_playtest_takes_the_variables_and_commands_for_splits_and_rebuilds() {
+    let mut game = Command::new(program("starter"));
     game.env("QUORUM_SCRIPT", "0s split 1 2, 1s join, 2s rebuild, 3s new-match");
     let output = game.env("QUORUM_BUILD", "echo nothing to build").env("QUORUM_WATCH", "1").output().unwrap();
     let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert!(output.status.success(), "{printed}");
     assert!(printed.contains("nothing to build") && printed.contains("3 of 3 players have"), "{printed}");
-}
-
-/// That release added no variable and no command.
-#[test]
-fn the_game_of_b3dbea96_runs_in_a_playtest() {
-    let mut game = Command::new(program("game_b3dbea96"));
-    let output = game.env("QUORUM_PLAYERS", "2").env("QUORUM_SCRIPT", "1s end").output().unwrap();
-    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    assert!(output.status.success() && printed.contains("2 of 2 players have"), "{printed}");
 }

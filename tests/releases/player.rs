@@ -27,6 +27,11 @@ impl Player {
     pub fn start(game: Game, room: Room) -> Self {
         let mut app = App::new();
         app.add_plugins((MinimalPlugins, QuorumPlugins, game.plugin));
+        Self::start_in(app, game, room)
+    }
+
+    /// The same in an app that already has the game.
+    pub fn start_in(app: App, game: Game, room: Room) -> Self {
         let mut player = Self { app, room: Entity::PLACEHOLDER, game };
         player.enter(room);
         player

@@ -3,7 +3,7 @@
 use crate::{
     console::Console,
     program::program,
-    stores::{Stored, THIRD, folder_of},
+    stores::{SIXTH, Stored, THIRD, folder_of},
     support::Lab,
 };
 use bevy_quorum::wire::Invitation;
@@ -16,8 +16,8 @@ fn start(program: &Path, kind: &str, folder: &Path, place: &str) -> Console {
 }
 
 /// Opens a store at the test's own signaling server.
-fn open(lab: &Lab, kind: &str, name: &str) -> (Console, Stored) {
-    let stored = Stored::unpack(THIRD, name, &lab.path(name));
+fn open(lab: &Lab, release: &str, kind: &str, name: &str) -> (Console, Stored) {
+    let stored = Stored::unpack(release, name, &lab.path(name));
     let link = stored.link().parse::<Invitation>().unwrap().with_rendezvous([lab.url()]).unwrap();
     (start(&program(GAME), kind, &lab.path(name), &link.to_string()), stored)
 }
@@ -26,7 +26,7 @@ fn open(lab: &Lab, kind: &str, name: &str) -> (Console, Stored) {
 fn a_store_and_a_profile_have_the_same_player_with_its_streamed_place() {
     for (kind, name) in [("store", "game"), ("profile", "profile")] {
         let lab = Lab::new();
-        let (ada, stored) = open(&lab, kind, name);
+        let (ada, stored) = open(&lab, THIRD, kind, name);
         ada.after(&format!("ships=[300] coins=12 predicted=0 voters=1 node={}", stored.get::<String>("node")));
         ada.type_in("fly -40\ntake 1");
         ada.after("ships=[-40] coins=13");
@@ -45,11 +45,27 @@ fn a_profile_is_the_same_player_in_a_new_room() {
 #[test]
 fn a_survivor_keeps_its_game_and_its_rules_and_the_former_leader_rejoins_it() {
     let lab = Lab::new();
-    let (bob, _) = open(&lab, "store", "game-survivor");
+    let (bob, _) = open(&lab, THIRD, "store", "game-survivor");
     bob.after("ships=[-200, 300] coins=32 predicted=0 voters=1");
-    let (ada, _) = open(&lab, "store", "game-leader");
+    let (ada, _) = open(&lab, THIRD, "store", "game-leader");
     let [link, _] = [&ada, &bob].map(|player| player.after("ships=[-200, 300] coins=32 predicted=0 voters=2"));
     start(&program(GAME), "store", &lab.path("cleo"), link.split_once("link=").unwrap().1).after("Failed(Full");
+}
+
+/// The leader's 7 coins are at an index that the survivor's log has too.
+#[test]
+fn a_pair_whose_players_have_both_gone_on_alone_gets_the_coins_of_both() {
+    for names in [["game-leader", "game-survivor"], ["game-survivor", "game-leader"]] {
+        let lab = Lab::new();
+        let players = names.map(|name| {
+            let (player, _) = open(&lab, SIXTH, "store", name);
+            player.after(if name == "game-leader" { "coins=12 " } else { "coins=65 " });
+            player
+        });
+        for player in &players {
+            player.after("ships=[-200, 300] coins=72 predicted=0 voters=2");
+        }
+    }
 }
 
 #[test]

@@ -125,15 +125,21 @@ fn a_killed_guest_takes_over_and_reads_his_own_message_once() {
     assert_eq!(delivered(&bob), 3, "the stored wish, and two new ones");
 }
 
-#[test]
-fn a_newcomer_gets_a_saved_castle_from_the_host_alone_and_reads_its_message() {
-    let lab = Lab::new();
-    Stored::unpack(FIFTH, "saves", &lab.path("saves"));
+/// Starts a host with a release's saved rooms. Also returns a room's link at that host.
+pub fn start_host(lab: &Lab, release: &str, room: &Stored) -> (Console, String) {
+    Stored::unpack(release, "saves", &lab.path("saves"));
     let mut command = Command::new(profile_folder().join("host"));
     let host = Console::start(command.args(["--listen", "127.0.0.1:0", "--saves"]).arg(lab.path("saves")));
     let server = format!("ws{}", host.after("serving: http"));
+    let link = room.link().parse::<Invitation>().unwrap().with_rendezvous([server]).unwrap().to_string();
+    (host, link)
+}
+
+#[test]
+fn a_newcomer_gets_a_saved_castle_from_the_host_alone_and_reads_its_message() {
+    let lab = Lab::new();
     let stored = Stored::expected(FIFTH, "saved-castle");
-    let link = stored.link().parse::<Invitation>().unwrap().with_rendezvous([server]).unwrap().to_string();
+    let (_host, link) = start_host(&lab, FIFTH, &stored);
 
     let mut cleo = Player::start(CASTLE, Room::join(&link).saved());
     let world = changed(&after_adas_message(&stored), &[], &["hero 2 at [0, 0] has 0 gold and no pet"]);

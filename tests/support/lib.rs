@@ -1,5 +1,4 @@
-//! What the tests and benchmarks of several packages share. It depends on neither the library nor Bevy, so it serves
-//! both versions of Bevy.
+//! What the tests and benchmarks of several packages share. It depends on neither the library nor Bevy.
 #![allow(missing_docs, clippy::unwrap_used, clippy::new_without_default, reason = "only tests use this library")]
 
 pub mod console;

@@ -6,6 +6,8 @@
 use std::{
     env, fs,
     path::{Path, PathBuf},
+    process::Command,
+    sync::LazyLock,
 };
 
 /// Returns the path to an example. `QUORUM_WHITEBOARD` can name a prebuilt whiteboard, which has the other examples
@@ -27,10 +29,17 @@ pub fn program(name: &str) -> PathBuf {
     program
 }
 
-/// Returns the folder of the profile that this test or benchmark was built with, such as `target/debug`.
+/// Returns the folder with the programs of the profile that this test or benchmark was built with, such as `target/debug`.
 pub fn profile_folder() -> PathBuf {
-    // <target>/<profile>/build/<package>/<hash>/out/<this program>
-    env::current_exe().unwrap().ancestors().nth(5).unwrap().to_owned()
+    // A test can't start from its own path: the layout around it is Cargo's business, and `build.build-dir` moves it.
+    static TARGET: LazyLock<PathBuf> = LazyLock::new(|| {
+        let output =
+            Command::new(env!("CARGO")).args(["metadata", "--format-version=1", "--no-deps"]).output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        let metadata: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+        metadata["target_directory"].as_str().unwrap().into()
+    });
+    TARGET.join(if cfg!(debug_assertions) { "debug" } else { "release" })
 }
 
 /// Compares a program's age with that of its sources, which Cargo lists beside it as a rule for `make`.

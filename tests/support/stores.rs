@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 use std::{
+    collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
     process::Command,
@@ -12,6 +13,9 @@ pub const SECOND: &str = "13dc858";
 pub const THIRD: &str = "d793ea7";
 pub const FOURTH: &str = "3097101";
 pub const FIFTH: &str = "b3dbea96";
+pub const SIXTH: &str = "b14225a9";
+/// What the same commit has written when it was built for Bevy 0.20.
+pub const SIXTH_ON_BEVY_0_20: &str = "b14225a9-bevy-0.20";
 
 /// Returns the folder of a release's stores.
 pub fn folder_of(release: &str) -> PathBuf {
@@ -42,6 +46,14 @@ impl Stored {
 
     pub fn link(&self) -> &str {
         self.0["link"].as_str().unwrap()
+    }
+
+    /// Returns a board's digest as today's whiteboard prints it. The first four releases left the pictures out of theirs.
+    pub fn digest(&self, field: &str) -> String {
+        let file = fs::read(crate::in_repository("tests/releases/stores/digests-with-pictures.json")).unwrap();
+        let mut with_pictures: BTreeMap<String, String> = serde_json::from_slice(&file).unwrap();
+        let released = self.get(field);
+        with_pictures.remove(&released).unwrap_or(released)
     }
 
     pub fn get<T: serde::de::DeserializeOwned>(&self, field: &str) -> T {

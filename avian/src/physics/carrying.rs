@@ -3,11 +3,7 @@
 use super::{avian::prelude::*, to_avian};
 use crate::{CarriedBy, LooseBody};
 use bevy::prelude::*;
-use bevy_quorum::{
-    lifecycle::{OnInsert, OnRemove},
-    prelude::*,
-    realtime::*,
-};
+use bevy_quorum::{prelude::*, realtime::*};
 
 /// The part of the remaining way that a body covers in one step.
 const PULL: f32 = 0.3;
@@ -19,7 +15,7 @@ const SPEED_MAX: f32 = 10.0;
 pub(super) struct Strap(Entity);
 
 pub(super) fn pick_up(
-    inserted: OnInsert<CarriedBy>,
+    inserted: On<Insert<CarriedBy>>,
     bodies: Query<&CarriedBy>,
     mut ownership: Ownership,
     mut commands: Commands,
@@ -33,7 +29,7 @@ pub(super) fn pick_up(
 }
 
 pub(super) fn check_length_unit(
-    inserted: OnInsert<CarriedBy>,
+    inserted: On<Insert<CarriedBy>>,
     bodies: Query<&RigidBodyColliders>,
     bounds: Query<&ColliderAabb>,
     unit: Res<PhysicsLengthUnit>,
@@ -50,7 +46,7 @@ pub(super) fn check_length_unit(
 }
 
 pub(super) fn let_go(
-    removed: OnRemove<CarriedBy>,
+    removed: On<Remove<CarriedBy>>,
     straps: Query<&Strap>,
     mut ownership: Ownership,
     mut commands: Commands,
@@ -92,8 +88,6 @@ pub(super) fn pull(
         };
         if by.is_changed() {
             strap.into_iter().for_each(|strap| commands.entity(strap.0).try_despawn());
-            // This ends its contacts. avian 0.7 panics later if a joint disables one that exists.
-            commands.entity(body).try_insert(RigidBody::Dynamic);
             let strap = commands
                 .spawn((DistanceJoint::new(by.carrier, body).with_limits(0.0, f32::MAX), JointCollisionDisabled))
                 .id();

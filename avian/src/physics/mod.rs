@@ -12,10 +12,7 @@ mod taking;
 
 use super::{AXES, TRANSFORMS, avian, from_avian, spin_from_avian, spin_to_avian, to_avian};
 use crate::{CharacterBody, LooseBody, PlatformBody};
-#[cfg(bevy_0_20)]
 use avian::math::RVector as Vector;
-#[cfg(not(bevy_0_20))]
-use avian::math::Vector;
 use avian::prelude::*;
 use bevy::prelude::*;
 use bevy_quorum::{prelude::*, realtime::*};

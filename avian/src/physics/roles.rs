@@ -83,14 +83,15 @@ fn change_part(body: &BodyItem, part: Part, mut commands: EntityCommands) {
     };
     commands.try_remove::<Controlled>().try_insert_if(Controlled, || is_controlled).try_insert(part);
 
+    let is_dynamic = part == Part::Simulates && !body.is_platform && !is_controlled;
+    let kind = if is_dynamic { RigidBody::Dynamic } else { RigidBody::Kinematic };
     // avian moves a new body to its collider's last position. For a thing in a level, that is the place in the level's
     // file. The placeholders make it use the transform, which has the room's value.
     if body.kind.is_none() {
-        commands.try_insert((Position::PLACEHOLDER, Rotation::PLACEHOLDER));
+        commands.try_insert((Position::PLACEHOLDER, Rotation::PLACEHOLDER, kind));
     }
-    let is_dynamic = part == Part::Simulates && !body.is_platform && !is_controlled;
-    let kind = if is_dynamic { RigidBody::Dynamic } else { RigidBody::Kinematic };
-    // Inserting it again would end its contacts.
+    // Inserting the kind again ends a body's contacts. A new body needs that: avian keeps the contacts that its colliders
+    // made without a body, and never solves them.
     commands.try_insert_if(kind, || body.kind != Some(&kind));
     match part {
         Part::Simulates => commands.try_remove::<NoTransformEasing>(),

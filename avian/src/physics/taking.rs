@@ -2,8 +2,6 @@
 //!
 //! Collision hooks would come too late, and an app has only one set of them.
 
-#[cfg(not(bevy_0_20))]
-use super::avian::dynamics::solver::joint_graph::JointGraph;
 use super::{Vector, avian::prelude::*};
 use crate::{CarriedBy, CharacterBody, LooseBody, Motion, PlatformBody};
 use bevy::{

@@ -2,7 +2,6 @@
 
 use crate::{Kind::*, build, things::*};
 use avian2d::prelude::*;
-use bevy_quorum::lifecycle::OnAdd;
 use bevy_quorum_avian::{dim2::QuorumPhysicsPlugin, *};
 use bevy_quorum_test_support::log::Log;
 
@@ -10,7 +9,7 @@ use bevy_quorum_test_support::log::Log;
 fn game(app: &mut App) {
     app.add_plugins((crate::rules, PhysicsPlugins::default(), QuorumPhysicsPlugin::new(128.0)))
         .insert_resource(Gravity::ZERO);
-    app.add_observer(|add: OnAdd<Thing>, platforms: Query<&PlatformBody>, mut commands: Commands| {
+    app.add_observer(|add: On<Add<Thing>>, platforms: Query<&PlatformBody>, mut commands: Commands| {
         commands
             .entity(add.entity)
             .insert(Collider::rectangle(if platforms.contains(add.entity) { 20.0 } else { 1.0 }, 1.0));
@@ -36,6 +35,36 @@ fn a_crashed_players_hero_stays_and_its_ball_rolls_on() {
     assert!(party.thing(ada, 0).contains::<Stale>() && party.at(ada, 0).distance(last) < 1.0);
     assert_steps(&ball, -0.01..0.2);
     assert!((ball[239] - ball[179] - 6.0).abs() < 0.2, "{ball:?}");
+}
+
+#[test]
+fn a_collider_that_becomes_a_body_later_stays_on_the_floor_that_it_touched() {
+    #[derive(Serialize, Deserialize, Portable)]
+    struct SpawnCollider;
+    #[derive(Serialize, Deserialize, Portable)]
+    struct Loosen;
+    let (mut party, guests @ [_, bob, _]) = trio(|app| {
+        game(app);
+        app.insert_resource(Gravity::default());
+        app.add_systems(Startup, |mut commands: Commands| {
+            commands.spawn((RigidBody::Static, Collider::rectangle(20.0, 1.0), Transform::default()));
+        });
+        app.add_command(|_: In<Decided<SpawnCollider>>, mut room: RoomCommands| {
+            room.spawn((Thing(0), Transform::from_xyz(0.0, 1.0, 0.0)));
+            Ok(())
+        });
+        app.add_command(|loosen: In<Decided<Loosen>>, things: Shared<&Thing>, mut room: RoomCommands| {
+            things.iter().for_each(|(id, _)| room.insert(id, (LooseBody, Owner::adoptable(loosen.author))));
+            Ok(())
+        });
+    });
+    party.propose(bob, SpawnCollider);
+    party.run_for(ms(1_000));
+    party.propose(bob, Loosen);
+    party.run_for(ms(2_000));
+    assert_eq!(party.owners(0), [bob]);
+    let heights = guests.map(|guest| party.at(guest, 0).y);
+    assert!(heights.iter().all(|height| (height - 1.0).abs() < 0.1), "{heights:?}");
 }
 
 #[test]
@@ -168,7 +197,7 @@ fn with_a_length_unit_a_game_in_pixels_lifts_a_box_within_half_a_second() {
     let (mut party, guests @ [_, bob, _]) = trio(|app| {
         let physics = PhysicsPlugins::default().with_length_unit(SIZE);
         app.add_plugins((crate::rules, physics, QuorumPhysicsPlugin::new(2_048.0))).insert_resource(Gravity::ZERO);
-        app.add_observer(|add: OnAdd<Thing>, mut commands: Commands| {
+        app.add_observer(|add: On<Add<Thing>>, mut commands: Commands| {
             commands.entity(add.entity).insert(Collider::rectangle(SIZE, SIZE));
         });
     });

@@ -2,12 +2,11 @@
 
 use crate::{Kind::*, build, things::*};
 use avian3d::prelude::*;
-use bevy_quorum::lifecycle::OnAdd;
 use bevy_quorum_avian::dim3::QuorumPhysicsPlugin;
 
 fn game(app: &mut App) {
     app.add_plugins((crate::rules, PhysicsPlugins::default(), QuorumPhysicsPlugin::new(128.0)));
-    app.add_observer(|add: OnAdd<Thing>, mut commands: Commands| {
+    app.add_observer(|add: On<Add<Thing>>, mut commands: Commands| {
         commands.entity(add.entity).insert(Collider::cuboid(1.0, 1.0, 1.0));
     });
     app.world_mut().spawn((

@@ -2,7 +2,6 @@
 
 use crate::{Destroy, Kind::*, build, things::*};
 use avian3d::prelude::*;
-use bevy_quorum::lifecycle::OnAdd;
 use bevy_quorum_avian::{CharacterBody, dim3::QuorumPhysicsPlugin};
 
 const TRUCK: u32 = 0;
@@ -25,7 +24,7 @@ fn game(app: &mut App) {
         room.insert(seat.hero, Transform::from_translation(seat.at));
         Ok(())
     });
-    app.add_observer(|add: OnAdd<Thing>, things: Query<&Thing>, mut commands: Commands| {
+    app.add_observer(|add: On<Add<Thing>>, things: Query<&Thing>, mut commands: Commands| {
         let length = if things.get(add.entity).unwrap().0 == TRUCK { 8.0 } else { 1.0 };
         commands
             .entity(add.entity)
@@ -109,7 +108,7 @@ fn a_kinematic_hero_stays_kinematic_and_blocks_no_road_while_it_is_away() {
     let (mut party, [_, bob, cleo]) = trio(|app| {
         game(app);
         app.spawn_players(|it| (CharacterBody, Transform::from_xyz(8.0, 0.0, 20.0 * it.number as f32)));
-        app.add_observer(|add: OnAdd<Player>, mut commands: Commands| {
+        app.add_observer(|add: On<Add<Player>>, mut commands: Commands| {
             commands.entity(add.entity).insert((RigidBody::Kinematic, Collider::sphere(0.5)));
         });
     });

@@ -3,7 +3,7 @@
 use crate::game::{Coin, FIELD, PLAYER_SIZE, Points, Steering};
 use bevy::{camera::ScalingMode, prelude::*};
 use bevy_egui::input::EguiWantsInput;
-use bevy_quorum::{game::*, lifecycle::OnAdd};
+use bevy_quorum::game::*;
 
 pub fn plugin(app: &mut App) {
     app.insert_resource(ClearColor(Color::srgb(0.05, 0.05, 0.1)))
@@ -28,7 +28,7 @@ fn show_field(mut commands: Commands) {
 }
 
 /// Only synced components reach the other apps, so each app adds its own sprites.
-fn show_hero(hero: OnAdd<Points>, mut commands: Commands) {
+fn show_hero(hero: On<Add<Points>>, mut commands: Commands) {
     commands.entity(hero.entity).insert(Sprite::sized(Vec2::splat(PLAYER_SIZE)));
 }
 
@@ -38,7 +38,7 @@ fn paint_heroes(heroes: Query<(&RoomPlayer, &mut Sprite)>) {
     }
 }
 
-fn show_coin(coin: OnAdd<Coin>, mut commands: Commands) {
+fn show_coin(coin: On<Add<Coin>>, mut commands: Commands) {
     commands.entity(coin.entity).insert(Sprite::from_color(Color::srgb(1.0, 0.8, 0.2), Vec2::splat(22.0)));
 }
 

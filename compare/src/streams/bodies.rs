@@ -49,7 +49,7 @@ fn fill(fill: In<Decided<Fill>>, mut room: RoomCommands) -> Result<(), Reject> {
 fn physics(app: &mut App) {
     app.add_plugins((MinimalPlugins, TransformPlugin, PhysicsPlugins::default()))
         .insert_resource(Gravity::ZERO)
-        .add_observer(|it: On<Add, Body>, mut commands: Commands| {
+        .add_observer(|it: On<Add<Body>>, mut commands: Commands| {
             _ = commands.entity(it.entity).insert(Collider::circle(0.5))
         })
         .add_systems(FixedUpdate, circle);

@@ -66,7 +66,6 @@ pub struct Args {
     pub turn_password_file: Option<PathBuf>,
     /// A file with invitations of rooms to keep, one per line. They must allow editing. The environment variable
     /// QUORUM_KEEP can contain invitations too.
-    // Release 1 took the invitations themselves, any number of them. That still works.
     #[arg(long, value_name = "FILE")]
     #[serde(deserialize_with = "one_or_many")]
     pub keep: Vec<PathBuf>,

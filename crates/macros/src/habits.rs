@@ -1,4 +1,4 @@
-//! Warnings about fields that don't do what their authors expect. A macro can't warn, so it uses deprecated items.
+//! Warnings about fields that don't do what their authors expect. A macro can't warn, so it ignores results that must be used.
 
 use proc_macro2::{TokenStream, TokenTree};
 use quote::{ToTokens, quote, quote_spanned};
@@ -15,7 +15,12 @@ pub fn warnings(input: &DeriveInput, allows_hidden_fields: bool) -> TokenStream 
         Data::Union(_) => Vec::new(),
     };
     let entities = fields.iter().filter(|field| has_entity(field));
-    let mut uses: Vec<_> = entities.map(|field| quote_spanned!(field.ty.span()=> support::ENTITY_FIELD)).collect();
+    let mut uses = Vec::new();
+    for field in entities {
+        // The type's parameters can't be named outside of it.
+        let field_type = if input.generics.params.is_empty() { field.ty.to_token_stream() } else { quote!(()) };
+        uses.push(quote_spanned!(field.ty.span()=> support::entity_field::<#field_type>()));
+    }
     if matches!(input.data, Data::Struct(_)) && input.generics.params.is_empty() && !allows_hidden_fields {
         let (owner, names) = (&input.ident, fields.iter().filter_map(|field| field.ident.as_ref()));
         uses.extend(names.filter(|name| TAKEN.iter().any(|taken| name == taken)).map(
@@ -28,10 +33,10 @@ pub fn warnings(input: &DeriveInput, allows_hidden_fields: bool) -> TokenStream 
     let allowed = input.attrs.iter().filter(|attribute| attribute.path().is_ident("allow"));
     quote! {
         #(#allowed)*
-        #[allow(unused, clippy::all, clippy::pedantic)]
+        #[allow(unused_imports, clippy::all, clippy::pedantic)]
         const _: fn() = || {
             use ::bevy_quorum::state::derive_support::{self as support, OfCommand as _, OfState as _};
-            #(let () = #uses;)*
+            #(#uses;)*
         };
     }
 }

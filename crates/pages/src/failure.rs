@@ -28,7 +28,7 @@ pub enum Failure {
     #[error(
         "no installed compiler builds for browsers (target {target}). To fix this, do one of the following:\n\
          \x20 with rustup:          rustup target add {target}\n\
-         \x20 on Debian or Ubuntu:  apt install rustc-web cargo-web rust-web-src lld\n\
+         \x20 on Debian 13:         apt install -t trixie-backports rustc cargo libstd-rust-dev-wasm32 lld\n\
          \x20 elsewhere:            your distribution's package of Rust's standard library for {target}",
         target = crate::web::TARGET
     )]
@@ -89,7 +89,7 @@ mod tests {
     fn a_missing_compiler_says_what_to_install() {
         let message = Failure::NoCompiler.to_string();
         assert!(message.contains("rustup target add wasm32-unknown-unknown"), "{message}");
-        assert!(message.contains("apt install rustc-web cargo-web rust-web-src lld"), "{message}");
+        assert!(message.contains("libstd-rust-dev-wasm32"), "{message}");
     }
 
     #[test]

@@ -3,7 +3,6 @@
 use crate::settings::StartError;
 use bevy::prelude::*;
 use bevy_quorum::{
-    lifecycle::OnInsert,
     prelude::*,
     replay::{Playback, Recording, ReplayError},
 };
@@ -15,7 +14,7 @@ const LEAD: Duration = Duration::from_secs(5);
 /// Changes the first room that the game spawns, before it starts.
 pub fn change_first_room(app: &mut App, change: impl FnOnce(Room) -> Room + Send + Sync + 'static) {
     let mut change = Some(change);
-    app.add_observer(move |inserted: OnInsert<Room>, mut rooms: Query<&mut Room>| {
+    app.add_observer(move |inserted: On<Insert<Room>>, mut rooms: Query<&mut Room>| {
         if let Some((change, mut room)) = change.take().zip(rooms.get_mut(inserted.entity).ok()) {
             *room = change(std::mem::replace(&mut *room, Room::join("")));
         }

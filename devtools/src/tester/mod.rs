@@ -24,7 +24,6 @@ use uploads::Uploads;
 
 use bevy::prelude::*;
 use bevy_quorum::{
-    lifecycle::OnInsert,
     link::{NetworkReport, Obstacle},
     prelude::*,
     replicate::Diverged,
@@ -78,7 +77,7 @@ impl io::Write for Recording {
     }
 }
 
-fn record(inserted: OnInsert<Room>, mut rooms: Query<&mut Room>, tester: Res<Tester>) {
+fn record(inserted: On<Insert<Room>>, mut rooms: Query<&mut Room>, tester: Res<Tester>) {
     if let Ok(mut room) = rooms.get_mut(inserted.entity) {
         *room = std::mem::replace(&mut *room, Room::join("")).record(Recording(tester.0.clone(), None));
     }

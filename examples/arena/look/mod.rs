@@ -86,7 +86,7 @@ fn sprite(image: &Handle<Image>, color: Color, size: f32, layer: f32) -> (Sprite
     )
 }
 
-fn dress_fighter(added: On<Add, Fighter>, fighters: Query<&Fighter>, pictures: Res<Pictures>, mut commands: Commands) {
+fn dress_fighter(added: On<Add<Fighter>>, fighters: Query<&Fighter>, pictures: Res<Pictures>, mut commands: Commands) {
     let Ok(color) = fighters.get(added.entity).map(color_of) else { return };
     commands.entity(added.entity).insert((
         Visibility::default(),
@@ -98,7 +98,7 @@ fn dress_fighter(added: On<Add, Fighter>, fighters: Query<&Fighter>, pictures: R
 }
 
 fn dress_bullet(
-    added: On<Add, Bullet>,
+    added: On<Add<Bullet>>,
     bullets: Query<&Bullet>,
     fighters: Fighters,
     pictures: Res<Pictures>,
@@ -113,7 +113,7 @@ fn dress_bullet(
     commands.entity(added.entity).insert((Visibility::default(), parts));
 }
 
-fn dress_pickup(added: On<Add, Pickup>, pickups: Query<&Pickup>, pictures: Res<Pictures>, mut commands: Commands) {
+fn dress_pickup(added: On<Add<Pickup>>, pickups: Query<&Pickup>, pictures: Res<Pictures>, mut commands: Commands) {
     let (picture, color) = match pickups.get(added.entity) {
         Ok(Pickup::Health) => (&pictures.cross, Color::srgb_u8(110, 255, 170)),
         _ => (&pictures.bolt, Color::srgb_u8(255, 235, 110)),
@@ -128,7 +128,7 @@ fn dress_pickup(added: On<Add, Pickup>, pickups: Query<&Pickup>, pictures: Res<P
     ));
 }
 
-fn dress_ball(added: On<Add, Ball>, pictures: Res<Pictures>, mut commands: Commands) {
+fn dress_ball(added: On<Add<Ball>>, pictures: Res<Pictures>, mut commands: Commands) {
     commands.entity(added.entity).insert((
         Visibility::default(),
         children![

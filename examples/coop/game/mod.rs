@@ -70,7 +70,7 @@ pub fn with_rules(room: Room) -> Room {
 #[derive(SystemSet, Clone, Debug, PartialEq, Eq, Hash)]
 struct Play;
 
-fn add_collider(added: On<Add, Kind>, kinds: Query<&Kind>, mut commands: Commands) -> Result {
+fn add_collider(added: On<Add<Kind>>, kinds: Query<&Kind>, mut commands: Commands) -> Result {
     let (kind, mut entity) = (*kinds.get(added.entity)?, commands.entity(added.entity));
     let (round, square) = (Collider::circle(kind.size().x / 2.0), Collider::rectangle(kind.size().x, kind.size().y));
     entity.insert_if((TransformInterpolation, MaxLinearSpeed(25.0)), || kind != Kind::Door);

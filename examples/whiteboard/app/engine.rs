@@ -24,14 +24,14 @@ use bevy::{
         batching::sort_binned_render_phase,
         renderer::{PendingCommandBuffers, RenderGraph, RenderGraphSystems, RenderQueue},
     },
-    sprite_render::{ColorMaterialPlugin, Mesh2dRenderPlugin},
+    sprite_render::{ColorMaterialPlugin, Materials2dPlugin, Mesh2dRenderPlugin},
     time::TimePlugin,
     winit::WinitPlugin,
 };
 use std::path::{Path, PathBuf};
 
 /// Where [`FullscreenShader`] looks for its source.
-const FULLSCREEN_SHADER: &str = "bevy_core_pipeline/fullscreen_vertex_shader/fullscreen.wgsl";
+const FULLSCREEN_SHADER: &str = "bevy_core_pipeline/fullscreen_vertex_shader.wesl";
 
 /// Adds the plugins in the order that `DefaultPlugins` has.
 pub fn add_engine(app: &mut App, window: Window) {
@@ -49,13 +49,13 @@ pub fn add_engine(app: &mut App, window: Window) {
     ));
     #[cfg(not(target_arch = "wasm32"))]
     app.add_plugins(bevy::render::pipelined_rendering::PipelinedRenderingPlugin);
-    app.add_plugins((flat_pipeline, Mesh2dRenderPlugin, ColorMaterialPlugin));
+    app.add_plugins((flat_pipeline, Mesh2dRenderPlugin, Materials2dPlugin, ColorMaterialPlugin));
 }
 
 /// Stands for `CorePipelinePlugin`.
 fn flat_pipeline(app: &mut App) {
     let embedded = app.world().resource::<EmbeddedAssetRegistry>();
-    embedded.insert_asset(PathBuf::new(), Path::new(FULLSCREEN_SHADER), include_bytes!("fullscreen.wgsl"));
+    embedded.insert_asset(PathBuf::new(), Path::new(FULLSCREEN_SHADER), include_bytes!("fullscreen.wesl"));
     app.add_plugins((Core2dPlugin, BlitPlugin, TonemappingPlugin, UpscalingPlugin));
     app.sub_app_mut(RenderApp)
         .init_resource::<FullscreenShader>()
@@ -65,6 +65,6 @@ fn flat_pipeline(app: &mut App) {
 }
 
 fn submit(world: &mut World) {
-    let buffers = world.resource_mut::<PendingCommandBuffers>().take();
+    let buffers = Vec::from_iter(world.resource_mut::<PendingCommandBuffers>().finish());
     world.resource::<RenderQueue>().submit(buffers);
 }

@@ -42,7 +42,6 @@ pub struct StatusChange {
 #[derive(Clone, Debug, Default)]
 pub struct BoardSummary {
     digest: String,
-    digest_without_pictures: String,
     elements: BTreeMap<&'static str, usize>,
 }
 
@@ -68,11 +67,7 @@ fn update(
     let version = board.version();
     let summary = match change.board.take().filter(|(of, _)| *of == version) {
         Some((_, summary)) => summary,
-        None => BoardSummary {
-            digest: board.digest().to_string(),
-            digest_without_pictures: board.digest_without_pictures().to_string(),
-            elements: board.kinds(),
-        },
+        None => BoardSummary { digest: board.digest().to_string(), elements: board.kinds() },
     };
     let files: BTreeMap<_, _> = files.iter().map(|file| (file.id(), file)).collect();
     let held = files.values().filter(|file| room.has_blob(file)).count();
@@ -136,9 +131,6 @@ pub struct StatusLine {
     branch: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     saving: Option<&'static str>,
-    /// What earlier releases call the digest, if that differs.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    digest_without_pictures: Option<String>,
     /// Whether the host lacks work of this peer.
     #[serde(skip_serializing_if = "Option::is_none")]
     unsaved: Option<bool>,
@@ -163,7 +155,7 @@ pub struct Blobs {
 
 impl StatusLine {
     pub fn new(status: &RoomStatus, board: BoardSummary, blobs: Blobs) -> Self {
-        let BoardSummary { digest, digest_without_pictures, elements } = board;
+        let BoardSummary { digest, elements } = board;
         Self {
             node: status.node.map(node_name),
             role: status.role.to_string(),
@@ -176,7 +168,6 @@ impl StatusLine {
             peers: node_names(&status.peers),
             pending: status.pending,
             strokes: elements.get("stroke").copied().unwrap_or_default(),
-            digest_without_pictures: Some(digest_without_pictures).filter(|other| *other != digest),
             digest,
             relayed: node_names(&status.relayed),
             rendezvous: rendezvous_name(&status.rendezvous),
@@ -312,7 +303,7 @@ mod tests {
             ..RoomStatus::default()
         };
         let elements = [("ellipse", 1), ("stroke", 5)].into();
-        let board = BoardSummary { digest: "ab".into(), digest_without_pictures: "ab".into(), elements };
+        let board = BoardSummary { digest: "ab".into(), elements };
         assert_eq!(
             StatusLine::new(&status, board, Blobs { held: 1, wanted: 2 }).json(),
             concat!(

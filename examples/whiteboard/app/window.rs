@@ -27,11 +27,7 @@ use bevy::{
     window::{PresentMode, PrimaryWindow, RequestRedraw, WindowEvent, WindowResolution, WindowThemeChanged},
     winit::{UpdateMode, WinitSettings},
 };
-use bevy_egui::{
-    EguiInput, EguiPlugin, EguiPreUpdateSet,
-    egui::{Event, Modifiers},
-    input::EguiWantsInput,
-};
+use bevy_egui::{EguiInput, EguiPlugin, EguiPreUpdateSet, egui::Event, input::EguiWantsInput};
 use bevy_quorum::prelude::*;
 use std::time::Duration;
 
@@ -188,16 +184,10 @@ fn follow_window_theme(mut changes: MessageReader<WindowThemeChanged>, mut theme
     }
 }
 
-/// Drops events that egui doesn't need, because it requests more frames after each of them. bevy_egui repeats unchanged
-/// modifier keys every frame, so an idle window would never sleep. The wheel would keep it awake for several frames, even if
-/// it moves the board.
-fn drop_needless_events(mut inputs: Query<&mut EguiInput>, wants: Res<EguiWantsInput>, mut sent: Local<Modifiers>) {
+/// Keeps the wheel from egui while it moves the board. Otherwise, egui would request several more frames after each turn.
+fn drop_needless_events(mut inputs: Query<&mut EguiInput>, wants: Res<EguiWantsInput>) {
     for mut input in &mut inputs {
-        input.events.retain(|event| match event {
-            Event::ModifiersChanged(held) => std::mem::replace(&mut *sent, *held) != *held,
-            Event::MouseWheel { .. } => wants.is_pointer_over_area(),
-            _ => true,
-        });
+        input.events.retain(|event| !matches!(event, Event::MouseWheel { .. }) || wants.is_pointer_over_area());
     }
 }
 

@@ -97,11 +97,6 @@ impl Board {
         hasher.finalize()
     }
 
-    /// Returns the digest that earlier releases compute.
-    pub fn digest_without_pictures(&self) -> blake3::Hash {
-        self.hashed().finalize()
-    }
-
     fn hashed(&self) -> &blake3::Hasher {
         self.hashed.get_or_init(|| {
             let mut hasher = blake3::Hasher::new();
@@ -293,7 +288,7 @@ fn rebuild(
 }
 
 /// Updates an element after one of its components has changed. The mark comes last, so new elements are complete.
-fn update<C: Component>(changed: On<Insert, C>, elements: Query<Components>, mut board: ResMut<Board>) {
+fn update<C: Component>(changed: On<Insert<C>>, elements: Query<Components>, mut board: ResMut<Board>) {
     if let Some(parts) = elements.get(changed.entity).ok().and_then(Parts::of) {
         board.set(&parts);
     }
@@ -308,7 +303,7 @@ fn only_one<'a, C: Component + PartialEq>(keys: &'a Query<&C>, entity: Entity) -
 pub(super) fn follow_entities(app: &mut App) {
     app.init_resource::<Board>()
         .add_observer(rebuild)
-        .add_observer(|added: On<Insert, ElementId>, elements: Query<&ElementId>, mut board: ResMut<Board>| {
+        .add_observer(|added: On<Insert<ElementId>>, elements: Query<&ElementId>, mut board: ResMut<Board>| {
             if let Ok(id) = elements.get(added.entity)
                 && board.entities.insert(*id, added.entity).is_some_and(|before| before != added.entity)
             {
@@ -327,15 +322,15 @@ pub(super) fn follow_entities(app: &mut App) {
         .add_observer(update::<Sheet>)
         .add_observer(update::<Pinning>)
         .add_observer(update::<Blob>)
-        .add_observer(|set: On<Insert, Background>, backgrounds: Query<&Background>, mut board: ResMut<Board>| {
+        .add_observer(|set: On<Insert<Background>>, backgrounds: Query<&Background>, mut board: ResMut<Board>| {
             board.background = backgrounds.get(set.entity).copied().unwrap_or_default();
         })
-        .add_observer(|_: On<Remove, Background>, all: Query<&Background>, mut board: ResMut<Board>| {
+        .add_observer(|_: On<Remove<Background>>, all: Query<&Background>, mut board: ResMut<Board>| {
             if all.count() == 1 {
                 board.background = default();
             }
         })
-        .add_observer(|removed: On<Remove, ElementId>, elements: Query<&ElementId>, mut board: ResMut<Board>| {
+        .add_observer(|removed: On<Remove<ElementId>>, elements: Query<&ElementId>, mut board: ResMut<Board>| {
             // A restored element may have arrived in the same snapshot, as another entity with the same id.
             if let Some(id) =
                 elements.get(removed.entity).ok().filter(|id| board.entities.get(id) == Some(&removed.entity))
@@ -344,22 +339,22 @@ pub(super) fn follow_entities(app: &mut App) {
                 board.delete(*id);
             }
         })
-        .add_observer(|set: On<Insert, Page>, pages: Query<(&PageId, &Page)>, mut board: ResMut<Board>| {
+        .add_observer(|set: On<Insert<Page>>, pages: Query<(&PageId, &Page)>, mut board: ResMut<Board>| {
             if let Ok((id, page)) = pages.get(set.entity) {
                 board.pages.insert(*id, page.clone());
             }
         })
-        .add_observer(|removed: On<Remove, PageId>, pages: Query<&PageId>, mut board: ResMut<Board>| {
+        .add_observer(|removed: On<Remove<PageId>>, pages: Query<&PageId>, mut board: ResMut<Board>| {
             if let Some(id) = only_one(&pages, removed.entity) {
                 board.pages.remove(id);
             }
         })
-        .add_observer(|set: On<Insert, Timeline>, people: Query<(&Artist, &Timeline)>, mut board: ResMut<Board>| {
+        .add_observer(|set: On<Insert<Timeline>>, people: Query<(&Artist, &Timeline)>, mut board: ResMut<Board>| {
             if let Ok((person, timeline)) = people.get(set.entity) {
                 board.timelines.insert(person.0, timeline.clone());
             }
         })
-        .add_observer(|removed: On<Remove, Artist>, people: Query<&Artist>, mut board: ResMut<Board>| {
+        .add_observer(|removed: On<Remove<Artist>>, people: Query<&Artist>, mut board: ResMut<Board>| {
             if let Some(person) = only_one(&people, removed.entity) {
                 board.timelines.remove(&person.0);
             }

@@ -7,6 +7,7 @@ use super::{
 use crate::editor::View;
 use bevy::{
     camera::ScalingMode,
+    core_pipeline::tonemapping::Tonemapping,
     prelude::*,
     render::renderer::{RenderAdapterInfo, RenderDevice},
 };
@@ -65,7 +66,8 @@ pub fn projection(scaling_mode: ScalingMode) -> Projection {
 }
 
 pub fn spawn_camera(mut commands: Commands) {
-    commands.spawn((ViewCamera, Camera2d, Msaa::Sample4, projection(ScalingMode::WindowSize)));
+    // Any other tonemapping imports a shader that only `CorePipelinePlugin` loads, so pictures would never appear.
+    commands.spawn((ViewCamera, Camera2d, Tonemapping::None, Msaa::Sample4, projection(ScalingMode::WindowSize)));
 }
 
 /// Points the camera at what this frame draws.

@@ -31,9 +31,15 @@ impl Footprint {
 pub struct Damage(pub Vec<Rect>);
 
 pub fn track_damage(app: &mut App) {
-    app.init_resource::<Damage>().add_observer(add_damage::<Insert>).add_observer(add_damage::<Discard>);
+    app.init_resource::<Damage>()
+        .add_observer(add_damage::<Insert<Footprint>>)
+        .add_observer(add_damage::<Discard<Footprint>>);
 }
 
-fn add_damage<E: EntityEvent>(change: On<E, Footprint>, footprints: Query<&Footprint>, mut damage: ResMut<Damage>) {
+fn add_damage<E: EventPattern<Event: EntityEvent>>(
+    change: On<E>,
+    footprints: Query<&Footprint>,
+    mut damage: ResMut<Damage>,
+) {
     damage.0.extend(footprints.get(change.event_target()).map(|footprint| footprint.area));
 }

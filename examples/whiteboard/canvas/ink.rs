@@ -17,7 +17,7 @@ use bevy::{
         SpecializedMeshPipelineError,
     },
     shader::ShaderRef,
-    sprite_render::{AlphaMode2d, Material2d, Material2dKey, Material2dPlugin},
+    sprite_render::{AlphaMode2d, Material2d, Material2dKey, Material2dPipeline, Material2dPlugin},
 };
 
 const SHADER: Handle<Shader> = uuid_handle!("6a1f3c0e-52d7-4d6b-9d0a-1b7c8e4f2a93");
@@ -27,14 +27,14 @@ const LIGHT: MeshVertexAttribute = MeshVertexAttribute::new("LightColor", 0x71_0
 const DARK: MeshVertexAttribute = MeshVertexAttribute::new("DarkColor", 0x71_0002, VertexFormat::Unorm8x4);
 /// The code of a corner that never moves.
 const NO_STEM: u8 = 4;
-/// The maximum number of areas that keep the light theme. `ink.wgsl` has twice this number.
+/// The maximum number of areas that keep the light theme. `ink.wesl` has twice this number.
 pub const LIGHT_AREAS_MAX: usize = 500;
 
 pub struct InkPlugin;
 
 impl Plugin for InkPlugin {
     fn build(&self, app: &mut App) {
-        let shader = Shader::from_wgsl(include_str!("ink.wgsl"), "ink.wgsl");
+        let shader = Shader::from_wesl(include_str!("ink.wesl"), "ink.wesl");
         if let Err(error) = app.world_mut().resource_mut::<Assets<Shader>>().insert(&SHADER, shader) {
             error!("the shader can't be added: {error}");
         }
@@ -83,6 +83,7 @@ impl Material2d for Ink {
     }
 
     fn specialize(
+        _: &Material2dPipeline,
         descriptor: &mut RenderPipelineDescriptor,
         layout: &MeshVertexBufferLayoutRef,
         key: Material2dKey<Self>,

@@ -45,7 +45,7 @@ pub fn plugin(app: &mut App) {
 }
 
 fn add_material(
-    inserted: On<Insert, Sprite>,
+    inserted: On<Insert<Sprite>>,
     sprites: Query<&Sprite>,
     square: Res<Square>,
     mut materials: ResMut<Assets<ColorMaterial>>,

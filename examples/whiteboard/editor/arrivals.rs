@@ -65,7 +65,7 @@ pub fn describe_loss(commands: usize) -> String {
 }
 
 fn note_added(
-    added: On<Add, (Ink, Shape, Picture)>,
+    added: On<Add<(Ink, Shape, Picture)>>,
     elements: Query<AnyOf<(&Ink, &Shape, &Picture)>>,
     room: Single<&Room>,
     mut arrivals: ResMut<Arrivals>,

@@ -73,9 +73,6 @@ pub struct Arguments {
     /// stays as it is
     #[arg(long, value_name = "DIR")]
     pub continue_as_new: Option<PathBuf>,
-    /// Deprecated, and without effect: a stored board goes on without the people who are away once its owner opens it
-    #[arg(long)]
-    pub go_on: bool,
     /// Takes part without a window, until SIGINT or SIGTERM
     #[arg(long)]
     pub headless: bool,

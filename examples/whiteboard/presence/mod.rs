@@ -115,7 +115,7 @@ fn receive_name(whisper: On<Whispered<Person>>, mut people: ResMut<People>) {
 }
 
 /// Takes a name from the board, which also knows people who are away.
-fn recall_name(set: On<Insert, Person>, members: Query<(&Member, &Person)>, mut people: ResMut<People>) {
+fn recall_name(set: On<Insert<Person>>, members: Query<(&Member, &Person)>, mut people: ResMut<People>) {
     if let Ok((member, person)) = members.get(set.entity) {
         people.introduce(member.0, person);
     }

@@ -53,7 +53,7 @@ pub struct Paths {
 struct Stranger {
     greet_at: Moment,
     greetings: u32,
-    /// Whether it has shown the room's key by opening a tunnel. A caller of release 3 answers no greeting.
+    /// Whether it has shown the room's key by opening a tunnel.
     has_tunnel: bool,
     /// Which node it was until another run spoke as that node. If a store was copied, both are still running.
     was: Option<NodeId>,

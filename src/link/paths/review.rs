@@ -151,7 +151,7 @@ fn call_delay(now: Moment, plane: Plane, peer: &Peer, is_hub: bool, around: &Sur
         _ if !is_crowd => SETTLED_AFTER,
         Plane::Consensus if is_hub && !around.is_arriving => CATCHING_UP,
         _ if has_tunnel => Duration::MAX,
-        // Nodes of a release without tunnels open none.
+        // No tunnel has opened so far, and perhaps none will.
         _ => PATIENCE,
     }
 }

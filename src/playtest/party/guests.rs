@@ -177,7 +177,7 @@ impl Party {
     ///
     /// # Panics
     /// Panics if one of them was killed.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn forge(&mut self, from: Guest, to: Guest) {
         let me = self.node(from, Node::id);
         let (dice, seat) = (&mut self.forgeries, &self.seats[to.0]);

@@ -135,7 +135,7 @@ impl Party {
     ///
     /// # Panics
     /// Panics if the guest was killed.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn node<T>(&self, guest: Guest, look: impl FnOnce(&Node) -> T) -> T {
         look(self.seats[guest.0].driver().expect("the guest is running").node())
     }

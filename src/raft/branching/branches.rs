@@ -6,15 +6,13 @@
 
 use crate::raft::{
     Ballot, BranchMutant, Command, Config, Durable, Entry, Founding, Ledger, LogIndex, Membership, Moment, Node,
-    NodeId, Payload, Reason, Role, Rule, Serial, Standing, Stretch, Term, role::Stage,
+    NodeId, Payload, Reason, Rule, Serial, Standing, Stretch, Term, role::Stage,
 };
 use bytes::Bytes;
 use std::collections::BTreeMap;
 
-/// In a pair, the lower bits of a term count the elections within its branch.
+/// The bits for elections in all other rooms. Only a stored [pair](crate::migrate::pairs) has used those above them.
 const ELECTION_BITS: u32 = 40;
-/// The lower bits of such a branch tell apart those that began at the same time. The others count how many came before.
-const TIE_BITS: u32 = 10;
 
 /// The bits for elections in a room in which any group goes on.
 const BRANCHING_ELECTION_BITS: u32 = 20;
@@ -52,34 +50,13 @@ impl Term {
         branch.checked_mul(1 << BRANCHING_ELECTION_BITS).map(|zero| Self(zero + 1)).filter(|term| term.is_branching())
     }
 
-    /// Returns whether the term is possible in a pair.
+    /// Returns whether the term is possible in a room that needs a majority.
     pub(crate) fn is_valid(self) -> bool {
         self <= Self::MAX
     }
 }
 
 impl Node {
-    /// Returns the only other voter, if this node may edit and has no leader.
-    pub(crate) fn missing_partner(&self) -> Option<NodeId> {
-        let may_lead = self.membership().may_edit(self.id) && !self.is_viewer() && self.check_takes_requests().is_ok();
-        let mut others = self.membership().voters().filter(|voter| *voter != self.id);
-        others.next().filter(|_| may_lead && self.leader().is_none() && others.next().is_none())
-    }
-
-    /// Starts a branch in which this node is the only voter. Returns `false` if there is no partner to replace, or if
-    /// the room has used up its branches.
-    pub(crate) fn go_on_alone(&mut self, now: Moment) -> bool {
-        let Some(partner) = self.missing_partner() else { return false };
-        // The last bit differs if both partners do this at once.
-        let tie = (self.id.0 << 1 | u64::from(self.id > partner)) % (1 << TIE_BITS);
-        let term = Term((((self.term().branch() >> TIE_BITS) + 1) << TIE_BITS | tie) << ELECTION_BITS);
-        if term >= Term::MAX {
-            return false;
-        }
-        self.lead_branch(now, term, self.membership().clone());
-        true
-    }
-
     /// Returns whether this node's log lets it found a branch.
     pub(crate) fn can_found(&self) -> bool {
         self.membership().may_edit(self.id) && !self.is_viewer() && self.leaving.is_none()
@@ -197,28 +174,9 @@ impl Node {
         self.log.term_at(self.last()).is_none_or(|term| term.branch() == self.term().branch())
     }
 
-    /// Returns an index by which this branch had begun, if this node leads it and has applied an entry of its own term.
-    pub(crate) fn start_of_branch(&self) -> Option<LogIndex> {
-        if self.role() != Role::Leader || self.log.term_at(self.applied) != Some(self.term()) {
-            return None;
-        }
-        let first = self.entries().find(|entry| entry.term.branch() == self.term().branch());
-        Some(first.map_or(self.last(), |entry| entry.index))
-    }
-
     /// Returns a member's session, and the last of its commands that has been applied.
     pub(crate) fn session_of(&self, member: NodeId) -> Option<(LogIndex, Option<Serial>)> {
         self.sessions.of(member).map(|session| (session.opened, session.last))
-    }
-
-    /// Returns this node's settled commands that its log still has, with their indexes.
-    pub(crate) fn settled_commands(&self) -> impl Iterator<Item = (LogIndex, Serial, &Bytes)> {
-        self.entries().filter_map(|entry| match &entry.payload {
-            Payload::Command(command) if command.author == self.id && command.serial <= self.outbox.settled() => {
-                Some((entry.index, command.serial, &command.body))
-            }
-            _ => None,
-        })
     }
 
     /// Returns the last settled command, and the commands after it.

@@ -159,7 +159,10 @@ impl Ledger {
     }
 
     fn starts_after(&self, kept: &Kept) -> bool {
-        kept.origin.is_some_and(|origin| origin.term <= self.start.term && origin.index <= self.start.index)
+        let Some(origin) = kept.origin else { return false };
+        // The two logs of a stored pair may differ at the same index, so only the author's serials can tell.
+        let has_parted = origin.term.branch() != self.start.term.branch() && self.runs.contains_key(&(kept.author, 0));
+        origin.term <= self.start.term && origin.index <= self.start.index && !has_parted
     }
 
     /// Returns whether this ledger has all commands from before the rule of a branch whose log began after `base`.
@@ -284,7 +287,7 @@ impl ClientSessions {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::raft::{Dice, snapshots::snapshot::ROOM_BYTES_MAX};
+    use crate::raft::{Dice, Term, snapshots::snapshot::ROOM_BYTES_MAX};
 
     fn carried(run: u64, number: u64) -> Kept {
         let (author, serial) = (NodeId(u64::MAX), Serial(Serial::first_of_run(run, true).0 + number));
@@ -305,6 +308,15 @@ mod tests {
         let mut ledger = Ledger::default();
         let counts = [1, 0, 0, 2, 1, 2].map(|number| ledger.decide(&carried(7, number), &Membership::default()));
         assert_eq!(counts, [false, true, false, false, true, true]);
+    }
+
+    #[test]
+    fn a_survivors_ledger_lacks_what_its_partner_has_committed_alone() {
+        let before_takeover = LogPosition { term: Term(1), index: LogIndex(7) };
+        let command = |serial| Kept { serial: Serial(serial), origin: Some(before_takeover), ..carried(0, 0) };
+        let start = LogPosition { term: Term(1 << 40), index: LogIndex(9) };
+        let ledger = Ledger { start, runs: [((command(4).author, 0), Serial(4))].into(), ..Ledger::default() };
+        assert_eq!([4, 5].map(|serial| ledger.covers(&command(serial))), [true, false]);
     }
 
     #[test]

@@ -1,7 +1,6 @@
 //! Despawns the replicas of a room that the app has left. Those of a very large room go over several frames.
 
 use crate::{
-    lifecycle::OnDiscard,
     replicate::{AppWaker, ApplyBudget, Room, SharedEntities, SharedIn},
     state::{Owner, Synced},
 };
@@ -18,7 +17,7 @@ const BATCH: usize = 1_000;
 pub(in crate::replicate) struct Leftovers(Vec<Entity>);
 
 pub(in crate::replicate) fn begin(
-    removed: OnDiscard<SharedEntities>,
+    removed: On<Discard<SharedEntities>>,
     rooms: Query<&SharedEntities>,
     mut commands: Commands,
 ) {

@@ -7,7 +7,6 @@ use super::{
     shared_state::is_primary,
 };
 use crate::{
-    lifecycle::OnRemove,
     replicate::commands::prediction::{Predicted, ProvisionalId},
     state::{
         Age, Arrival, Cause, Change, Delta, IdMap, Portable, SharedChildOf, SharedId, SiblingRank, StateRegistry,
@@ -277,6 +276,6 @@ fn despawn(world: &mut World, room: Entity, despawns: &[Change]) {
     world.flush();
 }
 
-pub(in crate::replicate) fn detach_from_parent(detached: OnRemove<SharedChildOf>, mut commands: Commands) {
+pub(in crate::replicate) fn detach_from_parent(detached: On<Remove<SharedChildOf>>, mut commands: Commands) {
     commands.entity(detached.entity).try_remove::<ChildOf>();
 }

@@ -148,7 +148,7 @@ fn end_of_entity(changes: &[Change], position: usize) -> usize {
 
 /// Shows what an entry has done, and settles it if it is this app's. Returns why it is rejected.
 pub(crate) fn show_executed(world: &mut World, room: Entity, executed: Executed) -> Result<(), Reject> {
-    let Executed { accepted, mut result, command, is_own, replayed, archive } = executed;
+    let Executed { accepted, result, command, is_own, replayed, archive } = executed;
     // An observer may despawn the room, which would settle the proposal as undecided.
     let own = command.filter(|_| is_own).and_then(|it| with_pending(world, room, |pending| pending.take(it.serial))?);
     if matches!(archive, ArchiveChange::Clear) {
@@ -161,14 +161,7 @@ pub(crate) fn show_executed(world: &mut World, room: Entity, executed: Executed)
             break;
         }
         let is_input = accepted.name.starts_with(RESERVED);
-        let shown = show_accepted(world, accepted, CommandContext { room, replayed, own: own.filter(|_| !is_input) });
-        // Nobody waits for the answer to an input.
-        if let Some(reason) = shown.err().filter(|_| !is_input) {
-            if let Some((state, info)) = state.as_ref().zip(command) {
-                state.lock().reject(info.author, info.serial, info.index, reason.clone());
-            }
-            result = Err(reason);
-        }
+        show_accepted(world, accepted, CommandContext { room, replayed, own: own.filter(|_| !is_input) });
     }
     if let (ArchiveChange::Add(command), true) = (archive, is_current(world)) {
         with(world, room, |archive: &mut Archive| archive.add(command));
@@ -187,9 +180,9 @@ pub(crate) fn show_executed(world: &mut World, room: Entity, executed: Executed)
     result
 }
 
-fn show_accepted(world: &mut World, mut accepted: Accepted, context: CommandContext) -> Result<(), Reject> {
+fn show_accepted(world: &mut World, mut accepted: Accepted, context: CommandContext) {
     if super::direction::confirm(world, context.room, &mut accepted, context.replayed) {
-        return Ok(());
+        return;
     }
     let show = |world: &mut World, changes| prediction::show_committed(world, context.room, changes, context.own);
     if context.replayed {
@@ -202,7 +195,9 @@ fn show_accepted(world: &mut World, mut accepted: Accepted, context: CommandCont
         (trigger.fire)(world);
         world.flush();
     }
-    value.map_or(Ok(()), |value| CommandEvents::trigger(world, name, value, info, context))
+    if let Some(value) = value {
+        CommandEvents::trigger(world, name, value, info, context);
+    }
 }
 
 fn show_restored(world: &mut World, room: Entity, restoration: Restoration) {

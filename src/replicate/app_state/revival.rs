@@ -5,7 +5,6 @@ use super::{
     replicas,
 };
 use crate::{
-    lifecycle::OnRemove,
     replicate::{
         SharedEntities, SharedIn,
         commands::prediction,
@@ -40,7 +39,7 @@ impl Despawned {
 }
 
 pub(in crate::replicate) fn notice_despawn(
-    removed: OnRemove<SharedIn>,
+    removed: On<Remove<SharedIn>>,
     shared: Query<(&SharedId, &SharedIn), (Without<Synced>, Allow<Disabled>)>,
     rooms: Query<&SharedEntities>,
     mut despawned: ResMut<Despawned>,

@@ -2,7 +2,7 @@
 
 use crate::raft::NodeId;
 use crate::{
-    compat::{self, HandlerKinds},
+    migrate::starting_values::InsertedResources,
     mutex::lock,
     replicate::{Archive, RoomState, SharedEntities, entering::progress::Progress, machine::Machine},
     room::StateError,
@@ -47,11 +47,7 @@ struct CheckedTypes;
 /// # Errors
 /// Returns an error if the app's handlers use types that aren't registered.
 pub(crate) fn begin(world: &mut World, room: Entity, is_witness: bool) -> Result<SharedState, StateError> {
-    let machine = if is_witness {
-        Machine::new(StateRegistry::default(), HandlerKinds::InRoom, Vec::new())?
-    } else {
-        machine(world)?
-    };
+    let machine = if is_witness { Machine::new(StateRegistry::default())? } else { machine(world)? };
     let state = SharedState(Arc::new(Mutex::new(machine)));
     let archive = Archive::for_game(world.resource()).filter(|_| !is_witness);
     let mut entity = world.entity_mut(room);
@@ -64,23 +60,27 @@ pub(crate) fn begin(world: &mut World, room: Entity, is_witness: bool) -> Result
 }
 
 fn machine(world: &mut World) -> Result<Machine, StateError> {
-    let (registry, handlers) = (world.resource::<StateRegistry>().clone(), HandlerKinds::of(world));
+    let registry = world.resource::<StateRegistry>().clone();
     let is_first = !world.contains_resource::<CheckedTypes>();
     if is_first {
         world.insert_resource(CheckedTypes);
         registry.log_mistakes();
     }
     #[cfg_attr(not(feature = "playtest"), expect(unused_mut))]
-    let mut machine = Machine::new(registry, handlers, compat::starting_resources(world))?;
+    let mut machine = Machine::new(registry)?;
     if is_first {
         machine.state().log_missing_requirements(world);
     }
-    if world.resource::<PrimaryRoom>().0.is_none() && handlers == HandlerKinds::InRoom {
-        for name in machine.state().resources_differing_in(world) {
+    if world.resource::<PrimaryRoom>().0.is_none() {
+        let differing = machine.state().resources_differing_in(world);
+        for name in &differing {
             tracing::warn!(
                 "the room replaces this app's value of `{name}`, because every room starts with the default; implement \
                  `Default` with that value, or set it with a command"
             );
+        }
+        if is_first {
+            world.insert_resource(InsertedResources(differing));
         }
     }
     #[cfg(feature = "playtest")]
@@ -92,9 +92,7 @@ fn machine(world: &mut World) -> Result<Machine, StateError> {
 
 /// Returns a copy of the state that the app shows. It shares the values, so this is cheap.
 pub(crate) fn store(world: &World, room: Entity) -> Store {
-    let mut store = world.get::<SharedState>(room).map(|state| state.lock().shown().clone()).unwrap_or_default();
-    compat::current_resources(world).iter().for_each(|change| store.apply(change, world.resource()));
-    store
+    world.get::<SharedState>(room).map(|state| state.lock().shown().clone()).unwrap_or_default()
 }
 
 pub(in crate::replicate) fn is_primary(world: &World, room: Entity) -> bool {
@@ -117,10 +115,7 @@ pub(crate) fn choose_primary(world: &mut World) {
         Some((next, _)) => show_resources(world, next),
         None if former.is_some() && current.is_none() => {
             world.resource_mut::<PrimaryRoom>().0 = None;
-            // The resources of a game with handlers in its frame are the app's own.
-            if HandlerKinds::of(world) == HandlerKinds::InRoom {
-                write_resources(world, &Store::default());
-            }
+            write_resources(world, &Store::default());
         }
         None => {}
     }

@@ -99,6 +99,5 @@ pub struct Rejoined {
     /// Whether earlier commands may be lost, because this app no longer has them or their authors may no longer edit.
     ///
     /// Unless another player supplies those commands, the former world is [kept as a copy](crate::replicate::CopyKept).
-    /// A room with the deprecated `go_on_alone_after` keeps no copy.
     pub has_gap: bool,
 }

@@ -1,10 +1,9 @@
 //! The events of committed commands.
 
 use crate::{
-    compat,
     raft::{LogIndex, LogTime, NodeId, Serial},
     replicate::{Proposal, Restored},
-    state::{CommandInfo, CommandValue, Envelope, Joined, Left, Portable, Reject, Tick},
+    state::{CommandInfo, CommandValue, Envelope, Joined, Left, Portable, Tick},
 };
 use bevy_app::App;
 use bevy_ecs::prelude::*;
@@ -84,7 +83,7 @@ pub(in crate::replicate) struct CommandEvents(BTreeMap<&'static str, CommandEven
 
 #[derive(Clone, Copy)]
 struct CommandEvent {
-    committed: fn(&mut World, CommandValue, CommandInfo, CommandContext) -> Result<(), Reject>,
+    committed: fn(&mut World, CommandValue, CommandInfo, CommandContext),
     restored: fn(&mut World, Envelope, Entity, Proposal),
 }
 
@@ -116,18 +115,10 @@ impl CommandEvents {
     }
 
     /// Triggers the event of a command that took effect.
-    ///
-    /// # Errors
-    /// Returns the reason if the command has a handler in the app's frame, which rejects it.
-    pub fn trigger(
-        world: &mut World,
-        command: &str,
-        value: CommandValue,
-        info: CommandInfo,
-        context: CommandContext,
-    ) -> Result<(), Reject> {
-        let event = world.resource::<Self>().0.get(command).copied();
-        event.map_or(Ok(()), |event| (event.committed)(world, value, info, context))
+    pub fn trigger(world: &mut World, command: &str, value: CommandValue, info: CommandInfo, context: CommandContext) {
+        if let Some(event) = world.resource::<Self>().0.get(command).copied() {
+            (event.committed)(world, value, info, context);
+        }
     }
 
     /// Reports a command that is waiting in the outbox although the app didn't know it.
@@ -150,13 +141,10 @@ fn trigger_committed<T: Portable>(
     value: CommandValue,
     CommandInfo { index, author, serial, time, .. }: CommandInfo,
     CommandContext { room, replayed, own }: CommandContext,
-) -> Result<(), Reject> {
+) {
     let value = value.downcast().expect("a command's handler and its event have the same type");
-    let committed = Committed::<T> { room, index, author, serial, time, replayed, own, value };
-    compat::run_frame_handler(world, &committed)?;
-    world.trigger(committed);
+    world.trigger(Committed::<T> { room, index, author, serial, time, replayed, own, value });
     world.flush();
-    Ok(())
 }
 
 fn trigger_restored<T: Portable>(world: &mut World, envelope: Envelope, room: Entity, proposal: Proposal) {

@@ -2,7 +2,6 @@
 
 use super::{command_handlers::CommandEvents, pending::Pending};
 use crate::{
-    lifecycle::OnDiscard,
     raft::{LogIndex, Serial},
     replicate::{
         Outcome, Proposal, Read, ReadDone, Room, Settled,
@@ -71,7 +70,7 @@ pub(in crate::replicate) fn settle_rest(world: &mut World, room: Entity) {
 
 /// Does the same when the app despawns a room.
 pub(in crate::replicate) fn settle_on_leaving(
-    left: OnDiscard<Room>,
+    left: On<Discard<Room>>,
     rooms: Query<(&Room, &Progress)>,
     mut commands: Commands,
 ) {

@@ -25,7 +25,7 @@ use std::{
 };
 
 /// The maximum number of commands that are predicted at once. Further commands are shown as earlier ones are settled.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub const PREDICTIONS_MAX: usize = 64;
 
 /// Marks a replica that shows the effect of a [predicted](crate::realtime::RealtimeAppExt::predict) command, which the

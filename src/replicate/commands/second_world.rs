@@ -33,7 +33,7 @@ pub(in crate::replicate) fn build(world: &mut World, room: Entity) -> Option<Pre
     let shared = world.get::<SharedState>(room)?.clone();
     let machine = shared.lock();
     if !machine.can_skip() {
-        tracing::warn!("nothing is predicted: that needs shared state, and handlers that all take `In<Decided<T>>`");
+        tracing::warn!("nothing is predicted: that needs shared state");
         world.remove_resource::<PredictedCommands>();
         return None;
     }

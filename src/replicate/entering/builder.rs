@@ -18,13 +18,6 @@ const APPEND_BYTES: RangeInclusive<usize> = COMMAND_BYTES_MAX + MESSAGE_BYTES..=
 
 /// # Recovering from a lost majority
 impl Room {
-    /// Resumes the room stored in a folder, or opens a new one there if the folder doesn't contain one.
-    #[deprecated(note = "use `Room::open(rendezvous).or_resume(folder)`")]
-    #[cfg_attr(not(with_internals), doc(hidden))]
-    pub fn open_or_resume(rendezvous: impl Into<String>, folder: impl Into<PathBuf>) -> Self {
-        Self::open(rendezvous).or_resume(folder)
-    }
-
     /// Resumes the room stored in a folder.
     ///
     /// ```
@@ -32,7 +25,7 @@ impl Room {
     /// let same_address = Room::resume("my-board");
     /// let moved = Room::resume("my-board").rendezvous("wss://other.example");
     /// ```
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn resume(folder: impl Into<PathBuf>) -> Self {
         Self::enter(OpenMode::Resume { rendezvous: None }).store(folder)
     }
@@ -77,7 +70,7 @@ impl Room {
 /// Most games need none of these. Call them before you spawn the `Room`.
 impl Room {
     /// Replaces all of a [resumed](Self::resume) room's addresses with this one.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     #[must_use]
     pub fn rendezvous(self, address: impl Into<String>) -> Self {
         self.with_entry(|entry| {
@@ -102,7 +95,7 @@ impl Room {
     }
 
     /// Removes a signaling server, for example one at a previous address of this machine.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     #[must_use]
     pub fn no_longer_at(self, address: impl Into<String>) -> Self {
         self.with_entry(|entry| entry.options.node.removed_rendezvous.push(address.into()))

@@ -2,7 +2,6 @@
 
 use super::progress::{Progress, with};
 use crate::{
-    lifecycle::{OnDiscard, OnRemove},
     replicate::{
         Archive, Behind, Leader, Learner, Peers, Room, RoomState, SharedEntities, Voter,
         app_state::shared_state::{self, SharedState},
@@ -16,7 +15,7 @@ use crate::{
 use bevy_ecs::prelude::*;
 
 /// Cleans up after a room that was despawned, or removed from its entity.
-pub(in crate::replicate) fn clean_up(removed: OnRemove<Room>, mut commands: Commands) {
+pub(in crate::replicate) fn clean_up(removed: On<Remove<Room>>, mut commands: Commands) {
     let room = removed.entity;
     commands.queue(move |world: &mut World| {
         if world.get::<Room>(room).is_none() {
@@ -29,7 +28,7 @@ pub(in crate::replicate) fn clean_up(removed: OnRemove<Room>, mut commands: Comm
 }
 
 /// Ends a recording at once. The state machine goes on until its last state is stored.
-pub(in crate::replicate) fn stop_recording(left: OnDiscard<SharedState>, states: Query<&SharedState>) {
+pub(in crate::replicate) fn stop_recording(left: On<Discard<SharedState>>, states: Query<&SharedState>) {
     if let Ok(state) = states.get(left.entity) {
         state.lock().taps.recorder = None;
     }

@@ -10,13 +10,6 @@ use crate::{
 ///
 /// Nostr relays let players on the internet find each other without a server of your own.
 impl Room {
-    /// Does the same with other Nostr relays, which are `ws://` or `wss://` addresses. The link names the first four.
-    #[deprecated(note = "use `Room::open_online().online_at(relays)`")]
-    #[cfg_attr(not(with_internals), doc(hidden))]
-    pub fn open_online_at(relays: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
-        Self::open_at_relays(owned(relays))
-    }
-
     pub(in crate::replicate) fn open_at_relays(relays: Vec<String>) -> Self {
         match relays.first() {
             Some(first) => Self::open(nostr_address(first)).online_at(relays),
@@ -75,14 +68,6 @@ impl Room {
 /// # Using your own transport
 #[cfg(feature = "webrtc")]
 impl Room {
-    /// Opens a room that uses only this transport, and neither servers nor WebRTC. Guests call
-    /// `Room::join(link).over(transport)`.
-    #[deprecated(note = "use `Room::solo().over(transport)`")]
-    #[cfg_attr(not(with_internals), doc(hidden))]
-    pub fn open_over(transport: impl crate::link::Transport) -> Self {
-        Self::solo().over(transport)
-    }
-
     /// Connects to other players through your own transport, in addition to any servers that the invitation names.
     ///
     /// For a room that uses neither servers nor WebRTC, open it with `Room::solo().over(transport)`, and join it with
@@ -98,7 +83,7 @@ impl Room {
 /// # Turning off local discovery
 impl Room {
     /// Connects only through the websocket relay of a signaling server, and through members that are reached that way.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     #[must_use]
     pub fn without_webrtc(self) -> Self {
         self.with_network(|network| network.is_webrtc_off = true)

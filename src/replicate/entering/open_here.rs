@@ -1,17 +1,8 @@
 //! Rooms that run their own signaling server.
 
 use crate::{replicate::Room, room::RoomError, signaling::SignalingServer};
-use std::path::PathBuf;
 
 impl Room {
-    /// Resumes the room stored in a folder, or opens a new one there. Also starts a signaling server for it on this machine,
-    /// as [`open_here`](Self::open_here) does.
-    #[deprecated(note = "use `Room::open_here().or_resume(folder)`")]
-    #[cfg_attr(not(with_internals), doc(hidden))]
-    pub fn open_or_resume_here(folder: impl Into<PathBuf>) -> Self {
-        Self::open_here().or_resume(folder)
-    }
-
     /// Also starts a signaling server for the room on this machine, as [`open_here`](Self::open_here) does for a new
     /// room. Call it on a room that the player joins. Others can then join through this player's invitation on the local
     /// network, also after the player who opened the room has left. Needs the feature `signaling`, and works only natively.

@@ -5,18 +5,9 @@ use crate::{
     room::{Request, RoomError, add_or_replace},
     wire::NO_SERVER,
 };
-use std::path::PathBuf;
 
 /// # Inviting players to a running room
 impl Room {
-    /// Resumes the room stored in a folder, or opens a [solo](Self::solo) room there. A room to which others have been
-    /// invited looks for them again.
-    #[deprecated(note = "use `Room::solo().or_resume(folder)`")]
-    #[cfg_attr(not(with_internals), doc(hidden))]
-    pub fn solo_or_resume(folder: impl Into<PathBuf>) -> Self {
-        Self::solo().or_resume(folder)
-    }
-
     /// Lets other players join a running room, such as a [`solo`](Self::solo) room, through your signaling server.
     /// `server` is its `ws://` or `wss://` address.
     ///

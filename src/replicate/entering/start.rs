@@ -8,13 +8,17 @@ use super::{
     start_options::Entry,
 };
 use crate::{
+    migrate::{
+        old_store,
+        starting_values::{self, InsertedResources},
+    },
     raft::Config,
     replicate::{
         AppWaker, Room, RoomHandle, RoomState,
         app_state::shared_state::{self, SharedState},
         commands::pending::Pending,
         machine::MachineRunner,
-        persistence::{game_state::GameState, old_store, saving},
+        persistence::{game_state::GameState, saving},
         recording::{self, Recorder},
         side_channels::{blobs, whisper::Whispers},
     },
@@ -100,7 +104,11 @@ fn try_start(world: &mut World, entity: Entity, mut entry: Entry, is_witness: bo
         if node.is_stored {
             state.lock().track_changes();
             let registry = world.resource::<StateRegistry>().clone();
-            node.check_old_store = Some(Box::new(move |own, log| old_store::check(&registry, own, log)));
+            let inserted = world.get_resource::<InsertedResources>().cloned().unwrap_or_default();
+            node.check_old_store = Some(Box::new(move |own, log, has_notes| {
+                starting_values::check(&registry, &inserted, log)?;
+                if has_notes { Ok(()) } else { old_store::check(&registry, own, log) }
+            }));
         }
         with(world, entity, |room: &mut Room| room.machine = Arc::downgrade(&state.0));
     } else {

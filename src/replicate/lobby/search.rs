@@ -1,7 +1,6 @@
 //! Rooms that have to find their invitation before they start.
 
 use crate::{
-    lifecycle::OnDiscard,
     lobby::{Code, Listing, LobbyError, Place, lists, task::Task},
     mutex::lock,
     raft::MEMBERS_MAX,
@@ -106,7 +105,7 @@ impl Room {
     }
 }
 
-pub(super) fn note_leaving(left: OnDiscard<Room>, rooms: Query<(&Room, &RoomState)>, mut skipped: ResMut<Skipped>) {
+pub(super) fn note_leaving(left: On<Discard<Room>>, rooms: Query<(&Room, &RoomState)>, mut skipped: ResMut<Skipped>) {
     let Ok((room, state)) = rooms.get(left.entity) else { return };
     let cluster = room.invitation().map(|invitation| invitation.cluster);
     skipped.deserted = cluster.filter(|_| room.status().peers.is_empty());

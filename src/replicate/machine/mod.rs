@@ -22,10 +22,9 @@ use super::{
     persistence::rejected_commands::Rejections, recording::Event,
 };
 use crate::{
-    compat::{self, HandlerKinds},
     raft::{Applied, Decision, LogIndex, LogTime, NodeId, Past, Serial},
     room::{Horizon, LogUpdate, Request, StateError},
-    state::{Change, CommandInfo, Envelope, Load, Reject, StateRegistry, StateWorld, Store, fingerprint},
+    state::{CommandInfo, Envelope, Load, Reject, StateRegistry, StateWorld, Store, fingerprint},
     wire::is_from_room,
 };
 pub(super) use background_task::Task;
@@ -39,8 +38,6 @@ use taps::Taps;
 /// The state machine of one room.
 pub(crate) struct Machine {
     state: StateWorld,
-    /// The resources that every room starts with, where they aren't the defaults.
-    start: Vec<Change>,
     parent: Option<Parent>,
     rejections: Rejections,
     archive: Option<Archive>,
@@ -67,7 +64,6 @@ pub(crate) struct Machine {
     queue: Queue,
     comparing: Option<Task<differences::Differences>>,
     entrance: Entrance,
-    handlers: HandlerKinds,
     /// Whether the state stays as it is, because the room has ended or another one is about to continue it.
     pub is_paused: bool,
     has_failed: bool,
@@ -105,11 +101,10 @@ impl Machine {
     ///
     /// # Errors
     /// Returns an error if the app's handlers use types that aren't registered.
-    pub fn new(registry: StateRegistry, handlers: HandlerKinds, start: Vec<Change>) -> Result<Self, StateError> {
+    pub fn new(registry: StateRegistry) -> Result<Self, StateError> {
         Ok(Self {
             archive: Archive::for_game(&registry),
-            state: StateWorld::restored(registry.clone(), Store::default().complete(&start, &registry))?,
-            start,
+            state: StateWorld::restored(registry, Store::default())?,
             parent: None,
             rejections: Rejections::default(),
             applied: LogIndex(0),
@@ -128,7 +123,6 @@ impl Machine {
             queue: Queue::default(),
             comparing: None,
             entrance: Entrance::CatchingUp,
-            handlers,
             is_paused: false,
             has_failed: false,
             taps: Taps::default(),
@@ -155,9 +149,9 @@ impl Machine {
     }
 
     /// Returns whether the app can be given only the net result of many commands. A game without shared state has only
-    /// its commands, and handlers in the app's frame have to see each of them.
+    /// its commands.
     pub fn can_skip(&self) -> bool {
-        self.state.registry().has_types() && self.handlers == HandlerKinds::InRoom
+        self.state.registry().has_types()
     }
 
     pub fn state(&self) -> &StateWorld {
@@ -191,11 +185,6 @@ impl Machine {
         self.queue.pop(self.state.registry())
     }
 
-    /// Records that a handler in the app's frame has rejected the last command.
-    pub fn reject(&mut self, author: NodeId, serial: Serial, index: LogIndex, reason: Reject) {
-        self.rejections.record(author, serial, index, &Err(reason));
-    }
-
     /// Processes one update. `app` is `None` outside of its frames.
     fn step(&mut self, app: Option<&World>) -> Step {
         if self.is_paused || self.has_failed {
@@ -213,7 +202,7 @@ impl Machine {
         if let Some(step) = self.work_on_comparing() {
             return Ok(step);
         }
-        if let Some(step) = self.work_on_restoring(app)? {
+        if let Some(step) = self.work_on_restoring()? {
             return Ok(step);
         }
         let update = self.next.take().or_else(|| {
@@ -250,22 +239,17 @@ impl Machine {
             self.queue.skip(|| self.state.store().clone(), LogIndex(0));
         }
         let step = if matches!(update, LogUpdate::Delivered(_)) { Step::Noted } else { Step::Worked };
-        self.process(update, app)?;
+        self.process(update)?;
         self.resume_at(self.applied, false)?;
         self.publish_time();
         self.follow_entrance()?;
         Ok(step)
     }
 
-    fn process(&mut self, update: LogUpdate, app: Option<&World>) -> Result<(), StateError> {
-        if !matches!(update, LogUpdate::Command(_) | LogUpdate::Delivered(_)) {
-            self.adopt_resources(app);
-        }
+    fn process(&mut self, update: LogUpdate) -> Result<(), StateError> {
         match update {
-            LogUpdate::Command(applied) if self.pass_pause(&applied, app) => {
-                self.next = Some(LogUpdate::Command(applied))
-            }
-            LogUpdate::Command(applied) => self.apply_command(&applied, app)?,
+            LogUpdate::Command(applied) if self.pass_pause(&applied) => self.next = Some(LogUpdate::Command(applied)),
+            LogUpdate::Command(applied) => self.apply_command(&applied)?,
             LogUpdate::Settled { author, serial, decision } => self.settle_unapplied(author, serial, decision),
             LogUpdate::Read { ticket, outcome } => self.queue.push(Report::Read { ticket, outcome }),
             LogUpdate::Snapshot(position) => self.take_snapshot(position.index)?,
@@ -292,13 +276,6 @@ impl Machine {
         Ok(())
     }
 
-    /// Gives the room's world what handlers in the app's frame have changed.
-    fn adopt_resources(&mut self, app: Option<&World>) {
-        if let Some(app) = app.filter(|_| self.handlers != HandlerKinds::InRoom) {
-            self.state.adopt(compat::current_resources(app));
-        }
-    }
-
     fn publish_time(&self) {
         let work = &self.state.store().work;
         if let Some(handle) = self.handle.as_ref().filter(|_| work.is_carried || work.ahead_ms > 0) {
@@ -307,10 +284,7 @@ impl Machine {
     }
 
     /// Runs some of the ticks that a carried command brings along. Returns `false` if there are no more.
-    fn pass_pause(&mut self, applied: &Applied, app: Option<&World>) -> bool {
-        if self.handlers == HandlerKinds::Mixed && applied.term.is_branching() {
-            self.adopt_resources(app);
-        }
+    fn pass_pause(&mut self, applied: &Applied) -> bool {
         let info =
             CommandInfo::new(applied.term, applied.index, applied.command.author, applied.command.serial, applied.time);
         let Some(ticks) = self.state.pass_pause(&applied.command.body, info) else { return false };
@@ -320,7 +294,7 @@ impl Machine {
         true
     }
 
-    fn apply_command(&mut self, applied: &Applied, app: Option<&World>) -> Result<(), StateError> {
+    fn apply_command(&mut self, applied: &Applied) -> Result<(), StateError> {
         let &Applied { index, term, time, ref command, rejection } = applied;
         let (author, serial) = (command.author, command.serial);
         let info = CommandInfo::new(term, index, author, serial, time);
@@ -328,7 +302,7 @@ impl Machine {
         let before_load = Load::is_finish(&command.body).then(|| (self.state.store().clone(), self.save_own_world()));
         let mut executed = match rejection {
             Some(rejection) => Executed::new(Vec::new(), Err(Reject::because(rejection.to_string()))),
-            None => match self.execute(&command.body, info, app) {
+            None => match self.execute(&command.body, info) {
                 // The stored state has what this command did.
                 Err(_) if self.patching.is_resuming() => Executed::new(Vec::new(), Ok(())),
                 executed => executed?,
@@ -362,7 +336,7 @@ impl Machine {
         }
         self.tap_command(applied, info, &executed.result);
         self.report_executed(executed);
-        self.answer_digest(applied, app);
+        self.answer_digest(applied);
         Ok(())
     }
 
@@ -370,10 +344,7 @@ impl Machine {
     ///
     /// # Errors
     /// Returns an error if this build can't carry out a command that all others can.
-    pub fn execute(&mut self, body: &[u8], info: CommandInfo, app: Option<&World>) -> Result<Executed, StateError> {
-        if self.handlers == HandlerKinds::Mixed {
-            self.adopt_resources(app);
-        }
+    pub fn execute(&mut self, body: &[u8], info: CommandInfo) -> Result<Executed, StateError> {
         let effects = self.state.carry_out(body, info)?;
         #[cfg(feature = "playtest")]
         {
@@ -419,7 +390,7 @@ impl Machine {
     /// Forgets the state, because the log starts over on another branch. The app gets new copies of all
     /// entities if ids mean other entities there, or if they have streams, which count on the log's indexes.
     fn start_over(&mut self) -> Result<(), StateError> {
-        let fresh = Self::new(self.state.registry().clone(), self.handlers, self.start.clone())?;
+        let fresh = Self::new(self.state.registry().clone())?;
         self.queue.skip(|| self.state.store().clone(), LogIndex(0));
         self.queue.forget_branch();
         self.queue.replace_world(!self.state.store().work.is_carried || self.state.registry().has_streams());

@@ -2,7 +2,6 @@
 
 use super::{Entrance, Machine, Report};
 use crate::{
-    compat::HandlerKinds,
     raft::{KeptIds, Stretch},
     replicate::persistence::game_state::GameState,
     room::{Request, RoomSave, StateError},
@@ -34,11 +33,11 @@ impl Machine {
     /// # Errors
     /// Returns an error if this build can't follow that log.
     pub fn save_of(registry: StateRegistry, stretch: &Stretch) -> Result<RoomSave, StateError> {
-        let mut machine = Self::new(registry, HandlerKinds::InRoom, Vec::new())?;
+        let mut machine = Self::new(registry)?;
         // Nobody takes the reports.
         machine.queue.skip(Store::default, machine.applied);
         stretch.snapshot.iter().try_for_each(|snapshot| machine.restore_at_once(snapshot))?;
-        stretch.commands().try_for_each(|applied| machine.apply_command(&applied, None))?;
+        stretch.commands().try_for_each(|applied| machine.apply_command(&applied))?;
         machine.save()
     }
 

@@ -6,22 +6,19 @@ use super::{
 };
 use crate::{
     blobs::Content,
-    compat,
+    migrate::{
+        former_room::FormerRoom,
+        upgrade::{Backlog, Upgrade},
+    },
     raft::{LogIndex, Snapshot},
     replicate::{
         Archive, Parent,
-        persistence::{
-            game_state::GameState,
-            rejected_commands::Rejections,
-            upgrade::{Backlog, Upgrade},
-        },
+        persistence::{game_state::GameState, rejected_commands::Rejections},
         recording::Event,
     },
     room::{BlobRequest, Fingerprints, Request, StateError, Update},
-    state::{Archived, Blob, Change, StateRegistry, StateWorld, Store, UPGRADE},
-    wire::FormerRoom,
+    state::{Archived, Blob, StateRegistry, StateWorld, Store, UPGRADE},
 };
-use bevy_ecs::prelude::*;
 use bytes::Bytes;
 use std::{collections::VecDeque, sync::Arc};
 
@@ -50,8 +47,7 @@ struct Decoded {
 }
 
 impl Decoded {
-    /// Decodes a snapshot. Resources that it lacks get their values from `start`.
-    fn new(snapshot: &Snapshot, registry: StateRegistry, start: &[Change]) -> Result<Self, StateError> {
+    fn new(snapshot: &Snapshot, registry: StateRegistry) -> Result<Self, StateError> {
         let index = snapshot.position.index;
         let (GameState { parent, rejections, shared }, upgrade) = match FormerRoom::open(&snapshot.state) {
             None => (GameState::open(&snapshot.state)?, None),
@@ -60,7 +56,7 @@ impl Decoded {
                 (state, Some(upgrade))
             }
         };
-        let (converts, shared) = (registry.handles(UPGRADE), shared.complete(start, &registry));
+        let converts = registry.handles(UPGRADE);
         let mut state = StateWorld::restored(registry, shared)?;
         let backlog = match upgrade {
             Some(upgrade) if converts => {
@@ -122,15 +118,16 @@ impl Machine {
     /// Starts replacing the state with a snapshot's.
     pub(super) fn begin_restoring(&mut self, snapshot: Arc<Snapshot>) {
         let Some(workplace) = self.workplace() else { return };
-        let (encoded, registry, start) = (snapshot.clone(), self.state.registry().clone(), self.start.clone());
-        let decoding = Task::begin(workplace, move || Decoded::new(&encoded, registry, &start));
+        let encoded = snapshot.clone();
+        let registry = self.state.registry().clone();
+        let decoding = Task::begin(workplace, move || Decoded::new(&encoded, registry));
         self.snapshots.decoding = Some((snapshot, decoding));
     }
 
     /// Does all of that in one call.
     pub(super) fn restore_at_once(&mut self, snapshot: &Snapshot) -> Result<(), StateError> {
-        self.restore(snapshot, Decoded::new(snapshot, self.state.registry().clone(), &self.start)?);
-        while self.work_on_restoring(None)?.is_some() {}
+        self.restore(snapshot, Decoded::new(snapshot, self.state.registry().clone())?);
+        while self.work_on_restoring()?.is_some() {}
         Ok(())
     }
 
@@ -154,20 +151,19 @@ impl Machine {
     ///
     /// # Errors
     /// Returns an error if the snapshot can't be restored.
-    pub(super) fn work_on_restoring(&mut self, app: Option<&World>) -> Result<Option<Step>, StateError> {
+    pub(super) fn work_on_restoring(&mut self) -> Result<Option<Step>, StateError> {
         if let Some((snapshot, decoding)) = self.snapshots.decoding.take() {
             let Some(decoded) = decoding.result() else {
                 self.snapshots.decoding = Some((snapshot, decoding));
                 return Ok(Some(Step::Waiting));
             };
-            self.adopt_resources(app);
             self.restore(&snapshot, decoded.map_err(|_| StateError::Malformed)??);
             return Ok(Some(Step::Worked));
         }
         let Some((restoration, mut backlog)) = self.snapshots.restoring.take() else { return Ok(None) };
         match backlog.next(self.state.registry()) {
             Some((body, info)) => {
-                let executed = self.execute(&body, info, app)?;
+                let executed = self.execute(&body, info)?;
                 self.queue.push(Report::Executed(Executed { replayed: true, ..executed }));
                 self.snapshots.restoring = Some((restoration, backlog));
             }
@@ -203,8 +199,7 @@ impl Machine {
     /// Returns how this node's own state at a mark differed from the agreed one, and logs that.
     fn differences(&self, index: LogIndex, agreed: &Store) -> Vec<String> {
         let Some((_, own)) = self.snapshots.marks.iter().find(|(mark, _)| *mark == index) else { return Vec::new() };
-        let differed = compat::differing_resources(self.handlers, self.state.registry(), own, agreed);
-        let differed = differed.unwrap_or_else(|| own.differences(agreed, DIFFERENCES_MAX));
+        let differed = own.differences(agreed, DIFFERENCES_MAX);
         if !differed.is_empty() {
             tracing::error!(
                 "up to index {index}, the same commands produced another state here than on other peers: {}; unless the \

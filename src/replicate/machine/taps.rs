@@ -10,7 +10,6 @@ use crate::{
     },
     state::{CommandInfo, Envelope, Portable, Reject},
 };
-use bevy_ecs::prelude::*;
 
 /// Those who listen. Usually, nobody does.
 #[derive(Default)]
@@ -37,10 +36,9 @@ impl Machine {
     }
 
     /// Reports the hash of the state, if the last command has asked for it.
-    pub(super) fn answer_digest(&mut self, applied: &Applied, app: Option<&World>) {
+    pub(super) fn answer_digest(&mut self, applied: &Applied) {
         let asks = Envelope::read(&applied.command.body).is_some_and(|command| command.name == AskForDigest::NAME);
         if asks && applied.rejection.is_none() && !self.is_replayed(applied.index) {
-            self.adopt_resources(app);
             let state = self.state.store().seal();
             self.queue.push(Report::Digested(applied.index, Digest(*blake3::hash(&state).as_bytes())));
         }

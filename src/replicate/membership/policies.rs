@@ -3,9 +3,6 @@
 use crate::{replicate::Room, wire::Rules};
 use std::time::Duration;
 
-/// The shortest time after which a survivor goes on alone. Ordinary elections need about this long.
-const ALONE_AFTER_MIN: Duration = Duration::from_secs(2);
-
 /// # Setting limits
 ///
 /// Call these options before you spawn the `Room`. They are all off by default.
@@ -39,24 +36,6 @@ impl Room {
     #[must_use]
     pub fn only_owners_remove(self) -> Self {
         self.with_rules(|rules| rules.only_owners_remove = true)
-    }
-
-    /// Sets a rule for two players: if the leader is silent for this long, the other player goes on alone. It keeps its
-    /// entities, its identity and the invitation. The shortest time is two seconds.
-    ///
-    /// Without this, the other player waits, because the leader may only be cut off and go on as well. With it, both may
-    /// go on, and the one that has taken over wins when they meet again. The former leader then gets that player's state
-    /// and a [`Rejoined`](crate::replicate::Rejoined) event, and what it has committed alone is proposed again. So a command that was
-    /// accepted while its author was alone can be rejected later.
-    ///
-    /// A room with three or more voters still needs its majority. A player can go on alone about 4,000 times in one
-    /// room, and after that waits for the other player.
-    #[deprecated(note = "use `go_on(GoOn::after(silence))`; the guide on compatibility lists the differences")]
-    #[cfg_attr(not(with_internals), doc(hidden))]
-    #[must_use]
-    pub fn go_on_alone_after(self, silence: Duration) -> Self {
-        let milliseconds = u32::try_from(silence.max(ALONE_AFTER_MIN).as_millis()).unwrap_or(u32::MAX);
-        self.with_rules(|rules| rules.alone_after_ms = Some(milliseconds))
     }
 
     /// Makes the room fail with [`RoomError::TimedOut`](crate::room::RoomError::TimedOut) if the app can't enter it

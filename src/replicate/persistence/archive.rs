@@ -89,7 +89,7 @@ impl Archive {
 
 impl ArchivedCommand {
     /// Returns a committed command as an archive has it, or `None` if its author wasn't allowed to edit.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn of(applied: crate::raft::Applied) -> Option<Self> {
         let crate::raft::Applied { index, term, time, command, rejection } = applied;
         rejection.is_none().then_some(Self { index, time, term, command })

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
 /// The room that another one [continues](crate::replicate::Room::continue_as_new).
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Parent {
     /// The room's cluster.
@@ -23,7 +23,7 @@ pub struct Parent {
 
 /// Everything that a room's commands have changed, with the same bytes on every peer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(in crate::replicate) struct GameState {
+pub(crate) struct GameState {
     /// The room that this one continues.
     pub parent: Option<Parent>,
     /// The latest rejected commands.

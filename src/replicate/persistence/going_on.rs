@@ -47,13 +47,6 @@ impl GoOn {
         self.0.drops_commands = true;
         self
     }
-
-    /// Does nothing. A stored room gets the rule as soon as an owner opens it.
-    #[cfg_attr(not(with_internals), doc(hidden))]
-    #[deprecated(note = "builds with different protocol versions never share a room; remove this call")]
-    pub fn sparing_older_builds(self) -> Self {
-        self
-    }
 }
 
 /// # Playing on without a majority
@@ -126,7 +119,7 @@ impl Room {
     }
 
     /// Returns whether the room goes on without a majority, as far as this player knows.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn goes_on(&self) -> bool {
         self.shared().is_some_and(|shared| shared.view(|view| view.goes_on))
     }
@@ -155,19 +148,6 @@ impl Room {
     pub fn may_be_outdated(&self) -> bool {
         self.shared().is_some_and(|shared| shared.view(|view| view.may_be_outdated))
     }
-
-    /// Returns an empty list. [`RoomStatus::other_version`](crate::room::RoomStatus::other_version) says whether somebody has
-    /// to update.
-    #[deprecated(note = "builds with different protocol versions never share a room; read `status().other_version`")]
-    #[cfg_attr(not(with_internals), doc(hidden))]
-    pub fn spared_members(&self) -> Vec<NodeId> {
-        Vec::new()
-    }
-
-    /// Does nothing.
-    #[deprecated(note = "builds with different protocol versions never share a room; remove this call")]
-    #[cfg_attr(not(with_internals), doc(hidden))]
-    pub fn shut_out_older_builds(&self) {}
 
     /// Returns the copies in this player's store, oldest first.
     ///

@@ -15,7 +15,7 @@ const AUTHORS_MAX: usize = MEMBERS_MAX;
 /// The rejections among the last [`RECENT_MAX`] commands of each author. Consensus remembers its decisions for just as
 /// long.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::replicate) struct Rejections {
+pub(crate) struct Rejections {
     recent: BTreeMap<NodeId, VecDeque<Rejection>>,
     /// Rejections up to this index may be forgotten.
     forgotten: LogIndex,

@@ -1,7 +1,6 @@
 //! Carries out a room's archived commands again, beside the room, to look at its past.
 
 use crate::{
-    compat,
     raft::{Command, LogIndex, NodeId, Serial, Term},
     replicate::{
         Archive, ArchivedCommand, QuorumPlugins, SharedEntities,
@@ -71,7 +70,7 @@ impl Rerun {
         game(&mut app);
         let mut world = std::mem::take(app.world_mut());
         let registry = world.resource::<StateRegistry>().clone();
-        let shown = Store::default().complete(&compat::starting_resources(&mut world), &registry);
+        let shown = Store::default();
         let state = StateWorld::restored(registry, shown.clone())?;
         let room = world.spawn(SharedEntities::default()).id();
         world.resource_mut::<PrimaryRoom>().0 = Some(room);

@@ -38,7 +38,7 @@ impl Room {
     }
 
     /// Does the same for a new room. A room that was made without saving waits for its [owner's word](Self::set_saved).
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     #[must_use]
     pub fn saved_if_new(self) -> Self {
         self.with_saving(SavingOptions::default())
@@ -98,7 +98,7 @@ pub(in crate::replicate) fn prepare(room: &mut RoomOptions, has_state: bool) -> 
     let Some(saving) = &mut options.saving else { return Ok(false) };
     saving.has_durable_store = !matches!(room.store.location, StoreLocation::Memory);
     if !has_state {
-        Err(RoomError::Unsupported("a saved room needs shared state whose handlers all take `In<Decided<T>>`"))
+        Err(RoomError::Unsupported("a saved room needs shared state"))
     } else if options.go_on.is_none_or(|rule| rule.drops_commands || !rule.even_offline) {
         Err(RoomError::Unsupported("a saved room has to go on `even_offline`, and without `drop_commands`"))
     } else {

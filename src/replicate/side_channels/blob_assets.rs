@@ -36,7 +36,7 @@ const PICTURE_SIDE_MAX: usize = 4_096;
 /// use bevy::prelude::*;
 /// use bevy_quorum::prelude::*;
 ///
-/// fn show(added: On<Add, Blob>, pictures: Query<&Blob>, assets: Res<AssetServer>, mut commands: Commands) -> Result {
+/// fn show(added: On<Add<Blob>>, pictures: Query<&Blob>, assets: Res<AssetServer>, mut commands: Commands) -> Result {
 ///     let picture = assets.load(pictures.get(added.entity)?.to_string());
 ///     commands.entity(added.entity).insert(Sprite::from_image(picture));
 ///     Ok(())

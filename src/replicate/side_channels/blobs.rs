@@ -2,7 +2,6 @@
 
 use crate::{
     blobs::{BlobId, BlobKey, BlobProblem, BlobProgress, Content},
-    lifecycle::{OnDiscard, OnInsert},
     replicate::{Room, RoomHandle, SharedIn},
     room::{BlobReply, BlobRequest, Request},
     state::{self, Blob},
@@ -182,7 +181,7 @@ impl References {
 
 /// Keeps a blob while a shared entity refers to it.
 pub(in crate::replicate) fn keep(
-    added: OnInsert<Blob>,
+    added: On<Insert<Blob>>,
     blobs: Query<(&Blob, &SharedIn)>,
     mut rooms: Query<(&Room, &mut References)>,
 ) {
@@ -202,7 +201,7 @@ pub(in crate::replicate) fn keep(
 }
 
 pub(in crate::replicate) fn release(
-    removed: OnDiscard<Blob>,
+    removed: On<Discard<Blob>>,
     blobs: Query<(&Blob, &SharedIn)>,
     mut rooms: Query<(&Room, &mut References)>,
 ) {

@@ -18,7 +18,7 @@ impl Room {
     /// The app sees the room as a viewer does, up to a second later. It has no [invitation](Self::invitation), stores
     /// nothing and sends nothing. Streamed components follow only their checkpoints. The room fails with
     /// [`RoomError::Uninvited`] when its links are renewed.
-    #[cfg_attr(not(with_internals), doc(hidden))]
+    #[doc(hidden)]
     pub fn watch(link: WatchLink) -> Self {
         let mut room =
             Self::enter(OpenMode::Resume { rendezvous: None }).with_entry(|entry| entry.watches = Some(link));

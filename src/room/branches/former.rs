@@ -3,6 +3,7 @@
 use super::journal::kept_in;
 use crate::{
     blobs::BlobKey,
+    migrate::pairs,
     raft::{
         Ballot, Config, Durable, Entry, InvitationKeys, Kept, KeptIds, Ledger, LogIndex, LogPosition, MEMBERS_MAX,
         Member, Membership, Moment, Node, NodeId, Payload, Permission, Rule, Serial, Snapshot, Standing, Stretch, Term,
@@ -103,7 +104,10 @@ impl Former {
     /// can't be counted.
     pub fn has_more_of_run_zero(&self, ledger: &Ledger) -> bool {
         let has_logged = || self.commands().iter().all(|kept| kept.serial.run() > 0 || ledger.covers(kept));
-        self.is_kept && !(ledger.includes_run_zero(self.ledger.as_ref(), self.base.index) && has_logged())
+        let last_term_before_rule = self.ledger.as_ref().map_or(self.term, |own| own.start.term);
+        let has_parted = pairs::have_parted(last_term_before_rule, ledger.start.term);
+        self.is_kept
+            && (has_parted || !ledger.includes_run_zero(self.ledger.as_ref(), self.base.index) || !has_logged())
     }
 
     pub fn last(&self) -> LogIndex {

@@ -9,7 +9,6 @@ pub(super) mod journal;
 mod meeting;
 mod moves;
 mod neighbours;
-mod pair;
 mod reserved;
 mod rulings;
 mod shelf;
@@ -29,7 +28,6 @@ use super::systems::{
     members::Members,
     patches::{Patch, Patches},
     report::Reporter,
-    rules::RoomRules,
     seats::Seats,
 };
 use crate::{
@@ -37,7 +35,7 @@ use crate::{
     raft::{
         Dice, Durable, KeptIds, Ledger, Message, Moment, Node, NodeId, NotAccepted, Permission, Rule, Serial, Term,
     },
-    room::{ReferenceReader, Rejoin, RoomSave, Update},
+    room::{ReferenceReader, RoomSave, Update},
     storage::{Identity, Storage},
     wire::{Expiring, Invitation, Worth, is_kept, node_id_of},
 };
@@ -59,8 +57,6 @@ use worlds::{FormerWorld, Missing, Worlds};
 pub struct Replacement {
     pub durable: Durable,
     pub key: Option<SigningKey>,
-    /// What the app learns at once. Otherwise, it learns that when the other branch has arrived.
-    pub rejoin: Option<Rejoin>,
 }
 
 /// What this node knows about its own branch and others.
@@ -68,6 +64,8 @@ pub struct Replacement {
 pub struct Branches {
     /// The rule that the app has asked for.
     pub wanted: Option<Rule>,
+    /// The rule that takes the place of one that the room was [stored with](crate::migrate::pairs).
+    pub inherited: Option<Rule>,
     pub replacement: Option<Replacement>,
     /// Whether the host may have a better world to go on from than this node's.
     pub(super) waits_for_host: bool,
@@ -84,7 +82,6 @@ pub struct Branches {
     pub(super) formers: Worlds,
     pub(super) meeting: Meeting,
     pub(super) arrival: arrival::Arrival,
-    pair: pair::Pair,
     twins: twins::Twins,
     /// The epoch and the permission of the invitation that the carrier knows.
     invitation: Option<(u32, Permission)>,
@@ -104,7 +101,6 @@ pub struct Branching {
     pub(super) shutdown: &'static mut Shutdown,
     pub(super) patches: &'static mut Patches,
     pub(super) background: &'static Background,
-    rules: &'static RoomRules,
     history: &'static History,
     pub(super) reporter: &'static Reporter,
     pub(super) seats: &'static Seats,
@@ -146,10 +142,10 @@ impl Branches {
         let mut dice = Dice::new(seed);
         let (carrier, key) =
             (Carrier::new(journal, selves, shelf.record().predecessor, dice.roll()), identity.key.clone());
-        let (wanted, replacement, meeting, arrival, pair, twins, invitation, disputed_since, review) =
-            Default::default();
+        let (wanted, replacement, meeting, arrival, twins, invitation, disputed_since, review) = Default::default();
         let mut branches = Self {
             wanted,
+            inherited: None,
             replacement,
             waits_for_host: false,
             is_reading: false,
@@ -163,7 +159,6 @@ impl Branches {
             formers,
             meeting,
             arrival,
-            pair,
             twins,
             invitation,
             disputed_since,
@@ -237,10 +232,21 @@ impl Branches {
         node.term().is_branching() || self.rule().is_some()
     }
 
-    /// Returns the app's rule if this node may give it to a room without one.
+    /// Returns the rule that this node may give to a room without one.
     fn rule_to_introduce(&self, node: &Node) -> Option<Rule> {
-        let is_free = node.membership().is_owner(node.id()) && !self.has_rule(node);
-        self.wanted.filter(|_| is_free)
+        if self.has_rule(node) {
+            None
+        } else if node.membership().is_owner(node.id()) {
+            self.wanted.or(self.inherited)
+        } else {
+            // An owner has chosen this one, so any editor may introduce it.
+            self.inherited
+        }
+    }
+
+    /// Returns whether the room has the rule, or is expected to get it.
+    fn expects_rule(&self, node: &Node) -> bool {
+        self.has_rule(node) || self.wanted.is_some() || self.inherited.is_some()
     }
 
     /// Founds a branch from the node's own log.
@@ -291,24 +297,14 @@ impl Branches {
     }
 
     /// Returns whether the node may see a message.
-    pub fn admit(
-        &mut self,
-        now: Moment,
-        node: &mut Node,
-        rules: &RoomRules,
-        from: (NodeId, Permission),
-        message: &Message,
-    ) -> bool {
+    pub fn admit(&mut self, now: Moment, node: &mut Node, from: (NodeId, Permission), message: &Message) -> bool {
         let term = message.term;
         // A newcomer has never voted, so it needs no welcome.
         if term.is_branching() && node.term() == Term(0) && from.1.may_edit() && message.body.is_from_leader() {
             self.adopt_rule(node, None);
             node.enter_branch(now, term);
         }
-        let is_on_branch = match term.is_branching() || self.has_rule(node) {
-            true => term.is_branching() && term.branch() == node.term().branch(),
-            false => self.pair.admit(node, rules, from.0, from.1, term),
-        };
+        let is_on_branch = term.is_branching() == self.has_rule(node) && term.branch() == node.term().branch();
         self.twins.note_asking(now, node, self.meeting.asked.is_some());
         is_on_branch && (!from.1.may_edit() || self.twins.admit(now, node, from.0, message))
     }
@@ -319,7 +315,7 @@ impl Branches {
         if node.term().is_branching() && branch != own {
             return self.meeting.asked.is_some_and(|(asked, _)| asked == leader);
         }
-        // A leader that was cut off hears only this from the survivor that has given its seat away.
+        // A leader of a room that has yet to get the rule hears only this from the branch that has given its seat away.
         node.leader().is_none_or(|it| it == leader) || branch > own
     }
 

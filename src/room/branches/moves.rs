@@ -30,7 +30,6 @@ pub fn meet(clock: Res<Clock>, mut rooms: Query<Branching>) {
         } else if room.part_from_twin(clock.now) {
             room.branches.review = (clock.now + REVIEW_INTERVAL, true);
         } else {
-            room.follow_pair(clock.now);
             room.review(clock.now);
         }
         if progress(&room) != before {
@@ -65,7 +64,7 @@ impl BranchingItem<'_, '_> {
     fn review(&mut self, now: Moment) {
         let has_news = self.hear(now);
         let (node, branches) = (&self.node.0, &mut *self.branches);
-        let is_due = now >= branches.review.0 && (branches.has_rule(node) || branches.wanted.is_some());
+        let is_due = now >= branches.review.0 && branches.expects_rule(node);
         // A node can only move while its state machine has nothing to do, and a director leaves it few such steps.
         let is_moving = branches.meeting.welcome.is_some();
         if !(has_news || is_due || is_moving || branches.meeting.is_hosting()) {
@@ -129,7 +128,7 @@ impl BranchingItem<'_, '_> {
         for &(from, permission, ref notice) in &self.notices.0 {
             match *notice {
                 Notice::Where(place) => {
-                    // All nodes have to rank branches alike, also a witness, one that is still loading, and an older build.
+                    // All nodes have to rank branches alike, also a witness and one that is still loading.
                     if permission.may_edit() && place.rank.directed_work > 0 {
                         meeting.has_director = Some(true);
                     }
@@ -214,7 +213,7 @@ impl BranchingItem<'_, '_> {
 
     /// Returns whether the node may give up its branch. In a room without the rule, an editor's word isn't enough.
     fn believes_rule(&self, now: Moment) -> bool {
-        self.branches.has_rule(&self.node.0) || self.branches.wanted.is_some() || self.has_owners_word(now)
+        self.branches.expects_rule(&self.node.0) || self.has_owners_word(now)
     }
 
     /// Returns the rule if the node should found a branch now.
@@ -257,7 +256,7 @@ impl BranchingItem<'_, '_> {
             let patch = Patch { after: LogIndex(0), last: last.position(), is_whole: true, bytes: save.state };
             self.patches.add(patch, &mut self.branches.shelf);
         }
-        self.branches.replacement = Some(Replacement { durable, key: None, rejoin: None });
+        self.branches.replacement = Some(Replacement { durable, key: None });
     }
 
     /// Moves to the branch that has welcomed this node. If that continues its committed log, its state stays.
@@ -281,7 +280,7 @@ impl BranchingItem<'_, '_> {
                 kept.log.retain(|entry| entry.index <= shared.index);
             }
             let durable = Durable { ballot: Ballot { term, vote: None }, session: Some(index), last_serial, ..kept };
-            self.branches.replacement = Some(Replacement { durable, key: None, rejoin: None });
+            self.branches.replacement = Some(Replacement { durable, key: None });
         }
     }
 

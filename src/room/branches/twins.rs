@@ -109,7 +109,7 @@ impl BranchingItem<'_, '_> {
         };
         let ballot = Ballot { term, vote: None };
         let durable = Durable { ballot, session: Some(LogIndex(1)), last_serial, ..Durable::default() };
-        branches.replacement = Some(Replacement { durable, key, rejoin: None });
+        branches.replacement = Some(Replacement { durable, key });
     }
 
     /// Gives the node another key for good, in a room without the rule. Such a room has no welcomes.
@@ -129,7 +129,7 @@ impl BranchingItem<'_, '_> {
         branches.own_key = key.clone();
         branches.twins = Twins::default();
         branches.carrier.change_author(id_of(&key));
-        branches.replacement = Some(Replacement { durable, key: Some(key), rejoin: None });
+        branches.replacement = Some(Replacement { durable, key: Some(key) });
     }
 
     /// Tells twins about each other, and lets an owner's twin become an owner too. Returns whether a follower has contradicted this node.

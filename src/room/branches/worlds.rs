@@ -31,7 +31,7 @@ const UNCOUNTED_WEIGHT: u64 = 100 * Serial::COMMAND_WEIGHT;
 pub struct FormerWorld {
     /// Dropped once it is a copy with a save.
     pub log: Option<Arc<Former>>,
-    /// `None` for a witness, for a game whose state isn't all in the room, and from release 4.
+    /// `None` for a witness, for a game without shared state, and from release 4.
     pub save: Option<RoomSave>,
     pub blobs: BTreeSet<BlobKey>,
     pub decided: KeptIds,

@@ -226,7 +226,7 @@ impl Saving<'_, '_, '_> {
         };
         self.room.patches.replace(&world.patches, &mut branches.shelf);
         branches.waits_for_host = false;
-        branches.replacement = Some(Replacement { durable, key: None, rejoin: None });
+        branches.replacement = Some(Replacement { durable, key: None });
         if self.leads() {
             self.saver.opening.next_adoption = self.now + ADOPTION_INTERVAL;
         }

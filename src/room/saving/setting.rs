@@ -2,10 +2,11 @@
 
 use super::{Saver, Saving, status::Coverage};
 use crate::{
+    migrate::former_room::FormerRoom,
     raft::{Moment, Node, Term},
     room::branches::Shelf,
     saved::{Forward, Launcher, Pass, Switch},
-    wire::{self, FormerRoom, Invitation, Notice, WHISPER_BYTES_MAX},
+    wire::{self, Invitation, Notice, WHISPER_BYTES_MAX},
 };
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, time::Duration};

@@ -287,10 +287,7 @@ impl ReceivingItem<'_, '_> {
         let node = &mut self.node.0;
         let breaks_rules = matches!(&message.body, MessageBody::ChangeMembership(request)
             if !self.rules.allow(node, from, request.change));
-        if breaks_rules
-            || self.seats.keeps_out(from)
-            || !self.branches.admit(now, node, self.rules, (from, permission), &message)
-        {
+        if breaks_rules || self.seats.keeps_out(from) || !self.branches.admit(now, node, (from, permission), &message) {
             return;
         }
         if permission.may_edit() {

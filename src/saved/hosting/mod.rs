@@ -3,7 +3,6 @@
 //! A server reads a request's path with [`Route::parse`], and passes its body to [`SavedRoom::answer`].
 
 mod files;
-mod first_version;
 mod orders;
 mod tickets;
 
@@ -81,13 +80,12 @@ impl<'a, F: Files> SavedRoom<'a, F> {
     /// Carries out a request.
     pub async fn reply(&self, route: Route, body: Bytes) -> Reply {
         let Some(request) = body.strip_prefix(GREETING).map(|request| body.slice_ref(request)) else {
-            return self.reply_in_first_version(route, body).await;
+            return Reply::refusal(&body, SavingError::BadRequest);
         };
         match route {
             Route::Watch => Reply::of(self.watch(&request).await.map(Outcome::Done)),
             Route::Parts => Reply::of(self.parts(&request).await.map(Outcome::Done)),
             Route::Order => Reply::of(self.order(request).await),
-            Route::Heads => Reply::of::<()>(Err(SavingError::BadRequest)),
         }
     }
 

@@ -35,19 +35,16 @@ struct Upload {
 
 impl<F: Files> SavedRoom<'_, F> {
     pub(super) async fn order(&self, request: Bytes) -> Result<Outcome<(Receipt, Summary)>, SavingError> {
-        let order = self.check_order(request)?;
+        // Only an editor of the room can sign an order.
+        let order = Record::verify(self.name, request).filter(|record| record.kind == Kind::Order);
+        let order = order.ok_or(SavingError::BadRequest)?;
         if !tickets::redeem(order.id, self.name) {
             return Ok(Outcome::StaleTicket);
         }
         self.carry_out(&order).await.map(Outcome::Done)
     }
 
-    /// Checks that a request is an order which an editor of the room has signed.
-    pub(super) fn check_order(&self, request: Bytes) -> Result<Record, SavingError> {
-        Record::verify(self.name, request).filter(|record| record.kind == Kind::Order).ok_or(SavingError::BadRequest)
-    }
-
-    pub(super) async fn carry_out(&self, order: &Record) -> Result<(Receipt, Summary), SavingError> {
+    async fn carry_out(&self, order: &Record) -> Result<(Receipt, Summary), SavingError> {
         let order = decode_request(order.body())?;
         let mut catalog = self.catalog("").await?;
         let mut receipt = Receipt::default();

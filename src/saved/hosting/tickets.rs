@@ -31,8 +31,7 @@ pub(super) fn redeem(ticket: u128, room: FeedName) -> bool {
 impl Tickets {
     fn new() -> Self {
         let random = getrandom::u64().expect("the operating system provides randomness");
-        // Zero is the id of orders in the protocol's first version.
-        let first = (u128::from(random) << 64) + 1;
+        let first = u128::from(random) << 64;
         Self { oldest: first, next: first, used: BTreeSet::new() }
     }
 

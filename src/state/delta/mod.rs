@@ -2,7 +2,6 @@
 
 mod body;
 mod changes;
-mod release_5;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
@@ -14,6 +13,7 @@ use super::{
     stored::store::STATE_BYTES_MAX,
 };
 use crate::{
+    migrate::delta_7,
     raft::{LogIndex, NodeId},
     room::StateError,
     wire,
@@ -108,7 +108,7 @@ impl Portable for Delta {
     const OLDEST: u16 = 0;
 
     fn migrate(version: u16, bytes: &[u8]) -> Option<Self> {
-        (version == 0).then(|| release_5::part(bytes))?
+        (version == 0).then(|| delta_7::part(bytes))?
     }
 }
 
@@ -199,7 +199,7 @@ impl StateWorld {
             let stored = (0..u16::MAX).take_while(|part| self.part(*part).is_some());
             changes.extend(stored.map(|part| Change::Despawn(SharedId::of_delta_part(part))));
             self.adopt(changes.clone());
-            let body = if delta.timing.is_some() { wire::decode_prefix(&bytes) } else { release_5::body(&bytes) };
+            let body = if delta.timing.is_some() { wire::decode_prefix(&bytes) } else { delta_7::body(&bytes) };
             return body.map(Some).or_reject("the changes can't be decoded");
         }
         if usize::from(delta.part) * PART_BYTES >= Delta::BYTES_MAX || self.store.bytes + PART_BYTES > STATE_BYTES_MAX {

@@ -4,7 +4,6 @@
 //! an entity stores the counter's value as its [`Age`].
 
 use crate::{
-    lifecycle::{OnDiscard, OnInsert},
     raft::{NodeId, Serial},
     state::{Portable, SharedId},
 };
@@ -81,10 +80,10 @@ pub(in crate::state) struct Ages(BTreeMap<SharedId, u64>);
 impl Ages {
     pub fn follow(world: &mut World) {
         world.init_resource::<Self>();
-        world.add_observer(|added: OnInsert<Age>, shared: Query<(&SharedId, &Age)>, mut ages: ResMut<Self>| {
+        world.add_observer(|added: On<Insert<Age>>, shared: Query<(&SharedId, &Age)>, mut ages: ResMut<Self>| {
             ages.0.extend(shared.get(added.entity).map(|(id, age)| (*id, age.0)));
         });
-        world.add_observer(|removed: OnDiscard<Age>, shared: Query<&SharedId>, mut ages: ResMut<Self>| {
+        world.add_observer(|removed: On<Discard<Age>>, shared: Query<&SharedId>, mut ages: ResMut<Self>| {
             if let Ok(id) = shared.get(removed.entity) {
                 ages.0.remove(id);
             }

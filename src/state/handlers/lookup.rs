@@ -1,9 +1,6 @@
 //! Finds shared entities by the value of a component.
 
-use crate::{
-    lifecycle::{OnDiscard, OnInsert},
-    state::{SharedId, execution::lasting_ids::Ages},
-};
+use crate::state::{SharedId, execution::lasting_ids::Ages};
 use bevy_ecs::{prelude::*, system::SystemParam};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -86,12 +83,12 @@ pub(in crate::state) fn add_index<K: Component + Ord + Clone>(world: &mut World)
         return;
     }
     world.insert_resource(Index::<K>(BTreeMap::new()));
-    world.add_observer(|added: OnInsert<K>, shared: Query<(&SharedId, &K)>, mut index: ResMut<Index<K>>| {
+    world.add_observer(|added: On<Insert<K>>, shared: Query<(&SharedId, &K)>, mut index: ResMut<Index<K>>| {
         if let Ok((id, key)) = shared.get(added.entity) {
             index.0.entry(key.clone()).or_default().insert(*id);
         }
     });
-    world.add_observer(|removed: OnDiscard<K>, shared: Query<(&SharedId, &K)>, mut index: ResMut<Index<K>>| {
+    world.add_observer(|removed: On<Discard<K>>, shared: Query<(&SharedId, &K)>, mut index: ResMut<Index<K>>| {
         if let Ok((id, key)) = shared.get(removed.entity)
             && let Some(ids) = index.0.get_mut(key)
         {

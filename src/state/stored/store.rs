@@ -250,16 +250,6 @@ impl Store {
         }
     }
 
-    /// Adds those of these values that the state lacks.
-    pub fn complete(mut self, values: &[Change], registry: &StateRegistry) -> Self {
-        for change in values {
-            if matches!(change, Change::Set { id, kind, .. } if !self.has_any(*id, registry.get(*kind).name)) {
-                self.apply(change, registry);
-            }
-        }
-        self
-    }
-
     /// Replaces values, which are ordered by entity. Returns the changes that make a difference.
     pub fn replace(&mut self, mut changes: Vec<Change>, registry: &StateRegistry) -> Vec<Change> {
         if changes.is_empty() {

@@ -5,11 +5,11 @@ use super::{
         STORE_VERSION, StorageError,
         load::{Contents, Each, Meta, Records, Refusal, read},
         record::{self, Table},
-        upgrade::{self, FORMER_VERSION},
     },
     path, quota,
     write_ahead::{Change, Group, TABLES, UNFINISHED},
 };
+use crate::migrate::store_2::{self, FORMER_VERSION};
 use indexed_db_futures::{
     Build, BuildPrimitive,
     database::Database as Connection,
@@ -232,7 +232,7 @@ impl Loaded {
         if !matches!(Meta(self).value(record::VERSION), Ok(FORMER_VERSION)) {
             return Ok(None);
         }
-        self.unfinished().and_then(|_| upgrade::read(self)).map(Some).map_err(|refusal| refused(name, refusal))
+        self.unfinished().and_then(|_| store_2::read(self)).map(Some).map_err(|refusal| refused(name, refusal))
     }
 
     fn unfinished(&self) -> Result<Option<Group>, Refusal<Infallible>> {

@@ -10,8 +10,8 @@ use super::super::{
     load::Refusal,
     record::Table,
     table_changes::{Tables, Writer},
-    upgrade::FORMER_VERSION,
 };
+use crate::migrate::store_2::FORMER_VERSION;
 use indexed_db_futures::{BuildPrimitive, KeyRange, error::Error, transaction::Transaction};
 use js_sys::{Array, Uint8Array};
 use std::{convert::Infallible, ops::RangeInclusive};

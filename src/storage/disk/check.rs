@@ -17,7 +17,7 @@ use std::{
 type Read = fn(&ReadTables) -> Result<Contents, Refusal<Error>>;
 
 /// Reads and checks the store at `path`, including against the lock file's mark. Doesn't change the file.
-pub(super) fn check(path: &Path, lock: &Lock, read: Read) -> Result<Contents, StorageError> {
+pub(crate) fn check(path: &Path, lock: &Lock, read: Read) -> Result<Contents, StorageError> {
     let file = File::open(path).map_err(|error| StorageError::io(path, error))?;
     let overlay = Overlay::new(file).map_err(|error| StorageError::io(path, error))?;
     // redb panics on some kinds of damage.

@@ -21,7 +21,7 @@ const FREE_BYTES_MIN: u64 = 128 * 1024;
 /// Compacting a file with more contents would delay the end of the program.
 const COMPACTED_BYTES_MAX: u64 = 32 * 1024 * 1024;
 
-pub(super) fn path(dir: &Path) -> PathBuf {
+pub(crate) fn path(dir: &Path) -> PathBuf {
     dir.join(NAME)
 }
 
@@ -33,7 +33,7 @@ pub(super) fn builder() -> Builder {
 }
 
 /// Creates the file atomically: it gets its name only once it is complete. The folder must be locked.
-pub(super) fn create(dir: &Path, identity: &Identity, founding: &Durable) -> Result<(), StorageError> {
+pub(crate) fn create(dir: &Path, identity: &Identity, founding: &Durable) -> Result<(), StorageError> {
     let (unfinished, finished) = (dir.join(UNFINISHED_NAME), path(dir));
     remove_if_exists(&unfinished)
         .map_err(Error::Io)
@@ -89,7 +89,7 @@ fn open_for_sync(path: &Path) -> io::Result<File> {
     File::options().write(true).open(path)
 }
 
-pub(super) fn remove_if_exists(path: &Path) -> io::Result<()> {
+pub(crate) fn remove_if_exists(path: &Path) -> io::Result<()> {
     match fs::remove_file(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         result => result,
@@ -97,7 +97,7 @@ pub(super) fn remove_if_exists(path: &Path) -> io::Result<()> {
 }
 
 /// Makes the file's name durable, on systems that support fsync for folders. On Windows, `File::open` refuses them.
-pub(super) fn sync_folder(dir: &Path) -> io::Result<()> {
+pub(crate) fn sync_folder(dir: &Path) -> io::Result<()> {
     if cfg!(unix) { File::open(dir)?.sync_all() } else { Ok(()) }
 }
 

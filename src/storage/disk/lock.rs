@@ -18,7 +18,7 @@ static CLOSING: RwLock<()> = RwLock::new(());
 
 /// The lock on a store's folder. The system releases it when the program ends.
 #[derive(Debug)]
-pub(super) struct Lock {
+pub(crate) struct Lock {
     file: File,
 }
 

@@ -10,22 +10,19 @@
 //! Before a database is opened for writing, all of it is read and checked through an in-memory overlay. A damaged
 //! database is therefore left unchanged. A database with much free space is compacted when it is closed.
 
-mod check;
+pub(crate) mod check;
 mod copy_on_write;
-mod file;
-mod lock;
+pub(crate) mod file;
+pub(crate) mod lock;
 mod match_profile;
-mod private;
+pub(crate) mod private;
 mod profile;
 mod tables;
-mod upgrade;
 mod worker;
 
-use super::{
-    Identity, Opened, Shelf, Storage, StorageError, job::Job, load, progress::Progress, upgrade::FORMER_VERSION,
-    write_checks::Extent,
-};
+use super::{Identity, Opened, Shelf, Storage, StorageError, job::Job, load, progress::Progress, write_checks::Extent};
 use crate::{
+    migrate::{store_2::FORMER_VERSION, store_2_on_disk},
     raft::{Durable, Write, WriteId},
     wire::Invitation,
 };
@@ -111,7 +108,7 @@ impl DiskStorage {
         let path = file::path(dir);
         let contents = match check::check(&path, &lock, load::read) {
             Err(StorageError::OtherVersion { found: FORMER_VERSION, .. }) => {
-                upgrade::upgrade(dir, &lock)?;
+                store_2_on_disk::upgrade(dir, &lock)?;
                 check::check(&path, &lock, load::read)?
             }
             contents => contents?,

@@ -63,7 +63,7 @@ impl Tables for OpenTables<'_> {
 }
 
 /// The tables of a read transaction.
-pub(super) struct ReadTables {
+pub(crate) struct ReadTables {
     transaction: ReadTransaction,
     meta: ReadOnlyTable<&'static str, &'static [u8]>,
 }

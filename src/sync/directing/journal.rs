@@ -1,7 +1,6 @@
 //! Records in which order the director's systems spawn, trigger and despawn, and what a despawned entity was like.
 
 use crate::{
-    lifecycle::{OnAdd, OnInsert, OnRemove},
     realtime::{Placed, RuleWrites, Teleport, tokens, tokens::PassingTokens},
     replicate::{SharedIn, app_state::replicas},
     state::{Mine, Owner, Portable, SharedChildOf, SharedId, StateRegistry, Synced},
@@ -102,7 +101,7 @@ pub(in crate::sync) fn stop(world: &mut World) {
 }
 
 pub(in crate::sync) fn note_spawn(
-    added: OnAdd<Synced>,
+    added: On<Add<Synced>>,
     local: Query<(), (Without<SharedIn>, Allow<Disabled>)>,
     mut journal: ResMut<Journal>,
     mut tokens: ResMut<PassingTokens>,
@@ -113,7 +112,7 @@ pub(in crate::sync) fn note_spawn(
 }
 
 pub(in crate::sync) fn note_owner(
-    inserted: OnInsert<Owner>,
+    inserted: On<Insert<Owner>>,
     shared: Query<&Owner, (With<Synced>, With<SharedId>, Allow<Disabled>)>,
     mut journal: ResMut<Journal>,
 ) {
@@ -123,7 +122,7 @@ pub(in crate::sync) fn note_owner(
 }
 
 /// Runs while the entity still has all of its components.
-pub(in crate::sync) fn note_despawn(removed: OnRemove<Synced>, mut world: DeferredWorld) {
+pub(in crate::sync) fn note_despawn(removed: On<Remove<Synced>>, mut world: DeferredWorld) {
     let entity = removed.entity;
     let Direction { tenure: Some(tenure), since, .. } = world.resource() else { return };
     let (id, since) = match world.get::<SharedId>(entity) {

@@ -21,7 +21,6 @@ use super::{
     watch::{self, Key, Noticed, Search},
 };
 use crate::{
-    lifecycle::OnDiscard,
     raft::NodeId,
     realtime::{Director, Streams},
     replicate::{
@@ -329,7 +328,7 @@ fn has_uncaptured_changes(world: &mut World, ahead: &Ahead) -> bool {
 }
 
 /// The next room may be on the same entity. All that was ahead goes with the replicas.
-pub(super) fn forget_on_leaving(left: OnDiscard<SharedEntities>, mut direction: ResMut<Direction>) {
+pub(super) fn forget_on_leaving(left: On<Discard<SharedEntities>>, mut direction: ResMut<Direction>) {
     if let Some(ahead) = direction.ahead.as_mut().filter(|ahead| ahead.room == left.entity) {
         ahead.is_broken = true;
         ahead.room = Entity::PLACEHOLDER;

@@ -2,7 +2,6 @@
 
 use super::{Heroes, WhileAbsent, cloning::ModelledInRoom};
 use crate::{
-    lifecycle::OnRemove,
     raft::NodeId,
     realtime::{Away, Couch, Fallen, FallenPlayers, Mine, Owner, Player, lowest_free},
     replicate::{
@@ -16,7 +15,7 @@ use bevy_ecs::{entity_disabling::Disabled, prelude::*};
 use std::collections::BTreeSet;
 
 pub(super) fn note_fall(
-    removed: OnRemove<Player>,
+    removed: On<Remove<Player>>,
     players: Query<(&Player, Option<&Couch>, Has<Away>, Option<(&SharedId, &SharedIn)>), Allow<Disabled>>,
     rooms: Query<&SharedEntities>,
     direction: Res<Direction>,

@@ -1,12 +1,7 @@
 //! Sets the hero that a game spawns aside as the model, with its children.
 
 use super::Heroes;
-use crate::{
-    lifecycle::{OnAdd, OnInsert},
-    realtime::Player,
-    replicate::SharedIn,
-    state::Synced,
-};
+use crate::{realtime::Player, replicate::SharedIn, state::Synced};
 use bevy_ecs::{component::ComponentId, entity_disabling::Disabled, prelude::*, world::DeferredWorld};
 
 /// Marks the disabled entity whose components every player gets.
@@ -36,7 +31,7 @@ impl ModelPart {
     }
 }
 
-pub(super) fn set_aside<T: Component>(added: OnAdd<T>, mut world: DeferredWorld) {
+pub(super) fn set_aside<T: Component>(added: On<Add<T>>, mut world: DeferredWorld) {
     let model = added.entity;
     let entity = world.entity(model);
     if entity.contains::<SharedIn>() || entity.contains::<Player>() {
@@ -54,7 +49,7 @@ pub(super) fn set_aside<T: Component>(added: OnAdd<T>, mut world: DeferredWorld)
     });
 }
 
-pub(super) fn set_child_aside(inserted: OnInsert<ChildOf>, mut world: DeferredWorld) {
+pub(super) fn set_child_aside(inserted: On<Insert<ChildOf>>, mut world: DeferredWorld) {
     let child = inserted.entity;
     let entity = world.entity(child);
     let parent = entity.get::<ChildOf>().map(ChildOf::parent);
@@ -66,7 +61,7 @@ pub(super) fn set_child_aside(inserted: OnInsert<ChildOf>, mut world: DeferredWo
 
 /// `children!` spawns a child first, and then gives it its components.
 pub(super) fn unsync_part(
-    added: OnAdd<Synced>,
+    added: On<Add<Synced>>,
     mut parts: Query<&mut ModelPart, Allow<Disabled>>,
     mut commands: Commands,
 ) {

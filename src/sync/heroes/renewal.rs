@@ -5,6 +5,7 @@ use super::{
     model::{ModelPart, Models},
 };
 use crate::{
+    migrate::type_hashes::TypeHashes,
     realtime::Player,
     replicate::{SharedIn, commands::prediction},
     state::{Decided, Joined, Portable, Reject, RoomCommands, Shared, StateRegistry, Synced, Value},
@@ -97,6 +98,10 @@ fn synced_parts(world: &World, model: Entity) -> Vec<SyncedPart> {
     all
 }
 
+fn type_hashes(world: &World, parts: &[SyncedPart], traits: &[Traits]) -> TypeHashes {
+    TypeHashes::of(world, parts.iter().map(|part| part.entity).zip(traits.iter().copied()))
+}
+
 /// Returns the part of this build's model that a hero's synced child has come from. An update may have moved it.
 pub(super) fn part_for(world: &World, model: Entity, child: Entity, path: &[u32]) -> Option<Entity> {
     let parts = synced_parts(world, model);
@@ -105,9 +110,10 @@ pub(super) fn part_for(world: &World, model: Entity, child: Entity, path: &[u32]
         return at_path.map(|position| parts[position].entity);
     };
     let own = Vec::from_iter(parts.iter().map(|part| Traits::of(world, part.entity)));
-    let is_same = |position: &usize| Traits { values: traits.values, ..own[*position] } == *traits;
+    let traits = type_hashes(world, &parts, &own).translate(*traits);
+    let is_same = |position: &usize| Traits { values: traits.values, ..own[*position] } == traits;
     let recognised = || {
-        let recorded = [*traits];
+        let recorded = [traits];
         let mut pairing = Pairing::new(&recorded, &own);
         pairing.complete(|_| false);
         (0..own.len()).find(|position| pairing.partner_of(*position).is_some())
@@ -175,11 +181,13 @@ fn assumed(world: &World, clone: Entity, own: &FromModel) -> FromModel {
 
 /// Spawns the synced parts that a hero has never had, and returns their traits.
 fn add_parts(world: &mut World, model: Entity, hero: Entity, recorded: &[Traits], own: &[Traits]) -> Vec<Traits> {
-    let mut pairing = Pairing::new(recorded, own);
+    let parts = synced_parts(world, model);
+    let hashes = type_hashes(world, &parts, own);
+    let recorded = Vec::from_iter(recorded.iter().map(|traits| hashes.translate(*traits)));
+    let mut pairing = Pairing::new(&recorded, own);
     pairing.complete(|_| false);
     // Parts that look the same are interchangeable, so only their number matters.
     let mut spare = Vec::from_iter(pairing.missing().map(|position| recorded[position]));
-    let parts = synced_parts(world, model);
     let mut added = Vec::new();
     for position in pairing.added() {
         if let Some(twin) = spare.iter().position(|other| other.resembles(own[position])) {

@@ -1,7 +1,6 @@
 //! Sounds and effects that the director spawns once for everybody, and that each app then plays by itself.
 
 use crate::{
-    lifecycle::OnAdd,
     realtime::watch::Unsynced,
     state::{Arrival, StateRegistry, ValueRef},
     sync::{SyncAppExt, directing::journal::Journal, values::codec, watch},
@@ -52,7 +51,7 @@ pub(super) fn plugin(app: &mut App) {
     app.sync_event::<SyncedEffect>().add_observer(note_spawn).add_observer(note_arrival);
 }
 
-fn note_spawn(added: OnAdd<SyncedOnce>, mut world: DeferredWorld) {
+fn note_spawn(added: On<Add<SyncedOnce>>, mut world: DeferredWorld) {
     let entity = added.entity;
     #[cfg(debug_assertions)]
     let components = world.entity(entity).archetype().components().to_vec();

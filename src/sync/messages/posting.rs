@@ -18,7 +18,7 @@ use bevy_ecs::prelude::*;
 use std::{collections::VecDeque, time::Duration};
 
 /// The maximum size of a player's encoded message, in bytes.
-#[cfg_attr(not(with_internals), doc(hidden))]
+#[doc(hidden)]
 pub const PLAYER_MESSAGE_BYTES_MAX: usize = 4_000;
 /// The most that a message's key and length add to that.
 const ENVELOPE_BYTES: usize = 8;

@@ -1,4 +1,4 @@
-//! What systems can read and write. Bevy 0.19 and 0.20 report that differently.
+//! What systems can read and write.
 
 use bevy_ecs::{
     component::ComponentId,
@@ -9,31 +9,17 @@ use bevy_ecs::{
 
 /// Returns `None` for an exclusive system. Only initialising a system returns its access, and that keeps its `Local`s.
 pub(super) fn of_system(world: &mut World, system: &mut SystemWithAccess) -> Option<FilteredAccessSet> {
-    // Here, an exclusive system would lose them.
-    #[cfg(not(bevy_0_20))]
-    if system.is_exclusive() {
-        return None;
-    }
     let last_run = system.get_last_run();
     let access = system.initialize(world);
     system.set_last_run(last_run);
-    #[cfg(not(bevy_0_20))]
-    return Some(access);
-    #[cfg(bevy_0_20)]
-    return (!access.is_exclusive()).then(|| access.to_filtered_access_set().into_owned());
+    (!access.is_exclusive()).then(|| access.to_filtered_access_set().into_owned())
 }
 
 pub(super) fn of_condition(condition: &ConditionWithAccess) -> FilteredAccessSet {
-    #[cfg(not(bevy_0_20))]
-    return condition.access.clone();
-    #[cfg(bevy_0_20)]
-    return condition.access.to_filtered_access_set().into_owned();
+    condition.access.to_filtered_access_set().into_owned()
 }
 
 /// Returns the components and resources that can be read, or `None` if the access doesn't name them one by one.
 pub(super) fn named(access: &Access) -> Option<impl Iterator<Item = ComponentId>> {
-    #[cfg(not(bevy_0_20))]
-    return Some(access.try_reads_and_writes().ok()?.iter());
-    #[cfg(bevy_0_20)]
-    return Some(access.reads().as_finite_set()?.iter());
+    Some(access.reads().as_finite_set()?.iter())
 }

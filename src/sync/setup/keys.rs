@@ -2,6 +2,7 @@
 
 use super::record::{self, Identity, SetupRecord, Spawned, Thing};
 use crate::{
+    migrate::type_hashes::TypeHashes,
     realtime::{LoadLevel, Placed, SharedLevel, extension, tokens},
     replicate::{app_state::shared_state::PrimaryRoom, commands::prediction},
     room::StateError,
@@ -40,7 +41,7 @@ pub(super) fn place(world: &mut World, load: LoadLevel, entities: &[Entity]) -> 
     let signature = record::signature(&spawned, updates::edition(world));
     let level = world.resource::<SharedLevel>().clone();
     let is_recorded = world.resource::<SetupRecord>().round == Some(level.round);
-    let mut identities = if is_recorded { recognise(world, &spawned, signature)? } else { record::in_order(&spawned) };
+    let mut identities = if is_recorded { recognise(world, &spawned)? } else { record::in_order(&spawned) };
     give_keys(world, &spawned, &identities);
 
     let mut file = (!is_recorded).then(|| extension::file_of(world, ""));
@@ -97,9 +98,10 @@ fn give_keys(world: &mut World, spawned: &[Spawned], identities: &[Identity]) {
     world.insert_batch(Vec::from_iter(spawned.iter().map(|it| it.entity).zip(keys)));
 }
 
-fn recognise(world: &World, spawned: &[Spawned], signature: u64) -> Result<Vec<Identity>, StateError> {
+fn recognise(world: &World, spawned: &[Spawned]) -> Result<Vec<Identity>, StateError> {
     let record = world.resource::<SetupRecord>();
-    record.identify(spawned, signature).map_err(|doubt| {
+    let hashes = TypeHashes::of(world, spawned.iter().map(|it| (it.entity, it.traits)));
+    record.identify(spawned, updates::edition(world), &hashes).map_err(|doubt| {
         let components = world.entity(spawned[doubt.own].entity).archetype().components().to_vec();
         let names = components.into_iter().map(|component| names::of_component(world, component));
         let own = Vec::from_iter(names.filter(|name| !names::is_engines(name)).map(|name| names::short(&name)));

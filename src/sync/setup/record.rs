@@ -1,6 +1,7 @@
 //! The record that a world keeps of its setup's entities, and the keys that this build's get from it.
 
 use crate::{
+    migrate::type_hashes::TypeHashes,
     state::mix_bytes,
     sync::recognition::{Doubt, Pairing, Traits},
 };
@@ -54,7 +55,12 @@ impl Spawned {
 
 /// Hashes what stays the same in every run of a build, even if its setup chooses places and values at random.
 pub(super) fn signature(spawned: &[Spawned], edition: u32) -> u64 {
-    let numbers = spawned.iter().flat_map(|it| [it.traits.name, it.traits.types].into_iter().chain(it.given.clone()));
+    signature_with(spawned, spawned.iter().map(|it| it.traits.types), edition)
+}
+
+fn signature_with(spawned: &[Spawned], types: impl Iterator<Item = u32>, edition: u32) -> u64 {
+    let entities = spawned.iter().zip(types);
+    let numbers = entities.flat_map(|(it, types)| [it.traits.name, types].into_iter().chain(it.given.clone()));
     numbers.fold(edition.into(), |hash, number| mix_bytes(hash, &number.to_le_bytes()))
 }
 
@@ -68,13 +74,17 @@ pub(super) fn in_order(spawned: &[Spawned]) -> Vec<Identity> {
 
 impl SetupRecord {
     /// An entity that isn't recorded gets a new key, which every app of this build agrees on.
-    pub fn identify(&self, spawned: &[Spawned], signature: u64) -> Result<Vec<Identity>, Doubt> {
+    pub fn identify(&self, spawned: &[Spawned], edition: u32, hashes: &TypeHashes) -> Result<Vec<Identity>, Doubt> {
         let known = |thing: &Thing| Identity { key: thing.key.clone(), is_new: false };
-        if signature == self.signature && spawned.len() <= self.things.len() {
+        let recorded = Vec::from_iter(self.things.iter().map(|thing| hashes.translate(thing.traits)));
+        let own = Vec::from_iter(spawned.iter().map(|it| it.traits));
+        let has_same_types =
+            own.len() <= recorded.len() && own.iter().zip(&recorded).all(|(own, recorded)| own.types == recorded.types);
+        // The stored signature was made from the hashes as they are stored.
+        let stored_types = self.things.iter().map(|thing| thing.traits.types);
+        if has_same_types && signature_with(spawned, stored_types, edition) == self.signature {
             return Ok(self.things.iter().take(spawned.len()).map(known).collect());
         }
-        let recorded = Vec::from_iter(self.things.iter().map(|thing| thing.traits));
-        let own = Vec::from_iter(spawned.iter().map(|it| it.traits));
         let mut pairing = Pairing::new(&recorded, &own);
         let positions = BTreeMap::from_iter(self.things.iter().map(|thing| &thing.key).zip(0..));
         for (position, it) in spawned.iter().enumerate() {

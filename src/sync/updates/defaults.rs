@@ -54,9 +54,6 @@ impl Defaults<'_> {
         let any = codec::decode_reflected(self.world, info.type_id(), &bytes)?;
         let mut others = DynamicStruct::default();
         for (other, value) in any.reflect_ref().as_struct().ok()?.iter_fields().filter(|(other, _)| *other != name) {
-            #[cfg(not(bevy_0_20))]
-            others.insert_boxed(other, value.to_dynamic());
-            #[cfg(bevy_0_20)]
             others.insert_boxed(other, value.to_dynamic().ok()?);
         }
         let types = self.world.resource::<AppTypeRegistry>().read();

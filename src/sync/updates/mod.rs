@@ -95,7 +95,7 @@ pub(super) fn plugin(app: &mut App) {
 /// A `Handle` can't be decoded without the asset server, which the game may add after its types.
 #[cfg(feature = "assets")]
 fn share_asset_server(
-    _: crate::lifecycle::OnInsert<crate::replicate::Room>,
+    _: On<Insert<crate::replicate::Room>>,
     server: Option<Res<bevy_asset::AssetServer>>,
     updates: Res<Updates>,
 ) {

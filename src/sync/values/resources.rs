@@ -2,7 +2,6 @@
 
 use super::{codec, fields};
 use crate::{
-    lifecycle::OnInsert,
     replicate::{Room, app_state::shared_state::PrimaryRoom},
     state::{Access, StateRegistry, ValueRef},
     sync::{
@@ -86,7 +85,7 @@ impl<T: SyncedValue> Access for Singleton<T> {
 }
 
 /// Runs before the room starts. So what a menu has chosen counts, and what an earlier match has changed doesn't.
-pub(in crate::sync) fn remember_start(entered: OnInsert<Room>, mut world: bevy_ecs::world::DeferredWorld) {
+pub(in crate::sync) fn remember_start(entered: On<Insert<Room>>, mut world: bevy_ecs::world::DeferredWorld) {
     if world.resource::<PrimaryRoom>().0.is_some() {
         return;
     }

@@ -1,7 +1,7 @@
 //! A blob for the new game, to which `.ci/install tool` adds this file. The owner shares it, and everybody loads it.
 
 use bevy::prelude::*;
-use bevy_quorum::{lifecycle::OnAdd, prelude::*};
+use bevy_quorum::prelude::*;
 
 #[derive(serde::Serialize, serde::Deserialize, Portable)]
 struct HangUp(Blob);
@@ -17,7 +17,7 @@ pub fn plugin(app: &mut App) {
                 room.propose(&HangUp(room.add_blob("poster ".repeat(20_000), "txt").unwrap())).unwrap();
             }
         })
-        .add_observer(|added: OnAdd<Blob>, blobs: Query<&Blob>, room: Single<&Room>| {
+        .add_observer(|added: On<Add<Blob>>, blobs: Query<&Blob>, room: Single<&Room>| {
             room.load_blob(blobs.get(added.entity).unwrap().id()).unwrap();
         })
         .add_observer(|it: On<BlobLoaded>| println!("The poster has {} bytes.", it.bytes.len()));

@@ -1,6 +1,6 @@
 //! Hooks, required components, states, clones and `Disabled` on shared entities.
 
-use crate::{OnAdd, log::Log, syncing::bank::Look, things::*};
+use crate::{log::Log, syncing::bank::Look, things::*};
 use bevy::ecs::{entity_disabling::Disabled, lifecycle::HookContext, world::DeferredWorld};
 
 #[derive(Serialize, Deserialize, Portable)]
@@ -56,7 +56,7 @@ fn rounds(app: &mut App) {
         is_over.0 = !is_over.0;
         Ok(())
     });
-    app.add_observer(|it: OnAdd<Thing>, mut commands: Commands| {
+    app.add_observer(|it: On<Add<Thing>>, mut commands: Commands| {
         _ = commands.entity(it.entity).insert(DespawnOnExit(IsOver(false)))
     });
     app.add_systems(OnEnter(IsOver(false)), |all: Query<&Thing>, mut count: ResMut<Count>| {

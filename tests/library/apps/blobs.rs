@@ -1,6 +1,5 @@
 //! Large data in apps, in virtual time.
 
-use crate::OnAdd;
 use bevy_app::{App, AppExit};
 use bevy_ecs::prelude::*;
 use bevy_quorum::{
@@ -40,7 +39,7 @@ fn game(app: &mut App) {
     app.replicate::<Blob>()
         .add_command(picture)
         .init_resource::<Album>()
-        .add_observer(|added: OnAdd<Blob>, blobs: Query<(&Blob, &SharedIn)>, rooms: Query<&Room>| -> Result {
+        .add_observer(|added: On<Add<Blob>>, blobs: Query<(&Blob, &SharedIn)>, rooms: Query<&Room>| -> Result {
             let (blob, room) = blobs.get(added.entity)?;
             rooms.get(room.0)?.load_blob(blob.id())?;
             Ok(())

@@ -1,6 +1,6 @@
 //! Parents and platforms.
 
-use crate::{OnAdd, things::*};
+use crate::things::*;
 
 fn pick_up(thing: u32, carrier: u32) -> Do {
     Do::All(vec![Do::Take(thing), Do::Attach(thing, Some(carrier), Some(Vec2::Y))])
@@ -46,7 +46,7 @@ fn a_thing_returns_if_picking_it_up_is_rejected() {
 fn a_rider_that_gets_a_parent_stays_in_place() {
     let (mut party, guests @ [ada, bob, _]) = trio(|app| {
         things(app);
-        app.add_observer(|add: OnAdd<ChildOf>, mut riders: Query<&mut Transform, With<Mine>>| {
+        app.add_observer(|add: On<Add<ChildOf>>, mut riders: Query<&mut Transform, With<Mine>>| {
             riders.get_mut(add.entity).into_iter().for_each(|mut at| at.translation.x -= 500.0);
         });
     });

@@ -112,21 +112,6 @@ fn resume_or_open(folder: &Path) -> Player {
 }
 
 #[test]
-#[expect(deprecated, reason = "released programs rely on them")]
-fn the_former_constructors_resume_the_same_room() {
-    let folder = tempfile::tempdir().unwrap();
-    let first = resume_or_open(folder.path());
-    let cluster = first.room().invitation().unwrap().cluster;
-    first.leave();
-    for room in [Room::open_or_resume(NOWHERE, folder.path()), Room::solo_or_resume(folder.path())] {
-        let mut player = Player::enter(room);
-        player.run_until(|world, room| matches!(world.get(room), Some(RoomState::Open)));
-        assert_eq!(player.room().invitation().unwrap().cluster, cluster);
-        player.leave();
-    }
-}
-
-#[test]
 fn the_same_call_opens_a_room_and_resumes_it() {
     let folder = tempfile::tempdir().unwrap();
     let mut first = resume_or_open(folder.path());

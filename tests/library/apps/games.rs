@@ -2,7 +2,6 @@
 //!
 //! `GAME_SEEDS` and `GAME_SECONDS` set the seeds of the games and their length for a longer run.
 
-use crate::OnAdd;
 use bevy_app::App;
 use bevy_ecs::prelude::*;
 use bevy_quorum::{
@@ -138,7 +137,7 @@ fn game(app: &mut App, tally: &Arc<Tally>) {
         .add_command(joined)
         .add_command(left)
         .add_tick(SECOND * 5, grow)
-        .add_observer(move |_: OnAdd<Monster>| _ = spawned.spawns.fetch_add(1, Relaxed))
+        .add_observer(move |_: On<Add<Monster>>| _ = spawned.spawns.fetch_add(1, Relaxed))
         .add_observer(move |_: On<StateRestored>| _ = restored.restores.fetch_add(1, Relaxed))
         .add_observer(move |done: On<Settled>| {
             let Outcome::Rejected { reason, .. } = &done.outcome else { return };

@@ -1,6 +1,6 @@
 //! What Bevy developers write by habit works in a room.
 
-use crate::{OnAdd, coins::*};
+use crate::coins::*;
 use bevy::prelude::*;
 use bevy_quorum::{
     playtest::{Party, Rehearsal},
@@ -123,7 +123,7 @@ fn the_first_observer_sees_all_components_of_a_spawn_with_their_values() {
     #[derive(Component, Serialize, Deserialize, Portable)]
     #[require(Team(0))]
     struct Knight;
-    fn look<C: Component>(added: OnAdd<C>, all: Query<(&Coin, &Team, &Knight, &SharedId)>, mut notes: ResMut<Notes>) {
+    fn look<C: Component>(added: On<Add<C>>, all: Query<(&Coin, &Team, &Knight, &SharedId)>, mut notes: ResMut<Notes>) {
         notes.0.push(format!("{:?}", all.get(added.entity).map(|(coin, team, ..)| (coin.0, team.0)).ok()));
     }
     let mut party = Party::new(7, |app| {

@@ -79,7 +79,6 @@ fn a_newcomer_and_a_restarted_player_revive_nothing() {
 }
 
 #[test]
-#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn a_large_level_is_placed_once_even_if_its_first_loader_crashes() {
     let (mut party, guests @ [ada, bob, _]) = trio(game);
     guests

@@ -64,14 +64,12 @@ fn check(what: &str, seeds: u64, state_bytes: usize, log_bytes: usize) {
 }
 
 #[test]
-#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn a_newcomer_catches_up_on_a_megabyte_over_a_lossy_line() {
     check("a state of 1 MB", 9, 1_000_000, 0);
     check("a log of 1 MB", 9, 0, 1_000_000);
 }
 
 #[test]
-#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn a_newcomer_catches_up_on_twenty_megabytes_over_a_lossy_line() {
     check("a state of 20 MB", 1, 20_000_000, 0);
 }

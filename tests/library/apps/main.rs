@@ -27,7 +27,6 @@ mod catching_up;
 mod connection;
 mod continuing;
 mod decoding_panics;
-mod duels;
 mod ends;
 #[cfg(all(feature = "webrtc", feature = "disk", not(target_arch = "wasm32")))]
 mod entering;
@@ -92,5 +91,4 @@ mod time;
 mod updates;
 mod witness;
 
-use bevy_quorum::lifecycle::{OnAdd, OnRemove};
 use bevy_quorum_test_support::{log, seeds};

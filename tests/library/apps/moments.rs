@@ -1,10 +1,12 @@
 //! What the log decides shows at its moment in a movement.
 
-use crate::{OnAdd, things::*};
+use crate::things::*;
 
 fn bullets(app: &mut App) {
     things(app);
-    app.add_observer(|add: OnAdd<Thing>, mut commands: Commands| _ = commands.entity(add.entity).insert(Glide(600.0)));
+    app.add_observer(|add: On<Add<Thing>>, mut commands: Commands| {
+        _ = commands.entity(add.entity).insert(Glide(600.0))
+    });
 }
 
 #[test]
@@ -112,7 +114,6 @@ fn only_so_many_samples_wait_for_a_decision_and_not_for_long() {
 }
 
 #[test]
-#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn four_hundred_units_keep_their_formation_on_a_thin_line() {
     let line = Conditions { loss_permille: 20, jitter: ms(25), ..Conditions::round_trip(ms(120)) };
     let mut party = Party::new(7, things).without_restores().over(line).frame(FRAME * 2);

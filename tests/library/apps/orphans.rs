@@ -54,7 +54,6 @@ fn owners_keep_their_things_while_everybody_loads_a_level() {
 }
 
 #[test]
-#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn orphans_are_shared_out_even_after_an_election() {
     for victim in [2, 0] {
         let (mut party, guests) = trio(ships);

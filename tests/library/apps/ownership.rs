@@ -74,7 +74,6 @@ fn a_predicted_transfer_is_mine_at_once_and_glides_back_if_it_is_rejected() {
 }
 
 #[test]
-#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn one_player_adopts_what_a_silent_owner_had_but_not_its_ship() {
     let silence: [fn(&mut Party, Guest); 3] =
         [Party::kill, |party, guest| party.freeze(guest, secs(6)), |party, guest| cut_off(party, guest)];
@@ -104,7 +103,6 @@ fn one_player_adopts_what_a_silent_owner_had_but_not_its_ship() {
 }
 
 #[test]
-#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn a_player_that_was_cut_off_and_a_newcomer_adopt_nothing_from_a_running_owner() {
     let mut party = room_kinds::new_party(7, ships).over(line(50));
     let [owner, _, away] = room_kinds::gather(&mut party);
@@ -201,7 +199,6 @@ fn an_owner_that_has_slept_through_two_transfers_goes_on_from_the_other_owners_v
 }
 
 #[test]
-#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn two_players_that_cannot_reach_each_other_adopt_less_and_less_often() {
     let mut party = room_kinds::new_party(7, ships);
     let [leader, one, two] = room_kinds::gather(&mut party);

@@ -19,12 +19,12 @@ fn the_nearest_player_adopts_and_a_thing_that_interests_nobody_waits() {
 }
 
 #[test]
-#[expect(deprecated, reason = "released programs rely on it")]
 fn a_pairs_survivor_adopts_at_once_and_the_former_leaders_hero_keeps_its_place() {
     let game =
         |app: &mut App| things(app.spawn_players(|player| (Thing(10 + player.number as u32), Transform::default())));
-    let mut party =
-        Party::new(7, game).over(Conditions::round_trip(ms(100))).rooms(|it| it.go_on_alone_after(ms(2_000)));
+    let mut party = Party::new(7, game)
+        .over(Conditions::round_trip(ms(100)))
+        .rooms(|it| it.go_on(bevy_quorum::game::GoOn::after(ms(3_000))));
     let [ada, bob] = party.gather();
     party.spawn(ada, 0, Vec2::ZERO);
     party.run_for(ms(2_000));

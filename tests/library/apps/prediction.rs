@@ -193,7 +193,6 @@ fn a_command_never_counts_twice_while_its_app_catches_up() {
 }
 
 #[test]
-#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn after_any_mix_of_predictions_every_app_shows_the_committed_state() {
     for seed in 0..8 {
         let (mut party, guests) = party(seed, 50);

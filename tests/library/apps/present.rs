@@ -1,6 +1,6 @@
 //! An app that joins or was away sees the present, and the room doesn't wait for its frames.
 
-use crate::{OnAdd, coins::*};
+use crate::coins::*;
 use bevy::{prelude::*, state::app::StatesPlugin};
 use bevy_quorum::{
     playtest::{FRAME, Party},
@@ -17,7 +17,7 @@ fn bullets(app: &mut App) {
         room.spawn(Coin(0));
         Ok(())
     });
-    app.add_observer(|_: OnAdd<Coin>, mut notes: ResMut<Notes>| notes.0.push("pew".into()));
+    app.add_observer(|_: On<Add<Coin>>, mut notes: ResMut<Notes>| notes.0.push("pew".into()));
 }
 
 #[test]

@@ -107,7 +107,6 @@ fn run(app: &mut App, frames: usize, ship: SharedId) -> (u32, Vec2) {
 }
 
 #[test]
-#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn a_replay_shows_the_same_frames_and_can_be_paused_and_sought() {
     let Match { file, ship, frames, invitation } = play();
     let mut app = watch(&file, game);
@@ -155,7 +154,6 @@ fn a_replay_shows_the_same_frames_and_can_be_paused_and_sought() {
 }
 
 #[test]
-#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn another_build_gets_a_clear_error() {
     let Match { file, .. } = play();
     let error = |game: fn(&mut App)| {

@@ -49,8 +49,9 @@ impl Run {
     fn play(seed: u64) -> Vec<String> {
         let config = Config { mark_entries: 48, tail_bytes: 512, ..default() };
         // Every other room lets a survivor go on.
-        #[expect(deprecated, reason = "released programs rely on it")]
-        let rules = move |room: Room| if seed.is_multiple_of(2) { room.go_on_alone_after(secs(2)) } else { room };
+        let rules = move |room: Room| {
+            if seed.is_multiple_of(2) { room.go_on(bevy_quorum::game::GoOn::after(secs(3))) } else { room }
+        };
         let mut party = Party::new(seed, game).over(internet(20)).config(config).rooms(rules).frame(ms(50));
         let guests = party.gather::<2>().into();
         let mut run = Self { party, dice: Dice::new(seed), guests, trace: Vec::new() };

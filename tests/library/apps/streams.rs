@@ -15,7 +15,6 @@ use bevy_quorum::{
 use serde::{Deserialize, Serialize};
 
 #[test]
-#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn others_are_close_behind_and_smooth_on_a_lossy_line() {
     for (seed, jitter) in [(1, 0), (2, 0), (3, 10)] {
         let mut party = Party::new(seed, ships).over(Conditions { jitter: ms(jitter), ..line(50) });
@@ -187,7 +186,6 @@ fn a_handler_that_writes_one_stream_leaves_the_others_alone() {
 }
 
 #[test]
-#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn values_that_are_no_numbers_are_neither_sent_nor_shown_nor_committed() {
     // The second owner takes its value for good, but it unpacks as something else.
     let unpack = |[byte]: [u8; 1], heat: &mut Heat| heat.0 = if byte == 9 { f32::NAN } else { byte.into() };
@@ -268,7 +266,6 @@ fn focus(party: &mut Party, guest: Guest, height: f32) {
 }
 
 #[test]
-#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn distant_entities_are_sent_less_often_and_still_move() {
     let mut party = Party::new(7, |app| ships_with(app, Stream::position_2d(1_024.0).interest(400.0, 2_000.0)));
     let [owner, other] = party.gather();
@@ -298,7 +295,6 @@ fn a_peer_without_frames_gets_no_samples() {
 }
 
 #[test]
-#[cfg_attr(bevy_0_20, ignore = "slow without optimisation")]
 fn the_budget_follows_a_narrow_line_and_recovers() {
     let mut party = Party::new(7, ships).over(line(0));
     let [owner, other] = party.gather();

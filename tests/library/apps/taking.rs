@@ -1,7 +1,7 @@
 //! What owners can do without commands of the game's own.
 
 use crate::room_kinds::{self, trio};
-use crate::{OnAdd, things::*};
+use crate::things::*;
 use bevy::ecs::system::RunSystemOnce;
 
 fn act<T: 'static>(party: &mut Party, guest: Guest, act: fn(&mut Ownership, Entity) -> T) -> T {
@@ -125,7 +125,7 @@ fn an_owner_adds_and_removes_streamed_components_for_everybody() {
 fn a_streamed_component_that_each_app_adds_reaches_newcomers_and_keeps_local_fields() {
     let (mut party, [ada, bob, _]) = trio(|app| {
         charges(app);
-        app.add_observer(|add: OnAdd<Thing>, mut commands: Commands| {
+        app.add_observer(|add: On<Add<Thing>>, mut commands: Commands| {
             _ = commands.entity(add.entity).insert(Charge(0, 0))
         });
     });

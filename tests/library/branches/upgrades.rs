@@ -46,19 +46,16 @@ fn an_editor_cannot_give_a_room_the_rule() {
 }
 
 #[test]
-#[expect(deprecated)]
-fn an_owner_who_asks_to_spare_older_builds_goes_on_without_her_absent_guest() {
+fn an_owner_who_introduces_the_rule_goes_on_without_her_absent_guest() {
     let (mut lab, rule) = strict(2, Config::default());
     let [owner, guest] = lab.gather();
     [owner, guest].into_iter().for_each(|player| lab.kill(player));
-    rule.set(Some(board().sparing_older_builds()));
+    rule.set(Some(board()));
     lab.restart(owner);
     lab.write(owner, [1]);
     lab.until(5, |lab| lab.numbers(owner) == [1]);
     assert!(lab.room(owner).goes_on());
-    assert_eq!(lab.room(owner).spared_members(), []);
 
-    lab.room(owner).shut_out_older_builds();
     rule.set(None);
     lab.restart(guest);
     assert_eq!(lab.meet(), [1]);

@@ -4,6 +4,7 @@ mod links;
 #[cfg(all(feature = "playtest", feature = "signaling", feature = "transform", feature = "webrtc"))]
 #[rustfmt::skip]
 mod snippets;
+mod tutorial;
 
 use crate::sources::files;
 use bevy_quorum_test_support::in_repository;
@@ -54,31 +55,4 @@ fn the_rust_code_of_the_guides_is_compiled() {
         let code = block.split_once('\n').unwrap().1.split("```").next().unwrap();
         assert!(compiled.contains(&squeeze(code)), "copy this into tests/library/docs/snippets.rs:\n{code}");
     }
-}
-
-#[test]
-fn the_tutorials_changes_lead_from_each_step_to_the_next() {
-    let read = |file: &str| fs::read_to_string(in_repository(file)).unwrap();
-    let tutorial = read("docs/tutorial.md");
-    let blocks = Vec::from_iter(tutorial.split("```diff\n").skip(1).map(|rest| rest.split("```").next().unwrap()));
-    let (berries, slimes) = blocks.split_at(5);
-    let mut program = read("examples/tutorial/step1.rs");
-    for (block, step) in berries.iter().zip(2..) {
-        program = patched(program, block);
-        assert_eq!(program, read(&format!("examples/tutorial/step{step}.rs")));
-    }
-    let ported = slimes.iter().fold(read("examples/slimes/alone.rs"), |program, block| patched(program, block));
-    assert_eq!(ported, read("examples/slimes/together.rs"));
-}
-
-fn patched(mut program: String, block: &str) -> String {
-    for hunk in block.split("…\n") {
-        let [before, after] = ['+', '-'].map(|other| {
-            let lines = hunk.lines().filter(|line| !line.starts_with(other));
-            String::from_iter(lines.flat_map(|line| [line.get(1..).unwrap_or(""), "\n"]))
-        });
-        assert_eq!(program.matches(&before).count(), 1, "{before}");
-        program = program.replace(&before, &after);
-    }
-    program
 }

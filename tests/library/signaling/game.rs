@@ -158,19 +158,10 @@ fn a_room_is_open_when_the_app_catches_up_even_if_its_frame_stalls() {
 }
 
 #[test]
-#[expect(deprecated, reason = "released programs rely on it")]
-fn open_or_resume_here_resumes_its_room() {
-    let folder = tempfile::tempdir().unwrap();
-    let [first, second] = [(); 2].map(|()| visit(Room::open_or_resume_here(folder.path())));
-    assert_eq!((first.0.cluster, first.1), (second.0.cluster, second.1));
-}
-
-#[test]
-#[expect(deprecated, reason = "released programs rely on it")]
-fn open_over_lets_a_guest_join_through_the_transport() {
+fn a_solo_room_lets_a_guest_join_through_the_transport() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let stream = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
-    let mut host = Game::start(Room::open_over(Tcp::new(vec![], Some(listener))));
+    let mut host = Game::start(Room::solo().over(Tcp::new(vec![], Some(listener))));
     until_open(&mut [&mut host]);
     let link = host.room().invitation().unwrap().to_string();
     let mut guest = Game::start(Room::join(link).over(Tcp::new(vec![stream], None)));

@@ -165,12 +165,11 @@ fn a_room_runs_on_websockets_alone_and_the_relay_reads_nothing() {
 }
 
 #[test]
-#[expect(deprecated, reason = "released programs rely on it")]
 fn a_room_that_may_use_only_relays_fails_if_it_cannot_have_one() {
     let over_tls = IceServer::relay("turns:127.0.0.1:9?transport=tcp", "a", "b");
     for (room, reason) in [
         (Room::open("ws://127.0.0.1:9").ice_servers([over_tls]), "add a turn: server for UDP"),
-        (Room::open_online_at(["ws://127.0.0.1:9"]), "no relay is configured"),
+        (Room::open_online().online_at(["ws://127.0.0.1:9"]), "no relay is configured"),
     ] {
         Game::start(room.relay_only()).until(reason, |world, room| {
             matches!(world.get(room), Some(RoomState::Failed(error)) if error.to_string().contains(reason))

@@ -16,8 +16,15 @@ impl Portable for Withdraw {
     const NAME: &'static str = "withdraw";
 }
 
-#[derive(Resource, Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Resource, Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Bank(pub u32);
+
+/// The game that wrote the stores inserted this value, and had a default of zero.
+impl Default for Bank {
+    fn default() -> Self {
+        Self(1_000)
+    }
+}
 
 impl Portable for Bank {
     const NAME: &'static str = "bank";
@@ -30,24 +37,12 @@ impl Portable for Purses {
     const NAME: &'static str = "purses";
 }
 
-/// Only this app has receipts. They aren't replicated.
-#[derive(Component)]
-pub struct Receipt(pub u32);
-
-fn withdraw(
-    withdraw: In<Committed<Withdraw>>,
-    (mut bank, mut purses): (ResMut<Bank>, ResMut<Purses>),
-    receipts: Query<Entity, With<Receipt>>,
-    mut commands: Commands,
-) -> Result<(), Reject> {
-    bank.0 = bank.0.checked_sub(withdraw.coins).ok_or(Reject::because("the bank has less"))?;
+fn withdraw(withdraw: In<Decided<Withdraw>>, mut bank: ResMut<Bank>, mut purses: ResMut<Purses>) -> Result<(), Reject> {
+    bank.0 = bank.0.checked_sub(withdraw.coins).or_reject("the bank has less")?;
     *purses.0.entry(withdraw.author).or_default() += withdraw.coins;
-    receipts.iter().for_each(|receipt| commands.entity(receipt).despawn());
-    commands.spawn(Receipt(withdraw.coins));
     Ok(())
 }
 
 pub fn game(app: &mut App) {
-    app.insert_resource(Bank(1_000)).replicate_resource::<Bank>();
-    app.replicate_resource::<Purses>().init_resource::<Purses>().add_command(withdraw);
+    app.replicate_resource::<Bank>().replicate_resource::<Purses>().add_command(withdraw);
 }

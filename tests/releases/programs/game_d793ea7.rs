@@ -8,6 +8,7 @@ use bevy::{app::ScheduleRunnerPlugin, prelude::*};
 use bevy_quorum::{
     prelude::*,
     realtime::{Mine, Owner, Predicted, RealtimeAppExt, Stream},
+    replicate::GoOn,
 };
 use bevy_quorum_devtools::{Playtest, PlaytestPlugin};
 use serde::{Deserialize, Serialize};
@@ -61,10 +62,10 @@ fn enter(mut commands: Commands) {
     };
     let room = match place.contains('#') {
         true => Room::join(place).store(folder),
-        false => Room::open_or_resume(place, folder),
+        false => Room::open(place).or_resume(folder),
     };
     let room = if kind == "profile" { room.profile(folder) } else { room };
-    commands.spawn(room.max_players(2).go_on_alone_after(Duration::from_secs(3)).without_local_discovery());
+    commands.spawn(room.max_players(2).go_on(GoOn::after(Duration::from_secs(3))).without_local_discovery());
 }
 
 fn play_by_itself(_: On<CaughtUp>, room: Single<&Room>, playtest: Option<Res<Playtest>>) -> Result {

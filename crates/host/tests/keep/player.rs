@@ -58,7 +58,7 @@ fn hang(hang: In<Decided<Hang>>, mut room: RoomCommands) -> Result<(), Reject> {
     Ok(())
 }
 
-fn load(added: On<Add, Blob>, blobs: Query<(&Blob, &SharedIn)>, rooms: Query<&Room>) -> Result {
+fn load(added: On<Add<Blob>>, blobs: Query<(&Blob, &SharedIn)>, rooms: Query<&Room>) -> Result {
     let (blob, room) = blobs.get(added.entity)?;
     Ok(rooms.get(room.0)?.load_blob(blob.id())?)
 }

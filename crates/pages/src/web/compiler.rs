@@ -1,8 +1,7 @@
 //! Finds a compiler that builds for browsers and runs it.
 //!
 //! Rustup downloads the standard library for browsers. Distributions often have that library only for a second, older
-//! compiler. Debian packages only its source, which Debian's compiler can build. Cargo supports that only on nightly or
-//! with `RUSTC_BOOTSTRAP`.
+//! compiler.
 
 use super::{
     Profile, TARGET, WORKER,
@@ -28,7 +27,7 @@ const LINKER: &str = "wasm-ld";
 pub enum Kind {
     /// The default compiler has it, or rustup downloads it.
     Installed,
-    /// The compiler in /usr/bin or in the folder QUORUM_WEB_RUST has it, or builds it from source.
+    /// The compiler in /usr/bin or in the folder QUORUM_WEB_RUST has it.
     Distribution,
 }
 
@@ -166,8 +165,7 @@ impl Kind {
         match self {
             Self::Installed => has_standard_library(Command::new("rustc")),
             Self::Distribution => {
-                let has_library = has_standard_library(distribution_program("rustc")) || has_source_and_linker();
-                has_library && distribution_folder().join("cargo").exists()
+                has_standard_library(distribution_program("rustc")) && distribution_folder().join("cargo").exists()
             }
         }
     }
@@ -216,15 +214,8 @@ fn distribution_program(name: &str) -> Command {
     command
 }
 
-/// Returns the distribution's cargo, which builds the standard library for browsers if it is missing.
 fn distribution_cargo() -> Command {
     let mut command = distribution_program("cargo");
-    if !has_standard_library(distribution_program("rustc")) {
-        command
-            .env("RUSTC_BOOTSTRAP", "1")
-            // `cargo clippy` ignores the option `-Zbuild-std`.
-            .env("CARGO_UNSTABLE_BUILD_STD", "std,panic_abort");
-    }
     // Debian's compilers don't bring their own linker.
     if distribution_folder().join(LINKER).exists() {
         command.env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_LINKER", LINKER);
@@ -245,12 +236,6 @@ fn add_target() -> bool {
     let mut rustup = Command::new("rustup");
     rustup.args(["target", "add", TARGET]).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     rustup.status().is_ok_and(|status| status.success())
-}
-
-fn has_source_and_linker() -> bool {
-    let sysroot = printed_path(distribution_program("rustc").args(["--print", "sysroot"]));
-    let source = sysroot.map(|sysroot| sysroot.join("lib/rustlib/src/rust/library/std/Cargo.toml"));
-    source.is_some_and(|source| source.exists()) && distribution_folder().join(LINKER).exists()
 }
 
 /// Returns the path that a command prints.

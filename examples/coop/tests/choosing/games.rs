@@ -182,7 +182,7 @@ fn crates(app: &mut App) {
         }
         Ok(())
     });
-    app.add_observer(|add: On<Add, (RoomPlayer, Crate)>, mut commands: Commands| {
+    app.add_observer(|add: On<Add<(RoomPlayer, Crate)>>, mut commands: Commands| {
         let shape = Collider::rectangle(1.0, 1.0);
         commands.entity(add.entity).insert((shape, LockedAxes::ROTATION_LOCKED, LinearDamping(10.0)));
     });

@@ -4,6 +4,7 @@ use super::{BoardComplete, Picture, finish, is_time, pixels};
 use crate::{app::window::SIZE_PX, canvas::projection};
 use bevy::{
     camera::{RenderTarget, ScalingMode},
+    core_pipeline::tonemapping::Tonemapping,
     prelude::*,
     render::{
         render_resource::TextureFormat,
@@ -52,7 +53,15 @@ fn spawn_tile_camera(mut commands: Commands, mut images: ResMut<Assets<Image>>) 
     let tiles = TileCamera { target: target.clone(), captured_tiles: 0, copied_tiles: 0, picture };
     let camera = Camera { is_active: false, ..default() };
     let projection = projection(ScalingMode::Fixed { width: TILE_PX.x as f32, height: TILE_PX.y as f32 });
-    commands.spawn((tiles, Camera2d, camera, RenderTarget::Image(target.into()), Msaa::Off, projection));
+    commands.spawn((
+        tiles,
+        Camera2d,
+        Tonemapping::None,
+        camera,
+        RenderTarget::Image(target.into()),
+        Msaa::Off,
+        projection,
+    ));
 }
 
 /// Starts drawing before the first capture, so that meshes and shaders are ready by then.

@@ -9,7 +9,7 @@ pub use renderer::{Missed, report_missed_frames};
 use super::cache::Block;
 use bevy::{
     prelude::*,
-    render::{extract_resource::ExtractResource, view::screenshot::Screenshot},
+    render::{RenderApp, extract_resource::ExtractResource, view::screenshot::Screenshot},
     window::{RequestRedraw, WindowOccluded},
 };
 use bevy_egui::{
@@ -19,6 +19,7 @@ use bevy_egui::{
 
 /// What the renderer does in this frame.
 #[derive(Resource, ExtractResource, Clone, Default)]
+#[extract_app(RenderApp)]
 pub struct Layers {
     pub window: UVec2,
     pub draws_board: bool,

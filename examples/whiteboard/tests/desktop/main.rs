@@ -54,11 +54,12 @@ use std::process::ExitCode;
 
 /// The tests of windows and relays that always run. `.ci/whiteboard` runs the others, with `--include-ignored`.
 #[cfg(unix)]
-const MAIN_PATHS: [&str; 8] = [
+const MAIN_PATHS: [&str; 9] = [
     "homework::a_pasted_page_brings_only_what_it_shows",
     "term::people_choose_search_and_rearrange_pages_and_find_their_place_again",
     "released::a_board_has_its_name_and_a_library_its_shape",
     "released::a_kept_copy_opens",
+    "released::stored_steps_are_redone_and_undone_and_bring_an_erased_stroke_back",
     "tours::arrows",
     "tools::people_draw_change_and_delete_shapes_with_mouse_and_keyboard",
     "playtest::the_fight_goes_on_when_the_leader_is_killed_with_its_button",
@@ -119,6 +120,7 @@ fn trials() -> Vec<Trial> {
         lesson::a_library_stays_with_its_person,
         released::a_board_has_its_name_and_a_library_its_shape,
         released::a_kept_copy_opens,
+        released::stored_steps_are_redone_and_undone_and_bring_an_erased_stroke_back,
         lesson::people_search_and_type_links_and_colours,
         term::thin_lines_stay_visible_on_pages_and_in_small_pictures,
         term::people_join_with_a_code_and_a_viewer_gets_a_calm_window,
@@ -159,7 +161,7 @@ fn poppler_trials(poppler: &Requirement) -> Vec<Trial> {
         secrets::a_whole_scan_keeps_its_invisible_text_for_searching,
         released_documents::a_stored_board_has_its_pages_with_their_writing_and_takes_more,
         released_documents::a_newcomer_gets_a_saved_board_from_the_host_alone_and_its_owner_gets_the_newcomers_strokes,
-        released_documents::a_script_for_b3dbea96_adds_one_page_and_flattens_it,
+        released_documents::a_script_adds_one_page_and_flattens_it,
     }
 }
 

@@ -1,7 +1,7 @@
 //! What the releases have stored, and only a window shows.
 
 use crate::support::{Lab, Person, VirtualScreen};
-use bevy_quorum_test_support::stores::{FOURTH, Stored, folder_of};
+use bevy_quorum_test_support::stores::{FOURTH, SIXTH, Stored, folder_of};
 use std::fs;
 
 fn open<'a>(screen: &'a VirtualScreen, lab: &Lab) -> Person<'a> {
@@ -35,4 +35,16 @@ pub fn a_kept_copy_opens() {
         ada.choose(control);
     }
     assert_eq!(ada.sees(&[("stroke", copy.get("strokes"))]), copy.get::<String>("digest"));
+}
+
+pub fn stored_steps_are_redone_and_undone_and_bring_an_erased_stroke_back() {
+    let screen = VirtualScreen::start();
+    let lab = Lab::new();
+    let stored = Stored::unpack(SIXTH, "board", &lab.path("window"));
+    let ada = open(&screen, &lab);
+    for (keys, field) in [("Escape", "digest"), ("ctrl+shift+z", "redone"), ("ctrl+z", "digest"), ("ctrl+z", "undone")]
+    {
+        ada.press(keys);
+        ada.window.wait(field, |status| status.pending == 0 && status.digest == stored.digest(field));
+    }
 }

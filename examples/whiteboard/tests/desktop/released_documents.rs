@@ -80,7 +80,7 @@ pub fn a_newcomer_gets_a_saved_board_from_the_host_alone_and_its_owner_gets_the_
 }
 
 /// People's scripts contain these flags, so don't change them.
-pub fn a_script_for_b3dbea96_adds_one_page_and_flattens_it() {
+pub fn a_script_adds_one_page_and_flattens_it() {
     let lab = Lab::new();
     let worksheet = term("worksheet.pdf");
     let file = lab.path("flat.pdf");

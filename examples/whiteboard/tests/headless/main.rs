@@ -7,14 +7,14 @@ mod support;
 
 mod command_line;
 mod files;
+mod flags;
 mod going_on;
 mod interrupted_upgrades;
 mod layers;
 mod other_versions;
 mod processes;
 mod released_boards;
-mod released_flags;
-mod released_status;
+mod status_fields;
 mod unsaved;
 
 use bevy_quorum_test_support::{sources, stores};

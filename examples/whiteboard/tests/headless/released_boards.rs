@@ -1,7 +1,7 @@
 //! The whiteboard and the host open the boards of all releases.
 
 use crate::{
-    stores::{FIRST, FOURTH, SECOND, Stored, THIRD, folder_of},
+    stores::{FIRST, FOURTH, SECOND, SIXTH, Stored, THIRD, folder_of},
     support::{Lab, Status, StrokeFile, Whiteboard, host_program, run_and_fail, strokes, wait_for_agreement},
 };
 use std::{
@@ -14,8 +14,8 @@ use std::{
 
 /// Waits until a whiteboard shows what the release showed. The digest covers each element's id, author, order and bytes.
 pub fn shows(whiteboard: &Whiteboard, stored: &Stored) -> Status {
-    let (count, digest): (usize, String) = (stored.get("strokes"), stored.get("digest"));
-    whiteboard.wait("the stored board", |status| status.strokes == count && status.released_digest() == digest)
+    let (count, digest): (usize, String) = (stored.get("strokes"), stored.digest("digest"));
+    whiteboard.wait("the stored board", |status| status.strokes == count && status.digest == digest)
 }
 
 /// Waits for all kinds of elements, and for two blobs: the picture, and the history of the board that this one continues.
@@ -67,9 +67,14 @@ fn at(lab: &Lab, link: &str) -> String {
 
 #[test]
 fn a_board_opens_with_every_element_and_again_after_a_kill() {
-    for (release, name) in
-        [(FIRST, "board"), (FIRST, "board-killed"), (SECOND, "board"), (THIRD, "board"), (FOURTH, "board")]
-    {
+    for (release, name) in [
+        (FIRST, "board"),
+        (FIRST, "board-killed"),
+        (SECOND, "board"),
+        (THIRD, "board"),
+        (FOURTH, "board"),
+        (SIXTH, "board"),
+    ] {
         let lab = Lab::new();
         let stored = Stored::unpack(release, name, &lab.path("ada"));
         let ada = lab.open("ada");
@@ -85,7 +90,11 @@ fn a_board_opens_with_every_element_and_again_after_a_kill() {
         ada.wait("the guest's strokes", |status| status.strokes == stored.get::<usize>("strokes") + 2);
         let board = wait_for_agreement(&[&ada, &bob]);
         if release != FIRST {
-            let pictures = if release == FOURTH { 3 } else { 1 };
+            let pictures = match release {
+                FOURTH => 3,
+                SIXTH => 2,
+                _ => 1,
+            };
             bob.wait("the pictures", |status| status.blobs.held == pictures);
         }
         for whiteboard in &lab.restart([ada, bob], [&[], &[]]) {
@@ -96,7 +105,7 @@ fn a_board_opens_with_every_element_and_again_after_a_kill() {
 
 #[test]
 fn the_old_link_opens_a_stored_board_every_time() {
-    for release in [FIRST, SECOND, THIRD, FOURTH] {
+    for release in [FIRST, SECOND, THIRD, FOURTH, SIXTH] {
         let lab = Lab::new();
         let stored = Stored::unpack(release, "board", &lab.path("ada"));
         for is_first_time in [true, false] {
@@ -126,9 +135,7 @@ fn pending_strokes_of_the_second_release_are_committed_once_its_witness_is_back(
     let lab = Lab::new();
     let stored = Stored::unpack(SECOND, "board-killed", &lab.path("bob"));
     let bob = lab.open("bob");
-    bob.wait("the committed strokes", |status| {
-        status.released_digest() == stored.get::<String>("committed") && status.pending > 0
-    });
+    bob.wait("the committed strokes", |status| status.digest == stored.digest("committed") && status.pending > 0);
     bob.kill();
 
     Stored::unpack(SECOND, "board-witness", &lab.path("kept"));
@@ -176,6 +183,11 @@ fn a_board_with_every_kind_of_element_is_saved_as_its_release_saved_it() {
 #[test]
 fn a_board_with_a_pdf_is_saved_as_its_release_saved_it() {
     assert_saved_as_by(FOURTH);
+}
+
+#[test]
+fn a_board_with_a_note_and_a_cropped_picture_is_saved_as_its_release_saved_it() {
+    assert_saved_as_by(SIXTH);
 }
 
 #[test]

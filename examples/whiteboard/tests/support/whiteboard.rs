@@ -38,7 +38,6 @@ pub struct Status {
     pub audience: Option<serde_json::Value>,
     pub branch: Option<u64>,
     pub saving: Option<String>,
-    pub digest_without_pictures: Option<String>,
     pub unsaved: Option<bool>,
     pub upload_percent: Option<u8>,
     pub saving_problem: Option<String>,
@@ -64,11 +63,6 @@ pub struct Controls {
 }
 
 impl Status {
-    /// Returns the digest as earlier releases compute it.
-    pub fn released_digest(&self) -> &str {
-        self.digest_without_pictures.as_ref().unwrap_or(&self.digest)
-    }
-
     pub fn is_saved(&self) -> bool {
         self.pending == 0 && self.saving.as_deref() == Some("saved")
     }

@@ -67,5 +67,4 @@ fn the_digest_covers_pictures() {
     let without = lab.get::<Board>().digest();
     lab.paste_picture(1);
     assert_ne!(lab.wait().wait().get::<Board>().digest(), without);
-    assert_eq!(lab.get::<Board>().digest_without_pictures(), without);
 }

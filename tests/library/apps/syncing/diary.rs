@@ -145,18 +145,18 @@ fn add_witnesses(app: &mut App) {
         app.add_systems(OnExit(phase), move |mut diary: ResMut<Diary>| diary.seen.push(Seen::Exited(phase)));
     }
     app.add_observer(
-        |it: crate::OnAdd<Thing>, things: Query<&Thing>, phase: Res<State<Phase>>, mut diary: ResMut<Diary>| {
+        |it: On<Add<Thing>>, things: Query<&Thing>, phase: Res<State<Phase>>, mut diary: ResMut<Diary>| {
             diary.seen.push(Seen::Added(things.get(it.entity).unwrap().0, **phase));
         },
     );
-    app.add_observer(|it: crate::OnRemove<Thing>, things: Query<(&Thing, &Worth)>, mut diary: ResMut<Diary>| {
+    app.add_observer(|it: On<Remove<Thing>>, things: Query<(&Thing, &Worth)>, mut diary: ResMut<Diary>| {
         let (thing, worth) = things.get(it.entity).unwrap();
         diary.seen.push(Seen::Removed(thing.0, worth.0));
     });
-    app.add_observer(|it: crate::OnAdd<Marker>, things: Query<&Thing>, mut diary: ResMut<Diary>| {
+    app.add_observer(|it: On<Add<Marker>>, things: Query<&Thing>, mut diary: ResMut<Diary>| {
         diary.seen.push(Seen::Marked(things.get(it.entity).unwrap().0, true));
     });
-    app.add_observer(|it: crate::OnRemove<Marker>, things: Query<&Thing>, mut diary: ResMut<Diary>| {
+    app.add_observer(|it: On<Remove<Marker>>, things: Query<&Thing>, mut diary: ResMut<Diary>| {
         diary.seen.push(Seen::Marked(things.get(it.entity).unwrap().0, false));
     });
     app.add_observer(|_: On<FramesTakenBack>, mut diary: ResMut<Diary>| diary.was_interrupted = true);

@@ -207,7 +207,7 @@ fn a_player_whose_hero_is_despawned_just_as_it_returns_gets_a_new_one() {
 fn heroes_have_the_models_children_and_observers_once() {
     let game = |app: &mut App| {
         app.add_plugins(basics).sync::<Sword>().init_resource::<Pokes>();
-        app.add_observer(|added: crate::OnAdd<Knight>, mut commands: Commands| {
+        app.add_observer(|added: On<Add<Knight>>, mut commands: Commands| {
             commands.spawn((Shadow, ChildOf(added.entity)));
         });
         let mut model = app.world_mut().spawn((knight(), children![(Sword(1), Picture, Synced), Picture]));

@@ -47,7 +47,7 @@ fn show_in_minority(setting: ShowFrames) -> (Party, Guest) {
     struct Earned;
     let game = move |app: &mut App| {
         range(app.insert_resource(setting).keep_local::<Earned>());
-        app.add_observer(|_: crate::OnAdd<Mark>, mut commands: Commands| commands.trigger_once_committed(Earned));
+        app.add_observer(|_: On<Add<Mark>>, mut commands: Commands| commands.trigger_once_committed(Earned));
         app.add_observer(|_: On<Earned>, mut notes: ResMut<Notes>| notes.hits.push(0.0));
     };
     let mut party = seat(7, 5, game, |room| room);

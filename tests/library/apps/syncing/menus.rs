@@ -184,10 +184,7 @@ fn a_guest_that_cannot_keep_up_is_told() {
 fn a_guest_with_long_frames_gets_a_larger_budget() {
     let mut party = seat(7, 2, basics, for_a_match);
     // Each wolf takes at least this long, so the usual budget shows at most four in a frame.
-    party
-        .app(BOB)
-        .insert_resource(ApplyBudget::default())
-        .add_observer(|_: crate::OnAdd<Wolf>| std::thread::sleep(ms(1)));
+    party.app(BOB).insert_resource(ApplyBudget::default()).add_observer(|_: On<Add<Wolf>>| std::thread::sleep(ms(1)));
     for _ in 0..20 {
         party.stall(BOB, ms(499));
         for _ in 0..30 {

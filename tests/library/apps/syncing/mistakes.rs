@@ -94,15 +94,11 @@ fn what_commands_and_observers_do_only_in_the_director_is_named() {
         app.add_systems(Update, (|mut commands: Commands| commands.trigger(Roar)).run_if(is_director));
     });
     let dressed = problems(|app| {
-        app.add_observer(|wolf: crate::OnAdd<Wolf>, mut commands: Commands| {
-            _ = commands.entity(wolf.entity).insert(Fading)
-        });
+        app.add_observer(|wolf: On<Add<Wolf>>, mut commands: Commands| _ = commands.entity(wolf.entity).insert(Fading));
     });
     assert_eq!(dressed, [""; 0]);
 }
 
-// The build for Bevy 0.20 has no `Visibility`.
-#[cfg(not(bevy_0_20))]
 #[test]
 fn what_only_the_director_hides_is_named() {
     fn hide(wolf: Single<Entity, With<Wolf>>, mut commands: Commands) {

@@ -36,11 +36,9 @@ pub fn range(app: &mut App) {
     app.init_resource::<Notes>().sync::<Mark>().sync::<Bullet>().sync::<Transform>();
     app.add_player_message::<Key>().sync_event::<Hit>();
     app.add_systems(Update, (press, (answer, fly).run_if(is_director)).chain());
-    app.add_observer(
-        |added: crate::OnAdd<Mark>, marks: Query<&Mark>, time: Res<Time<Real>>, mut notes: ResMut<Notes>| {
-            notes.seen.push((marks.get(added.entity).unwrap().0, time.elapsed()));
-        },
-    );
+    app.add_observer(|added: On<Add<Mark>>, marks: Query<&Mark>, time: Res<Time<Real>>, mut notes: ResMut<Notes>| {
+        notes.seen.push((marks.get(added.entity).unwrap().0, time.elapsed()));
+    });
     app.add_observer(|hit: On<Hit>, places: Query<&Transform>, mut notes: ResMut<Notes>| {
         notes.hits.push(places.get(hit.0).map_or(f32::NAN, |place| place.translation.x));
     });

@@ -174,8 +174,8 @@ fn game(seed: u64, app: &mut App) {
     app.init_resource::<Books>().sync_resource::<Books>();
     app.insert_resource(Bell(Timer::new(ms(50 + dice.roll() % 200), TimerMode::Repeating))).sync_resource::<Bell>();
     app.add_observer(|_: On<Rung>, mut scribe: Scribe| scribe.note(20, [1]));
-    app.add_observer((|_: crate::OnAdd<Beast>, mut scribe: Scribe| scribe.note(21, [1])).run_if(is_director));
-    app.add_observer((|_: crate::OnRemove<Burning>, mut scribe: Scribe| scribe.note(22, [1])).run_if(is_director));
+    app.add_observer((|_: On<Add<Beast>>, mut scribe: Scribe| scribe.note(21, [1])).run_if(is_director));
+    app.add_observer((|_: On<Remove<Burning>>, mut scribe: Scribe| scribe.note(22, [1])).run_if(is_director));
     let spawn_yeti = |mut births: ResMut<Births>, mut commands: Commands| {
         commands.spawn((beast(&mut births), DespawnOnExit(Season::Winter)));
     };

@@ -189,7 +189,7 @@ fn an_oversized_message_is_reported_and_many_small_ones_arrive_in_order() {
 fn what_an_observer_does_counts_only_in_the_director() {
     let (mut party, [ada, ..]) = trio(|app| {
         game(app.init_resource::<Till>().sync_resource::<Till>());
-        app.add_observer(|_: crate::OnAdd<Purse>, mut till: ResMut<Till>| till.0 += 1);
+        app.add_observer(|_: On<Add<Purse>>, mut till: ResMut<Till>| till.0 += 1);
     });
     party.world(ada).spawn(Purse(1));
     party.run_for(ms(400));

@@ -1,4 +1,4 @@
-//! A world with Bevy's own types, saved on Bevy 0.19. These tests also run on Bevy 0.20.
+//! A world with Bevy's own types, saved on Bevy 0.19.
 
 use bevy::{prelude::*, state::app::StatesPlugin};
 use bevy_quorum::{game::*, playtest::Party, room::RoomSave};

@@ -64,7 +64,7 @@ fn a_player_who_gives_way_keeps_its_entities_and_downloads_only_what_is_new() {
     party.split(&[ada]);
     party.toil(ada, 2);
     party.act(bob, Do::Build(10_000));
-    party.app(bob).add_observer(|_: On<Remove, House>| -> () { panic!("a house vanishes") });
+    party.app(bob).add_observer(|_: On<Remove<House>>| -> () { panic!("a house vanishes") });
     party.meet();
     assert_eq!((party.told(bob).rejoined, party.plots(ada).len()), (1, 10_001));
     let world = party.world(bob);

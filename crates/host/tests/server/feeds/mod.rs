@@ -143,10 +143,12 @@ async fn a_witness_carries_the_broadcast_on_when_the_player_has_left() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[expect(deprecated, reason = "released programs rely on it")]
 async fn watchers_follow_the_survivor_of_a_duel_onto_its_branch() {
     let ((_feeds, url, mut apps, _), signaling) = (open(1).await, host(|_| {}).await);
-    let ada = apps.enter(Room::open(format!("ws://{}", signaling.address())).go_on_alone_after(Duration::from_secs(5)));
+    let ada = apps.enter(
+        Room::open(format!("ws://{}", signaling.address()))
+            .go_on(bevy_quorum::game::GoOn::after(Duration::from_secs(5)).even_offline().drop_commands()),
+    );
     let bob = apps.enter(Room::join(apps.invitation(ada)));
     let link = apps.broadcast(bob, &url);
     let watcher = apps.enter(Room::join(link));

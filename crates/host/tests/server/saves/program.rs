@@ -93,6 +93,7 @@ impl Running {
         line.split_once("http://").expect("the host doesn't start").1.trim_end().trim_end_matches('/').into()
     }
 
+    #[cfg(target_os = "linux")]
     pub fn id(&self) -> u32 {
         self.child.id()
     }

@@ -61,6 +61,7 @@ fn serve(mut stream: TcpStream, state: &Mutex<State>, host: &str) -> io::Result<
         Rule::Answer(status) => page(status),
         Rule::LimitSize if body.len() > 1_000_000 => page(413),
         Rule::LackWatch(status) if request.ends_with("/watch") => page(status),
+        Rule::LackWatch(_) if request.ends_with("/heads") => (200, b"bevy_quorum saves 1\n".to_vec()),
         _ => ask(host, request, "", &body),
     };
     write!(stream, "HTTP/1.1 {status} -\r\nconnection: close\r\ncontent-length: {}\r\n\r\n", body.len())?;
