@@ -15,24 +15,14 @@ env:
 jobs:
   advisories:
     name: Advisories
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: Install Rust
         run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
-      # The version and the workspaces are those of `check_dependencies` in `.ci/steps`.
       - name: Check every workspace
         shell: bash
-        run: |
-          . .ci/steps
-          install_tool cargo-deny 0.22.2
-          status=0
-          for manifest in Cargo.toml bevy_0_20/Cargo.toml compare/Cargo.toml fuzz/Cargo.toml; do
-            echo "== $manifest"
-            "$tools/bin/cargo-deny" --manifest-path "$manifest" --config deny.toml --workspace --locked \
-              check advisories || status=1
-          done
-          exit "$status"
+        run: . .ci/steps && check_dependencies advisories

@@ -19,7 +19,7 @@ permissions:
 jobs:
   script:
     name: ${{ inputs.command }}
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: ${{ inputs.timeout-minutes }}
     steps:
       # A job with `container:` couldn't reach these folders, so the last step starts the container itself.
@@ -27,10 +27,8 @@ jobs:
         run: |
           sudo rm -rf /usr/local/lib/android /usr/local/.ghcup /usr/share/dotnet /usr/share/swift /opt/hostedtoolcache/CodeQL
           df -h /
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
-          # The scripts unpack the latest release from the history.
-          fetch-depth: 0
           persist-credentials: false
       - name: Build the image
         run: docker build --tag checks - <.github/Containerfile
