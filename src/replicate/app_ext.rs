@@ -37,9 +37,9 @@ pub trait QuorumAppExt {
     /// state. Players send commands with [`Room::propose`](super::Room::propose).
     ///
     /// The handler takes `In<Decided<T>>` as its first parameter; see [`CommandHandler`]. Its other parameters can
-    /// reach only the room's shared state; see [`HandlerParam`]. Every app runs the handler, for the same commands in
-    /// the same order, so it must be [deterministic](crate#writing-handlers). If it returns an error or panics, the
-    /// command is rejected, and the state stays as it was in every app.
+    /// reach only the room's shared state; see [`HandlerParam`](crate::state::HandlerParam). Every app runs the
+    /// handler, for the same commands in the same order, so it must be [deterministic](crate#writing-handlers). If it
+    /// returns an error or panics, the command is rejected, and the state stays as it was in every app.
     ///
     /// Play sounds and effects in an observer of [`Committed<T>`](super::Committed), which runs after the handler.
     ///

@@ -121,6 +121,8 @@ fn the_fallen_player_returns_and_gets_a_new_hero_with_his_number() {
         let mut bob = case.start(Room::join(link).store(lab.path("bob")));
         let hero = ["hero 2 has 0 apples in a wicker basket", "hero 2 with an app is at [0, 0]"];
         wait_for_lines(&mut [&mut ada, &mut bob], &changed(&case.lines("opened"), &[], &hero));
+        // A hero is disabled until the director has heard that its player can steer it.
+        wait_until(&mut [&mut ada, &mut bob], "Bob's hero", |player| !own_heroes(player).is_empty());
         assert_eq!(own_heroes(&mut bob), [2]);
     });
 }

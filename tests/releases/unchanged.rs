@@ -14,5 +14,14 @@ fn every_byte_of_the_stores_is_as_it_was_written() {
         }
         hasher.finalize().to_hex()[..16].to_owned()
     });
-    assert_eq!(digests, [""; 7], "restore the files from Git's history");
+    let written = [
+        "03440f1407e0f046",
+        "8bfa192a7eaf3c1d",
+        "a7c0f51474cbc165",
+        "3ef1e756e3209067",
+        "e12d3fcec821a061",
+        "5a93a8102507d206",
+        "b2b63094e02e1bb1",
+    ];
+    assert_eq!(digests, written, "restore the files from Git's history");
 }

@@ -208,7 +208,16 @@ fn assert_saved_as_by(release: &str) {
     let file = lab.path("board.excalidraw");
     let (code, errors) = lab.whiteboard("ada", &["--signal", lab.url(), "--export", file.to_str().unwrap()]).end();
     assert_eq!(code, Some(0), "{errors}");
-    let read = |file| serde_json::from_slice::<serde_json::Value>(&fs::read(file).unwrap()).unwrap();
+    let read = |file| {
+        let mut drawing: serde_json::Value = serde_json::from_slice(&fs::read(file).unwrap()).unwrap();
+        // A page is no element of the board. Each export makes a locked picture of it, with a random id.
+        for element in drawing["elements"].as_array_mut().unwrap() {
+            if element["type"] == "image" && element["locked"] == true && element["frameId"].is_string() {
+                element.as_object_mut().unwrap().retain(|field, _| field != "id" && field != "seed");
+            }
+        }
+        drawing
+    };
     assert_eq!(read(file), read(folder_of(release).join("board.excalidraw")));
 }
 
