@@ -56,7 +56,7 @@ impl Contender for Game {
         let connect = |number: usize| {
             // The address is only the client's name.
             let address = SocketAddr::from((Ipv4Addr::LOCALHOST, 1 + number as u16));
-            let link = (LinkOf { server: listener }, Link::default(), PeerAddr(address), ReplicationSender);
+            let link = (LinkOf { endpoint: listener }, Link::default(), PeerAddr(address), ReplicationSender);
             let mut client = app(setup, ClientPlugins { tick_duration });
             let own =
                 client.world_mut().spawn((RawClient, LocalAddr(address), ReplicationReceiver)).insert(Linked).id();
