@@ -16,13 +16,21 @@ use bevy_ecs::prelude::*;
 #[derive(Resource, Clone, Default)]
 pub(crate) struct InsertedResources(pub Vec<&'static str>);
 
-/// Checks the log of a store that has no state after its snapshot.
+/// Checks the log of a store that has no state after its snapshot. `has_notes` is as for `check_old_store`.
 ///
 /// # Errors
 /// Returns an error if its commands would run again from a default that the game replaces with another value.
-pub(crate) fn check(registry: &StateRegistry, inserted: &InsertedResources, log: &Stretch) -> Result<(), StateError> {
+pub(crate) fn check(
+    registry: &StateRegistry,
+    inserted: &InsertedResources,
+    log: &Stretch,
+    has_notes: bool,
+) -> Result<(), StateError> {
+    // A store that has begun with the defaults has notes from its first moment, even if it crashes before its first patch.
+    // The others got notes only from branches.
+    let began_with_defaults = has_notes && log.entries.iter().all(|entry| !entry.term.is_branching());
     match inserted.0.first() {
-        Some(name) if runs_from_start(registry, log) => Err(StateError::OtherStart { name }),
+        Some(name) if !began_with_defaults && runs_from_start(registry, log) => Err(StateError::OtherStart { name }),
         _ => Ok(()),
     }
 }

@@ -149,6 +149,29 @@ fn a_game_that_still_inserts_its_starting_value_is_refused_unless_a_snapshot_has
 }
 
 #[test]
+fn a_new_world_that_crashes_at_once_opens_although_its_game_inserts_a_value() {
+    #[derive(Resource, Default, serde::Serialize, serde::Deserialize, Portable)]
+    struct Bank(u32);
+    fn mistaken(app: &mut App) {
+        app.insert_resource(Bank(1_000)).replicate_resource::<Bank>();
+        app.add_command(|deposit: In<Decided<first::Withdraw>>, mut bank: ResMut<Bank>| {
+            bank.0 += deposit.coins;
+            Ok(())
+        });
+    }
+    let lab = Lab::new();
+    let mut ada = Player::enter(mistaken, Room::open(lab.url()).store(lab.path("ada")));
+    ada.catch_up();
+    ada.room().propose(&first::Withdraw { coins: 7 }).unwrap();
+    ada.until("the deposit", |ada| ada.resource::<Bank>().0 == 7);
+    // A crash leaves the file as it is now, before the first patch.
+    std::fs::create_dir(lab.path("crashed")).unwrap();
+    std::fs::copy(lab.path("ada/room.redb"), lab.path("crashed/room.redb")).unwrap();
+    drop(ada);
+    Player::resume(mistaken, &lab, "crashed").until("the deposit", |ada| ada.resource::<Bank>().0 == 7);
+}
+
+#[test]
 fn a_game_without_replicated_state_gets_every_old_command() {
     #[derive(Resource, Default)]
     struct Seen(Vec<(u32, bool)>);

@@ -106,7 +106,7 @@ fn try_start(world: &mut World, entity: Entity, mut entry: Entry, is_witness: bo
             let registry = world.resource::<StateRegistry>().clone();
             let inserted = world.get_resource::<InsertedResources>().cloned().unwrap_or_default();
             node.check_old_store = Some(Box::new(move |own, log, has_notes| {
-                starting_values::check(&registry, &inserted, log)?;
+                starting_values::check(&registry, &inserted, log, has_notes)?;
                 if has_notes { Ok(()) } else { old_store::check(&registry, own, log) }
             }));
         }
