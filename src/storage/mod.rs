@@ -28,10 +28,10 @@ mod table_changes;
 mod write_checks;
 
 #[cfg(all(feature = "disk", target_arch = "wasm32"))]
-pub(crate) use browser::ask_to_keep;
-#[cfg(all(feature = "disk", target_arch = "wasm32"))]
 #[doc(hidden)]
 pub use browser::{BrowserPlace, BrowserStorage};
+#[cfg(all(feature = "disk", target_arch = "wasm32"))]
+pub(crate) use browser::{ask_to_keep, write_error};
 #[cfg(all(feature = "disk", not(target_arch = "wasm32")))]
 #[doc(hidden)]
 pub use disk::DiskStorage;

@@ -1,12 +1,9 @@
 //! Stores parts of blobs in IndexedDB.
 
 use super::{Job, PartName, Queue};
+use crate::storage::{StorageError, write_error};
 use indexed_db_futures::{
-    Build, BuildPrimitive,
-    database::Database,
-    error::{Error, OpenDbError},
-    prelude::QuerySource,
-    transaction::TransactionMode,
+    Build, BuildPrimitive, database::Database, error::Error, prelude::QuerySource, transaction::TransactionMode,
     typed_array::Uint8Array,
 };
 use std::{future::poll_fn, sync::Arc};
@@ -16,41 +13,45 @@ const PARTS: &str = "parts";
 
 /// Reads and writes the parts in a database until the queue is closed.
 pub(super) async fn serve(name: String, queue: Arc<Queue>) {
-    let mut database = match open(&name).await {
-        Ok(database) => database,
-        Err(error) => {
-            queue.abandon();
-            return tracing::warn!("this browser doesn't keep blobs: {error}; others still have them");
-        }
-    };
-    if let Err(error) = load(&database, &queue).await {
+    let mut database = open(&name).await.ok();
+    if let Some(database) = &database
+        && let Err(error) = load(database, &queue).await
+    {
         tracing::warn!("can't load blobs: {error}; they are downloaded again");
     }
-    let mut has_failed = false;
     while let Some(job) = poll_fn(|context| queue.poll(context)).await {
-        let mut result = carry_out(&database, &job).await;
-        // Safari cuts the connections of pages in the background.
-        if result.is_err()
-            && let Ok(fresh) = open(&name).await
-        {
-            std::mem::replace(&mut database, fresh).close();
-            result = carry_out(&database, &job).await;
-        }
-        if let Err(error) = result
-            && !std::mem::replace(&mut has_failed, true)
-        {
-            tracing::warn!("can't keep blobs: {error}; others still have them");
-        }
+        let result = match &database {
+            Some(database) if carry_out(database, &job).await.is_ok() => Ok(()),
+            // Safari cuts the connections of pages in the background.
+            _ => carry_out_with_new_connection(&name, &mut database, &job).await,
+        };
+        queue.finish(&job, result);
     }
-    database.close();
+    if let Some(database) = database {
+        database.close();
+    }
 }
 
-async fn open(name: &str) -> Result<Database, OpenDbError> {
+async fn carry_out_with_new_connection(
+    name: &str,
+    database: &mut Option<Database>,
+    job: &Job,
+) -> Result<(), StorageError> {
+    if let Some(former) = database.take() {
+        former.close();
+    }
+    match carry_out(database.insert(open(name).await?), job).await {
+        Ok(()) => Ok(()),
+        Err(error) => Err(write_error(name, error).await),
+    }
+}
+
+async fn open(name: &str) -> Result<Database, StorageError> {
     let request = Database::open(name).with_version(1_u8).with_on_upgrade_needed(|_, database| {
         database.create_object_store(PARTS).build()?;
         Ok(())
     });
-    request.await
+    request.await.map_err(|error| StorageError::Denied { reason: error.to_string().into() })
 }
 
 async fn names(database: &Database) -> Result<Vec<PartName>, Error> {
@@ -82,6 +83,8 @@ async fn carry_out(database: &Database, job: &Job) -> Result<(), Error> {
             let bytes = JsValue::from(js_sys::Uint8Array::from(&bytes[..]));
             parts.put(bytes).with_key(name.to_string()).without_key_type().primitive()?.await?;
         }
+        // Each part has had its own transaction.
+        Job::Sync(_) => {}
         Job::Remove(blob) => {
             for name in names.into_iter().filter(|name| name.blob == *blob) {
                 parts.delete::<String, _>(name.to_string()).primitive()?.await?;

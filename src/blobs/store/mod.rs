@@ -1,7 +1,7 @@
 //! Keeps a room's blobs for its next visit.
 //!
-//! Blobs are stored in parts, as they arrive. Nothing depends on them: a part that is lost or damaged is downloaded
-//! again.
+//! Blobs are stored in parts, as they arrive. A damaged part is downloaded again. A write that fails ends the room, as it
+//! does for a command, because this may be the only device with the blob.
 
 #[cfg(all(feature = "disk", target_arch = "wasm32"))]
 mod browser;
@@ -10,7 +10,10 @@ mod disk;
 mod part_name;
 mod queue;
 
-use crate::wire::{BlobKey, ClusterId};
+use crate::{
+    storage::StorageError,
+    wire::{BlobKey, ClusterId},
+};
 use bytes::Bytes;
 use part_name::PartName;
 use queue::{Job, Queue};
@@ -57,6 +60,20 @@ impl BlobStore {
 
     pub fn save(&mut self, blob: BlobKey, group: Option<u8>, bytes: Bytes) {
         self.queue.add(Job::Save(PartName { blob, group }, bytes));
+    }
+
+    /// Makes the parts that have been saved of a blob outlast a power cut.
+    pub fn sync(&mut self, blob: BlobKey) {
+        self.queue.add(Job::Sync(blob));
+    }
+
+    /// Returns whether a call of [`sync`](Self::sync) has yet to take effect. After a failure, it never does.
+    pub fn is_syncing(&self) -> bool {
+        self.queue.is_syncing()
+    }
+
+    pub fn failure(&self) -> Option<StorageError> {
+        self.queue.failure()
     }
 
     pub fn remove(&mut self, blob: BlobKey) {

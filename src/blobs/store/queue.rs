@@ -1,7 +1,7 @@
 //! The queues between a room and the task that stores its blobs.
 
 use super::{PartName, StoredPart};
-use crate::{mutex::lock, wire::BlobKey};
+use crate::{mutex::lock, storage::StorageError, wire::BlobKey};
 use bytes::Bytes;
 use std::{
     collections::VecDeque,
@@ -12,6 +12,7 @@ use std::{
 #[cfg_attr(not(feature = "disk"), allow(dead_code))]
 pub(super) enum Job {
     Save(PartName, Bytes),
+    Sync(BlobKey),
     Remove(BlobKey),
 }
 
@@ -26,7 +27,9 @@ struct State {
     jobs: VecDeque<Job>,
     loaded: Vec<StoredPart>,
     is_closed: bool,
-    is_abandoned: bool,
+    /// The number of [`Job::Sync`] that haven't succeeded.
+    unsynced: usize,
+    failure: Option<StorageError>,
     /// Wakes the task.
     task: Option<Waker>,
 }
@@ -38,19 +41,32 @@ impl Queue {
 
     pub fn add(&self, job: Job) {
         self.change(|state| {
-            if !state.is_abandoned {
-                state.jobs.push_back(job);
-            }
+            state.unsynced += usize::from(matches!(job, Job::Sync(_)));
+            state.jobs.push_back(job);
         });
     }
 
-    /// Ignores all jobs from now on, because nobody can carry them out.
-    #[cfg_attr(not(all(feature = "disk", target_arch = "wasm32")), allow(dead_code))]
-    pub fn abandon(&self) {
-        self.change(|state| {
-            state.jobs.clear();
-            state.is_abandoned = true;
-        });
+    /// Tells the room how a job has ended.
+    #[cfg_attr(not(feature = "disk"), allow(dead_code))]
+    pub fn finish(&self, job: &Job, result: Result<(), StorageError>) {
+        let mut state = lock(&self.state);
+        match (job, result) {
+            // The next start finds the blob unwanted again.
+            (Job::Remove(_), Err(error)) => return tracing::warn!("can't remove a blob: {error}"),
+            (_, Err(error)) => _ = state.failure.get_or_insert(error),
+            (Job::Sync(_), Ok(())) if state.failure.is_none() => state.unsynced -= 1,
+            (_, Ok(())) => return,
+        }
+        drop(state);
+        self.room.wake_by_ref();
+    }
+
+    pub fn is_syncing(&self) -> bool {
+        lock(&self.state).unsynced > 0
+    }
+
+    pub fn failure(&self) -> Option<StorageError> {
+        lock(&self.state).failure.clone()
     }
 
     /// Ends the task after the remaining jobs.

@@ -68,7 +68,8 @@ impl Room {
     ///
     /// `kind` is a file extension, such as `png`. The other members download the bytes as soon as a shared entity has
     /// the returned `Blob` as a component. Until then, this app keeps the bytes. The call takes about a millisecond per
-    /// megabyte.
+    /// megabyte. In a room with a store, your next commands wait until the bytes are on the disk. If they can't be
+    /// written, the room fails with a `StorageError`.
     ///
     /// ```
     /// # use bevy_ecs::prelude::*;

@@ -6,13 +6,13 @@ use crate::{
     link::{LinkId, Plane},
     mutex::lock,
     raft::{Moment, NodeId},
-    room::{Shared, Update},
+    room::{Request, RoomError, Shared, Update},
     wire::{BlobMessage, ClusterId, Payload},
 };
 use bevy_ecs::prelude::*;
 use bytes::Bytes;
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     path::Path,
     sync::{Mutex, MutexGuard},
     task::Waker,
@@ -65,6 +65,11 @@ pub struct RoomBlobs {
     pub transfers: Transfers,
     pub snapshots: SharedSnapshots,
     store: Option<BlobStore>,
+    /// What the app has added in this step.
+    added: Vec<BlobKey>,
+    /// The app's requests since it added a blob that isn't on the disk yet. A stored command must never refer to a blob
+    /// that a crash can lose.
+    held: VecDeque<Request>,
     /// The receivers that are waiting for each blob, and since when.
     replies: BTreeMap<BlobId, (Moment, Vec<BlobReply>)>,
     /// When the app learns about the progress of downloads, if there are any.
@@ -89,7 +94,26 @@ impl Blobs {
 impl RoomBlobs {
     pub(in crate::room) fn new(seed: u64, bytes_max: usize, store: Option<BlobStore>) -> Self {
         let (transfers, (snapshots, replies, progress_due)) = (Transfers::new(seed, bytes_max), Default::default());
-        Self { transfers, snapshots, store, replies, progress_due }
+        Self { transfers, snapshots, store, added: Vec::new(), held: VecDeque::new(), replies, progress_due }
+    }
+
+    /// Returns the request, unless it has to wait for a blob.
+    pub fn pass_or_hold(&mut self, request: Request) -> Option<Request> {
+        let is_unordered = matches!(request, Request::Packets(_) | Request::Whisper { .. } | Request::Blob(_));
+        if is_unordered || (self.held.is_empty() && !self.is_storing_added()) {
+            return Some(request);
+        }
+        self.held.push_back(request);
+        None
+    }
+
+    /// Returns the requests that no longer have to wait.
+    pub fn release_requests(&mut self) -> VecDeque<Request> {
+        if self.held.is_empty() || self.is_storing_added() { VecDeque::new() } else { std::mem::take(&mut self.held) }
+    }
+
+    fn is_storing_added(&self) -> bool {
+        self.store.as_ref().is_some_and(|store| !self.added.is_empty() || store.is_syncing())
     }
 
     pub fn deadline(&self) -> Moment {
@@ -98,7 +122,10 @@ impl RoomBlobs {
 
     pub fn handle(&mut self, now: Moment, request: BlobRequest) {
         match request {
-            BlobRequest::Add(content) => self.transfers.add(now, &content),
+            BlobRequest::Add(content) => {
+                self.transfers.add(now, &content);
+                self.added.push(content.key());
+            }
             BlobRequest::KeepLast(blob) if !self.replies.contains_key(&blob.id) => self.transfers.want_last(now, blob),
             BlobRequest::Keep(blob) | BlobRequest::KeepLast(blob) => {
                 let priority = if self.replies.contains_key(&blob.id) { Priority::Urgent } else { Priority::Normal };
@@ -125,7 +152,7 @@ impl RoomBlobs {
         app: &Shared,
         mut send: impl FnMut(NodeId, Option<u64>, BlobMessage),
     ) {
-        let Self { transfers, snapshots, store, replies, progress_due } = self;
+        let Self { transfers, snapshots, store, added, replies, progress_due, .. } = self;
         for effect in transfers.take_effects() {
             match effect {
                 BlobEffect::Send { to, message } => send(to, transfers.line_for(to, &message), message),
@@ -152,6 +179,11 @@ impl RoomBlobs {
                 BlobEffect::Unavailable(blob, problem) => {
                     app.notify(Update::BlobUnavailable { blob: blob.id, problem });
                 }
+            }
+        }
+        for blob in added.drain(..) {
+            if let Some(store) = store {
+                store.sync(blob);
             }
         }
         let is_due = progress_due.map_or(transfers.is_downloading(), |due| now >= due);
@@ -181,11 +213,14 @@ impl RoomBlobs {
     }
 }
 
-pub fn check_timers(clock: Res<Clock>, nodes: Query<(&Blobs, &Sessions, &Bridge)>) {
-    for (blobs, sessions, bridge) in &nodes {
+pub fn check_timers(clock: Res<Clock>, mut nodes: Query<(&Blobs, &Sessions, &Bridge, &mut Shutdown)>) {
+    for (blobs, sessions, bridge, mut shutdown) in &mut nodes {
         let mut blobs = blobs.lock();
         blobs.drop_replies(clock.now, &bridge.0.shared);
         let RoomBlobs { transfers, store, .. } = &mut *blobs;
+        if let Some(error) = store.as_ref().and_then(BlobStore::failure) {
+            shutdown.failure.get_or_insert(RoomError::from(error));
+        }
         for StoredPart { blob, group, bytes } in store.iter_mut().flat_map(BlobStore::take_loaded) {
             transfers.restore(blob, group, bytes);
         }

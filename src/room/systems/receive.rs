@@ -61,14 +61,18 @@ pub struct Requested {
 
 pub fn take_requests(clock: Res<Clock>, mut nodes: Query<(Requested, &mut Bypass)>) {
     for (mut room, mut bypass) in &mut nodes {
+        let released = room.blobs.lock().release_requests();
+        for request in released {
+            room.handle(clock.now, request);
+        }
         let requests = lock(&room.bridge.0.requests);
         for count in 1..=REQUESTS_PER_STEP_MAX {
             match bypass.request.take().map_or_else(|| requests.try_recv(), Ok) {
                 Err(TryRecvError::Disconnected) => {
-                    room.handle(clock.now, Request::Leave);
+                    room.handle_or_hold(clock.now, Request::Leave);
                     break;
                 }
-                Ok(request) => room.handle(clock.now, request),
+                Ok(request) => room.handle_or_hold(clock.now, request),
                 Err(TryRecvError::Empty) => break,
             }
             if count == REQUESTS_PER_STEP_MAX {
@@ -84,6 +88,13 @@ pub fn take_requests(clock: Res<Clock>, mut nodes: Query<(Requested, &mut Bypass
 }
 
 impl RequestedItem<'_, '_> {
+    fn handle_or_hold(&mut self, now: Moment, request: Request) {
+        let passed = self.blobs.lock().pass_or_hold(request);
+        if let Some(request) = passed {
+            self.handle(now, request);
+        }
+    }
+
     fn handle(&mut self, now: Moment, request: Request) {
         let (node, app) = (&mut self.node.0, &self.bridge.0.shared);
         match request {

@@ -149,10 +149,7 @@ impl Database {
 
     /// Translates a browser error.
     pub async fn storage_error(&self, error: Error) -> StorageError {
-        if lacks_space(&error) {
-            return full(&self.name, &error).await;
-        }
-        StorageError::Io { path: path(&self.name), source: Arc::new(io::Error::other(error.to_string())) }
+        write_error(&self.name, error).await
     }
 }
 
@@ -188,6 +185,14 @@ async fn finish(transaction: Transaction<'_>) -> Result<(), Error> {
 
 fn lacks_space(error: &Error) -> bool {
     matches!(error, Error::DomException(DomException::Other(exception)) if exception.name() == "QuotaExceededError")
+}
+
+/// Says why a write to the database with this name has failed.
+pub(crate) async fn write_error(name: &str, error: Error) -> StorageError {
+    if lacks_space(&error) {
+        return full(name, &error).await;
+    }
+    StorageError::Io { path: path(name), source: Arc::new(io::Error::other(error.to_string())) }
 }
 
 /// Returns the error for a lack of space, with the site's quota if the browser reports it.

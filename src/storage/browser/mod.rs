@@ -21,7 +21,6 @@ use bytes::Bytes;
 use database::{Database, Loaded};
 use ed25519_dalek::SigningKey;
 use lock::StoreLock;
-pub(crate) use quota::ask_to_keep;
 use std::{
     path::PathBuf,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -31,6 +30,7 @@ use std::{
 use wasm_bindgen_futures::spawn_local;
 use worker::{Queue, Worker};
 use write_ahead::Group;
+pub(crate) use {database::write_error, quota::ask_to_keep};
 
 /// A named location for a store in this browser, locked against other pages.
 pub struct BrowserPlace {

@@ -24,7 +24,7 @@ pub(crate) fn create(path: &Path) -> io::Result<File> {
 }
 
 /// Opens a file, or creates it if it doesn't exist. Returns an error if the path is a symbolic link.
-pub(super) fn open_or_create(path: &Path) -> io::Result<File> {
+pub(crate) fn open_or_create(path: &Path) -> io::Result<File> {
     match create(path) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
         result => return result,
@@ -43,6 +43,16 @@ pub(super) fn restrict(file: &File) {
     let _not_owner = file.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o600));
     #[cfg(not(unix))]
     let _inherits_permissions = file;
+}
+
+/// Does the same for a folder that has only a store's files, if it exists.
+pub(crate) fn restrict_folder(path: &Path) {
+    #[cfg(unix)]
+    if fs::symlink_metadata(path).is_ok_and(|found| found.is_dir()) {
+        let _not_owner = fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o700));
+    }
+    #[cfg(not(unix))]
+    let _inherits_permissions = path;
 }
 
 fn refuse_link(path: &Path) -> io::Result<()> {

@@ -73,7 +73,8 @@ impl Profile<'_> {
     /// Returns an error if the disk fails.
     pub fn enter(&self, room: ClusterId) -> Result<(), StorageError> {
         let folder = self.0.join("entered");
-        let created = private::create_folder(&folder).and_then(|()| File::create(folder.join(room.to_string())));
+        let created =
+            private::create_folder(&folder).and_then(|()| private::open_or_create(&folder.join(room.to_string())));
         created.map_err(|error| StorageError::io(&folder, error))?;
         self.write(LAST_ROOM, room.to_string().as_bytes())
     }

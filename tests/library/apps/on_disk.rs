@@ -119,6 +119,30 @@ fn commands_proposed_to_a_room_that_fails_to_open_are_settled_as_undecided() {
 }
 
 #[test]
+fn a_blob_that_cannot_be_written_fails_the_room_before_its_command_is_stored() {
+    let folder = tempfile::tempdir().unwrap();
+    let (mut app, wakeups) = app();
+    let obstacle = folder.path().join("blobs");
+    std::fs::write(&obstacle, "").unwrap();
+    let room = app.world_mut().spawn(open(folder.path())).id();
+    run_until(&mut app, &wakeups, |world| is_open(world, room));
+    app.world().get::<Room>(room).unwrap().add_blob("a picture", "png").unwrap();
+    propose(&app, room, 1);
+    run_until(&mut app, &wakeups, |world| matches!(state(world, room), RoomState::Failed(RoomError::Storage(_))));
+    app.world_mut().despawn(room);
+
+    std::fs::remove_file(obstacle).unwrap();
+    let room = app.world_mut().spawn(Room::resume(folder.path())).id();
+    run_until(&mut app, &wakeups, |world| is_open(world, room));
+    app.world().get::<Room>(room).unwrap().add_blob("another picture", "png").unwrap();
+    propose(&app, room, 2);
+    run_until(&mut app, &wakeups, |world| !world.resource::<Seen>().notes.is_empty());
+    assert_eq!(app.world().resource::<Seen>().notes, [(room, 2)]);
+    let files = std::fs::read_dir(folder.path().join("blobs")).unwrap();
+    assert!(files.map(|file| std::fs::read(file.unwrap().path()).unwrap()).any(|bytes| bytes == b"another picture"));
+}
+
+#[test]
 fn a_room_that_was_just_left_can_be_entered_again() {
     let folder = tempfile::tempdir().unwrap();
     let (mut app, wakeups) = app();
