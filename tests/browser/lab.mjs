@@ -144,10 +144,10 @@ export class Host extends Program {
 
     /** Starts a host that keeps a room. Waits until the room has `voters` voters. */
     static async keep(link, voters) {
-        const args = ["--data", await folder(), "--listen", "127.0.0.1:0"];
+        const args = ["--data", await folder(), "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0"];
         const host = new Host(QUORUM_HOST, args, { QUORUM_KEEP: link });
-        await host.starts();
-        const health = async () => (await fetch(`${host.url}/health`)).json();
+        const admin = await host.until("its admin address", (line) => line.match(/^admin: (\S+)/)?.[1]);
+        const health = async () => (await fetch(`${admin}health`)).json();
         await until(`${voters} voters`, async () => (await health()).kept[0]?.voters === voters);
     }
 

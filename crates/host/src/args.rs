@@ -26,7 +26,7 @@ pub struct Args {
     /// A certificate and its key as PEM files. SIGHUP reloads them.
     #[arg(long, num_args = 2, value_names = ["CERT", "KEY"])]
     pub tls: Option<Vec<PathBuf>>,
-    /// Serve health and metrics on this address instead of the public one.
+    /// Serve health and metrics on this address instead of the public one, and with the details of kept rooms.
     #[arg(long, value_name = "ADDR")]
     pub admin: Option<SocketAddr>,
     /// Take a client's address from the last entry of X-Forwarded-For.

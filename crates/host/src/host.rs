@@ -73,7 +73,7 @@ struct PageConfig<'a> {
     ice_servers: Vec<IceServer>,
 }
 
-/// The response of `/health`.
+/// The response of `/health` at the admin address.
 #[derive(Serialize)]
 struct Health {
     status: &'static str,
@@ -211,11 +211,9 @@ impl Host {
         routes: Router,
         limit: &ClientLimit,
     ) -> Result<(), Failure> {
-        let admin_routes = Router::new().route("/health", get(health)).route("/metrics", get(metrics));
-        #[cfg(feature = "saves")]
-        let admin_routes = admin_routes.route("/health/saves", get(health_of_saves));
+        let admin_routes = monitoring_routes(Audience::Operator);
         let routes = routes.with_state(()).route("/config.json", get(page_config)).fallback(any_path);
-        let routes = if admin.is_some() { routes } else { routes.merge(admin_routes.clone()) };
+        let routes = if admin.is_some() { routes } else { routes.merge(monitoring_routes(Audience::Strangers)) };
         #[cfg(feature = "saves")]
         let admin_routes = self.shared.saves.iter().map(Saves::admin_routes).fold(admin_routes, Router::merge);
         let mut run = |listener, certificate, routes: Router<Arc<Shared>>| {
@@ -309,7 +307,24 @@ async fn page_config(
     uncached(Json(PageConfig { rendezvous: &shared.rendezvous, ice_servers }))
 }
 
-async fn health(State(shared): State<Arc<Shared>>) -> Response {
+/// Who can reach an address.
+#[derive(Clone, Copy, PartialEq)]
+enum Audience {
+    Operator,
+    /// They don't learn which rooms the host keeps, or what happens in those.
+    Strangers,
+}
+
+fn monitoring_routes(audience: Audience) -> Router<Arc<Shared>> {
+    let routes = Router::new()
+        .route("/health", get(move |shared| health(shared, audience)))
+        .route("/metrics", get(move |shared| metrics(shared, audience)));
+    #[cfg(feature = "saves")]
+    let routes = routes.route("/health/saves", get(health_of_saves));
+    routes
+}
+
+async fn health(State(shared): State<Arc<Shared>>, audience: Audience) -> Response {
     let kept = shared.kept_rooms();
     let failed = kept.iter().any(|room| room.state == KeptRoomState::Failed);
     let (code, status) = if failed { (StatusCode::SERVICE_UNAVAILABLE, "failed") } else { (StatusCode::OK, "ok") };
@@ -319,6 +334,9 @@ async fn health(State(shared): State<Arc<Shared>>) -> Response {
     // The code stays 200, or a load balancer would take signaling and the relay out of service too.
     #[cfg(feature = "saves")]
     let status = if !failed && saves.as_ref().is_some_and(saves::Health::is_bad) { "degraded" } else { status };
+    if audience == Audience::Strangers {
+        return uncached((code, Json(std::collections::BTreeMap::from([("status", status)]))));
+    }
     let health = Health {
         status,
         rooms: signaling.rooms,
@@ -338,13 +356,14 @@ async fn health_of_saves(State(shared): State<Arc<Shared>>) -> Response {
     uncached((code, Json(health)))
 }
 
-async fn metrics(State(shared): State<Arc<Shared>>) -> Response {
+async fn metrics(State(shared): State<Arc<Shared>>, audience: Audience) -> Response {
     let (signaling, relayed_bytes) = (shared.signaling.statistics(), shared.signaling.relayed_bytes());
     #[cfg(feature = "feeds")]
     let feeds = shared.feeds.statistics();
     #[cfg(not(feature = "feeds"))]
     let feeds = metrics::FeedStatistics::default();
-    let text = metrics::with_feeds(&signaling, relayed_bytes, &shared.kept_rooms(), &feeds);
+    let kept = if audience == Audience::Operator { shared.kept_rooms() } else { Vec::new() };
+    let text = metrics::with_feeds(&signaling, relayed_bytes, &kept, &feeds);
     #[cfg(feature = "saves")]
     let text = text.map(|rest| shared.saves.as_deref().map(Saves::metrics).unwrap_or_default() + &rest);
     match text {

@@ -116,12 +116,18 @@ impl Host {
     /// Starts a host with the link of a room to keep in its environment.
     pub fn start_keeping(link: &str, flags: &[&str]) -> Self {
         let mut command = Command::new(env!("CARGO_BIN_EXE_host"));
-        Self(Program::start(command.env("QUORUM_KEEP", link).args(["--listen", "127.0.0.1:0"]).args(flags)))
+        Self(Program::start(
+            command.env("QUORUM_KEEP", link).args(["--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0"]).args(flags),
+        ))
     }
 
     pub fn address(&self) -> SocketAddr {
+        self.address_after("serving: http://")
+    }
+
+    fn address_after(&self, prefix: &str) -> SocketAddr {
         self.0.wait("an address", |lines| {
-            let url = lines.iter().find_map(|line| line.strip_prefix("serving: http://"))?;
+            let url = lines.iter().find_map(|line| line.strip_prefix(prefix))?;
             url.trim_end_matches('/').parse().ok()
         })
     }
@@ -140,7 +146,7 @@ impl Host {
     }
 
     fn health(&self) -> Value {
-        let mut stream = TcpStream::connect(self.address()).unwrap();
+        let mut stream = TcpStream::connect(self.address_after("admin: http://")).unwrap();
         write!(stream, "GET /health HTTP/1.1\r\nHost: test\r\nConnection: close\r\n\r\n").unwrap();
         let mut answer = String::new();
         stream.read_to_string(&mut answer).unwrap();

@@ -39,7 +39,7 @@ async fn a_page_receives_a_temporary_credential() {
 }
 
 #[tokio::test]
-async fn health_and_metrics_count_rooms_seats_and_signals() {
+async fn health_is_one_line_and_metrics_count_rooms_seats_and_signals() {
     let host = host(|_| {}).await;
     let mut first = Peer::join(host.address(), "a-c").await;
     let mut second = Peer::join(host.address(), "a-c").await;
@@ -47,7 +47,7 @@ async fn health_and_metrics_count_rooms_seats_and_signals() {
     second.event().await;
     let health = get(host.address(), "/health").await;
     assert_eq!((health.status, health.text().lines().count()), (200, 1));
-    assert_eq!(health.json(), json!({ "status": "ok", "rooms": 1, "seats": 2, "kept": [] }));
+    assert_eq!(health.json(), json!({ "status": "ok" }));
     let metrics = get(host.address(), "/metrics").await;
     assert!(metrics.header("content-type").starts_with("application/openmetrics-text"));
     for line in ["quorum_host_rooms 1\n", "quorum_host_seats 2\n", "quorum_host_signals_total 1\n"] {

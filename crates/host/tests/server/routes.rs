@@ -75,10 +75,7 @@ async fn the_public_address_has_all_routes() {
     assert_eq!((&config["rendezvous"], &config["ice_servers"][0]["urls"]), (&json!([]), &json!(["stun:127.0.0.1:9"])));
 
     let _peers = [Peer::join(address, "room-c").await, Peer::join(address, "behind/a/proxy/room-b").await];
-    let health = get(address, "/health").await.json();
-    for (field, value) in [("status", json!("ok")), ("rooms", json!(2)), ("seats", json!(2)), ("kept", json!([]))] {
-        assert_eq!(health[field], value, "{field}");
-    }
+    assert_eq!(get(address, "/health").await.json(), json!({ "status": "ok" }));
     let metrics = get(address, "/metrics").await.text();
     for line in ["quorum_host_rooms 2\n", "quorum_host_seats 2\n", "quorum_host_signals_total 0\n"] {
         assert!(metrics.contains(line), "{metrics}");
@@ -98,6 +95,8 @@ async fn the_admin_address_reports_refusals_and_the_room_in_quorum_keep() {
     }
 
     let _seated = Peer::join(address, "room-c").await;
+    let health = get(admin, "/health").await.json();
+    assert_eq!((&health["rooms"], &health["seats"]), (&json!(1), &json!(1)));
     assert!(Peer::try_join(address, "room-c", "").await.is_err());
     let metrics = get(admin, "/metrics").await.text();
     for line in [
@@ -111,13 +110,28 @@ async fn the_admin_address_reports_refusals_and_the_room_in_quorum_keep() {
 }
 
 #[tokio::test]
+async fn strangers_learn_nothing_about_a_kept_room() {
+    let (data, invitation) = (folder(&[]), invitation());
+    let mut host =
+        Program::start(&["--data", data.path().to_str().unwrap()], &[("QUORUM_KEEP", &invitation.to_string())]);
+    let address = host.address("serving").await;
+    assert_eq!(get(address, "/health").await.json(), json!({ "status": "ok" }));
+    let metrics = get(address, "/metrics").await.text();
+    assert!(
+        metrics.contains("quorum_host_seats 0\n") && !metrics.contains(&invitation.cluster.to_string()),
+        "{metrics}"
+    );
+}
+
+#[tokio::test]
 async fn a_link_in_keep_is_kept_with_a_warning_that_rust_log_can_hide() {
     for (level, warns) in [("warn", true), ("off", false)] {
         let (data, invitation) = (folder(&[]), invitation());
         let link = invitation.to_string();
-        let flags = ["--keep", &link, "--data", data.path().to_str().unwrap()];
+        let flags = ["--admin", "127.0.0.1:0", "--keep", &link, "--data", data.path().to_str().unwrap()];
         let mut host = Program::start(&flags, &[("RUST_LOG", level)]);
-        assert_eq!(kept_room(host.address("serving").await).await["name"], invitation.cluster.to_string());
+        host.address("serving").await;
+        assert_eq!(kept_room(host.address("admin").await).await["name"], invitation.cluster.to_string());
         host.child.start_kill().unwrap();
         let log = String::from_utf8(host.child.wait_with_output().await.unwrap().stderr).unwrap();
         assert_eq!(log.contains("may see the link in --keep"), warns, "{log}");
