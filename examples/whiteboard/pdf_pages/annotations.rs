@@ -1,7 +1,7 @@
 //! Copies a page's marks, comments and form fields.
 //!
-//! Readers draw annotations above a page's content, so they would cover people's writing. They therefore become a part of
-//! the content, unless they have a comment to open.
+//! Readers draw annotations above a page's content, so they would cover people's writing. Their looks therefore become a
+//! part of the content. A link or a comment stays an annotation without a look.
 
 use crate::{
     appearances,
@@ -9,8 +9,8 @@ use crate::{
     fields::Field,
     layers::Layers,
     links::Destinations,
-    messages::Hidden,
-    output::{NewPage, rectangle},
+    output::{self, NewPage, rectangle},
+    trim::Losses,
 };
 use hayro::{
     hayro_interpret::RectExt,
@@ -20,15 +20,21 @@ use hayro::{
     },
     kurbo::{Affine, Rect},
 };
-use lopdf::{Object, dictionary};
+use lopdf::{Dictionary, Object, dictionary};
 
 /// The flags `Hidden` and `NoView`.
 const INVISIBLE: u32 = 1 << 1 | 1 << 5;
 /// What is kept of a mark. Other entries can lead to other pages or to attached files.
 const KEPT: [&str; 14] =
     ["Type", "Subtype", "Rect", "M", "F", "C", "CA", "Name", "QuadPoints", "InkList", "L", "Vertices", "BS", "DA"];
+/// The first of those entries are all that a mark needs whose look is in the content.
+const PLACE_ENTRIES: usize = 9;
 /// The comment itself, and its author. For a form field, these are a description and its name.
 const COMMENT: [&str; 2] = ["Contents", "T"];
+/// The comments of these marks often quote the marked text.
+const TEXT_MARKS: [&str; 5] = ["Highlight", "Underline", "Squiggly", "StrikeOut", "Redact"];
+/// Marks a link that belongs to people's writing, between the first copy and the second.
+pub const OWN_LINK: &str = "IsWriting";
 
 pub fn visible<'a>(page: &Page<'a>) -> impl Iterator<Item = Dict<'a>> + use<'a> {
     let all: Vec<Dict> = page.raw().get::<Array>("Annots").unwrap_or_default().filter_iter().collect();
@@ -74,16 +80,18 @@ pub struct Surroundings<'a> {
     /// The settings of the document's fields.
     pub form: Dict<'a>,
     pub destinations: Destinations<'a>,
-    pub layers: Layers,
+    pub layers: Layers<'a>,
 }
 
-pub fn copy<'a>(original: &Page<'a>, around: &Surroundings<'a>, page: &mut NewPage, copier: &mut Copier<'a, '_>) {
+pub fn copy<'a>(
+    original: &Page<'a>,
+    around: &Surroundings<'a>,
+    losses: &Losses,
+    page: &mut NewPage,
+    copier: &mut Copier<'a, '_>,
+) {
     for annotation in shown(original, &around.layers) {
-        if name_in(&annotation, "Subtype") == "Link" {
-            let link = around.destinations.copy_link(&annotation, copier);
-            page.annotations.extend(link.map(|link| copier.output.add_object(link).into()));
-            continue;
-        }
+        let kind = name_in(&annotation, "Subtype");
         let field = Field::new(&annotation, &around.form);
         let stored = stored_appearance(&annotation).filter(|stored| !field.is_outdated(stored, original));
         let appearance = match &stored {
@@ -94,24 +102,43 @@ pub fn copy<'a>(original: &Page<'a>, around: &Surroundings<'a>, page: &mut NewPa
                     .map(|form| (copier.output.add_object(form).into(), Affine::IDENTITY))
             }
         };
-        match appearance {
-            Some((appearance, transform)) if !has_comment(&annotation) => page.stamp(appearance, transform),
-            appearance => {
-                let mut copy = copier.entries(&annotation, &KEPT);
-                if has_comment(&annotation) {
-                    copy.extend(&copier.entries(&annotation, &COMMENT));
-                    page.report.hidden.insert(Hidden::Comment);
-                }
-                if stored.is_none() {
-                    copy.set("Rect", rectangle(appearances::extent(&annotation)));
-                }
-                if let Some((appearance, _)) = appearance {
-                    copy.set("AP", dictionary! { "N" => appearance });
-                }
-                page.annotations.push(copier.output.add_object(copy).into());
-            }
+        let is_stamped = appearance.is_some();
+        if let Some((appearance, transform)) = appearance {
+            page.stamp(appearance, transform);
         }
+
+        let is_about_content = (kind == "Link" && !annotation.contains_key(OWN_LINK)) || TEXT_MARKS.contains(&&*kind);
+        if is_about_content && losses.are_in(area(&annotation)) {
+            continue;
+        }
+        page.report.has_comments |= has_comment(&annotation);
+        let copy = if kind == "Link" {
+            around.destinations.copy_link(&annotation, copier)
+        } else {
+            copy_mark(&annotation, is_stamped, copier)
+        };
+        page.annotations.extend(copy.map(|copy| copier.output.add_object(copy).into()));
     }
+}
+
+/// Returns `None` if the page's content has all that there is of the mark.
+fn copy_mark<'a>(annotation: &Dict<'a>, is_stamped: bool, copier: &mut Copier<'a, '_>) -> Option<Dictionary> {
+    if is_stamped && !has_comment(annotation) {
+        return None;
+    }
+    let mut copy = copier.entries(annotation, if is_stamped { &KEPT[..PLACE_ENTRIES] } else { &KEPT });
+    if has_comment(annotation) {
+        copy.extend(&copier.entries(annotation, &COMMENT));
+    }
+    if stored_appearance(annotation).is_none() {
+        copy.set("Rect", rectangle(appearances::extent(annotation)));
+    }
+    if is_stamped {
+        // Without an appearance, readers would draw the mark a second time.
+        let blank = output::form(Rect::new(0.0, 0.0, 1.0, 1.0), Dictionary::new(), Vec::new());
+        copy.set("AP", dictionary! { "N" => copier.output.add_object(blank) });
+    }
+    Some(copy)
 }
 
 /// Returns the copy of a stored appearance, and the transform that puts it in an area.

@@ -3,15 +3,22 @@
 //! Pages often share one list of resources, which has the pictures of all of them. A page that somebody has left out may
 //! hold the solutions, so each copied list keeps only the names that its content mentions.
 
-use crate::open::{self, Refusal};
+use crate::{
+    layers::Layers,
+    open::{self, Refusal},
+    picture::NewPicture,
+};
 use hayro::hayro_syntax::{
     content::UntypedIter,
     object::{Dict, MaybeRef, Name, Object as Source, ObjectIdentifier, Stream},
     page::Resources,
     xref::XRef,
 };
-use lopdf::{Dictionary, Document, Object, ObjectId};
-use std::collections::{BTreeMap, BTreeSet};
+use lopdf::{Dictionary, Document, Object, ObjectId, dictionary};
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap},
+    rc::Rc,
+};
 
 /// Entries that draw nothing, and may have a program's own copy of the whole document.
 const PRIVATE_KEYS: [&str; 7] = ["Metadata", "PieceInfo", "AF", "OPI", "Alternates", "StructParent", "StructParents"];
@@ -27,11 +34,34 @@ pub struct Copier<'a, 'output> {
     copies: BTreeMap<ObjectIdentifier, ObjectId>,
     waiting: Vec<(ObjectIdentifier, ObjectId)>,
     problem: Option<Refusal>,
+    layers: Layers<'a>,
+    new_layers: Vec<NewLayer>,
+    /// Pages often crop the same background in the same way.
+    pictures: HashMap<Rc<NewPicture>, ObjectId>,
+}
+
+/// A nameless layer that stands for one of the original's, or for a condition on those. Every reader understands it.
+pub struct NewLayer {
+    pub id: ObjectId,
+    pub is_shown: bool,
 }
 
 impl<'a, 'output> Copier<'a, 'output> {
     pub fn new(source: &'a XRef, output: &'output mut Document) -> Self {
-        Self { output, source, copies: BTreeMap::new(), waiting: Vec::new(), problem: None }
+        Self {
+            output,
+            source,
+            copies: BTreeMap::new(),
+            waiting: Vec::new(),
+            problem: None,
+            layers: Layers::of(source),
+            new_layers: Vec::new(),
+            pictures: HashMap::new(),
+        }
+    }
+
+    pub fn picture(&mut self, picture: &Rc<NewPicture>) -> ObjectId {
+        *self.pictures.entry(picture.clone()).or_insert_with(|| picture.add_to(self.output))
     }
 
     /// Copies these entries of a dictionary.
@@ -93,19 +123,36 @@ impl<'a, 'output> Copier<'a, 'output> {
         copy
     }
 
-    /// Returns the copy of each object.
-    pub fn finish(mut self) -> Result<BTreeMap<ObjectIdentifier, ObjectId>, Refusal> {
+    /// Returns the layers that the copies use.
+    pub fn finish(mut self) -> Result<Vec<NewLayer>, Refusal> {
         while let Some((original, id)) = self.waiting.pop() {
-            let copy = self.source.get(original).map_or(Object::Null, |object| self.object(object));
-            self.output.set_object(id, copy);
+            match self.source.get(original) {
+                Some(Source::Dict(entries)) if let Some(is_shown) = self.layers.shows(Some(original), &entries) => {
+                    self.add_layer(NewLayer { id, is_shown });
+                }
+                object => {
+                    let copy = object.map_or(Object::Null, |object| self.object(object));
+                    self.output.set_object(id, copy);
+                }
+            }
         }
-        self.problem.map_or(Ok(self.copies), Err)
+        self.problem.map_or(Ok(self.new_layers), Err)
+    }
+
+    fn add_layer(&mut self, layer: NewLayer) {
+        self.output.set_object(layer.id, dictionary! { "Type" => "OCG", "Name" => Object::string_literal("") });
+        self.new_layers.push(layer);
     }
 
     fn object(&mut self, object: Source<'a>) -> Object {
         match object {
             Source::Array(array) => Object::Array(array.raw_iter().map(|item| self.value(item)).collect()),
             Source::Dict(entries) if leads_to_other_pages(&entries) => Object::Null,
+            Source::Dict(entries) if let Some(is_shown) = self.layers.shows(None, &entries) => {
+                let id = self.output.new_object_id();
+                self.add_layer(NewLayer { id, is_shown });
+                id.into()
+            }
             Source::Dict(entries) => self.dictionary(&entries, || names_in_glyphs(&entries)).into(),
             Source::Stream(stream) => self.stream(&stream).into(),
             other => plain_value(&other),
@@ -135,8 +182,21 @@ impl<'a, 'output> Copier<'a, 'output> {
     }
 }
 
+/// Converts an object together with everything that it refers to. That is meant for operands and parameters.
+pub fn direct_value(source: &Source) -> Object {
+    let entries = |entries: &Dict| -> Dictionary {
+        entries.keys().filter_map(|key| Some((key.to_vec(), direct_value(&entries.get(&key)?)))).collect()
+    };
+    match source {
+        Source::Array(items) => Object::Array(items.iter::<Source>().map(|item| direct_value(&item)).collect()),
+        Source::Dict(own) => entries(own).into(),
+        Source::Stream(picture) => lopdf::Stream::new(entries(picture.dict()), picture.raw_data().into_owned()).into(),
+        other => plain_value(other),
+    }
+}
+
 /// Converts an object that contains no others.
-pub fn plain_value(object: &Source) -> Object {
+fn plain_value(object: &Source) -> Object {
     match object {
         Source::Boolean(value) => (*value).into(),
         Source::Number(number) if number.as_f64().fract() == 0.0 => number.as_i64().into(),

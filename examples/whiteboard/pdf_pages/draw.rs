@@ -10,9 +10,9 @@ use crate::{
 use bytes::Bytes;
 use hayro::{
     RenderCache, RenderSettings,
-    hayro_interpret::{InterpreterSettings, InterpreterWarning, RenderContent, TransformExt, font::FontData},
+    hayro_interpret::{InterpreterSettings, InterpreterWarning, TransformExt, font::FontData},
     hayro_syntax::{Pdf, page::Page},
-    kurbo::{Affine, Rect},
+    kurbo::Affine,
     vello_cpu::{Pixmap, RasterizerSettings, RenderContext, Resources, TargetInit, color::palette::css::WHITE},
 };
 use std::{
@@ -27,10 +27,6 @@ use std::{
 /// A page that takes more space as PNG probably has photos.
 const PNG_BYTES_MAX: usize = 500_000;
 const JPEG_QUALITY: u8 = 80;
-/// Two pages are compared with this many pixels on their longer side.
-const COMPARED_SIDE_PX: f32 = 1_400.0;
-/// A smaller difference in a colour's channel can't be seen.
-const VISIBLE_DIFFERENCE: u8 = 3;
 
 struct Pixels(Pixmap);
 
@@ -54,7 +50,7 @@ pub fn draw(document: &Pdf, drawing: &Drawing) -> Result<Answer, Refusal> {
         warning_sink: Arc::new(move |warning| _ = sender.send(warning)),
         ..Default::default()
     };
-    let picture = render(page, drawing, &settings);
+    let picture = render(page, drawing.size, to_pixels(page, drawing), &settings);
 
     let mut gaps: BTreeSet<_> = warnings.try_iter().filter_map(gap_of).collect();
     gaps.extend(annotations::has_undrawable(page).then_some(Gap::Mark));
@@ -74,38 +70,6 @@ pub fn draw(document: &Pdf, drawing: &Drawing) -> Result<Answer, Refusal> {
     Ok(Answer::Picture { bytes, gaps, notes: notes::read(document, page) })
 }
 
-/// Where the contents of two pages of the same size look different.
-pub struct Difference {
-    pictures: [Pixmap; 2],
-    to_pixels: Affine,
-}
-
-impl Difference {
-    pub fn between(one: &Page, other: &Page) -> Self {
-        let (width, height) = one.render_dimensions();
-        let size = [width, height].map(|side| (side / width.max(height) * COMPARED_SIDE_PX).max(1.0) as u16);
-        let drawing = Drawing { page_size: size.map(u32::from), size, ..Drawing::default() };
-        let settings = InterpreterSettings { render_content: RenderContent::PAGE, ..Default::default() };
-        Self {
-            pictures: [one, other].map(|page| render(page, &drawing, &settings)),
-            to_pixels: to_pixels(one, &drawing),
-        }
-    }
-
-    /// Takes an area in the page's coordinates.
-    pub fn touches(&self, area: Rect) -> bool {
-        let [one, other] = &self.pictures;
-        let area = self.to_pixels.transform_rect_bbox(area).expand();
-        let width = usize::from(one.width());
-        let columns = (area.x0 as usize).min(width)..(area.x1 as usize).min(width);
-        (area.y0 as usize..(area.y1 as usize).min(one.height().into())).any(|row| {
-            let bytes = 4 * (row * width + columns.start)..4 * (row * width + columns.end);
-            let pairs = one.data_as_u8_slice()[bytes.clone()].iter().zip(&other.data_as_u8_slice()[bytes]);
-            pairs.into_iter().any(|(one, other)| one.abs_diff(*other) >= VISIBLE_DIFFERENCE)
-        })
-    }
-}
-
 fn to_pixels(page: &Page, drawing: &Drawing) -> Affine {
     let (page_width, page_height) = page.render_dimensions();
     let [left, top] = drawing.corner.map(f64::from);
@@ -115,9 +79,8 @@ fn to_pixels(page: &Page, drawing: &Drawing) -> Affine {
         * page.initial_transform(true).to_kurbo()
 }
 
-fn render(page: &Page, drawing: &Drawing, settings: &InterpreterSettings) -> Pixmap {
-    let transform = to_pixels(page, drawing);
-    let mut context = RenderContext::new(drawing.size[0], drawing.size[1]);
+pub fn render(page: &Page, size: [u16; 2], transform: Affine, settings: &InterpreterSettings) -> Pixmap {
+    let mut context = RenderContext::new(size[0], size[1]);
     hayro::render_into(page, &RenderCache::new(), settings, &RenderSettings::default(), &mut context, transform);
     context.flush();
     let mut picture = Pixmap::new(context.width(), context.height());

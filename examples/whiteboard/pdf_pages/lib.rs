@@ -17,7 +17,9 @@ mod notes;
 mod open;
 mod outline;
 mod output;
+mod picture;
 mod reading_order;
+mod shown;
 mod text;
 mod trim;
 
@@ -27,6 +29,9 @@ use hayro::{
 };
 use messages::{Answer, PageText, Request};
 use open::Refusal;
+
+/// The limit on the memory of the process or the worker that a [`Reader`] runs in.
+pub const MEMORY_BYTES_MAX: usize = 1 << 30;
 
 /// Answers requests, and keeps one document open between them.
 #[derive(Default)]

@@ -28,7 +28,7 @@ impl<'a> Destinations<'a> {
             "URI" => ("A", copier.entries(&action, &["S", "URI"]).into()),
             _ => ("Dest", self.copy_target(link, copier)?),
         };
-        let mut copy = copier.entries(link, &["Type", "Subtype", "Rect", "QuadPoints", "Border", "BS", "C", "F", "AP"]);
+        let mut copy = copier.entries(link, &["Type", "Subtype", "Rect", "QuadPoints", "Border", "BS", "C", "F"]);
         copy.set(key, target);
         Some(copy)
     }

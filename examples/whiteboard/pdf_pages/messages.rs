@@ -20,7 +20,7 @@ pub enum Request {
     Draw(Drawing),
     /// Reads a page's text, comments and links. The answer is [`Answer::Text`].
     Read(u16),
-    /// Puts original pages beneath those of the open document. The answer is [`Answer::Written`].
+    /// Puts original pages beneath those of the open document, without what those cover. The answer is [`Answer::Written`].
     Underlay { documents: Vec<Bytes>, originals: Vec<Option<Original>> },
 }
 
@@ -90,21 +90,9 @@ pub struct Written {
 
 #[derive(Default, Serialize, Deserialize)]
 pub struct WrittenPage {
-    pub hidden: BTreeSet<Hidden>,
+    pub has_comments: bool,
     /// The page lacks these, because the reader has no fonts for them.
     pub values: Vec<FieldValue>,
-}
-
-/// Something that a page has, although a look at it doesn't show that.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Hidden {
-    /// A part of a picture is cut off.
-    CutPicture,
-    /// A white or black rectangle lies on a scan.
-    CoveredPicture,
-    /// Text is covered in the renderer's drawing, but other readers may show it.
-    CoveredText,
-    Comment,
 }
 
 /// The text in a form field.

@@ -1,9 +1,10 @@
 //! Opens a document, and finds the damage that the parser would silently pass over.
 
+use crate::copier;
 use bytes::Bytes;
 use hayro::hayro_syntax::{
-    DecryptionError, LoadPdfError, Pdf,
-    object::{Name, Stream},
+    DecryptionError, Filter, LoadPdfError, Pdf,
+    object::{Array, Object, Stream},
     page::Page,
 };
 use std::io::{self, Read};
@@ -54,18 +55,34 @@ pub fn open(file: Bytes, password: &str) -> Result<Pdf, Refusal> {
     }
 }
 
-/// Checks a stream's checksum. The parser would use the beginning of a damaged one.
+/// Checks the size and the checksum of each zlib stream in a chain of filters. The parser would use the beginning of a
+/// damaged one.
 pub fn verify(stream: &Stream) -> Result<(), Refusal> {
-    if stream.dict().get::<Name>("Filter").is_none_or(|filter| filter.as_str() != "FlateDecode") {
-        return Ok(());
+    let filters = stream.filters();
+    for place in (0..filters.len()).filter(|place| filters[*place] == Filter::FlateDecode) {
+        let packed = if place == 0 { stream.raw_data() } else { first_filters(stream, place)?.into() };
+        match io::copy(&mut flate2::bufread::ZlibDecoder::new(&*packed).take(STREAM_BYTES_MAX), &mut io::sink()) {
+            Ok(STREAM_BYTES_MAX) => return Err(Refusal::LargePart),
+            // Some programs leave out the checksum.
+            Err(error) if error.kind() != io::ErrorKind::UnexpectedEof => return Err(Refusal::Damaged),
+            _ => {}
+        }
     }
-    let packed = stream.raw_data();
-    match io::copy(&mut flate2::bufread::ZlibDecoder::new(&*packed).take(STREAM_BYTES_MAX), &mut io::sink()) {
-        Ok(STREAM_BYTES_MAX) => Err(Refusal::LargePart),
-        // Some programs leave out the checksum.
-        Err(error) if error.kind() != io::ErrorKind::UnexpectedEof => Err(Refusal::Damaged),
-        _ => Ok(()),
+    Ok(())
+}
+
+/// Returns a stream's data after this many of its filters. The parser only applies whole chains.
+fn first_filters(stream: &Stream, count: usize) -> Result<Vec<u8>, Refusal> {
+    let mut entries = lopdf::Dictionary::new();
+    for key in ["Filter", "DecodeParms"] {
+        let list = stream.dict().get::<Array>(key).unwrap_or_default();
+        entries.set(key, Vec::from_iter(list.iter::<Object>().take(count).map(|item| copier::direct_value(&item))));
     }
+    let shortened = lopdf::Stream::new(entries, stream.raw_data().into_owned());
+    shortened.decompressed_content_with_limit(STREAM_BYTES_MAX as usize).map_err(|error| match error {
+        lopdf::Error::Decompress(lopdf::DecompressError::MemoryLimitExceeded { .. }) => Refusal::LargePart,
+        _ => Refusal::Damaged,
+    })
 }
 
 pub fn size_in_points(page: &Page) -> [f32; 2] {

@@ -1,9 +1,10 @@
-//! Copies the entries of a document's outline that lead to copied pages. The others' titles could give away what is on them.
+//! Copies the entries of a document's outline that lead to copied pages. The others' titles could give away what is on them,
+//! and so could a title that repeats removed text.
 
-use crate::{copier::Copier, links::Destinations};
+use crate::{copier::Copier, fields::decoded, links::Destinations, trim::Losses};
 use hayro::hayro_syntax::object::{self as source, Dict};
 use lopdf::{Dictionary, Document, Object, ObjectId, dictionary};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 const DEPTH_MAX: usize = 32;
 
@@ -14,13 +15,20 @@ pub struct Entry {
     children: Vec<Entry>,
 }
 
-pub fn copy<'a>(catalog: &Dict<'a>, destinations: &Destinations<'a>, copier: &mut Copier<'a, '_>) -> Vec<Entry> {
-    let mut reader = Reader { destinations, visited: BTreeSet::new() };
+/// `losses` has those of each new page.
+pub fn copy<'a>(
+    catalog: &Dict<'a>,
+    destinations: &Destinations<'a>,
+    losses: &BTreeMap<ObjectId, Losses>,
+    copier: &mut Copier<'a, '_>,
+) -> Vec<Entry> {
+    let mut reader = Reader { destinations, losses, visited: BTreeSet::new() };
     reader.children(&catalog.get("Outlines").unwrap_or_default(), 0, copier)
 }
 
 struct Reader<'a, 'd> {
     destinations: &'d Destinations<'a>,
+    losses: &'d BTreeMap<ObjectId, Losses>,
     /// A damaged outline can lead in a circle.
     visited: BTreeSet<*const u8>,
 }
@@ -33,7 +41,10 @@ impl<'a> Reader<'a, '_> {
             let children = self.children(&item, depth + 1, copier);
             let destination = self.destinations.copy_target(&item, copier);
             let is_heading = !item.contains_key("Dest") && !item.contains_key("A") && !children.is_empty();
-            match item.get::<source::String>("Title").filter(|_| destination.is_some() || is_heading) {
+            let may_stay = |title: &source::String| {
+                (destination.is_some() || is_heading) && !self.repeats_removed_text(title, destination.as_ref())
+            };
+            match item.get("Title").filter(may_stay) {
                 Some(title) => {
                     entries.push(Entry { title: Object::string_literal(title.as_bytes()), destination, children })
                 }
@@ -42,6 +53,12 @@ impl<'a> Reader<'a, '_> {
             next = item.get("Next");
         }
         entries
+    }
+
+    fn repeats_removed_text(&self, title: &source::String, destination: Option<&Object>) -> bool {
+        let title = decoded(title.clone()).unwrap_or_else(|| String::from_utf8_lossy(title.as_bytes()).into_owned());
+        let target = destination.and_then(|place| place.as_array().ok()?.first()?.as_reference().ok());
+        self.losses.iter().any(|(page, losses)| losses.may_be_in(&title, Some(*page) == target))
     }
 }
 

@@ -2,13 +2,13 @@
 
 use crate::{
     annotations::{self, Surroundings},
-    copier::{Copier, names_in},
+    copier::{Copier, NewLayer, names_in},
     layers::Layers,
     links::Destinations,
     messages::{Original, Written, WrittenPage},
     open::{self, Refusal},
     outline,
-    trim::{Trimmed, Trimmer},
+    trim::{Losses, Trimmed, Trimmer},
 };
 use bytes::Bytes;
 use hayro::{
@@ -21,17 +21,24 @@ use hayro::{
     kurbo::{Affine, Rect},
 };
 use lopdf::{Dictionary, Document, Object, ObjectId, Stream, dictionary};
+use std::collections::BTreeMap;
 
 /// Returns a document with what these pages show, and nothing else.
 pub fn extract(document: &Pdf, pages: &[u16]) -> Result<Written, Refusal> {
-    // The first copy makes marks and form fields a part of the content, so that the second can trim them and what they cover.
     let mut whole = Output::new(pages.len());
-    whole.copy_pages(document, &Vec::from_iter(pages.iter().copied().enumerate()), Content::Whole)?;
-    let whole = whole.finish()?;
-    let mut output = Output::new(pages.len());
-    let all: Vec<(usize, u16)> = (0..pages.len()).zip(0..).collect();
-    output.copy_pages(&open::open(whole.file, "")?, &all, Content::Trimmed)?;
-    output.pages.iter_mut().zip(whole.pages).for_each(|(page, first)| page.report.values = first.values);
+    whole.copy_pages(document, &Vec::from_iter(pages.iter().copied().enumerate()), |_| false)?;
+    trim(whole.finish()?, |_| true)
+}
+
+/// Copies a document again, and trims the chosen pages. The first copy has made marks, form fields and people's writing a
+/// part of the content, so they count as covers.
+fn trim(whole: Written, is_chosen: impl Fn(usize) -> bool) -> Result<Written, Refusal> {
+    let mut output = Output::new(whole.pages.len());
+    let all: Vec<(usize, u16)> = (0..whole.pages.len()).zip(0..).collect();
+    output.copy_pages(&open::open(whole.file, "")?, &all, is_chosen)?;
+    for (page, first) in output.pages.iter_mut().zip(whole.pages) {
+        page.report.values = first.values;
+    }
     output.finish()
 }
 
@@ -40,19 +47,18 @@ pub fn single_page<'a>(original: &Page<'a>, content: Trimmed<'a>) -> Result<Byte
     let mut output = Output::new(1);
     let mut copier = Copier::new(original.xref(), &mut output.document);
     output.pages[0].copy_content(original, Some(content), &mut copier);
-    copier.finish()?;
+    output.layers = copier.finish()?;
     Ok(output.finish()?.file)
 }
 
-/// Returns the pages of `writing`, each on top of its original if it has one.
+/// Returns the pages of `writing`, each on top of what remains visible of its original, if it has one.
 pub fn underlay(writing: &Pdf, documents: &[Pdf], originals: &[Option<Original>]) -> Result<Written, Refusal> {
     let mut output = Output::new(originals.len());
     for (index, document) in documents.iter().enumerate() {
         let wanted = originals.iter().enumerate().filter_map(|(place, original)| {
             original.filter(|original| original.document == index).map(|original| (place, original.page))
         });
-        // Earlier versions of the whiteboard have stored pages without trimming them.
-        output.copy_pages(document, &wanted.collect::<Vec<_>>(), Content::Trimmed)?;
+        output.copy_pages(document, &wanted.collect::<Vec<_>>(), |_| false)?;
     }
     let mut copier = Copier::new(writing.xref(), &mut output.document);
     for ((page, layer), original) in output.pages.iter_mut().zip(writing.pages().iter()).zip(originals) {
@@ -63,21 +69,13 @@ pub fn underlay(writing: &Pdf, documents: &[Pdf], originals: &[Option<Original>]
         page.add_layer(layer, &mut copier);
     }
     copier.finish()?;
-    output.finish()
-}
-
-#[derive(Clone, Copy, PartialEq)]
-enum Content {
-    Whole,
-    Trimmed,
+    trim(output.finish()?, |place| originals[place].is_some())
 }
 
 struct Output {
     document: Document,
     pages: Vec<NewPage>,
-    /// The layers that the pages use, and those of them that are switched off.
-    layers: Vec<Object>,
-    hidden_layers: Vec<Object>,
+    layers: Vec<NewLayer>,
     outline: Vec<outline::Entry>,
 }
 
@@ -85,11 +83,16 @@ impl Output {
     fn new(pages: usize) -> Self {
         let mut document = Document::with_version("1.7");
         let pages = (0..pages).map(|_| NewPage { id: document.new_object_id(), ..NewPage::default() }).collect();
-        Self { document, pages, layers: Vec::new(), hidden_layers: Vec::new(), outline: Vec::new() }
+        Self { document, pages, layers: Vec::new(), outline: Vec::new() }
     }
 
     /// `wanted` has places in the output, each with the index of its page in the source.
-    fn copy_pages(&mut self, source: &Pdf, wanted: &[(usize, u16)], content: Content) -> Result<(), Refusal> {
+    fn copy_pages(
+        &mut self,
+        source: &Pdf,
+        wanted: &[(usize, u16)],
+        is_trimmed: impl Fn(usize) -> bool,
+    ) -> Result<(), Refusal> {
         let catalog: Dict = source.xref().get(source.xref().root_id()).unwrap_or_default();
         let copies = wanted.iter().filter_map(|&(place, index)| {
             Some((crate::page(source, index).ok()?.raw().obj_id()?, self.pages[place].id))
@@ -99,24 +102,28 @@ impl Output {
             destinations: Destinations::new(&catalog, copies.collect()),
             layers: Layers::of(source.xref()),
         };
-        let trimmer = Trimmer::new(&around.layers);
+        let trimmer = Trimmer::new(!around.layers.is_empty());
+        let mut losses = BTreeMap::new();
         let mut copier = Copier::new(source.xref(), &mut self.document);
         for &(place, index) in wanted {
             let original = crate::page(source, index)?;
             verify_content(original, index)?;
-            let (trimmed, hidden) =
-                if content == Content::Trimmed { trimmer.trim(original)? } else { Default::default() };
             let page = &mut self.pages[place];
-            page.report.hidden = hidden;
-            page.copy_content(original, trimmed, &mut copier);
-            annotations::copy(original, &around, page, &mut copier);
+            let trimmed = if is_trimmed(place) { trimmer.trim(original)? } else { None };
+            let lost = losses.entry(page.id).or_insert_with(Losses::default);
+            if let Some(trimmed) = trimmed {
+                page.copy_content(original, Some(trimmed.content), &mut copier);
+                if let Some(patch) = trimmed.patch {
+                    page.stamp(patch.picture.add_to(copier.output).into(), patch.place);
+                }
+                *lost = trimmed.losses;
+            } else {
+                page.copy_content(original, None, &mut copier);
+            }
+            annotations::copy(original, &around, lost, page, &mut copier);
         }
-        self.outline.extend(outline::copy(&catalog, &around.destinations, &mut copier));
-
-        let copies = copier.finish()?;
-        let copy_of = |layer| Some(Object::Reference(*copies.get(layer)?));
-        self.layers.extend(around.layers.all.iter().filter_map(copy_of));
-        self.hidden_layers.extend(around.layers.hidden.iter().filter_map(copy_of));
+        self.outline.extend(outline::copy(&catalog, &around.destinations, &losses, &mut copier));
+        self.layers.extend(copier.finish()?);
         Ok(())
     }
 
@@ -127,8 +134,10 @@ impl Output {
         let pages = self.pages.into_iter().map(|page| page.write(tree, &mut self.document)).collect();
         let mut catalog = dictionary! { "Type" => "Catalog", "Pages" => tree };
         if !self.layers.is_empty() {
-            let settings = dictionary! { "OFF" => self.hidden_layers, "Order" => self.layers.clone() };
-            catalog.set("OCProperties", dictionary! { "OCGs" => self.layers, "D" => settings });
+            let all: Vec<Object> = self.layers.iter().map(|layer| layer.id.into()).collect();
+            let hidden: Vec<Object> =
+                self.layers.iter().filter(|it| !it.is_shown).map(|layer| layer.id.into()).collect();
+            catalog.set("OCProperties", dictionary! { "OCGs" => all, "D" => dictionary! { "OFF" => hidden } });
         }
         if !self.outline.is_empty() {
             catalog.set("Outlines", outline::write(self.outline, &mut self.document));
@@ -161,7 +170,7 @@ pub struct NewPage {
 }
 
 impl NewPage {
-    /// Draws a form on top of the page.
+    /// Draws a form or a picture on top of the page.
     pub fn stamp(&mut self, form: Object, transform: Affine) {
         if transform.is_finite() {
             self.stamps.push((form, transform));
@@ -216,6 +225,7 @@ impl NewPage {
         self.stamp(copier.output.add_object(form).into(), transform);
         for link in annotations::visible(layer) {
             let mut copy = copier.entries(&link, &["Type", "Subtype", "Border", "A"]);
+            copy.set(annotations::OWN_LINK, true);
             copy.set("Rect", rectangle(transform.transform_rect_bbox(annotations::area(&link))));
             self.annotations.push(copier.output.add_object(copy).into());
         }

@@ -46,6 +46,24 @@ pub fn resolve_font(query: &FontQuery, fallback: Option<&FontData>) -> (FontData
     }
 }
 
+/// Returns what a glyph stands for, if the document says.
+pub fn letters(glyph: &Glyph) -> String {
+    match glyph.as_unicode() {
+        Some(BfString::Char(letter)) => letter.to_string(),
+        Some(BfString::String(letters)) => letters,
+        None => String::new(),
+    }
+}
+
+/// Returns a glyph's width in its own coordinates.
+pub fn advance(glyph: &Glyph) -> f64 {
+    let advance = match glyph {
+        Glyph::Outline(glyph) => glyph.advance_width(),
+        Glyph::Type3(glyph) => glyph.advance_width(),
+    };
+    advance.map_or(EM / 2.0, f64::from)
+}
+
 pub fn read(page: &Page) -> Reading {
     let (width, height) = page.render_dimensions();
     let size = Size::new(width.into(), height.into());
@@ -172,21 +190,13 @@ impl<'a> Device<'a> for Collector {
     fn draw_glyph_run(&mut self, run: &GlyphRun<'_, 'a>, properties: DrawProps<'a>, mode: &DrawMode) {
         let uses_fallback = run.glyphs().first().is_some_and(|glyph| self.uses_fallback(glyph));
         for glyph in run.glyphs() {
-            let advance = match &**glyph {
-                Glyph::Outline(glyph) => glyph.advance_width(),
-                Glyph::Type3(glyph) => glyph.advance_width(),
-            };
-            let advance = advance.map_or(EM / 2.0, f64::from);
+            let advance = advance(glyph);
             let to_page = properties.transform * glyph.transform();
             let area = to_page.transform_rect_bbox(Rect::new(0.0, -0.2 * EM, advance, 0.8 * EM));
             if !self.clips.iter().chain([&self.page]).all(|clip| clip.overlaps(area)) {
                 continue;
             }
-            let letters = match glyph.as_unicode() {
-                Some(BfString::Char(letter)) => letter.to_string(),
-                Some(BfString::String(letters)) => letters,
-                None => String::new(),
-            };
+            let letters = letters(glyph);
             // Scans have invisible text for searching.
             if !matches!(mode, DrawMode::Invisible) {
                 self.check(glyph, &letters, uses_fallback);

@@ -2,6 +2,11 @@
 
 fn main() {}
 
+#[cfg(target_arch = "wasm32")]
+#[global_allocator]
+static ALLOCATOR: cap::Cap<std::alloc::System> =
+    cap::Cap::new(std::alloc::System, bevy_quorum_pdf_pages::MEMORY_BYTES_MAX);
+
 /// Returns the encoded answer to an encoded request.
 #[cfg(target_arch = "wasm32")]
 #[wasm_bindgen::prelude::wasm_bindgen]

@@ -1,57 +1,68 @@
-//! Goes through the instructions of a page or a form, and keeps those that draw something in sight or change the graphics state.
+//! Goes through the instructions of a page or a form, and either numbers those that paint, or carries out their verdicts.
 
-use super::{Trimmed, TrimmedForm, Trimmer, letters, objects::placed_box, paths, survey::Survey};
-use crate::copier::{self, name_in};
-use hayro::{
-    hayro_syntax::{
-        content::UntypedIter,
-        object::{self as source, Dict, Object as Source, Stream},
-        page::Resources,
-    },
-    kurbo::{Affine, Rect},
+use super::{NewObject, Trimmed, Trimmer, letters, paths};
+use crate::{
+    copier::{self, name_in},
+    shown::{NUMBER_TAG, Source, Verdict},
+};
+use hayro::hayro_syntax::{
+    content::UntypedIter,
+    object::{self as source, Dict},
+    page::{Page, Resources},
 };
 use lopdf::{
     Object,
     content::{Content, Operation},
 };
+use std::collections::{BTreeSet, HashMap};
 
-/// The parts of the graphics state that decide what can be seen.
-#[derive(Clone)]
+#[derive(Clone, Copy)]
+pub enum Job<'j> {
+    Number,
+    /// Also shows what is in hidden layers.
+    Reveal,
+    /// A painting without a verdict is one that the renderer has never come to, so it is removed.
+    Apply(&'j HashMap<Source, &'j Verdict>),
+}
+
+/// What the walks over a page and its forms count together.
+#[derive(Default)]
+pub struct Counts {
+    instructions: usize,
+    pub blend_modes: usize,
+    pub lost_letters: usize,
+}
+
+/// The parts of the graphics state that rewriting depends on.
+#[derive(Clone, Default)]
 pub struct State<'a> {
-    /// Leads to the page's coordinates.
-    pub transform: Affine,
-    /// The box around what can be drawn on, or `None` if that is nothing.
-    pub clip: Option<Rect>,
-    pub line_width: f64,
-    /// The colour for filling, from 0 for black to 1 for white.
-    pub brightness: f64,
-    pub opacity: f64,
-    pub line_opacity: f64,
-    pub blends: bool,
-    pub is_masked: bool,
-    /// The area of one tile, if the fill is a pattern with pictures or text.
-    pub tile: Option<Rect>,
+    is_translucent: [bool; 2],
+    blends: bool,
+    is_masked: bool,
+    /// Where the output chooses the pattern for filling, the one for stroking, and the mask.
+    choices: [Option<usize>; 3],
     pub text: letters::Style<'a>,
 }
 
 pub struct Walk<'a, 'w> {
-    pub trimmer: &'w Trimmer<'a, 'w>,
-    pub survey: &'w mut Survey,
+    pub trimmer: &'w Trimmer<'a>,
+    pub job: Job<'w>,
+    pub counts: &'w mut Counts,
     pub resources: Resources<'a>,
     pub state: State<'a>,
     pub path: paths::Path,
-    pub text: letters::Cursor,
+    pub text: letters::TextObject,
     pub output: Vec<Operation>,
-    /// The numbers of things that were kept and drawn, and of those that were removed.
+    /// The numbers of things that were kept and drawn, and of those that were removed or changed.
     pub drawn: usize,
     pub removed: usize,
     /// The number of forms around these instructions.
     pub depth: usize,
-    /// The transform at the start, to which patterns refer.
-    origin: Affine,
+    pub objects: Vec<(String, NewObject<'a>)>,
     saved: Vec<(State<'a>, Block)>,
     marks: Vec<Mark>,
-    pub forms: Vec<TrimmedForm<'a>>,
+    /// The choices of patterns and masks with which nothing has been drawn. These have pictures and letters of their own.
+    unused: BTreeSet<usize>,
 }
 
 /// How things stood at a `q`.
@@ -67,98 +78,126 @@ struct Block {
 struct Mark {
     start: usize,
     removed_before: usize,
-    is_hidden: bool,
 }
 
 impl<'a, 'w> Walk<'a, 'w> {
-    pub fn over_page(
-        trimmer: &'w Trimmer<'a, 'w>,
-        resources: Resources<'a>,
-        area: Rect,
-        survey: &'w mut Survey,
-    ) -> Self {
-        let state = State {
-            transform: Affine::IDENTITY,
-            clip: Some(area),
-            line_width: 1.0,
-            brightness: 0.0,
-            opacity: 1.0,
-            line_opacity: 1.0,
-            blends: false,
-            is_masked: false,
-            tile: None,
-            text: letters::Style::default(),
-        };
-        Self::new(trimmer, resources, state, survey)
+    /// Also returns whether the page has lost letters.
+    pub fn over_page(trimmer: &Trimmer<'a>, page: &Page<'a>, job: Job) -> (Trimmed<'a>, bool) {
+        let mut counts = Counts::default();
+        let mut walk = Walk::new(trimmer, job, page.resources().clone(), State::default(), &mut counts);
+        let trimmed = walk.run(page.page_stream().unwrap_or_default());
+        (trimmed, counts.lost_letters > 0)
     }
 
-    fn new(trimmer: &'w Trimmer<'a, 'w>, resources: Resources<'a>, state: State<'a>, survey: &'w mut Survey) -> Self {
+    fn new(
+        trimmer: &'w Trimmer<'a>,
+        job: Job<'w>,
+        resources: Resources<'a>,
+        state: State<'a>,
+        counts: &'w mut Counts,
+    ) -> Self {
         Self {
             trimmer,
-            survey,
+            job,
+            counts,
             resources,
-            origin: state.transform,
             state,
             path: paths::Path::default(),
-            text: letters::Cursor::default(),
+            text: letters::TextObject::default(),
             output: Vec::new(),
             drawn: 0,
             removed: 0,
             depth: 0,
+            objects: Vec::new(),
             saved: Vec::new(),
             marks: Vec::new(),
-            forms: Vec::new(),
+            unused: BTreeSet::new(),
         }
     }
 
     /// Returns a walk over a form that these instructions draw.
-    pub fn over_form<'form>(&'form mut self, resources: Resources<'a>, state: State<'a>) -> Walk<'a, 'form> {
-        Walk { depth: self.depth + 1, ..Walk::new(self.trimmer, resources, state, self.survey) }
+    pub fn over_form<'form>(&'form mut self, resources: Resources<'a>) -> Walk<'a, 'form> {
+        let state = State { choices: Default::default(), ..self.state.clone() };
+        Walk { depth: self.depth + 1, ..Walk::new(self.trimmer, self.job, resources, state, self.counts) }
     }
 
-    /// Returns `None` if there is nothing to remove.
-    pub fn run(mut self, content: &[u8]) -> Option<Trimmed<'a>> {
+    pub fn run(&mut self, content: &[u8]) -> Trimmed<'a> {
         let mut instructions = UntypedIter::new(content);
         while let Some(instruction) = instructions.next() {
-            let operands = instruction.operands().map(operand).collect();
+            let operands = instruction.operands().map(copier::direct_value).collect();
             self.step(Operation::new(&String::from_utf8_lossy(instruction.operator), operands));
         }
         while !self.marks.is_empty() {
             self.end_mark();
         }
-        (self.removed > 0).then(|| Trimmed {
-            content: Content { operations: self.output }.encode().expect("writing to memory can't fail"),
-            resources: self.resources,
-            forms: self.forms,
+        let is_numbered = !matches!(self.job, Job::Apply(_));
+        let numbered = std::mem::take(&mut self.output).into_iter().enumerate();
+        let used = numbered.filter(|(place, _)| is_numbered || !self.unused.contains(place));
+        let operations: Vec<Operation> = used.map(|(_, operation)| operation).collect();
+        let content = Content { operations }.encode().expect("writing to memory can't fail");
+        // A block that was dropped may have drawn some of them.
+        let names = copier::names_in(&content);
+        let objects = self.objects.drain(..).filter(|(name, _)| names.contains(name.as_bytes())).collect();
+        Trimmed { content, resources: self.resources.clone(), objects, keeps_layers: matches!(self.job, Job::Number) }
+    }
+
+    /// Counts an instruction that paints, and returns its number.
+    pub fn begin_painting(&mut self) -> usize {
+        self.counts.instructions += 1;
+        if let Job::Number | Job::Reveal = self.job {
+            let tag = format!("{NUMBER_TAG}{}", self.counts.instructions);
+            self.output.extend([Operation::new("BMC", vec![tag.as_str().into()]), Operation::new("EMC", Vec::new())]);
+        }
+        self.counts.instructions
+    }
+
+    /// Returns the verdicts for filling and for stroking, as far as the instruction does those.
+    pub fn verdicts(&self, instruction: usize, letter: usize) -> [Option<&'w Verdict>; 2] {
+        [false, true].map(|is_stroke| match self.job {
+            Job::Number | Job::Reveal => Some(&Verdict::Keep),
+            Job::Apply(verdicts) => verdicts.get(&Source { instruction, letter, is_stroke }).copied(),
         })
     }
 
-    /// Returns the part of an area that something which is drawn now would be seen in.
-    pub fn shown_part(&self, area: Rect) -> Option<Rect> {
-        self.state.clipped(area).filter(|_| !self.is_in_hidden_layer())
+    pub fn note_drawn(&mut self) {
+        self.drawn += 1;
+        for choice in self.state.choices.iter().flatten() {
+            self.unused.remove(choice);
+        }
     }
 
-    pub fn is_in_hidden_layer(&self) -> bool {
-        self.marks.last().is_some_and(|mark| mark.is_hidden)
+    /// Returns whether what is drawn now simply covers what is beneath it.
+    pub fn is_plain(&self) -> bool {
+        self.state.is_translucent == [false; 2] && !self.state.blends && !self.state.is_masked
     }
 
-    fn step(&mut self, operation: Operation) {
+    fn step(&mut self, mut operation: Operation) {
         match &*operation.operator {
             "m" | "l" | "c" | "v" | "y" | "h" | "re" | "W" | "W*" => return self.path.add(operation),
             "S" | "s" | "f" | "F" | "f*" | "B" | "B*" | "b" | "b*" | "n" => return self.paint_path(operation),
             "Tj" | "TJ" | "'" | "\"" => return self.show_text(operation),
             "Do" | "BI" | "sh" => return self.draw_object(operation),
             "Q" => return self.restore(operation),
+            "ET" => return self.end_text(operation),
             "q" => self.save(),
-            "BMC" | "BDC" => self.begin_mark(&operation),
+            "BMC" | "BDC" => self.begin_mark(&mut operation),
             "EMC" => self.end_mark(),
-            "cm" => self.state.transform *= matrix(&operation).unwrap_or(Affine::IDENTITY),
-            "w" => self.state.line_width = numbers(&operation).first().copied().unwrap_or(1.0),
-            "g" | "rg" | "k" | "cs" | "sc" | "scn" => self.set_color(&operation),
+            "g" | "rg" | "k" | "cs" | "sc" | "scn" => {
+                self.choose(0, operation.operator == "scn" && last_name(&operation).is_some())
+            }
+            "G" | "RG" | "K" | "CS" | "SC" | "SCN" => {
+                self.choose(1, operation.operator == "SCN" && last_name(&operation).is_some())
+            }
             "gs" => self.set_parameters(&operation),
             _ => self.follow_text_state(&operation),
         }
         self.output.push(operation);
+    }
+
+    /// Notes that the next instruction replaces one of the state's `choices`.
+    fn choose(&mut self, choice: usize, has_content: bool) {
+        self.state.choices[choice] = has_content.then_some(self.output.len());
+        self.unused.extend(self.state.choices[choice]);
     }
 
     fn save(&mut self) {
@@ -172,7 +211,7 @@ impl<'a, 'w> Walk<'a, 'w> {
         self.saved.push((self.state.clone(), block));
     }
 
-    /// A block that has lost all that it drew is dropped, because its clipping paths and masks can have the shapes of letters.
+    /// A block that has lost all that it drew is dropped, because its clipping paths can have the shapes of letters.
     fn restore(&mut self, operation: Operation) {
         self.output.push(operation);
         let Some((state, block)) = self.saved.pop() else { return };
@@ -181,52 +220,43 @@ impl<'a, 'w> Walk<'a, 'w> {
             block.mark_start == self.marks.last().map(|mark| mark.start) && !block.is_in_text && !self.text.is_open;
         if stands_alone && block.drawn == self.drawn && block.removed < self.removed {
             self.output.truncate(block.start);
+            self.unused.retain(|place| *place < block.start);
         }
     }
 
-    fn begin_mark(&mut self, operation: &Operation) {
-        let properties = operation.operands.get(1).and_then(|name| name.as_name().ok());
-        let hides = properties.is_some_and(|name| self.trimmer.layers.hides(&self.resources.properties, name));
-        let is_hidden = hides || self.is_in_hidden_layer();
-        self.marks.push(Mark { start: self.output.len(), removed_before: self.removed, is_hidden });
-        self.removed += usize::from(is_hidden);
+    fn begin_mark(&mut self, operation: &mut Operation) {
+        let is_layer = operation.operands.first().is_some_and(|tag| tag.as_name().is_ok_and(|tag| tag == b"OC"));
+        if is_layer && !matches!(self.job, Job::Number) {
+            *operation = plain_mark();
+            self.removed += 1;
+        }
+        self.marks.push(Mark { start: self.output.len(), removed_before: self.removed });
     }
 
     /// A mark's properties can repeat the text that was removed from it.
     fn end_mark(&mut self) {
-        if let Some(mark) = self.marks.pop().filter(|mark| mark.removed_before < self.removed) {
-            self.output[mark.start] = Operation::new("BMC", vec!["Span".into()]);
+        let has_lost = |mark: &Mark| mark.removed_before < self.removed && matches!(self.job, Job::Apply(_));
+        if let Some(mark) = self.marks.pop().filter(has_lost) {
+            self.output[mark.start] = plain_mark();
         }
-    }
-
-    fn set_color(&mut self, operation: &Operation) {
-        self.state.brightness = match numbers(operation)[..] {
-            [grey] => grey,
-            [red, green, blue] => (red + green + blue) / 3.0,
-            [cyan, magenta, yellow, black] => (1.0 - (cyan + magenta + yellow) / 3.0) * (1.0 - black),
-            _ => 0.0,
-        };
-        let pattern = last_name(operation).and_then(|name| self.resources.patterns.get::<Stream>(name));
-        self.state.tile = pattern.and_then(|pattern| {
-            let resources = Resources::new(pattern.dict().get("Resources")?);
-            let has_details = !resources.x_objects.is_empty() || !resources.fonts.is_empty();
-            has_details.then(|| placed_box(pattern.dict(), self.origin))?
-        });
     }
 
     fn set_parameters(&mut self, operation: &Operation) {
         let parameters = last_name(operation).and_then(|name| self.resources.ext_g_states.get::<Dict>(name));
         let Some(parameters) = parameters else { return };
-        let state = &mut self.state;
-        state.line_width = parameters.get("LW").unwrap_or(state.line_width);
-        state.opacity = parameters.get("ca").unwrap_or(state.opacity);
-        state.line_opacity = parameters.get("CA").unwrap_or(state.line_opacity);
         if parameters.contains_key("SMask") {
-            state.is_masked = name_in(&parameters, "SMask") != "None";
+            self.state.is_masked = name_in(&parameters, "SMask") != "None";
+            // Later paintings may depend on the other parameters.
+            let has_only_mask = parameters.keys().all(|key| matches!(key.as_str(), "Type" | "SMask" | "AIS"));
+            self.choose(2, self.state.is_masked && has_only_mask);
+        }
+        let state = &mut self.state;
+        for (is_translucent, key) in state.is_translucent.iter_mut().zip(["ca", "CA"]) {
+            *is_translucent = parameters.get::<f32>(key).map_or(*is_translucent, |opacity| opacity < 1.0);
         }
         if parameters.contains_key("BM") {
             state.blends = !matches!(&*name_in(&parameters, "BM"), "Normal" | "Compatible");
-            self.survey.blend_modes += usize::from(state.blends);
+            self.counts.blend_modes += usize::from(state.blends);
         }
         if let Some(mut choice) = parameters.get::<source::Array>("Font").map(|choice| choice.flex_iter()) {
             state.text.font = choice.next::<Dict>().and_then(|font| self.trimmer.font(&font));
@@ -235,17 +265,8 @@ impl<'a, 'w> Walk<'a, 'w> {
     }
 }
 
-impl State<'_> {
-    /// Returns whether what is drawn now simply covers what is beneath it.
-    pub fn is_plain(&self) -> bool {
-        self.opacity.min(self.line_opacity) >= 1.0 && !self.blends && !self.is_masked
-    }
-
-    pub fn clipped(&self, area: Rect) -> Option<Rect> {
-        // What can't be measured may be anywhere.
-        let clip = self.clip?;
-        if area.is_finite() { clip.overlaps(area).then(|| clip.intersect(area)) } else { Some(clip) }
-    }
+fn plain_mark() -> Operation {
+    Operation::new("BMC", vec!["Span".into()])
 }
 
 pub fn numbers(operation: &Operation) -> Vec<f64> {
@@ -260,23 +281,10 @@ pub fn number(operand: &Object) -> Option<f64> {
     }
 }
 
-pub fn matrix(operation: &Operation) -> Option<Affine> {
-    numbers(operation).try_into().ok().map(Affine::new)
+pub fn with_numbers(operator: &str, numbers: &[f64]) -> Operation {
+    Operation::new(operator, numbers.iter().copied().map(Object::Real).collect())
 }
 
 pub fn last_name(operation: &Operation) -> Option<&[u8]> {
     operation.operands.iter().rev().find_map(|operand| operand.as_name().ok())
-}
-
-/// Operands can't refer to other objects.
-fn operand(source: &Source) -> Object {
-    let entries = |entries: &Dict| -> lopdf::Dictionary {
-        entries.keys().filter_map(|key| Some((key.to_vec(), operand(&entries.get(&key)?)))).collect()
-    };
-    match source {
-        Source::Array(items) => Object::Array(items.iter::<Source>().map(|item| operand(&item)).collect()),
-        Source::Dict(own) => entries(own).into(),
-        Source::Stream(picture) => lopdf::Stream::new(entries(picture.dict()), picture.raw_data().into_owned()).into(),
-        other => copier::plain_value(other),
-    }
 }

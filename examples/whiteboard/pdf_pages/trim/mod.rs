@@ -1,46 +1,53 @@
-//! Removes from a page what it doesn't show: whatever is outside its crop box or a clipping path, in a hidden layer, or text that
-//! can't be seen. A tutor's page may have the solutions there.
+//! Rewrites a page so that it has only what it shows. A tutor's page may have the solutions beneath a box.
 //!
-//! The content of a page without any of that is copied byte for byte.
+//! The content of a page that shows everything is copied byte for byte.
 
 mod content;
 mod letters;
+mod losses;
 mod objects;
+mod patch;
 mod paths;
-mod survey;
+
+pub use losses::Losses;
+pub use patch::Patch;
 
 use crate::{
     copier::{Copier, Names, names_in},
-    draw,
-    layers::Layers,
-    messages::Hidden,
     open::{self, Refusal},
     output,
+    picture::NewPicture,
+    shown::{self, Caches, Source, Survey, Verdict},
 };
-use content::Walk;
+use content::{Job, Walk};
 use hayro::{
     hayro_interpret::InterpreterSettings,
     hayro_syntax::{
+        Pdf,
         object::Dict,
         page::{Page, Resources},
     },
-    kurbo::{Rect, Shape},
 };
-use hayro_font::{Font, FontCache, OutlineGlyph};
+use hayro_font::{Font, FontCache};
 use lopdf::{Dictionary, Stream};
-use std::{
-    cell::RefCell,
-    collections::{BTreeSet, HashMap},
-};
-use survey::Survey;
+use std::{collections::HashMap, rc::Rc};
 
 /// Trims the pages of one document.
-pub struct Trimmer<'a, 'layers> {
-    layers: &'layers Layers,
+#[derive(Default)]
+pub struct Trimmer<'a> {
+    /// The renderer skips what is in a hidden layer, so a survey can't tell whether a page has that.
+    has_layers: bool,
+    caches: Caches<'a>,
     fonts: FontCache<'a>,
     settings: InterpreterSettings,
-    /// The box around each glyph that has been measured.
-    outline_boxes: RefCell<HashMap<u128, Rect>>,
+}
+
+/// A page that has changed.
+pub struct TrimmedPage<'a> {
+    pub content: Trimmed<'a>,
+    /// What could be seen of the removed paintings.
+    pub patch: Option<Patch>,
+    pub losses: Losses,
 }
 
 /// The rewritten content of a page or a form.
@@ -48,75 +55,65 @@ pub struct Trimmer<'a, 'layers> {
 pub struct Trimmed<'a> {
     pub content: Vec<u8>,
     resources: Resources<'a>,
-    forms: Vec<TrimmedForm<'a>>,
+    /// The forms and pictures that have changed at one of their uses, by the new names with which the content calls them.
+    objects: Vec<(String, NewObject<'a>)>,
+    /// Whether it still has what is in hidden layers, and needs those to hide it.
+    keeps_layers: bool,
 }
 
-/// A form that has changed at one of its uses. The content calls it by a new name.
 #[derive(Clone)]
-struct TrimmedForm<'a> {
-    name: String,
-    entries: Dict<'a>,
-    /// Whether the form stays a transparency group, if it is one.
-    keeps_group: bool,
-    trimmed: Trimmed<'a>,
+enum NewObject<'a> {
+    Form {
+        entries: Dict<'a>,
+        /// Whether the form stays a transparency group, if it is one.
+        keeps_group: bool,
+        trimmed: Box<Trimmed<'a>>,
+    },
+    Picture(Rc<NewPicture>),
 }
 
-impl<'a, 'layers> Trimmer<'a, 'layers> {
-    pub fn new(layers: &'layers Layers) -> Self {
-        Self {
-            layers,
-            fonts: FontCache::new(),
-            settings: InterpreterSettings::default(),
-            outline_boxes: RefCell::default(),
+impl<'a> Trimmer<'a> {
+    pub fn new(has_layers: bool) -> Self {
+        Self { has_layers, ..Self::default() }
+    }
+
+    /// Returns `None` if the page can stay as it is.
+    pub fn trim(&self, page: &Page<'a>) -> Result<Option<TrimmedPage<'a>>, Refusal> {
+        let survey = Survey::of(page, &self.caches);
+        let mut verdicts = shown::verdicts(page, &survey.paintings, &self.caches);
+        if verdicts.iter().all(Verdict::is_unchanged) && !self.has_layers && !survey.blends_out_of_group {
+            return Ok(None);
         }
-    }
 
-    /// Returns the page's new content if it had anything to remove, and what remains hidden in it.
-    pub fn trim(&self, page: &Page<'a>) -> Result<(Option<Trimmed<'a>>, BTreeSet<Hidden>), Refusal> {
-        let (mut trimmed, mut survey) = self.without_letters(page, BTreeSet::new());
-        let mut unseen = survey.invisible_letters();
-        // Only drawing the page with and without a letter tells for sure whether anybody can see it.
-        let doubtful = survey.doubtful_letters();
-        if let Some(without) = self.without_any(page, &doubtful) {
-            let other = open::open(output::single_page(page, without)?, "")?;
-            let with = trimmed.clone().map(|with| open::open(output::single_page(page, with)?, "")).transpose()?;
-            let with = with.as_ref().map_or(Ok(page), |with| crate::page(with, 0))?;
-            let difference = draw::Difference::between(with, crate::page(&other, 0)?);
-            for letter in doubtful {
-                match (difference.touches(survey.letter_area(letter)), survey.is_distrusted(letter)) {
-                    (true, _) => {}
-                    (false, true) => _ = survey.hidden.insert(Hidden::CoveredText),
-                    (false, false) => _ = unseen.insert(letter),
-                }
-            }
+        // The renderer doesn't say which instruction a painting comes from, unless a copy has marks with their numbers.
+        let numbered = self.copy(page, Job::Number)?;
+        let numbered = crate::page(&numbered, 0)?;
+        let caches = Caches::default();
+        let paintings = Survey::of(numbered, &caches).paintings;
+        if paintings.len() != verdicts.len() {
+            verdicts = shown::verdicts(numbered, &paintings, &caches);
         }
-        trimmed = self.without_any(page, &unseen).or(trimmed);
-        Ok((trimmed, survey.hidden))
+
+        let sources = paintings.iter().map(|painting| painting.source);
+        let by_source: HashMap<Source, &Verdict> = sources.zip(&verdicts).collect();
+        let (content, has_lost_letters) = Walk::over_page(self, page, Job::Apply(&by_source));
+        let mut in_hidden_layers = Vec::new();
+        if self.has_layers && has_lost_letters {
+            in_hidden_layers =
+                Survey::of(crate::page(&self.copy(page, Job::Reveal)?, 0)?, &Caches::default()).paintings;
+            in_hidden_layers.retain(|painting| !by_source.contains_key(&painting.source));
+        }
+        let losses = Losses::new(&paintings, &verdicts, &in_hidden_layers, has_lost_letters);
+        let patch = Patch::new(numbered, &losses.areas, || output::single_page(page, content.clone()))?;
+        Ok(Some(TrimmedPage { content, patch, losses }))
     }
 
-    fn without_any(&self, page: &Page<'a>, letters: &BTreeSet<usize>) -> Option<Trimmed<'a>> {
-        if letters.is_empty() { None } else { self.without_letters(page, letters.clone()).0 }
-    }
-
-    /// Also removes the letters that have these numbers in an earlier survey.
-    fn without_letters(&self, page: &Page<'a>, letters: BTreeSet<usize>) -> (Option<Trimmed<'a>>, Survey) {
-        let area = crate::shown_area(page);
-        let mut survey = Survey::new(area, letters);
-        let walk = Walk::over_page(self, page.resources().clone(), area, &mut survey);
-        let trimmed = walk.run(page.page_stream().unwrap_or_default());
-        (trimmed, survey)
+    fn copy(&self, page: &Page<'a>, job: Job) -> Result<Pdf, Refusal> {
+        open::open(output::single_page(page, Walk::over_page(self, page, job).0)?, "")
     }
 
     fn font(&self, entries: &Dict<'a>) -> Option<Font<'a>> {
         self.fonts.font(entries, &self.settings.font_resolver, &self.settings.cmap_resolver)
-    }
-
-    fn outline_box(&self, glyph: &OutlineGlyph) -> Rect {
-        *self
-            .outline_boxes
-            .borrow_mut()
-            .entry(glyph.identifier().glyph_key())
-            .or_insert_with(|| glyph.outline().bounding_box())
     }
 }
 
@@ -124,17 +121,26 @@ impl<'a> Trimmed<'a> {
     /// Copies the resources that the new content uses, and those with the `further` names.
     pub fn copy_resources(&self, further: Names, copier: &mut Copier<'a, '_>) -> Dictionary {
         let mut resources = copier.resources(&self.resources, &names_in(&self.content) | &further);
-        let mut forms = resources.get(b"XObject").and_then(lopdf::Object::as_dict).cloned().unwrap_or_default();
-        for TrimmedForm { name, entries: original, keeps_group, trimmed } in &self.forms {
-            let mut entries = copier.entries(original, &["Type", "Subtype", "BBox", "Matrix"]);
-            if *keeps_group {
-                entries.extend(&copier.entries(original, &["Group"]));
-            }
-            entries.set("Resources", trimmed.copy_resources(Names::new(), copier));
-            forms.set(name.as_str(), copier.output.add_object(Stream::new(entries, trimmed.content.clone())));
+        let mut objects = resources.get(b"XObject").and_then(lopdf::Object::as_dict).cloned().unwrap_or_default();
+        for (name, object) in &self.objects {
+            let id = match object {
+                NewObject::Picture(picture) => copier.picture(picture),
+                NewObject::Form { entries: original, keeps_group, trimmed } => {
+                    let mut entries = copier.entries(original, &["Type", "Subtype", "BBox", "Matrix"]);
+                    if *keeps_group {
+                        entries.extend(&copier.entries(original, &["Group"]));
+                    }
+                    if trimmed.keeps_layers {
+                        entries.extend(&copier.entries(original, &["OC"]));
+                    }
+                    entries.set("Resources", trimmed.copy_resources(Names::new(), copier));
+                    copier.output.add_object(Stream::new(entries, trimmed.content.clone()))
+                }
+            };
+            objects.set(name.as_str(), id);
         }
-        if !forms.is_empty() {
-            resources.set("XObject", forms);
+        if !objects.is_empty() {
+            resources.set("XObject", objects);
         }
         resources
     }
