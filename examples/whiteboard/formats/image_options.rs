@@ -12,8 +12,8 @@ const MIDDLE_LIGHTNESS: f32 = 0.58;
 /// As a resource, this has the choices in the export dialog.
 #[derive(Resource, Clone, Copy, Debug, Default, PartialEq)]
 pub struct ImageOptions {
-    /// Leaves out the editable drawing, which also has what is covered or cropped.
-    pub omits_drawing: bool,
+    /// Puts the editable drawing into the image. That also has what is covered or cropped.
+    pub includes_drawing: bool,
     /// Without a choice, a light image is transparent if the drawing's file was.
     pub is_transparent: Option<bool>,
     pub is_dark: bool,

@@ -8,11 +8,13 @@ mod image_options;
 mod json;
 pub mod library;
 mod open;
+mod painter;
 pub mod pdf;
 pub mod picture_file;
 mod png;
 mod scene;
 mod svg;
+mod visible;
 
 pub use colors::typed_color;
 pub use excalidraw::{
@@ -24,7 +26,7 @@ pub use open::{Contents, OpenError, open};
 #[cfg(not(target_arch = "wasm32"))]
 pub use open::{FILE_BYTES_MAX, read_file};
 #[cfg(not(target_arch = "wasm32"))]
-pub use png::mipmaps;
+pub use painter::mipmaps;
 pub use scene::{Item, Scene, counted, renumber};
 
 use crate::{board::Rgb, drawing};
@@ -99,7 +101,7 @@ impl Format {
         if self == Self::Pdf {
             return write_pdf(items, background, options).await;
         }
-        let drawing = if self == Self::Excalidraw || !options.omits_drawing {
+        let drawing = if self == Self::Excalidraw || options.includes_drawing {
             Some(excalidraw::write(&PagePictures::default().replace_sheets(items).await?, background))
         } else {
             None
@@ -112,7 +114,11 @@ impl Format {
         let items = PagePictures { scale }.replace_sheets(items).await?;
         let (items, paper) = options.apply(&items, background);
         if self == Self::Svg {
-            return Ok(svg::write(&items, paper, options.scale.unwrap_or(1.0), drawing.as_deref()).into_bytes().into());
+            let view = frame(&items);
+            let shown = visible::visible(&Vec::from_iter(&items), view, paper).await?;
+            return Ok(svg::write(&shown, view, paper, options.scale.unwrap_or(1.0), drawing.as_deref())
+                .into_bytes()
+                .into());
         }
         let image = png::write(&items, paper, options.scale.unwrap_or(png::SCALE), png::SIDE_MAX_PX).await?;
         let file = match drawing {
@@ -136,12 +142,11 @@ async fn write_pdf(items: &[Item], background: Option<Rgb>, options: ImageOption
     } else {
         options.apply(items, background)
     };
-    let mut written = pdf::write(&shown, paper, scale).await?;
+    let mut file = pdf::write(&shown, paper, scale).await?;
     if options.is_flat {
-        written = pdf::flatten(written.file).await?.into();
+        file = pdf::flatten(file).await?;
     }
-    let remarks = written.remark.into_iter().chain(pdf::omissions(items));
-    Ok(Written { remark: remarks.reduce(|first, second| format!("{first}. {second}")), ..written })
+    Ok(Written { file, remark: pdf::omissions(items) })
 }
 
 /// Returns a small PNG picture of these elements, without the drawing inside.
@@ -228,7 +233,11 @@ mod tests {
         assert_eq!(visible_part(items[0].fields.as_ref().unwrap()), Some(Rect::new(0.5, 0.0, 1.0, 1.0)));
 
         let [svg, png] = [Format::Svg, Format::Png].map(|it| block_on(it.write(&items)).unwrap());
-        assert!(String::from_utf8(svg).unwrap().contains("viewBox=\"500 0 500 1000\""));
+        let svg = String::from_utf8(svg).unwrap();
+        let (_, embedded) = svg.split_once("data:image/jpeg;base64,").unwrap();
+        let embedded = STANDARD.decode(embedded.split('"').next().unwrap()).unwrap();
+        let embedded = block_on(picture_file::decode(&embedded)).unwrap();
+        assert!(embedded.dimensions() == (16, 32) && embedded.pixels().all(|color| color[2] > color[0]));
         let png = image::load_from_memory(&png).unwrap().into_rgb8();
         for x in [30, png.width() - 30] {
             let [red, _, blue] = png.get_pixel(x, png.height() / 2).0;

@@ -66,6 +66,8 @@ pub struct Item {
     pub picture: Option<Bytes>,
     /// The file of a sheet.
     pub document: Option<Bytes>,
+    /// The clusters of its text that an export leaves out, by their places in its layout.
+    pub hidden_letters: BTreeSet<usize>,
 }
 
 impl Item {
@@ -88,7 +90,16 @@ impl Item {
 impl From<Drawn> for Item {
     fn from(drawn: Drawn) -> Self {
         let (ties, groups, fields, picture) = Default::default();
-        Self { id: ElementId::random(), drawn, ties, groups, fields, picture, document: None }
+        Self {
+            id: ElementId::random(),
+            drawn,
+            ties,
+            groups,
+            fields,
+            picture,
+            document: None,
+            hidden_letters: BTreeSet::new(),
+        }
     }
 }
 

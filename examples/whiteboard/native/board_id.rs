@@ -10,7 +10,7 @@ use std::{
 const FILE: &str = "id";
 
 pub fn write(folder: &Path, board: ClusterId) -> io::Result<()> {
-    fs::write(folder.join(FILE), board.to_string())
+    crate::platform::private::write(&folder.join(FILE), board.to_string())
 }
 
 /// Returns the folder in `boards` that has this board, or else the one to store it in.

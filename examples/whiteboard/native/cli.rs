@@ -90,17 +90,18 @@ pub struct Arguments {
     /// Adds only these pages of a PDF document, such as 1-3,7. The others never leave this machine
     #[arg(long, value_name = "LIST", requires = "open")]
     pub pages: Option<String>,
-    /// Adds pictures of the PDF pages that have more than they show, such as a cropped scan or comments
+    /// Adds pictures of the PDF pages that have comments, so that those stay on this machine
     #[arg(long, requires = "open")]
     pub page_pictures: bool,
 
-    /// Saves the board, then exits. The ending decides on the format: .excalidraw, .png, .svg or .pdf
+    /// Saves the board, then exits. The ending decides on the format: .excalidraw, .png, .svg or .pdf. With --open,
+    /// --paste or --draw, but without --data or a link, it saves only those files, and touches no board
     #[arg(long, value_name = "FILE", value_parser = export, conflicts_with = "screenshot")]
     pub export: Option<(PathBuf, Format)>,
     /// Exports only the frame with this name, and what is inside it
     #[arg(long, value_name = "NAME", requires = "export")]
     pub frame: Option<String>,
-    /// Exports a PDF document whose pages are pictures. Only this hides what is covered
+    /// Exports a PDF document whose pages are pictures, without text or links
     #[arg(long, requires = "export")]
     pub flatten: bool,
 
@@ -113,8 +114,11 @@ pub struct Arguments {
     /// The exported image's pixels for each of the board's, from 0.1 to 8; by default 2 for PNG and otherwise 1
     #[arg(long, value_name = "FACTOR", requires = "export", value_parser = scale)]
     pub scale: Option<f32>,
-    /// Exports an image without the editable drawing, which also has what is covered
-    #[arg(long, requires = "export")]
+    /// Puts the editable drawing into a PNG or SVG image. That also has what is covered or cropped
+    #[arg(long, requires = "export", overrides_with = "without_drawing")]
+    pub with_drawing: bool,
+    /// Leaves the editable drawing out, which is the default
+    #[arg(long, requires = "export", overrides_with = "with_drawing")]
     pub without_drawing: bool,
     /// Adds a PNG, JPEG, WebP, GIF or SVG picture to the board; can be repeated
     #[arg(long, value_name = "FILE")]
@@ -142,16 +146,17 @@ pub struct Arguments {
 impl Arguments {
     /// Parses the command line of this process. `--help` and `--version` print their text and end the process.
     pub fn read() -> Result<Self, Failure> {
-        let args = Self::try_parse().map_err(|error| match error.kind() {
+        let mut args = Self::try_parse().map_err(|error| match error.kind() {
             clap::error::ErrorKind::DisplayHelp | clap::error::ErrorKind::DisplayVersion => error.exit(),
             _ => usage(&error),
         })?;
+        args.headless |= args.is_conversion();
         if args.flatten && !matches!(args.export, Some((_, Format::Pdf))) {
             return Err(Failure::Usage("--flatten needs a .pdf file".into()));
         }
         if matches!(args.export, Some((_, Format::Excalidraw))) && args.image_options() != ImageOptions::default() {
             return Err(Failure::Usage(
-                "--transparent, --dark, --scale and --without-drawing need a .png, .svg or .pdf file".into(),
+                "--transparent, --dark, --scale and --with-drawing need a .png, .svg or .pdf file".into(),
             ));
         }
         Ok(args)
@@ -177,6 +182,13 @@ impl Arguments {
         Ok(self)
     }
 
+    /// Returns whether files are only to be saved in another format, because no board is named.
+    pub fn is_conversion(&self) -> bool {
+        let has_input = self.open.is_some() || self.draw.is_some() || !self.paste.is_empty();
+        let names_board = self.data.is_some() || self.invitation.is_some() || self.continue_as_new.is_some();
+        self.export.is_some() && has_input && !names_board
+    }
+
     /// Returns whether a script waits for the program, so that nobody would read a dialog.
     pub fn is_for_script(&self) -> bool {
         self.board_only || self.screenshot.is_some() || self.export.is_some()
@@ -185,7 +197,7 @@ impl Arguments {
     pub fn image_options(&self) -> ImageOptions {
         let is_transparent = self.transparent.then_some(true);
         ImageOptions {
-            omits_drawing: self.without_drawing,
+            includes_drawing: self.with_drawing,
             is_transparent,
             is_dark: self.dark,
             is_flat: self.flatten,

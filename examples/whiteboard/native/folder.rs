@@ -1,7 +1,7 @@
 //! The folder that stores a board, with the address at which its signaling server last listened.
 
 use super::{board_id, errors::Failure};
-use crate::recent;
+use crate::{platform::private, recent};
 use bevy_quorum::{storage::DiskStorage, wire::ClusterId};
 use std::{
     fmt, fs, io,
@@ -28,7 +28,7 @@ impl Folder {
             Some(path) => path.to_owned(),
             None => default_path(joined)?,
         };
-        match fs::create_dir_all(&path) {
+        match private::create_folder(&path) {
             Ok(()) if requested.is_none() && joined.is_none() => {
                 let last = path.parent().and_then(recent::last_opened).map(Self).filter(Self::has_board);
                 Ok(last.unwrap_or_else(|| Self(path).latest()))
@@ -44,13 +44,13 @@ impl Folder {
         let paths = (2..=CONTINUED_MAX).map(|number| self.0.with_file_name(format!("{name}-{number}")));
         let free = paths.into_iter().find(|path| !path.exists());
         let path = free.ok_or(io::Error::other("there are too many boards next to it"))?;
-        fs::create_dir_all(&path)?;
+        private::create_folder(&path)?;
         Ok(Self(path))
     }
 
     /// Records that this board was continued in another folder.
     pub fn point_to(&self, other: &Self) -> io::Result<()> {
-        fs::write(self.0.join(CONTINUED_FILE), other.0.to_string_lossy().as_bytes())
+        private::write(&self.0.join(CONTINUED_FILE), other.0.to_string_lossy().as_bytes())
     }
 
     /// Returns the folder where this board was continued, or `None` if it wasn't, or if the new board is gone.
@@ -85,7 +85,7 @@ impl Folder {
 
     /// Stores the address and the URL of the board's signaling server, so that the link stays valid after a restart.
     pub fn remember_address(&self, address: SocketAddr, url: &str) -> io::Result<()> {
-        fs::write(self.0.join(LISTEN_FILE), format!("{address}\n{url}\n"))
+        private::write(&self.0.join(LISTEN_FILE), format!("{address}\n{url}\n"))
     }
 }
 

@@ -75,13 +75,9 @@ fn scene(path: &Path, args: &Arguments, queue: &mut DrawQueue) -> Result<(Scene,
     Ok((scene, None))
 }
 
-/// Returns no pages if the window first has to ask about them.
+/// Returns no pages if the window first has to ask for their password.
 async fn pages(path: &Path, file: Vec<u8>, args: &Arguments, queue: &mut DrawQueue) -> Result<Scene, OpenError> {
     let can_ask = !args.headless && !args.is_for_script();
-    let mut ask = |question| {
-        queue.documents.ask(question);
-        Ok(Scene::default())
-    };
     let file = DocumentFile {
         name: path.file_name().unwrap_or_default().to_string_lossy().into_owned(),
         contents: file.into(),
@@ -89,22 +85,19 @@ async fn pages(path: &Path, file: Vec<u8>, args: &Arguments, queue: &mut DrawQue
         pages: Some(args.pages.clone().unwrap_or_else(|| "1-".to_owned())),
     };
     let pages = match Document::open(file.clone()).await {
-        Err(OpenError::Pdf(PdfError::NeedsPassword)) if can_ask => return ask(DocumentQuestion::Password(file)),
+        Err(OpenError::Pdf(PdfError::NeedsPassword)) if can_ask => {
+            queue.documents.ask(DocumentQuestion::Password(file));
+            return Ok(Scene::default());
+        }
         document => document?.take_listed(file.pages.as_deref()).await?,
     };
-    let warnings = pages.warnings();
     let scene = if args.page_pictures {
-        pages.with_pictures().await?
-    } else if can_ask && !warnings.is_empty() {
-        return ask(DocumentQuestion::Hidden(pages));
+        pages.without_comments().await?
     } else {
-        for warning in warnings {
-            eprintln!(
-                "whiteboard: {}: {warning}. With --page-pictures, the board gets only what you see.",
-                path.display()
-            );
+        if let Some(remark) = pages.remark() {
+            eprintln!("whiteboard: {}: {remark}. With --page-pictures, they stay here.", path.display());
         }
-        pages.with_hidden_parts()
+        pages.into_scene()
     };
     // A window reports what a page lacks when it shows that page.
     if !can_ask {

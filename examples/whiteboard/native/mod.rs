@@ -57,7 +57,7 @@ fn run() -> Result<AppExit, errors::Failure> {
         return check_connection::run(link, &args);
     }
     let inputs::Inputs { elements, pictures, opened, warning, gaps, library } = inputs::Inputs::read(&args)?;
-    let setup = setup::Setup::prepare(&args)?;
+    let setup = (!args.is_conversion()).then(|| setup::Setup::prepare(&args)).transpose()?;
 
     let mut app = App::new();
     if args.headless {
@@ -85,7 +85,8 @@ fn run() -> Result<AppExit, errors::Failure> {
         .insert_resource(opened)
         .insert_resource(gaps)
         .add_plugins((bevy_quorum::prelude::QuorumPlugins, BoardPlugin, SavePlugin, quit::QuitPlugin));
-    session::add_to(&mut app, args, setup, elements, pictures);
+    app.insert_resource(elements).insert_resource(pictures);
+    session::add_to(&mut app, args, setup);
     Ok(app.run())
 }
 

@@ -58,8 +58,15 @@ struct RequiredServer {
     since: Instant,
 }
 
-/// Enters the room of `setup` at startup, and adds `elements` and `pictures` there.
-pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue, pictures: PictureQueue) {
+/// Enters the room of `setup` at startup, and adds what waits in the queues. Without one, the board is only in memory.
+pub fn add_to(app: &mut App, args: Arguments, setup: Option<Setup>) {
+    app.init_resource::<Output>().insert_resource(CommandLine(args.clone())).add_systems(
+        Update,
+        ((draw_next, pictures::adding()).after(DroppedFilesSystems), exit_if_failed).after(ContinuationSystems),
+    );
+    if let Some((path, format)) = args.export.clone() {
+        app.insert_resource(args.image_options()).add_plugins(ExportPlugin { path, format, frame: args.frame.clone() });
+    }
     if args.status_json {
         app.add_plugins(StatusPlugin).add_systems(PostUpdate, print_status.after(StatusSystems));
     }
@@ -68,6 +75,13 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
             |controls: Res<Controls>, output: Res<Output>| output.line(format!("controls: {}", controls.json()));
         app.add_plugins(controls::plugin).add_systems(Last, print.run_if(resource_changed::<Controls>));
     }
+    match setup {
+        Some(setup) => add_stored_board(app, &args, setup),
+        None => _ = app.add_systems(Startup, |mut commands: Commands| _ = commands.spawn(Room::solo())),
+    }
+}
+
+fn add_stored_board(app: &mut App, args: &Arguments, setup: Setup) {
     // With `--data`, the surrounding folder isn't ours.
     let boards = setup.continuation.folder.path().parent().filter(|_| args.data.is_none());
     app.insert_resource(NewBoardHost(args.signal.first().cloned()));
@@ -85,9 +99,6 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
         (Some(_), true) => _ = app.add_systems(Update, board::introduce_myself),
         (Some(_), false) => {}
     }
-    if let Some((path, format)) = args.export.clone() {
-        app.insert_resource(args.image_options()).add_plugins(ExportPlugin { path, format, frame: args.frame.clone() });
-    }
     if args.broadcast {
         app.add_observer(sharing::broadcast_at_start);
     }
@@ -98,16 +109,12 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
     app.add_plugins(ContinuationPlugin)
         .add_message::<StartOwnBoard>()
         .add_message::<OpenBoard>()
-        .init_resource::<Output>()
         .init_resource::<Found>()
         .init_resource::<Leaving>()
         .add_observer(|_: On<Upgraded>| eprintln!("whiteboard: {}", crate::panels::UPGRADED))
         .insert_resource(args.sharing())
-        .insert_resource(CommandLine(args))
-        .insert_resource(elements)
         .init_resource::<BoardFolder>()
         .add_systems(PreUpdate, name_folder)
-        .insert_resource(pictures)
         .add_systems(Startup, move |mut commands: Commands| {
             if let Some(setup) = setup.take() {
                 enter(&mut commands, setup);
@@ -118,8 +125,6 @@ pub fn add_to(app: &mut App, args: Arguments, setup: Setup, elements: DrawQueue,
             (
                 (remember_address, remember_id),
                 (print_invitation, print_audience),
-                (draw_next, pictures::adding()).after(DroppedFilesSystems),
-                exit_if_failed,
                 exit_if_unreachable,
                 print_obstacle.run_if(not(resource_exists::<RequiredServer>)),
                 switch_boards,

@@ -93,13 +93,13 @@ fn choices(ui: &mut Ui, options: &mut ImageOptions, looks_transparent: bool) {
             controls::name(&ui.radio_value(&mut options.scale, scale, label), label);
         }
     });
-    options.omits_drawing ^= is_switched(ui, !options.omits_drawing, "Include the editable drawing");
-    ui.small(match options.omits_drawing {
-        true => "A PNG picture has only what you see. SVG still has what is covered.",
-        false => "Anybody with the picture can open it on a board, and see what is covered.",
+    options.includes_drawing ^= is_switched(ui, options.includes_drawing, "Include the editable drawing");
+    ui.small(match options.includes_drawing {
+        true => "Anybody with the picture can open it on a board, and see what is covered.",
+        false => "A picture or a PDF has only what you see.",
     });
     options.is_flat ^= is_switched(ui, options.is_flat, "Flatten the PDF");
-    ui.small("Only a flattened PDF hides what is covered. Its pages are pictures, without text or links.");
+    ui.small("The pages of a flattened PDF are pictures, without text or links.");
 }
 
 fn is_switched(ui: &mut Ui, mut is_on: bool, label: &str) -> bool {

@@ -42,7 +42,7 @@ cfg_select! {
         fn with_file<T>(access: impl FnOnce(&Path) -> io::Result<T>) -> Result<T, String> {
             let folder = super::own_folder().ok_or("this system has no home folder")?;
             let path = folder.join("library.excalidrawlib");
-            let result = fs::create_dir_all(folder).and_then(|()| access(&path));
+            let result = super::private::create_folder(&folder).and_then(|()| access(&path));
             result.map_err(|error| format!("{}: {error}", path.display()))
         }
     }

@@ -10,6 +10,8 @@ pub mod library_store;
 pub mod log;
 mod open_link;
 pub mod pdf_worker;
+#[cfg(not(target_arch = "wasm32"))]
+pub mod private;
 mod waker;
 
 pub use clipboard::{Clip, Clipboard};
@@ -20,8 +22,10 @@ pub use full_screen::set_full_screen;
 pub use open_link::open_link;
 pub use waker::waker;
 
-/// Returns the folder for this person's boards and their library.
+/// Returns the folder for this person's boards and their library. If it exists, only they can open it from now on.
 #[cfg(not(target_arch = "wasm32"))]
 pub fn own_folder() -> Option<std::path::PathBuf> {
-    Some(directories::ProjectDirs::from("", "", "bevy_quorum whiteboard")?.data_local_dir().to_owned())
+    let folder = directories::ProjectDirs::from("", "", "bevy_quorum whiteboard")?.data_local_dir().to_owned();
+    private::restrict(&folder);
+    Some(folder)
 }

@@ -38,7 +38,7 @@ pub fn place(room: &Room, here: &Here) -> Option<String> {
 }
 
 pub fn save(card: &Card) -> io::Result<()> {
-    fs::write(Path::new(&card.place).join(CARD_FILE), serde_json::to_vec(card)?)
+    crate::platform::private::write(&Path::new(&card.place).join(CARD_FILE), serde_json::to_vec(card)?)
 }
 
 pub fn card(place: &str) -> Option<Card> {

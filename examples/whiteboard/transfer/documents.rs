@@ -23,6 +23,8 @@ pub struct DocumentQueue {
     job: Job<Result<Progress, OpenError>>,
     /// Nothing goes on until this has an answer.
     question: Option<DocumentQuestion>,
+    /// Whether the job tries a password that this person has typed.
+    is_trying_password: bool,
     /// What was pasted from another board, and can now be added.
     pub pasted: Vec<Scene>,
     /// The number of documents that couldn't be added.
@@ -34,15 +36,11 @@ pub enum DocumentQuestion {
     /// The file's password is missing or wrong.
     Password(DocumentFile),
     Pages(Document),
-    /// Some pages have more than they show.
-    Hidden(Shareable),
 }
 
 pub enum DocumentAnswer {
     Password(String),
     Pages(Vec<u16>),
-    SharePictures,
-    ShareHiddenParts,
     Cancel,
 }
 
@@ -51,14 +49,12 @@ enum Step {
     Open(DocumentFile),
     Take { document: Document, pages: Vec<u16> },
     Paste(Vec<Item>),
-    DrawPictures(Shareable),
-    Add(Scene),
 }
 
 #[derive(Debug)]
 enum Progress {
     Asks(DocumentQuestion),
-    Ready(Scene),
+    Ready(Shareable),
 }
 
 impl DocumentQueue {
@@ -75,6 +71,10 @@ impl DocumentQueue {
         self.question.as_ref()
     }
 
+    pub fn is_trying_password(&self) -> bool {
+        self.is_trying_password
+    }
+
     #[cfg(not(target_arch = "wasm32"))]
     pub fn ask(&mut self, question: DocumentQuestion) {
         self.question = Some(question);
@@ -84,11 +84,10 @@ impl DocumentQueue {
         use {DocumentAnswer as Answer, DocumentQuestion as Question};
         let step = match (self.question.take(), answer) {
             (Some(Question::Password(file)), Answer::Password(password)) => {
+                self.is_trying_password = true;
                 Step::Open(DocumentFile { password, ..file })
             }
             (Some(Question::Pages(document)), Answer::Pages(pages)) => Step::Take { document, pages },
-            (Some(Question::Hidden(pages)), Answer::SharePictures) => Step::DrawPictures(pages),
-            (Some(Question::Hidden(pages)), Answer::ShareHiddenParts) => Step::Add(pages.with_hidden_parts()),
             _ => return,
         };
         self.waiting.push_front(step);
@@ -103,10 +102,17 @@ impl DocumentQueue {
         let mut ready = None;
         if let Some(result) = self.job.take() {
             notice.text.take_if(|(text, _)| text == READING);
+            self.is_trying_password = false;
             match result {
                 Ok(Progress::Asks(question)) => self.question = Some(question),
-                Ok(Progress::Ready(scene)) => {
-                    scene.warning().into_iter().for_each(|warning| notice.show(warning));
+                Ok(Progress::Ready(pages)) => {
+                    let remark = pages.remark().map(|remark| remark + ".");
+                    let scene = pages.into_scene();
+                    if let Some(text) =
+                        scene.warning().into_iter().chain(remark).reduce(|all, one| format!("{all} {one}"))
+                    {
+                        notice.show(text);
+                    }
                     if scene.is_document {
                         ready = Some(scene)
                     } else {
@@ -147,13 +153,8 @@ impl Step {
             },
             Self::Take { document, pages } => document.take(&pages).await?,
             Self::Paste(items) => Shareable::new(Scene { items, ..default() }, &mut Reader::default()).await?,
-            Self::DrawPictures(pages) => return pages.with_pictures().await.map(Progress::Ready),
-            Self::Add(scene) => return Ok(Progress::Ready(scene)),
         };
-        Ok(match pages.warnings().is_empty() {
-            true => Progress::Ready(pages.with_hidden_parts()),
-            false => Progress::Asks(DocumentQuestion::Hidden(pages)),
-        })
+        Ok(Progress::Ready(pages))
     }
 }
 

@@ -24,7 +24,7 @@ use crate::board::{Align, LINE_HEIGHT, Look, ShapeKind, Typeface};
 use bevy::prelude::*;
 pub use line::Letter;
 use line::{BOX, Glyph, Line};
-use std::{collections::BTreeSet, f32::consts::FRAC_1_SQRT_2, ops::Range, sync::Arc};
+use std::{borrow::Cow, collections::BTreeSet, f32::consts::FRAC_1_SQRT_2, ops::Range, sync::Arc};
 
 /// Text is legible if its font size is at least this many times the tolerance: four pixels on screen.
 const LEGIBLE: f32 = 40.0;
@@ -227,9 +227,9 @@ pub fn share_before(align: Align) -> f32 {
 }
 
 /// A line of a [`Layout`], in board pixels.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct TextLine<'a> {
-    pub text: &'a str,
+    pub text: Cow<'a, str>,
     pub left: f32,
     pub baseline: f32,
     pub width: f32,
@@ -270,12 +270,34 @@ impl<'a> Layout<'a> {
 
     pub fn lines(&self) -> impl Iterator<Item = TextLine<'a>> {
         self.rows.iter().map(|row| TextLine {
-            text: row.text,
+            text: row.text.into(),
             left: row.corner.x,
             baseline: row.corner.y + self.font.baseline() * self.scale.y,
             width: row.line.width * self.scale.x,
             is_right_to_left: row.is_right_to_left,
         })
+    }
+
+    /// Returns the pieces of the lines that remain without these [clusters](Self::clusters).
+    pub fn lines_without(&self, hidden: &BTreeSet<usize>) -> Vec<TextLine<'a>> {
+        if hidden.is_empty() {
+            return self.lines().collect();
+        }
+        let mut clusters = self.clusters().enumerate().peekable();
+        let mut pieces = Vec::new();
+        for line in self.lines() {
+            let is_in_line =
+                |(_, cluster): &(usize, Cluster)| (cluster.start.y - line.baseline).abs() < self.scale.y / 2.0;
+            let mut own: Vec<_> = std::iter::from_fn(|| clusters.next_if(is_in_line)).collect();
+            for run in own.split_mut(|(number, _)| hidden.contains(number)) {
+                let Some(left) = run.first().map(|(_, cluster)| cluster.start.x) else { continue };
+                // They are slices of the line's text, so this is the order in which they were typed.
+                run.sort_by_key(|(_, cluster)| cluster.text.as_ptr());
+                let text = run.iter().map(|(_, cluster)| cluster.text).collect();
+                pieces.push(TextLine { text, left, width: run.iter().map(|(_, cluster)| cluster.width).sum(), ..line });
+            }
+        }
+        pieces
     }
 
     pub fn clusters(&self) -> impl Iterator<Item = Cluster<'a>> {

@@ -36,6 +36,11 @@ pub fn shown_part(picture: &Record) -> Rect {
     fields_of(picture).as_ref().and_then(visible_part).unwrap_or(Rect::new(0.0, 0.0, 1.0, 1.0))
 }
 
+/// Returns the fields for a picture whose file has only what its crop has shown.
+pub fn without_crop(fields: &FileFields) -> Option<FileFields> {
+    with_value(fields.as_str(), "crop", "null".to_owned()).try_into().ok()
+}
+
 /// Excalidraw needs a crop in the pixels of the picture's file, which the board doesn't know.
 pub fn measure_crop(element: &mut Object, file: &[u8]) {
     let (steps, given) = (f64::from(Crop::STEPS), CROP.map(|name| element.object("crop").number(name).unwrap_or(0.0)));

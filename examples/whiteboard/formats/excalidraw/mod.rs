@@ -25,7 +25,7 @@ mod write;
 
 pub use background::{drop_transparency, is_transparent};
 pub use differences::{Difference, Loss};
-pub use extras::{check_space_for_extras, fields_of, shown_part};
+pub use extras::{check_space_for_extras, fields_of, shown_part, without_crop};
 pub use kept::visible_part;
 pub use link::{Link, had_id};
 pub use read::read;

@@ -151,7 +151,7 @@ impl<'a> Reader<'a> {
         for drawn in pieces {
             (self.next_id, self.points) = (self.next_id + 1, self.points + drawn.line.grid().len());
             let (id, picture) = (ElementId(self.next_id), picture.as_ref().map(|(_, data)| data.clone()));
-            self.scene.items.push(Item { document: None, id, drawn, ties, groups, fields: None, picture });
+            self.scene.items.push(Item { id, ties, groups, picture, ..drawn.into() });
         }
         self.sources.resize_with(self.scene.items.len(), Source::default);
         let bound = |end| text(&element.object(end), "elementId").filter(|_| element.says("type", "arrow"));

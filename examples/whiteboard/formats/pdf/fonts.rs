@@ -18,7 +18,7 @@ use skrifa::{
     MetadataProvider,
     instance::{LocationRef, Size},
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use subsetter::GlyphRemapper;
 
 const IDENTITY: SystemInfo = SystemInfo { registry: Str(b"Adobe"), ordering: Str(b"Identity"), supplement: 0 };
@@ -33,7 +33,7 @@ pub struct Fonts(BTreeMap<Face, Codes>);
 
 impl Fonts {
     /// Puts each glyph where the board has it.
-    pub fn write(&mut self, content: &mut Content, drawn: &Drawn) {
+    pub fn write(&mut self, content: &mut Content, drawn: &Drawn, hidden: &BTreeSet<usize>) {
         let Some(layout) = layout(drawn) else { return };
         if drawn.is_line() {
             turn(content, -drawn.area.angle(), layout.bounds().center());
@@ -42,7 +42,7 @@ impl Fonts {
         content.begin_text();
         let size = layout.font_size();
         let mut face = None;
-        for cluster in layout.clusters() {
+        for (_, cluster) in layout.clusters().enumerate().filter(|(number, _)| !hidden.contains(number)) {
             if let [(letter, at)] = cluster.glyphs[..] {
                 self.show(content, &mut face, (letter, cluster.text), at, size);
                 continue;

@@ -19,7 +19,7 @@ pub use read::{Document, DocumentFile, is_pdf};
 pub use reader::{PagePicture, Reader, page_warning};
 pub use shareable::Shareable;
 
-use super::{Item, Written, counted, frame};
+use super::{Item, counted, frame, visible::visible};
 use crate::{
     board::{ElementId, Rgb, sheets::QUARTER_TURN},
     drawing::{self, hit, in_reading_order},
@@ -36,7 +36,7 @@ const PAGES_MAX: usize = 1_000;
 const BYTES_MAX: usize = 256 << 20;
 
 /// Returns a document with these elements, which are ordered from bottom to top. Without frames, it has one page.
-pub async fn write(items: &[Item], paper: Option<Rgb>, scale: f32) -> Result<Written, String> {
+pub async fn write(items: &[Item], paper: Option<Rgb>, scale: f32) -> Result<Vec<u8>, String> {
     let pages = pages(items);
     if pages.len() > PAGES_MAX {
         return Err(format!("a PDF document can have at most {PAGES_MAX} frames; export a selection"));
@@ -60,6 +60,10 @@ pub async fn write(items: &[Item], paper: Option<Rgb>, scale: f32) -> Result<Wri
         let shown: Vec<_> =
             candidates.iter().filter(|(item, bounds)| page.shows(item, *bounds)).map(|(item, _)| *item).collect();
         let original = page.original(&mut documents);
+        // The reader removes from the original what the writing covers.
+        let paper = paper.filter(|_| original.is_none());
+        let shown = visible(&shown, page.bounds, paper).await?;
+        let shown = Vec::from_iter(&shown);
         match page.frame.filter(|_| original.is_some()) {
             Some(sheet) => {
                 writer.add_page(sheet.drawn.area.px(), sheet.drawn.area.angle(), &shown, None, scale).await?
@@ -70,15 +74,13 @@ pub async fn write(items: &[Item], paper: Option<Rgb>, scale: f32) -> Result<Wri
     }
     let writing = writer.finish()?;
     if documents.is_empty() {
-        return Ok(writing.into());
+        return Ok(writing);
     }
     check_size(writing.len() + documents.iter().map(Bytes::len).sum::<usize>())?;
-    let written = reader.underlay(&writing.into(), documents, originals).await?;
-    let sheets = pages.iter().zip(&written.pages).filter_map(|(page, written)| Some((&page.frame?.drawn, written)));
-    Ok(Written { remark: shareable::export_warning(sheets), file: written.file.into() })
+    Ok(reader.underlay(&writing.into(), documents, originals).await?.file.into())
 }
 
-/// Replaces each page of a document with its picture, so that nothing covered is left.
+/// Replaces each page of a document with its picture.
 pub async fn flatten(file: Vec<u8>) -> Result<Vec<u8>, String> {
     Ok(overlay::apply(&file.into(), |_| overlay::Overlay::Picture).await?.into())
 }

@@ -19,7 +19,7 @@ const SHRINKING_STEPS: usize = 20;
 pub enum Overlay<'a> {
     /// The original page, with these texts on it.
     Values(&'a [FieldValue]),
-    /// Only a picture of the page, so that nothing hidden is left.
+    /// Only a picture of the page.
     Picture,
 }
 

@@ -5,10 +5,9 @@ use super::{Reader, check_document_size, overlay, overlay::Overlay};
 use crate::{
     board::{Drawn, ElementId, sheets::Sheet},
     formats::{Item, OpenError, Scene},
-    platform::pdf_worker::messages::{Hidden, WrittenPage},
 };
 use bytes::Bytes;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// A warning names at most this many pages.
 const NAMED_MAX: usize = 3;
@@ -17,14 +16,14 @@ const NAMED_MAX: usize = 3;
 #[derive(Debug)]
 pub struct Shareable {
     scene: Scene,
-    /// What some sheets still have without showing it.
-    hidden: BTreeMap<ElementId, BTreeSet<Hidden>>,
+    /// The sheets that have comments.
+    commented: BTreeSet<ElementId>,
 }
 
 impl Shareable {
     /// The sheets in `scene` have whole documents, which `reader` can open.
     pub async fn new(mut scene: Scene, reader: &mut Reader) -> Result<Self, OpenError> {
-        let mut hidden = BTreeMap::new();
+        let mut commented = BTreeSet::new();
         for whole in documents(&scene.items) {
             let pages = Vec::from_iter(pages_of(&whole, scene.items.iter()));
             let written = reader.extract(&whole, pages.clone()).await?;
@@ -39,29 +38,29 @@ impl Shareable {
                 let place = pages.partition_point(|page| Some(*page) < item.drawn.sheet.map(|sheet| sheet.page));
                 item.drawn.sheet = Some(Sheet { page: place as u16 });
                 item.document = Some(file.clone());
-                hidden.insert(item.id, written.pages[place].hidden.clone());
+                commented.extend(written.pages[place].has_comments.then_some(item.id));
             }
         }
-        hidden.retain(|_, kinds| !kinds.is_empty());
-        Ok(Self { scene, hidden })
+        Ok(Self { scene, commented })
     }
 
-    /// Returns what people have to know before they share these pages, one sentence each and without full stops.
-    pub fn warnings(&self) -> Vec<String> {
-        let sheets = self.scene.items.iter().filter_map(|item| Some((&item.drawn, self.hidden.get(&item.id)?)));
-        warnings(sheets)
+    /// Says which pages have comments, without a full stop. They are easy to overlook, because they open only on a click.
+    pub fn remark(&self) -> Option<String> {
+        let sheets = self.scene.items.iter().filter(|item| self.commented.contains(&item.id));
+        let names = names(sheets.map(|item| &item.drawn));
+        (!names.is_empty()).then(|| format!("There are comments on {names}, which everybody can read"))
     }
 
-    /// Returns the pages with whatever [`Self::warnings`] names.
-    pub fn with_hidden_parts(self) -> Scene {
+    pub fn into_scene(self) -> Scene {
         self.scene
     }
 
-    /// Replaces the pages that hide something with pictures of them.
-    pub async fn with_pictures(self) -> Result<Scene, OpenError> {
-        let Self { mut scene, hidden } = self;
+    /// Replaces the pages that have comments with pictures of them.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub async fn without_comments(self) -> Result<Scene, OpenError> {
+        let Self { mut scene, commented } = self;
         for before in documents(&scene.items) {
-            let doomed = pages_of(&before, scene.items.iter().filter(|item| hidden.contains_key(&item.id)));
+            let doomed = pages_of(&before, scene.items.iter().filter(|item| commented.contains(&item.id)));
             if doomed.is_empty() {
                 continue;
             }
@@ -73,30 +72,6 @@ impl Shareable {
         }
         Ok(scene)
     }
-}
-
-/// Returns the warning for an exported document, without a full stop. Its comments are meant to be read.
-pub fn export_warning<'a>(pages: impl Iterator<Item = (&'a Drawn, &'a WrittenPage)>) -> Option<String> {
-    let hidden = Vec::from_iter(pages.map(|(sheet, page)| (sheet, &page.hidden - &[Hidden::Comment].into())));
-    let warnings = warnings(hidden.iter().map(|(sheet, kinds)| (*sheet, kinds)));
-    (!warnings.is_empty()).then(|| format!("{}. A flattened PDF has only what you see", warnings.join(". ")))
-}
-
-fn warnings<'a>(sheets: impl Iterator<Item = (&'a Drawn, &'a BTreeSet<Hidden>)>) -> Vec<String> {
-    let mut by_kind: BTreeMap<Hidden, Vec<&Drawn>> = BTreeMap::new();
-    for (sheet, kinds) in sheets {
-        kinds.iter().for_each(|kind| by_kind.entry(*kind).or_default().push(sheet));
-    }
-    let sentence = |(kind, sheets): (Hidden, Vec<&Drawn>)| {
-        let names = names(sheets);
-        match kind {
-            Hidden::CutPicture => format!("A picture is cropped on {names}, but the file has all of it"),
-            Hidden::CoveredPicture => format!("A box covers a part of the scan on {names}, but the file has all of it"),
-            Hidden::CoveredText => format!("Some text may be covered on {names}, but the file has all of it"),
-            Hidden::Comment => format!("There are comments on {names}, which everybody can read"),
-        }
-    };
-    by_kind.into_iter().map(sentence).collect()
 }
 
 /// Returns the names of the first few sheets, in quotes.

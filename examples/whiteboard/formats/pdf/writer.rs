@@ -103,13 +103,13 @@ impl Writer {
         content.restore_state();
     }
 
-    fn parts(&mut self, content: &mut Content, Item { drawn, picture, fields, .. }: &Item) {
+    fn parts(&mut self, content: &mut Content, Item { drawn, picture, fields, hidden_letters, .. }: &Item) {
         turn(content, drawn.area.angle(), drawn.area.px().center());
         if let Some(picture) = picture {
             self.pictures.draw(content, picture, drawn.area, fields.as_ref().and_then(visible_part));
         }
         paths::draw(&mut self.file, content, drawn);
-        self.fonts.write(content, drawn);
+        self.fonts.write(content, drawn, hidden_letters);
     }
 }
 

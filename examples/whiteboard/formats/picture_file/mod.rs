@@ -9,6 +9,7 @@
 mod codecs;
 mod header;
 mod svg;
+mod svg_cleaning;
 #[cfg(not(target_arch = "wasm32"))]
 mod svg_native;
 
@@ -73,10 +74,10 @@ pub fn is_raster(file: &[u8]) -> bool {
     format(file).is_some()
 }
 
-/// Returns whether a picture in a drawing can go onto the board unchanged. Photos with metadata can't.
+/// Returns whether a picture in a drawing can go onto the board unchanged. One with metadata can't.
 pub fn is_ready(file: &[u8]) -> bool {
     match is_svg(file) {
-        true => svg::check(file).is_ok(),
+        true => svg::check(file).and_then(|_| svg_cleaning::clean(file)).is_ok_and(|cleaned| cleaned == file),
         false => Header::read(file).is_ok_and(|header| !header.has_metadata && fits(&header, SIDE_MAX)),
     }
 }
@@ -108,10 +109,29 @@ pub fn extension(file: &[u8]) -> &'static str {
     }
 }
 
+pub fn encode_png(picture: &image::RgbaImage) -> Result<Vec<u8>, PictureError> {
+    let mut file = std::io::Cursor::new(Vec::new());
+    picture.write_to(&mut file, ImageFormat::Png).map_err(damaged)?;
+    Ok(file.into_inner())
+}
+
+/// Returns a JPEG file if the `original` is one, and otherwise a PNG file.
+pub async fn encode_like(picture: &image::RgbaImage, original: &[u8]) -> Result<Vec<u8>, PictureError> {
+    let exact = encode_png(picture)?;
+    if format(original) != Some(ImageFormat::Jpeg) {
+        return Ok(exact);
+    }
+    let mut header = Header::read(&exact)?;
+    header.is_photo = true;
+    codecs::convert(&exact, &header, SIDE_MAX).await
+}
+
 impl PictureFile {
     /// Converts a file if necessary. A phone's photo takes too long for a frame.
     pub async fn prepare(mut file: Vec<u8>) -> Result<Self, PictureError> {
         if is_svg(&file) {
+            svg::check(&file)?;
+            file = svg_cleaning::clean(&file)?;
             // Nobody could see a picture that can't be drawn.
             decode(&file).await?;
             return Ok(Self { size: svg::check(&file)?, bytes: file });

@@ -1,6 +1,6 @@
-//! Recognises and measures SVG pictures. They stay SVG on the board, so that they are saved as they came.
+//! Recognises and measures SVG pictures. They stay SVG on the board.
 //!
-//! Pages have no XML parser but the browser's, so these checks only scan the text.
+//! These checks only scan the text, because they keep files from the XML parser that are too much for it.
 
 use super::{PictureError, damaged};
 use bevy::math::{UVec2, Vec2};

@@ -1,12 +1,12 @@
 //! Draws SVG pictures in the native program, with the board's fonts. Nothing is loaded from files or from the network.
 
-use super::{PictureError, damaged, svg};
+use super::{PictureError, damaged, svg, svg_cleaning};
 use crate::drawing::fonts::Face;
 use image::RgbaImage;
 use resvg::usvg::{
     self, FontdbResolver, Group, ImageHrefResolver, Paint, Resolvers, Tree,
     fontdb::{Database, Source},
-    roxmltree::{Document, Node, ParsingOptions},
+    roxmltree::Node,
 };
 use std::{
     collections::HashMap,
@@ -67,8 +67,7 @@ fn draw_here(file: &[u8]) -> Result<RgbaImage, PictureError> {
 }
 
 fn parse(text: &str) -> Result<Tree, PictureError> {
-    let document = Document::parse_with_options(text, ParsingOptions { allow_dtd: true, ..ParsingOptions::default() });
-    let document = document.map_err(|error| damaged(format!("its SVG is faulty in line {}", error.pos().row)))?;
+    let document = svg_cleaning::parse(text)?;
     let ids = document.descendants().filter_map(|node| Some((node.attribute("id")?, node))).collect();
     Budget { ids, left: COST_MAX }.spend(document.root_element(), 0).ok_or(PictureError::TooComplex)?;
     let nothing =

@@ -6,7 +6,7 @@ mod path;
 mod tests;
 mod text;
 
-use super::{Item, colors::hex, embedded, frame, picture_file::media_type, visible_part};
+use super::{Item, colors::hex, embedded, picture_file::media_type, visible_part};
 use crate::{
     board::{Area, Drawn, Rgb},
     drawing::marks::{Mark, Pen, marks},
@@ -16,10 +16,10 @@ use bevy::math::{Rect, Vec2};
 use bytes::Bytes;
 use std::fmt::{self, Write};
 
-/// Returns an SVG image of these elements, which are ordered from bottom to top. Without paper, it is transparent.
-pub fn write(items: &[Item], paper: Option<Rgb>, scale: f32, drawing: Option<&str>) -> String {
+/// Returns an SVG image of a `view` of these elements, which are ordered from bottom to top. Without paper, it is transparent.
+pub fn write(items: &[Item], view: Rect, paper: Option<Rgb>, scale: f32, drawing: Option<&str>) -> String {
     let mut image = Image::default();
-    image.write(items, paper, scale, drawing).expect("a string takes any text");
+    image.write(items, view, paper, scale, drawing).expect("a string takes any text");
     image.svg
 }
 
@@ -33,8 +33,15 @@ struct Image {
 }
 
 impl Image {
-    fn write(&mut self, items: &[Item], paper: Option<Rgb>, scale: f32, drawing: Option<&str>) -> fmt::Result {
-        let (Vec2 { x, y }, Vec2 { x: width, y: height }) = (frame(items).min, frame(items).size());
+    fn write(
+        &mut self,
+        items: &[Item],
+        view: Rect,
+        paper: Option<Rgb>,
+        scale: f32,
+        drawing: Option<&str>,
+    ) -> fmt::Result {
+        let (Vec2 { x, y }, Vec2 { x: width, y: height }) = (view.min, view.size());
         let (across, down) = (width * scale, height * scale);
         writeln!(
             self.svg,
@@ -51,7 +58,7 @@ impl Image {
         writeln!(self.svg, "</svg>")
     }
 
-    fn element(&mut self, Item { drawn, picture, fields, .. }: &Item) -> fmt::Result {
+    fn element(&mut self, Item { drawn, picture, fields, hidden_letters, .. }: &Item) -> fmt::Result {
         let groups = self.open_groups(drawn)?;
         if let Some(file) = picture {
             self.picture(drawn.area, file, fields.as_ref().and_then(visible_part))?;
@@ -61,7 +68,7 @@ impl Image {
             let (color, outline) = (hex(drawn.look.color), path::around(&drawn.line));
             write!(self.svg, r#"<path fill="{color}" fill-rule="nonzero" d="{outline}"/>"#)?;
         }
-        self.letters.write(&mut self.svg, drawn)?;
+        self.letters.write(&mut self.svg, drawn, hidden_letters)?;
         writeln!(self.svg, "{}", "</g>".repeat(groups))
     }
 

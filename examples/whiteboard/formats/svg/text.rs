@@ -22,7 +22,7 @@ pub struct Letters(BTreeMap<Font, BTreeSet<char>>);
 
 impl Letters {
     /// Each line states its length, so that it fits even in a program that ignores embedded fonts.
-    pub fn write(&mut self, svg: &mut String, drawn: &Drawn) -> fmt::Result {
+    pub fn write(&mut self, svg: &mut String, drawn: &Drawn, hidden: &BTreeSet<usize>) -> fmt::Result {
         let Some(layout) = layout(drawn) else { return Ok(()) };
         let (font, size, color) = (Font::of(&drawn.look), layout.font_size().y, hex(text_color(drawn)));
         write!(svg, r#"<g class="{}" font-size="{size:.2}" fill="{color}""#, class(font))?;
@@ -31,7 +31,7 @@ impl Letters {
             write!(svg, r#" transform="rotate({degrees:.3} {} {})""#, middle.x, middle.y)?;
         }
         svg.push('>');
-        for line in layout.lines().filter(|line| !line.text.trim().is_empty()) {
+        for line in layout.lines_without(hidden).into_iter().filter(|line| !line.text.trim().is_empty()) {
             self.0.entry(font).or_default().extend(line.text.chars());
             let (x, direction) = match line.is_right_to_left {
                 true => (line.left + line.width, r#" direction="rtl""#),
@@ -39,7 +39,7 @@ impl Letters {
             };
             let (y, width) = (line.baseline, line.width);
             write!(svg, r#"<text x="{x:.1}" y="{y:.1}" textLength="{width:.1}" lengthAdjust="spacingAndGlyphs""#)?;
-            write!(svg, "{direction}>{}</text>", escaped(line.text))?;
+            write!(svg, "{direction}>{}</text>", escaped(&line.text))?;
         }
         write!(svg, "</g>")
     }

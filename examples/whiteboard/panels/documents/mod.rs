@@ -1,17 +1,15 @@
-//! The dialogs that come before a document's pages are added: its password, which pages, and what those hide.
+//! The dialogs that come before a document's pages are added: its password, and which pages.
 
 mod choose_pages;
 
 use super::{
-    controls,
-    icons::Icon,
     line_field::{LineField, Purpose},
     widgets,
 };
 use crate::{
     drawing::theme::{Theme, Tokens},
     editor::Open,
-    formats::pdf::{DocumentFile, Shareable},
+    formats::pdf::DocumentFile,
     transfer::{
         documents::{DocumentAnswer, DocumentQuestion},
         draw_queue::DrawQueue,
@@ -26,6 +24,7 @@ use bevy_quorum::prelude::AppWaker;
 use choose_pages::Chooser;
 
 const PASSWORD: Purpose = Purpose { label: "Password", length_max: 256, holds_focus: true };
+const PASSWORD_TITLE: &str = "This document has a password";
 const WIDTH_PX: f32 = 460.0;
 
 /// What the open dialog remembers.
@@ -61,14 +60,20 @@ pub fn show(
                 let chooser = chooser.get_or_insert_with(|| Chooser::new(document));
                 chooser.show(context, tokens, document, field, waker.as_deref())
             }
-            DocumentQuestion::Hidden(pages) => warn(context, tokens, pages),
         },
+        // Without a dialog, a password that is typed or pasted again would land on the board.
+        (None, Some(_)) if *open == Open::Document && queue.documents.is_trying_password() => {
+            widgets::dialog(context, tokens, PASSWORD_TITLE, WIDTH_PX, |ui| _ = ui.label("Trying the password…"));
+            None
+        }
         (_, Some(_)) => Some(DocumentAnswer::Cancel),
     };
     if let Some(answer) = answer {
         queue.documents.answer(answer);
         state.take().iter_mut().for_each(|dialog| dialog.field.hide());
-        if *open == Open::Document {
+        if *open == Open::Document && queue.documents.is_trying_password() {
+            *state = Some(Dialog::default());
+        } else if *open == Open::Document {
             *open = Open::Nothing;
         }
         context.request_repaint();
@@ -85,7 +90,7 @@ fn ask_password(
 ) -> Option<DocumentAnswer> {
     let mut answer = None;
     field.is_secret = true;
-    let stays = widgets::dialog(context, tokens, "This document has a password", WIDTH_PX, |ui| {
+    let stays = widgets::dialog(context, tokens, PASSWORD_TITLE, WIDTH_PX, |ui| {
         ui.spacing_mut().item_spacing.y = 8.0;
         ui.label(format!("Type the password of “{}”.", file.name));
         let typed = field.show(ui, tokens, PASSWORD, "", waker);
@@ -100,29 +105,4 @@ fn ask_password(
         };
     });
     if stays { answer } else { Some(DocumentAnswer::Cancel) }
-}
-
-fn warn(context: &Context, tokens: &Tokens, pages: &Shareable) -> Option<DocumentAnswer> {
-    let mut answer = None;
-    let stays = widgets::dialog(context, tokens, "There is more than you see", WIDTH_PX, |ui| {
-        ui.spacing_mut().item_spacing = [8.0; 2].into();
-        for warning in pages.warnings() {
-            controls::text(context, &warning);
-            widgets::warning(ui, tokens, &format!("{warning}."));
-        }
-        ui.label("A picture of such a page has only what you see, but its text can't be searched. Nothing has been shared yet.");
-        ui.horizontal_wrapped(|ui| {
-            if widgets::primary_button(ui, tokens, Icon::Picture, "Share pictures").clicked() {
-                answer = Some(DocumentAnswer::SharePictures);
-            }
-            if widgets::secondary_button(ui, tokens, "Share all of it").clicked() {
-                answer = Some(DocumentAnswer::ShareHiddenParts);
-            }
-            if widgets::secondary_button(ui, tokens, "Cancel").clicked() {
-                answer = Some(DocumentAnswer::Cancel);
-            }
-        });
-    });
-    let is_cancelled = !stays || context.input(|input| input.key_pressed(Key::Escape));
-    if is_cancelled { Some(DocumentAnswer::Cancel) } else { answer }
 }

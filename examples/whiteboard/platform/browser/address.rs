@@ -77,21 +77,47 @@ fn parameter(text: &str) -> (String, String) {
     (name.to_owned(), decoded.unwrap_or(value))
 }
 
-/// Reloads the page when a person enters the link to a different board. Browsers merely scroll if only the part after
+/// Loads the page again when a person enters the link to a different board. Browsers merely scroll if only the part after
 /// the `#` differs.
 pub fn reload_on_change() {
     let Ok(window) = window() else { return };
-    let location = window.location();
-    listen(&window, "hashchange", move |_: Event| {
-        let _ = location.reload();
+    if let Ok(address) = window.location().href() {
+        show(&without_marker(&address));
+    }
+    listen(&window, "hashchange", move |change: Event| {
+        let part = |name: &str| js_sys::Reflect::get(&change, &name.into()).ok()?.as_string();
+        if let Some((shown, wanted)) = part("oldURL").zip(part("newURL")) {
+            // The person may yet choose to stay, and would then copy the other board's link.
+            show(&shown);
+            load(&wanted, Location::replace);
+        }
     });
 }
 
 /// Loads the page with another link.
 pub fn open(link: &str) {
-    if let (Ok(window), Some(hash)) = (window(), link.find('#')) {
-        // `reload_on_change` does the rest.
-        let _ = window.location().set_hash(&link[hash..]);
+    load(link, Location::assign);
+}
+
+/// Navigates to this page with the link's fragment. The address changes only once the page has been left.
+fn load(link: &str, navigate: fn(&Location, &str) -> Result<(), JsValue>) {
+    let Ok(location) = window().map(|window| window.location()) else { return };
+    let (Ok(path), Ok(query)) = (location.pathname(), location.search()) else { return };
+    // An empty parameter makes it another address for the browser, although it is the same page.
+    let marker = if query.is_empty() { '?' } else { '&' };
+    let fragment = link.find('#').map_or("", |start| &link[start..]);
+    let _ = navigate(&location, &format!("{path}{query}{marker}{fragment}"));
+}
+
+/// Takes back what [`load`] has added.
+fn without_marker(address: &str) -> String {
+    let (page, fragment) = address.split_at(address.find('#').unwrap_or(address.len()));
+    [page.trim_end_matches(['?', '&']), fragment].concat()
+}
+
+fn show(address: &str) {
+    if let Some(history) = window().ok().and_then(|window| window.history().ok()) {
+        let _ = history.replace_state_with_url(&JsValue::NULL, "", Some(address));
     }
 }
 

@@ -4,8 +4,10 @@ use super::{
     PdfError,
     messages::{self, Answer, Request},
 };
-use bevy_quorum_pdf_pages::Reader;
+use bevy_quorum_pdf_pages::{MEMORY_BYTES_MAX, Reader};
+use cap::Cap;
 use std::{
+    alloc::System,
     io,
     process::{Child, Command, ExitCode, Stdio},
     sync::mpsc::{RecvTimeoutError, channel},
@@ -13,6 +15,10 @@ use std::{
 
 /// Makes the native program act as the reader.
 pub const FLAG: &str = "--read-pdf";
+
+/// It has a limit only while the program acts as the reader.
+#[global_allocator]
+static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 
 #[derive(Debug)]
 pub struct Worker(Child);
@@ -45,11 +51,8 @@ impl Drop for Worker {
 
 /// Acts as the reader until its input ends. It keeps its own limits, which therefore hold even if the whiteboard is killed.
 pub fn serve() -> ExitCode {
-    #[cfg(target_os = "linux")]
-    {
-        const MEMORY_BYTES_MAX: u64 = 1 << 30;
-        // This fails only if the limit is lower already.
-        let _ = rlimit::Resource::DATA.set(MEMORY_BYTES_MAX, MEMORY_BYTES_MAX);
+    if ALLOCATOR.set_limit(MEMORY_BYTES_MAX).is_err() {
+        return ExitCode::FAILURE;
     }
     let mut reader = Reader::default();
     while let Some(request) = messages::receive::<Request>(io::stdin()) {
