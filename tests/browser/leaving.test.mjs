@@ -90,6 +90,24 @@ test("changing the address to another board's link opens that board", async () =
         const status = await board.status().catch(() => undefined);
         return status?.digest === digest;
     });
+    const address = await board.page.evaluate(() => location.href);
+    assert.ok(address.endsWith(hash) && !/[?&]#/.test(address), address);
+});
+
+test("a person who chooses to stay keeps their board's address", async () => {
+    const { board, host } = await alone(20);
+    const other = await Board.open(await chromium(), host.url);
+    const { hash } = new URL(await other.link());
+    const own = await board.link();
+    let questions = 0;
+    board.page.removeAllListeners("dialog").on("dialog", (dialog) => dialog.dismiss().then(() => questions++));
+    await board.page.evaluate(() => addEventListener("beforeunload", (event) => event.preventDefault()));
+    await board.drawLine(200);
+    for (const attempt of [1, 2]) {
+        await board.page.evaluate((hash) => void setTimeout(() => (location.hash = hash)), hash);
+        await until("the question", () => questions === attempt);
+        assert.equal(await board.page.evaluate(() => location.hash), new URL(own).hash);
+    }
 });
 
 test("going back to the page reopens the board as the same node", async () => {

@@ -87,10 +87,18 @@ pub fn writing_over_the_edge_is_exported_with_its_page_and_a_warning() {
     assert!(poppler::texts(&file)[0].contains("Five"));
 }
 
-pub fn only_a_flattened_export_hides_what_is_covered() {
+pub fn an_export_lacks_what_is_blacked_out_on_the_board() {
+    let desk = Desk(Lab::new());
+    desk.add("book.pdf", &book(2), &[]).flawless("the book");
+    let saved = desk.draw(red_box(85, 200), &[]).flawless("the cover");
+    assert_eq!(poppler::texts(&saved), ["1.", "Text 2."]);
+    assert_eq!(unpacked(&saved).matches("(Text").count(), 1);
+}
+
+pub fn a_flattened_export_has_only_pictures() {
     let desk = Desk(Lab::new());
     desk.add("book.pdf", &book(1), &[]).flawless("the book");
-    assert_eq!(poppler::texts(&desk.draw(red_box(300, 200), &[]).flawless("the cover")), ["Text 1."]);
+    desk.draw(red_box(300, 200), &[]).flawless("the cover");
     let flat = desk.draw(red_box(9, 9), &["--flatten"]).flawless("the flat document");
     assert!(!unpacked(&flat).contains("Text 1."));
     assert_eq!(poppler::sizes(&flat), poppler::sizes(&book(1)));

@@ -103,7 +103,7 @@ pub fn a_viewer_is_not_offered_to_draw_again() {
     offers(&viewer, "Draw again", false);
 }
 
-pub fn a_link_opens_on_a_click_and_the_dialog_leaves_the_drawing_out() {
+pub fn a_link_opens_on_a_click_and_the_dialog_includes_the_drawing() {
     let (screen, lab) = (VirtualScreen::start(), Lab::new());
     let opened = lab.path("opened");
     lab.replace_program("xdg-open", &format!("echo \"$1\" > '{}'", opened.display()));
@@ -113,7 +113,7 @@ pub fn a_link_opens_on_a_click_and_the_dialog_leaves_the_drawing_out() {
     ada.choose("Open the link");
     eventually(|| fs::read_to_string(&opened).ok()?.find("https://example.com/")).expect("the link opens");
 
-    for has_drawing in [false, true] {
+    for has_drawing in [true, false] {
         ada.choose_in_menu("Export with a preview…");
         ada.choose("Include the editable drawing");
         ada.choose("Save as PNG");

@@ -45,9 +45,6 @@ fn a_pasted_page_brings_only_what_it_shows() {
         let ada = Person::sit_down(&screen, &lab, None);
         DraggedFile::hold(&screen, &lab.path("sheets.pdf")).release();
         ada.choose("Add");
-        if secret.needs_warning {
-            ada.choose("Share all of it");
-        }
         ada.sees(&[("frame", 4), ("picture", 4)]);
         assert!(has_secret(&unpacked_blobs(&lab.path("window"))));
 
@@ -68,24 +65,12 @@ fn a_pasted_page_brings_only_what_it_shows() {
         ada.does(&["choose Menu", "choose Your boards", "choose New board"]);
         ada.sees(&[]);
         ada.does(&["key ctrl+v"]);
-
-        let page_or_question = || {
-            let is_asked = ada.window.controls("any controls", |controls| {
-                Some(controls.targets.iter().any(|(name, _)| name == "Share pictures"))
-            });
-            (is_asked || ada.window.status().elements.contains_key("picture")).then_some(is_asked)
-        };
-        let is_asked = eventually(page_or_question).expect("the page is pasted, or a question is asked");
-        if is_asked {
-            assert!(secret.needs_warning && unpacked_blobs(&lab.path("window-2")).is_empty());
-            ada.choose("Share pictures");
-        }
         ada.sees(&[("frame", 1), ("picture", 1)]);
         ada.press("ctrl+d");
         ada.sees(&[("frame", 2), ("picture", 2)]);
         let saved = export(&ada, &lab);
         let stored = unpacked_blobs(&lab.path("window-2"));
-        assert_eq!(stored.matches("(Exercise ").count(), usize::from(!is_asked));
+        assert_eq!(stored.matches("(Exercise ").count(), 1);
         assert!(stored.contains("%PDF") && !has_secret(&stored) && !has_secret(&unpacked(&saved)));
     }
 }
@@ -171,9 +156,8 @@ fn comments_are_read_and_links_followed() {
     let (screen, lab) = (VirtualScreen::start(), Lab::new());
     lab.replace_program("xdg-open", &format!("echo \"$1\" >'{}'", lab.path("opened").display()));
     let ada = open_case(&screen, &lab, "comments.pdf");
-    ada.reads("There are comments on");
-    assert_eq!(ada.window.status().blobs.held, 0);
-    ada.does(&["choose Share all of it", "choose Read the comment"]);
+    ada.window.wait_for_error("There are comments on");
+    ada.choose("Read the comment");
     ada.reads("Spelling: the");
     ada.choose("Open the link");
     let opened =

@@ -42,6 +42,8 @@ mod tools;
 #[cfg(unix)]
 mod tours;
 #[cfg(unix)]
+mod visibility;
+#[cfg(unix)]
 mod windows;
 
 #[cfg(unix)]
@@ -114,7 +116,7 @@ fn trials() -> Vec<Trial> {
         first_hour::each_step_of_the_time_lapse_looks_like_a_fresh_picture_of_it,
         first_hour::a_guest_gives_a_name_and_the_owner_learns_of_his_restore,
         first_hour::a_viewer_is_not_offered_to_draw_again,
-        first_hour::a_link_opens_on_a_click_and_the_dialog_leaves_the_drawing_out,
+        first_hour::a_link_opens_on_a_click_and_the_dialog_includes_the_drawing,
         first_hour::white_ink_on_a_transparent_background_can_be_seen,
         lesson::boards_are_named_saved_duplicated_and_deleted,
         lesson::a_library_stays_with_its_person,
@@ -150,7 +152,8 @@ fn poppler_trials(poppler: &Requirement) -> Vec<Trial> {
         documents::links_are_kept,
         documents::writing_lands_where_it_was_on_a_rotated_and_cropped_page,
         documents::writing_over_the_edge_is_exported_with_its_page_and_a_warning,
-        documents::only_a_flattened_export_hides_what_is_covered,
+        documents::an_export_lacks_what_is_blacked_out_on_the_board,
+        documents::a_flattened_export_has_only_pictures,
         documents::books_that_were_added_apart_arrive_whole,
         documents::joined_and_stacked_letters_are_exported_as_typed,
         documents::marks_outside_their_stated_area_are_shown_and_exported,
@@ -158,7 +161,10 @@ fn poppler_trials(poppler: &Requirement) -> Vec<Trial> {
         documents::an_export_has_the_outline_of_its_pages,
         secrets::a_secret_reaches_no_host_no_pupil_and_no_export,
         secrets::the_other_half_of_a_sheet_and_a_hidden_layer_stay_behind,
-        secrets::a_whole_scan_keeps_its_invisible_text_for_searching,
+        secrets::a_scan_keeps_its_invisible_text_for_searching_except_where_it_is_blacked_out,
+        secrets::a_covered_word_is_in_no_text_no_link_and_no_heading,
+        visibility::random_pages_reach_others_as_they_look,
+        visibility::random_boards_are_exported_as_they_look,
         released_documents::a_stored_board_has_its_pages_with_their_writing_and_takes_more,
         released_documents::a_newcomer_gets_a_saved_board_from_the_host_alone_and_its_owner_gets_the_newcomers_strokes,
         released_documents::a_script_adds_one_page_and_flattens_it,

@@ -1,4 +1,4 @@
-//! Nothing that a page doesn't show reaches another person, unless its owner was warned. `SECRET_SEEDS=100` tries more documents.
+//! Nothing that a page doesn't show reaches another person. `SECRET_SEEDS=100` tries more documents.
 //!
 //! `homework.rs` takes the same documents through the clipboard and the library.
 
@@ -11,9 +11,7 @@ use crate::support::{
     secret_documents::{SecretDocument, has_secret},
 };
 use bevy_quorum_test_support::seeds::seeds;
-use std::fs;
-
-const WARNING: &str = "With --page-pictures, the board gets only what you see";
+use std::{fs, path::Path};
 
 fn differing_pixels(one: &[u8], one_page: usize, other: &[u8], other_page: usize) -> usize {
     let draw = |file, page| poppler::run(&format!("pdftoppm -gray -r 72 -cropbox -f {page} -l {page} FILE"), file);
@@ -32,12 +30,7 @@ pub fn a_secret_reaches_no_host_no_pupil_and_no_export() {
         let file = lab.path("sheets.pdf").display().to_string();
         fs::write(&file, &secret.file).unwrap();
         let pages = secret.list();
-        let mut arguments = vec!["--signal", &host.url, "--open", &file, "--pages", &pages];
-        if secret.needs_warning {
-            let Export { messages, file, .. } = Export::with(&["--pages", &pages], "--open", file.as_ref(), "pdf");
-            assert!(messages.contains(WARNING) && has_secret(&unpacked(&file)), "{messages}");
-            arguments.push("--page-pictures");
-        }
+        let arguments = ["--signal", &host.url, "--open", &file, "--pages", &pages];
         let has_pages = |status: &Status| status.elements.get("picture") == Some(&3) && status.blobs.held == 1;
         let tutor = lab.whiteboard("tutor", &arguments);
         tutor.wait("saved pages", |status| has_pages(status) && status.is_saved());
@@ -61,7 +54,7 @@ pub fn a_secret_reaches_no_host_no_pupil_and_no_export() {
         let saved = export("saved.pdf");
         assert!(!has_secret(&unpacked(&saved)) && !has_secret(&poppler::texts(&saved).concat()));
         assert!(!has_secret(&unpacked(&export(["saved.svg", "saved.excalidraw", "saved.png"][seed as usize % 3]))));
-        for (place, page) in (1..).zip(&secret.chosen).filter(|_| !secret.needs_warning) {
+        for (place, page) in (1..).zip(&secret.chosen) {
             assert_eq!(differing_pixels(&secret.file, *page, &saved, place), 0, "page {page}");
         }
     }
@@ -75,8 +68,21 @@ pub fn the_other_half_of_a_sheet_and_a_hidden_layer_stay_behind() {
     }
 }
 
-pub fn a_whole_scan_keeps_its_invisible_text_for_searching() {
-    let saved =
-        Export::of_contents(&scan(302, "BT /F 20 Tf 3 Tr 30 90 Td (Recognised) Tj ET"), "pdf").flawless("the scan");
+pub fn a_scan_keeps_its_invisible_text_for_searching_except_where_it_is_blacked_out() {
+    let words = "BT /F 20 Tf 3 Tr 30 140 Td (Recognised) Tj 0 -100 Td (Secret) Tj ET";
+    let saved = Export::of_contents(&scan(302, &format!("{words} 20 30 100 30 re f")), "pdf").flawless("the scan");
     assert_eq!(poppler::texts(&saved), ["Recognised"]);
+}
+
+pub fn a_covered_word_is_in_no_text_no_link_and_no_heading() {
+    for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/covered")).unwrap() {
+        let path = entry.unwrap().path();
+        let original = fs::read(&path).unwrap();
+        assert!(unpacked(&original).contains("Hidden42"));
+        let name = path.display().to_string();
+        let saved = Export::of("--open", &path, "pdf").flawless(&name);
+        assert!(!unpacked(&saved).contains("Hidden") && !poppler::texts(&saved).concat().contains("Hidden"), "{name}");
+        // The board gives a pen's line round ends.
+        assert!(name.contains("marker") || differing_pixels(&original, 1, &saved, 1) == 0, "{name}");
+    }
 }

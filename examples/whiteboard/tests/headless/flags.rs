@@ -30,6 +30,8 @@ const LINES: &[&str] = &[
     "--open worksheet.pdf --pages 1-3,7",
     "--open worksheet.pdf --pages 2",
     "--export board.pdf --flatten",
+    "--export board.png --with-drawing",
+    "--open worksheet.pdf --page-pictures",
 ];
 
 /// The program reads the file of `--draw` right after its arguments, so a missing one ends it before it acts on them.

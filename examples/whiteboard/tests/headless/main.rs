@@ -12,6 +12,7 @@ mod going_on;
 mod interrupted_upgrades;
 mod layers;
 mod other_versions;
+mod privacy;
 mod processes;
 mod released_boards;
 mod status_fields;

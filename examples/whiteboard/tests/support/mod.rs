@@ -4,6 +4,7 @@
 #![allow(dead_code, unused_imports)]
 #![allow(clippy::unwrap_used)]
 
+mod dice;
 mod dragged_file;
 pub mod export;
 mod input_method;
@@ -14,6 +15,8 @@ mod on_failure;
 pub mod pdf_files;
 mod person;
 pub mod poppler;
+pub mod random_boards;
+pub mod random_pages;
 mod saving_host;
 pub mod scripted;
 pub mod secret_documents;

@@ -59,7 +59,10 @@ pub fn scan(width: u32, on_top: &str) -> Vec<u8> {
          /Resources<</XObject<</Scan 5 0 R>>/Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>>>>>>>"
             .to_owned(),
         stream("", &format!("q {width} 0 0 200 0 0 cm /Scan Do Q {on_top}")),
-        stream("/Subtype/Image/Width 8/Height 8/BitsPerComponent 8/ColorSpace/DeviceGray", &"Scanned!".repeat(8)),
+        stream(
+            "/Subtype/Image/Width 8/Height 8/BitsPerComponent 8/ColorSpace/DeviceGray",
+            &"!~!~!~!~~!~!~!~!".repeat(4),
+        ),
     ])
 }
 

@@ -1,6 +1,9 @@
 //! Seeded documents that have a secret word in all the places where nobody sees it.
 
-use super::pdf_files::{document, stream};
+use super::{
+    dice::Dice,
+    pdf_files::{document, stream},
+};
 
 /// Its halves are also written apart, with kerning between them.
 const SECRET: &str = "Quetzalcoatlus";
@@ -23,19 +26,15 @@ pub struct SecretDocument {
     pub file: Vec<u8>,
     /// The pages to share, from 1. The others show the secret openly.
     pub chosen: Vec<usize>,
-    /// Whether one of those has the secret where it can't be removed, so that people have to be warned.
-    pub needs_warning: bool,
 }
 
 impl SecretDocument {
-    /// Every third one needs a warning.
     pub fn new(seed: u64) -> Self {
-        let dice = blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof();
+        let dice = Dice::new(seed);
         let mut maker = Maker { dice, objects: vec![String::new(); 3], forms: String::new() };
-        let left_out = 1 + maker.below(PAGES);
+        let left_out = 1 + maker.dice.below(PAGES);
         let chosen: Vec<usize> = (1..=PAGES).filter(|page| *page != left_out).collect();
-        let with_warning = (seed % 3 == 2).then(|| chosen[maker.below(chosen.len())]);
-        Self { file: maker.write(left_out, with_warning), chosen, needs_warning: with_warning.is_some() }
+        Self { file: maker.write(left_out), chosen }
     }
 
     /// Returns the value for `--pages`.
@@ -45,19 +44,13 @@ impl SecretDocument {
 }
 
 struct Maker {
-    dice: blake3::OutputReader,
+    dice: Dice,
     /// The catalogue, the tree of pages, and the resources that all pages share come first.
     objects: Vec<String>,
     forms: String,
 }
 
 impl Maker {
-    fn below(&mut self, end: usize) -> usize {
-        let mut bytes = [0; 4];
-        self.dice.fill(&mut bytes);
-        u32::from_le_bytes(bytes) as usize % end
-    }
-
     /// Returns a reference to the new object.
     fn add(&mut self, object: String) -> String {
         self.objects.push(object);
@@ -72,7 +65,7 @@ impl Maker {
     }
 
     fn form(&mut self, entries: &str, content: &str) -> String {
-        let resources = ["/Resources 3 0 R", ""][self.below(2)];
+        let resources = ["/Resources 3 0 R", ""][self.dice.below(2)];
         let area = if entries.contains("/BBox") { "" } else { "/BBox[0 0 600 400]" };
         self.drawable(&format!("/Subtype/Form{area}{resources}{entries}"), content)
     }
@@ -85,7 +78,7 @@ impl Maker {
 
     fn secret_at(&mut self, x: u32, y: u32) -> String {
         let (first, second) = SECRET.split_at(7);
-        let text = match self.below(5) {
+        let text = match self.dice.below(5) {
             0 => format!("{x} {y} Td ({SECRET}) Tj"),
             1 => format!("1 0 0 1 {x} {y} Tm [({first}) 20 ({second})] TJ"),
             2 => format!("12 TL {x} {} Td <{}> '", y + 12, hex(SECRET)),
@@ -95,7 +88,7 @@ impl Maker {
         format!("q BT /F 10 Tf {text} ET Q")
     }
 
-    /// Returns content that hides the secret in one of the ways that can be removed. Each way has a row of its own.
+    /// Returns content that hides the secret in one way. Each way has a row of its own.
     fn hiding(&mut self, way: u32) -> String {
         let y = 40 + 20 * way;
         let inside = self.secret_at(150, y);
@@ -144,39 +137,34 @@ impl Maker {
         .concat()
     }
 
-    fn page(&mut self, number: usize, is_left_out: bool, needs_warning: bool) -> String {
+    fn page(&mut self, number: usize, is_left_out: bool) -> String {
         let mut parts: Vec<String> = (0..14).map(|way| self.hiding(way)).collect();
-        let mut annotations = self.hidden_annotations();
+        let annotations = self.hidden_annotations();
         if is_left_out {
             parts.push(self.secret_at(20, 340));
-        } else if needs_warning && self.below(2) == 0 {
-            parts.push(self.picture("", 250));
-        } else if needs_warning {
-            annotations += &format!("<</Subtype/Text/Rect[20 330 40 350]/Contents({SECRET})>>");
         }
         let mut content = format!("BT /F 14 Tf 20 360 Td (Exercise {number}) Tj ET");
         while !parts.is_empty() {
-            let next = self.below(parts.len());
+            let next = self.dice.below(parts.len());
             let mut part = parts.swap_remove(next);
-            for _ in 0..self.below(3) {
+            for _ in 0..self.dice.below(3) {
                 part = self.form("", &part);
             }
             content += &format!("\n{part}");
         }
         let content = self.add(stream("", &content));
-        let turn = 90 * self.below(4);
+        let turn = 90 * self.dice.below(4);
         self.add(format!("<</Type/Page/Parent 2 0 R/Rotate {turn}/Contents {content}/Annots[{annotations}]>>"))
     }
 
-    fn write(mut self, left_out: usize, with_warning: Option<usize>) -> Vec<u8> {
+    fn write(mut self, left_out: usize) -> Vec<u8> {
         let off = self.add(format!("<</Type/OCG/Name({SECRET})>>"));
         let on = self.add("<</Type/OCG/Name(Exercises)>>".to_owned());
         let both = self.add(format!("<</Type/OCMD/P/AllOn/OCGs[{on} {off}]>>"));
-        let pages: Vec<String> =
-            (1..=PAGES).map(|page| self.page(page, page == left_out, Some(page) == with_warning)).collect();
+        let pages: Vec<String> = (1..=PAGES).map(|page| self.page(page, page == left_out)).collect();
         let entry = self.add(format!("<</Title({SECRET})/Dest[{}/Fit]>>", pages[left_out - 1]));
         let file = self.add(stream("/Type/EmbeddedFile", SECRET));
-        let settings = [format!("/OFF[{off}]"), format!("/BaseState/OFF/ON[{on}]")][self.below(2)].clone();
+        let settings = [format!("/OFF[{off}]"), format!("/BaseState/OFF/ON[{on}]")][self.dice.below(2)].clone();
         self.objects[0] = format!(
             "<</Type/Catalog/Pages 2 0 R/OCProperties<</OCGs[{off} {on}]/D<<{settings}>>>>/Outlines<</First {entry}/Last {entry}>>\
              /Names<</EmbeddedFiles<</Names[(a)<</EF<</F {file}>>>>]>>>>>>"

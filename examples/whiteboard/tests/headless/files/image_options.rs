@@ -26,13 +26,14 @@ fn a_transparent_background_stays_transparent() {
 }
 
 #[test]
-fn an_image_contains_the_drawing_unless_that_is_left_out() {
+fn an_image_contains_the_drawing_only_on_request() {
     for ending in ["png", "svg"] {
         let reopened =
             |options| Export::of_contents(&export("covered-answer", ending, options).flawless(ending), "excalidraw");
-        assert_eq!(elements(&reopened(&[]).file)[1]["text"], "42");
-        assert_eq!(reopened(&["--without-drawing"]).code, Some(1));
+        assert_eq!(elements(&reopened(&["--with-drawing"]).file)[1]["text"], "42");
+        assert_eq!(reopened(&[]).code, Some(1));
     }
+    assert!(!svg("covered-answer", &[]).contains(">42<"));
 }
 
 #[test]
@@ -42,7 +43,7 @@ fn an_image_can_be_transparent_dark_or_scaled() {
     assert_eq!([&usual, &clear, &dark].map(|it| it[(0, 0)].0), [[255; 4], [0; 4], [0x12, 0x12, 0x12, 255]]);
     assert!(clear.width().abs_diff(2 * usual.width()) <= 1 && dark.pixels().any(|it| it[0] > 200));
     assert_eq!(export("mono-label", "png", &["--scale", "NaN"]).code, Some(2));
-    assert_eq!(export("mono-label", "excalidraw", &["--without-drawing"]).code, Some(2));
+    assert_eq!(export("mono-label", "excalidraw", &["--with-drawing"]).code, Some(2));
 }
 
 #[test]

@@ -9,7 +9,7 @@ use crate::support::{
 };
 use bevy_quorum_pdf_pages::{
     Reader,
-    messages::{Answer, Hidden, NoteKind, PageText, Request},
+    messages::{Answer, NoteKind, PageText, Request},
 };
 
 fn read(file: Vec<u8>) -> PageText {
@@ -23,13 +23,13 @@ fn lines(file: Vec<u8>) -> Vec<String> {
     read(file).lines.into_iter().map(|line| line.text).collect()
 }
 
-/// Returns the shared copy of a page with the word "Answer" beneath a form, and what the person is warned of.
-fn word_beneath(media_box: &str, before_form: &str, form: &str) -> (Vec<u8>, Vec<Hidden>) {
+/// Returns the shared copy of a page with the word "Answer" beneath a form.
+fn word_beneath(media_box: &str, before_form: &str, form: &str) -> Vec<u8> {
     word_beneath_group(media_box, before_form, "", form)
 }
 
 /// The same, with further entries for the form's transparency group.
-fn word_beneath_group(media_box: &str, before_form: &str, group: &str, form: &str) -> (Vec<u8>, Vec<Hidden>) {
+fn word_beneath_group(media_box: &str, before_form: &str, group: &str, form: &str) -> Vec<u8> {
     let states = "/ExtGState<</Multiply<</BM/Multiply>>/Almost<</ca 0.999>>>>";
     let font = "/Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>>>";
     let file = document(&[
@@ -44,40 +44,65 @@ fn word_beneath_group(media_box: &str, before_form: &str, group: &str, form: &st
     let mut reader = Reader::default();
     reader.answer(Request::Open { file: file.into(), password: String::new() });
     let Answer::Written(copy) = reader.answer(Request::Extract(vec![0])) else { panic!("the page can't be copied") };
-    (copy.file.into(), copy.pages[0].hidden.iter().copied().collect())
+    copy.file.into()
 }
 
 #[test]
 fn a_highlight_keeps_its_words_and_a_black_marker_does_not() {
     const PAGE: &str = "0 0 200 100";
     let marker = |color: &str| format!("/Multiply gs {color} rg 10 30 150 40 re f");
-    let (highlighted, warnings) = word_beneath(PAGE, "", &marker("1 1 0"));
-    assert_eq!((lines(highlighted.clone()), warnings), (vec!["Answer".to_owned()], vec![]));
+    let highlighted = word_beneath(PAGE, "", &marker("1 1 0"));
+    assert_eq!(lines(highlighted.clone()), ["Answer"]);
     assert!(first_page(&highlighted).pixels().any(|pixel| pixel[0] < 50), "the board shows the word");
 
-    let (blackened, warnings) = word_beneath(PAGE, "", &marker("0 0 0"));
-    assert!(!unpacked(&blackened).contains("Answer") && warnings.is_empty());
-
-    // The renderer can't tell what other readers show here.
-    let (doubtful, warnings) = word_beneath(PAGE, "/Almost gs", &marker("1 1 0"));
-    assert!(unpacked(&doubtful).contains("Answer"));
-    assert_eq!(warnings, [Hidden::CoveredText]);
+    assert!(!unpacked(&word_beneath(PAGE, "", &marker("0 0 0"))).contains("Answer"));
+    assert!(unpacked(&word_beneath(PAGE, "/Almost gs", &marker("1 1 0"))).contains("Answer"));
 }
 
 #[test]
-fn words_beneath_a_knockout_group_are_kept_with_a_warning() {
-    let white_box = "1 1 1 rg 10 30 150 40 re f";
-    let (ordinary, warnings) = word_beneath_group("0 0 200 100", "", "", white_box);
-    assert!(!unpacked(&ordinary).contains("Answer") && warnings.is_empty());
+fn words_beneath_any_kind_of_group_are_removed() {
+    for group in ["", "/I true", "/K true"] {
+        let copy = word_beneath_group("0 0 200 100", "", group, "1 1 1 rg 10 30 150 40 re f");
+        assert!(!unpacked(&copy).contains("Answer"), "{group}");
+    }
+}
 
-    let (knockout, warnings) = word_beneath_group("0 0 200 100", "", "/K true", white_box);
-    assert!(unpacked(&knockout).contains("Answer"));
-    assert_eq!(warnings, [Hidden::CoveredText]);
+#[test]
+fn a_layer_that_is_only_for_printing_is_removed() {
+    let file = document(&[
+        "<</Type/Catalog/Pages 2 0 R/OCProperties<</OCGs[5 0 R]/D<</AS[<</Event/View/OCGs[5 0 R]/Category[/View]>>]>>>>>>".into(),
+        "<</Type/Pages/Count 1/Kids[3 0 R]>>".into(),
+        "<</Type/Page/Parent 2 0 R/MediaBox[0 0 200 100]/Contents 4 0 R\
+         /Resources<</Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>>>/Properties<</L 5 0 R>>>>>>"
+            .into(),
+        stream("", "BT /F 20 Tf 20 70 Td (Question) Tj ET /OC /L BDC BT /F 20 Tf 20 20 Td (Solution) Tj ET EMC"),
+        "<</Type/OCG/Name(Print)/Usage<</View<</ViewState/OFF>>>>>>".into(),
+    ]);
+    let saved = unpacked(&Export::of_contents(&file, "pdf").flawless("the page"));
+    assert!(saved.contains("Question") && !saved.contains("Solution"));
+}
+
+#[test]
+fn a_damaged_stream_is_refused_in_any_chain_of_filters() {
+    let mut packed = miniz_oxide::deflate::compress_to_vec_zlib(b"0 0 50 50 re f", 0);
+    let page = |packed: &[u8]| {
+        let digits: String = packed.iter().map(|byte| format!("{byte:02x}")).collect();
+        document(&[
+            "<</Type/Catalog/Pages 2 0 R>>".into(),
+            "<</Type/Pages/Count 1/Kids[3 0 R]>>".into(),
+            "<</Type/Page/Parent 2 0 R/MediaBox[0 0 200 100]/Contents 4 0 R>>".into(),
+            stream("/Filter[/ASCIIHexDecode/FlateDecode]", &(digits + ">")),
+        ])
+    };
+    Export::of_contents(&page(&packed), "pdf").flawless("the intact page");
+    packed[11] = b'9';
+    let Export { code, messages, .. } = Export::of_contents(&page(&packed), "pdf");
+    assert!(code == Some(1) && messages.contains("damaged"), "{messages}");
 }
 
 #[test]
 fn a_page_without_a_size_keeps_its_words() {
-    assert!(unpacked(&word_beneath("0 0 0 0", "", "").0).contains("Answer"));
+    assert!(unpacked(&word_beneath("0 0 0 0", "", "")).contains("Answer"));
 }
 
 #[test]
@@ -103,6 +128,8 @@ fn comments_and_links_survive_an_export() {
         NoteKind::Page(page) => page.to_string(),
     });
     assert_eq!(Vec::from_iter(notes), ["Check this sum again", "Spelling: the", "https://example.org/video"]);
+    let pictured = Export::with(&["--page-pictures"], "--open", &homework("comments.pdf"), "pdf").flawless("pictures");
+    assert!(!unpacked(&pictured).contains("Spelling"));
 }
 
 #[test]
