@@ -51,6 +51,9 @@ pub struct Config {
     /// [`Effect::Snapshot`](super::Effect::Snapshot). Without snapshots the log is never compacted.
     #[doc(hidden)]
     pub makes_snapshots: bool,
+    /// Whether this node, as a leader, admits only the newcomers that its driver has cleared.
+    #[doc(hidden)]
+    pub holds_newcomers: bool,
     /// The size in bytes from which on this node fetches a snapshot from all members, instead of receiving it from the
     /// leader. Its driver has to look after [`Node::wanted_snapshot`](super::Node::wanted_snapshot). By default, every
     /// snapshot comes from the leader.
@@ -97,6 +100,7 @@ impl Default for Config {
             forward_window_bytes: 128 * 1024,
             uncommitted_bytes_max: 4 * 1024 * 1024,
             makes_snapshots: false,
+            holds_newcomers: false,
             fetch_bytes_min: u64::MAX,
             mark_bytes: 4 * 1024 * 1024,
             mark_entries: 16 * 1024,

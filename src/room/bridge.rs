@@ -2,6 +2,7 @@
 
 use super::{
     Connection, Fingerprints, PacketQueue, ReceivedPacket, Request, RoomClock, RoomError, RoomStatus, RoomView, Tail,
+    Withheld,
     app_updates::{Horizon, Inbox, LogUpdate, Rejoin, Update},
 };
 use crate::{
@@ -99,6 +100,7 @@ pub(crate) struct Shared {
     downloads: Mutex<BTreeMap<BlobId, BlobProgress>>,
     state_download: Mutex<Option<BlobProgress>>,
     complete_blobs: Mutex<BTreeSet<BlobKey>>,
+    withheld: Mutex<Arc<[Arc<Withheld>]>>,
     clock: RoomClock,
     ended: Mutex<bool>,
     end: Condvar,
@@ -164,6 +166,15 @@ impl Shared {
     /// Returns since when the state machine has had work, without a frame that works on it.
     pub fn waiting_since(&self) -> Option<Moment> {
         lock(&self.inbox).waiting_since
+    }
+
+    pub fn withheld(&self) -> Arc<[Arc<Withheld>]> {
+        lock(&self.withheld).clone()
+    }
+
+    pub fn set_withheld(&self, parts: Vec<Arc<Withheld>>) {
+        *lock(&self.withheld) = parts.into();
+        self.wake_app();
     }
 
     pub fn set_left(&self) {
@@ -425,6 +436,7 @@ pub(crate) fn bridge(app: Waker, clock: RoomClock) -> (AppSide, RoomSide) {
         downloads: Mutex::default(),
         state_download: Mutex::default(),
         complete_blobs: Mutex::default(),
+        withheld: Mutex::default(),
         clock,
         ended: Mutex::new(false),
         end: Condvar::new(),

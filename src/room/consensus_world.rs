@@ -140,7 +140,13 @@ impl ConsensusWorld {
         let direct = (Whispers::default(), Messages::new(run), Notices::default(), Role::default(), bypass);
         let checks =
             (Contact::new(now, options.join_timeout), Comparison::default(), EarlyMarks::new(now, options.early_marks));
-        let rest = (References::new(options.references), Shutdown::default(), patches, ExtraSnapshots::default());
+        let rest = (
+            References::new(options.references),
+            Shutdown::default(),
+            patches,
+            ExtraSnapshots::default(),
+            systems::Newcomers::default(),
+        );
         let node = world.spawn((core, app, members, direct, checks, rest)).id();
         #[cfg(feature = "webrtc")]
         world.entity_mut(node).insert(systems::Broadcast::new(options.public_whispers));

@@ -40,6 +40,7 @@ mod time;
 mod transport;
 #[cfg(feature = "webrtc")]
 pub(crate) mod watcher;
+mod withheld;
 
 pub(crate) use app_updates::{Horizon, LogUpdate, Rejoin, Renumbering, Ticket, Update};
 pub use branches::RoomCopy;
@@ -68,10 +69,11 @@ pub(crate) use store::*;
 pub use systems::OpenVote;
 pub(crate) use systems::{
     ABSENCE_MIN, AppRole, BlobReply, BlobRequest, Capture, LONG_FRAME_MAX, MISSED_MAX, OutgoingMessage, Patch,
-    ReferenceReader, Runner, Summary,
+    ReferenceReader, Runner, Summary, Withholding,
 };
 #[doc(hidden)]
 pub use systems::{LEAVE_TIMEOUT, RoomSystems};
 pub(crate) use tail::{Tail, TailCommand, TailUpdate};
 pub(crate) use time::*;
 pub(crate) use transport::{NetworkOptions, Transport};
+pub use withheld::Withheld;

@@ -1,9 +1,9 @@
 //! What the app and its state machine ask of the consensus world.
 
-use super::{AppRole, BlobReply, BlobRequest, OutgoingMessage, RoomSave, Shared, Ticket, Update};
+use super::{AppRole, BlobReply, BlobRequest, OutgoingMessage, RoomSave, Shared, Ticket, Update, Withheld};
 use crate::{
     blobs::BlobProblem,
-    raft::{KeptIds, LogIndex, MemberChange, NodeId, NotAccepted},
+    raft::{KeptIds, LogIndex, MemberChange, NodeId, NotAccepted, Serial},
 };
 use bytes::Bytes;
 use std::time::Duration;
@@ -41,6 +41,14 @@ pub(crate) enum Request {
     CopyReported(u32),
     /// Keeps a world that another one is replacing, with the commands that only it has.
     KeepCopy(RoomSave, KeptIds),
+    /// The state has come to a cutoff, and this is what it had before.
+    KeepWithheld(Box<Withheld>),
+    /// The game has decided about this node's `Withhold`.
+    Withheld {
+        serial: Serial,
+        index: LogIndex,
+        lets_in: bool,
+    },
     /// The state machine has carried out all updates before this `LogUpdate::Echo`.
     Echo(Ticket),
     /// Adds its blobs to a save.

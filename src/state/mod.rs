@@ -79,7 +79,7 @@ pub(crate) use delta::{
 };
 pub(crate) use execution::carry_out::{Accepted, CommandInfo};
 pub(crate) use execution::fingerprint::{fingerprint, mix_bytes};
-pub use execution::inputs::{Archived, Joined, Left, Tick};
+pub use execution::inputs::{Archived, Joined, Left, Tick, Withhold};
 pub(crate) use execution::inputs::{Presence, Seats, UPGRADE, presence};
 pub(crate) use execution::lasting_ids::Age;
 pub(crate) use execution::load::Load;

@@ -62,7 +62,7 @@ pub(super) fn read<R: Records>(records: &R) -> Result<Contents, Refusal<R::Error
     let meta = Meta(records);
     let shelf = match meta.value(VERSION)? {
         STORE_VERSION => Shelf::new(),
-        // Version 6 only has fewer kinds of items, and the states of version 7 have no schemas.
+        // Earlier versions only have fewer kinds of items, and the states of version 7 have no schemas.
         6..=SHELF_VERSION => read_shelf(records)?,
         found => return Err(Refusal::Version(found)),
     };

@@ -4,9 +4,9 @@
 
 /// The version with which a store begins.
 ///
-/// A store gets version 8 once something is put on its [shelf](super::Shelf). This program reads versions 5 to 8.
+/// A store gets version 9 once something is put on its [shelf](super::Shelf). This program reads versions 5 to 9.
 pub const STORE_VERSION: u16 = 5;
-pub(super) const SHELF_VERSION: u16 = 8;
+pub(super) const SHELF_VERSION: u16 = 9;
 /// The shelf's items follow the chunks in the table of the state, from this number on. In a browser, a table of their
 /// own would need an upgrade of every database.
 pub(super) const SHELF_START: u64 = 1 << 32;

@@ -67,8 +67,8 @@ pub use online::PUBLIC_STUN_SERVERS;
 pub(crate) use online::is_default_relay;
 pub(crate) use online::{NO_SERVER, nostr_address, nostr_relay};
 pub(crate) use room_commands::{
-    ARRIVAL, BLOB_ANNOUNCEMENT, Expiring, LOAD, Merged, POST, RESERVED, Rules, SIGN_OF_ANSWERS, SIGN_OF_PLAY, Worth,
-    bare, is_checkpoint, is_from_room, is_kept, is_load, is_post, is_sign, name_of, type_of,
+    ARRIVAL, BLOB_ANNOUNCEMENT, Cutoff, Expiring, LOAD, Merged, POST, RESERVED, Rules, SIGN_OF_ANSWERS, SIGN_OF_PLAY,
+    Worth, bare, is_checkpoint, is_from_room, is_kept, is_load, is_post, is_sign, name_of, type_of,
 };
 #[doc(hidden)]
 pub use secret::Secret;

@@ -4,7 +4,7 @@
 //! treated like any other that lacks a command.
 
 use super::{decode, encode};
-use crate::raft::{LogTime, Past};
+use crate::raft::{KeptIds, LogIndex, LogTime, Past};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
@@ -55,6 +55,20 @@ impl Rules {
         // Without the outer envelope, its author would take it for the room's own command, and never settle it.
         Expiring { deadline: LogTime(u64::MAX), command: &seal("room:rules", &[]) }.seal()
     }
+}
+
+/// Where a room has last withheld its past from newcomers.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Cutoff {
+    /// These two tell apart the cutoffs of different branches.
+    pub index: LogIndex,
+    pub time: LogTime,
+    /// The work before it.
+    pub work: KeptIds,
+}
+
+impl Cutoff {
+    pub const NAME: &str = "quorum:cutoff";
 }
 
 /// A game's command that counts only if a leader appends it in time.

@@ -6,7 +6,7 @@ use crate::raft::{
     log_replication::{progress::Progress, quorum::majority},
     role::RoleState,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of linked nodes that a node remembers.
 const LINKS_MAX: usize = 4 * MEMBERS_MAX;
@@ -17,12 +17,15 @@ pub(in crate::raft) struct Links {
     joiners: BTreeMap<NodeId, Joiner>,
     /// The number of messages that viewers have sent against the rules.
     violations: BTreeMap<NodeId, u32>,
+    /// The newcomers that may be admitted, although this node holds them.
+    cleared: BTreeSet<NodeId>,
 }
 
 impl Links {
     pub fn remove(&mut self, node: NodeId) {
         self.joiners.remove(&node);
         self.violations.remove(&node);
+        self.cleared.remove(&node);
     }
 
     /// Counts a message that a viewer may not send. Returns how many there have been since the viewer was linked.
@@ -153,7 +156,22 @@ impl Node {
     fn newcomer(&self) -> Option<Joiner> {
         let members = &self.membership().members;
         let mut newcomers = self.invited().filter(|joiner| !members.contains_key(&joiner.node));
-        newcomers.find(|joiner| self.has_room_for(joiner.permission)).copied()
+        let is_cleared = |joiner: &Joiner| !self.config.holds_newcomers || self.links.cleared.contains(&joiner.node);
+        newcomers.find(|joiner| is_cleared(joiner) && self.has_room_for(joiner.permission)).copied()
+    }
+
+    /// Returns the linked nodes that have to be cleared before they are admitted.
+    pub(crate) fn held_newcomers(&self) -> impl Iterator<Item = NodeId> {
+        let is_held =
+            |node: &NodeId| !self.membership().members.contains_key(node) && !self.links.cleared.contains(node);
+        self.invited().map(|joiner| joiner.node).filter(is_held)
+    }
+
+    /// Lets this leader admit a newcomer, until its link is lost.
+    pub(crate) fn clear_newcomer(&mut self, node: NodeId) {
+        self.links.cleared.extend(Some(node).filter(|node| self.links.joiners.contains_key(node)));
+        self.schedule_membership_review();
+        self.dirty = true;
     }
 
     /// Returns a viewer that has come back with an invitation for editing.

@@ -38,6 +38,8 @@ pub(in crate::raft) struct Snapshots {
     is_requested: bool,
     /// Entries up to here had other effects before the game was updated. Set until a later snapshot is stored.
     outdated_until: Option<LogIndex>,
+    /// Entries up to here mustn't reach newcomers, so none of them stays once a snapshot covers them.
+    withheld_until: LogIndex,
 }
 
 impl Snapshots {
@@ -103,6 +105,20 @@ impl Node {
         self.snapshots.outdated_until
     }
 
+    /// Replaces the entries up to a committed `index` with a snapshot, and leaves no tail of them.
+    pub(crate) fn withhold_entries(&mut self, index: LogIndex) {
+        if index <= self.commit && index > self.snapshots.withheld_until {
+            self.snapshots.withheld_until = index;
+            self.compact_log();
+            self.dirty = true;
+        }
+    }
+
+    /// Returns whether the log still has such entries.
+    pub(crate) fn has_withheld_entries(&self) -> bool {
+        self.log.base().index < self.snapshots.withheld_until
+    }
+
     /// Returns the last index that the stored snapshot covers.
     pub(crate) fn snapshot_index(&self) -> LogIndex {
         self.snapshots.stored_index()
@@ -139,8 +155,9 @@ impl Node {
         let entries = self.last().0 - mark.0;
         // A small log limit requires marks at shorter intervals.
         let bytes_max = self.config.mark_bytes.min(self.config.log_bytes_max / 2) as u64;
-        let is_requested =
-            std::mem::take(&mut self.snapshots.is_requested) || Some(mark) < self.snapshots.outdated_until;
+        let is_requested = std::mem::take(&mut self.snapshots.is_requested)
+            || Some(mark) < self.snapshots.outdated_until
+            || mark.max(self.snapshots.stored_index()) < self.snapshots.withheld_until;
         let is_due = is_requested || bytes >= bytes_max || entries >= self.config.mark_entries;
         let RoleState::Leader(leadership) = &self.role else { return };
         let is_free = self.config.makes_snapshots && mark <= self.snapshots.agreed() && leadership.transfer.is_none();
@@ -287,6 +304,9 @@ impl Node {
             let heard = |peer: &&Progress| peer.is_heard(self.now, self.config.election_timeout_max);
             let needed = leadership.peers.values().filter(heard).filter_map(Progress::continues_after);
             base = needed.fold(base, LogIndex::min);
+        }
+        if self.snapshots.withheld_until <= stored.index() {
+            base = base.max(self.snapshots.withheld_until);
         }
         if base > self.log.base().index {
             self.log.compact(base);

@@ -14,6 +14,7 @@ mod saves;
 mod schemas;
 mod snapshots;
 mod taps;
+mod withholding;
 
 #[cfg(feature = "playtest")]
 use super::RecentCommands;
@@ -57,6 +58,7 @@ pub(crate) struct Machine {
     patching: patches::Patching,
     acquaintances: builds::Acquaintances,
     describing: schemas::Describing,
+    exposure: withholding::Exposure,
     /// The hash of what has changed in the time before the next command.
     fingerprint: u64,
     /// Whether the log has started over on another branch.
@@ -118,6 +120,7 @@ impl Machine {
             patching: patches::Patching::default(),
             acquaintances: builds::Acquaintances::default(),
             describing: schemas::Describing::default(),
+            exposure: withholding::Exposure::default(),
             fingerprint: 0,
             has_moved: false,
             queue: Queue::default(),
@@ -300,6 +303,7 @@ impl Machine {
         let info = CommandInfo::new(term, index, author, serial, time);
         let was_carried = self.state.store().work.is_carried;
         let before_load = Load::is_finish(&command.body).then(|| (self.state.store().clone(), self.save_own_world()));
+        let before_withholding = self.note_exposure(&command.body);
         let mut executed = match rejection {
             Some(rejection) => Executed::new(Vec::new(), Err(Reject::because(rejection.to_string()))),
             None => match self.execute(&command.body, info) {
@@ -318,6 +322,9 @@ impl Machine {
             let archived = ArchivedCommand { index, time, term, command: command.clone() };
             archive.add(archived.clone());
             executed.archive = ArchiveChange::Add(archived);
+        }
+        if let Some(before) = before_withholding {
+            self.finish_withholding(&before, applied, &mut executed);
         }
         self.rejections.record(author, serial, index, &executed.result);
         // The recorded reason is part of snapshots, so it can't depend on this build. Its own app learns more.
@@ -391,6 +398,7 @@ impl Machine {
     /// entities if ids mean other entities there, or if they have streams, which count on the log's indexes.
     fn start_over(&mut self) -> Result<(), StateError> {
         let fresh = Self::new(self.state.registry().clone())?;
+        self.leave_exposure();
         self.queue.skip(|| self.state.store().clone(), LogIndex(0));
         self.queue.forget_branch();
         self.queue.replace_world(!self.state.store().work.is_carried || self.state.registry().has_streams());

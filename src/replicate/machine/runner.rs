@@ -6,7 +6,7 @@
 use super::{Machine, Step};
 use crate::{
     mutex::lock,
-    room::{Capture, FRAME_PATIENCE, Runner, Summary},
+    room::{Capture, FRAME_PATIENCE, Runner, Summary, Withholding},
 };
 use std::{
     sync::{
@@ -78,6 +78,10 @@ impl Runner for MachineRunner {
         let is_ready = |machine: &Machine| !machine.has_failed && (machine.is_early || !machine.is_busy());
         let machine = self.machine.try_lock().ok().filter(|machine| is_ready(machine))?;
         Some(machine.state.store().blobs().collect())
+    }
+
+    fn withholding(&self) -> Option<Withholding> {
+        self.machine.try_lock().ok()?.withholding()
     }
 
     fn capture(&self) -> Poll<Option<Capture>> {

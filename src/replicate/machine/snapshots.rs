@@ -179,6 +179,7 @@ impl Machine {
         let (index, Decoded { parent, rejections, state, backlog }) = (snapshot.position.index, decoded);
         let differed = self.differences(index, state.store());
         self.keep_before_restoring(state.store(), !differed.is_empty());
+        self.withhold_before_restoring(snapshot, state.store());
         self.patching.start_over();
         // The commands that were carried out after the snapshot are delivered again.
         self.queue.skip(|| self.state.store().clone(), self.applied);

@@ -3,11 +3,14 @@
 use crate::{
     blobs::Content,
     raft::{Command, LogIndex, LogTime, NodeId, Past, Term},
+    replicate::Room,
+    room::Withheld,
     state::{Archived, Blob, Envelope, Portable, StateRegistry},
     wire::{self, DECODE_BYTES_MAX, Expiring},
 };
 use bevy_ecs::prelude::*;
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// The kind of the blobs that contain archives.
 pub(in crate::replicate) const KIND: &str = "log";
@@ -49,6 +52,15 @@ pub struct ArchivedCommand {
     pub time: LogTime,
     pub(crate) term: Term,
     pub(crate) command: Command,
+}
+
+impl Room {
+    /// Returns what this device has kept of the past that the room [withholds](crate::state::Withhold), oldest first.
+    /// It keeps at most 128 MiB, and then deletes the oldest parts.
+    #[must_use]
+    pub fn withheld(&self) -> Arc<[Arc<Withheld>]> {
+        self.shared().map(|shared| shared.withheld()).unwrap_or_default()
+    }
 }
 
 impl Archive {

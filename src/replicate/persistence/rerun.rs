@@ -5,6 +5,7 @@ use crate::{
     replicate::{
         Archive, ArchivedCommand, QuorumPlugins, SharedEntities,
         app_state::{replicas, shared_state::PrimaryRoom},
+        persistence::game_state::GameState,
     },
     room::StateError,
     state::{Archived, Blob, Change, CommandInfo, Portable, Reject, StateRegistry, StateWorld, Store, seal},
@@ -109,6 +110,14 @@ impl Rerun {
         if let Some(end) = archive.end() {
             self.has_moved |= self.state.report_archived(&Archived { commands: blob }, end).is_some();
         }
+    }
+
+    /// Changes to one of the states in a [`Withheld`](crate::room::Withheld).
+    ///
+    /// # Errors
+    /// Returns an error if this build can't read the state. The rerun is of no use after that.
+    pub fn restore(&mut self, state: &[u8]) -> Result<(), StateError> {
+        self.go_to(&Bookmark(GameState::decode(state).ok_or(StateError::Malformed)?.shared))
     }
 
     /// Returns a bookmark for the state after the commands so far.

@@ -68,8 +68,14 @@ pub fn carry(clock: Res<Clock>, mut rooms: Query<Branching>) {
         if !branches.carrier.renumbered.is_empty() {
             room.bridge.0.shared.notify(Update::Renumbered(std::mem::take(&mut branches.carrier.renumbered)));
         }
+        if branches.formers.has_news || branches.own_past.has_news {
+            room.blobs.lock().transfers.pinned =
+                branches.formers.blobs().into_iter().chain(branches.own_past.archives()).collect();
+        }
+        if std::mem::take(&mut branches.own_past.has_news) {
+            room.bridge.0.shared.set_withheld(branches.own_past.parts());
+        }
         if std::mem::take(&mut branches.formers.has_news) {
-            room.blobs.lock().transfers.pinned = branches.formers.blobs();
             room.bridge.0.shared.notify(Update::Copies(branches.formers.copies(&branches.shelf)));
             room.effects.updates.extend(branches.formers.new_copies.drain(..).map(LogUpdate::CopyKept));
         }

@@ -118,12 +118,15 @@ impl BranchingItem<'_, '_> {
         let backfill = &mut branches.backfill;
         backfill.next_answers.retain(|_, next| now < *next);
         let ids = wanted.intersection(&branches.shelf.notes().journaled);
-        if ids.is_empty() || backfill.next_answers.contains_key(&peer) {
+        // A node that doesn't know this peer yet may not know what is withheld from it either.
+        let is_held =
+            self.node.0.config().holds_newcomers && !self.node.0.committed_membership().1.members.contains_key(&peer);
+        if ids.is_empty() || is_held || backfill.next_answers.contains_key(&peer) {
             return;
         }
         backfill.next_answers.insert(peer, now + ASK_INTERVAL / 4);
-        let commands =
-            branches.carrier.journal.commands().filter(|kept| ids.contains(kept.id())).map(Kept::seal).collect();
+        let is_lent = |kept: &&Kept| ids.contains(kept.id()) && !branches.own_past.withholds(kept);
+        let commands = branches.carrier.journal.commands().filter(is_lent).map(Kept::seal).collect();
         let bytes = Bytes::from(wire::encode(&Answer { ids, commands }).expect("numbers and bytes always encode"));
         let blob = BlobKey { id: BlobId::of(&bytes), length: bytes.len() as u32 };
         // The size alone tells the peer that it is too much.

@@ -9,6 +9,7 @@ pub(super) mod journal;
 mod meeting;
 mod moves;
 mod neighbours;
+mod own_past;
 mod reserved;
 mod rulings;
 mod shelf;
@@ -45,6 +46,7 @@ use carrier::Carrier;
 use ed25519_dalek::SigningKey;
 use journal::Journal;
 use meeting::Meeting;
+use own_past::OwnPast;
 pub(super) use shelf::{Item, Shelf};
 use spare::Spare;
 use std::{
@@ -80,6 +82,7 @@ pub struct Branches {
     backfill: backfill::Backfill,
     pub(super) carrier: Carrier,
     pub(super) formers: Worlds,
+    pub(super) own_past: OwnPast,
     pub(super) meeting: Meeting,
     pub(super) arrival: arrival::Arrival,
     twins: twins::Twins,
@@ -104,6 +107,8 @@ pub struct Branching {
     history: &'static History,
     pub(super) reporter: &'static Reporter,
     pub(super) seats: &'static Seats,
+    #[cfg(feature = "webrtc")]
+    pub(super) newcomers: &'static mut super::systems::Newcomers,
     pub(super) notices: &'static Notices,
     pub(super) sessions: &'static Sessions,
     pub(super) store: &'static Store,
@@ -121,13 +126,14 @@ impl Branches {
     ) -> Option<(Self, BTreeMap<u32, Patch>)> {
         let (shelf, items) = Shelf::open(storage.take_shelf())?;
         let (mut journal, mut formers) = (Journal::default(), Worlds::default());
-        let mut patches = BTreeMap::new();
+        let (mut patches, mut own_past) = (BTreeMap::new(), OwnPast::default());
         for (number, item) in items {
             match item {
                 Item::Page(page) => journal.load(number, &page)?,
                 Item::Former(former) => formers.load(number, Arc::new(FormerWorld::of_log(former))),
                 Item::World(world) => formers.load(number, world),
                 Item::Patch(patch) => _ = patches.insert(number, patch),
+                Item::Withheld(part) => own_past.load(number, part),
                 Item::Record(_)
                 | Item::Notes(_)
                 | Item::Saving(_)
@@ -157,6 +163,7 @@ impl Branches {
             backfill: backfill::Backfill::default(),
             carrier,
             formers,
+            own_past,
             meeting,
             arrival,
             twins,

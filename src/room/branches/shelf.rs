@@ -1,9 +1,9 @@
-//! What a node stores beside its log: two records, the pages of its journal, its former worlds, and the patches of its state.
+//! What a node stores beside its log: two records, the pages of its journal, its former worlds and past, and its patches.
 
 use super::{former::Former, reserved::ReservedIds, rulings::OwnRuling, spare::Spare, worlds::FormerWorld};
 use crate::{
     raft::{KeptId, KeptIds, MemberChange, Rule, Serial},
-    room::Patch,
+    room::{Patch, Withheld},
     storage::{self, Storage},
     wire::Ban,
 };
@@ -41,6 +41,7 @@ pub enum Item {
     Bans(Vec<Ban>),
     ReservedIds(ReservedIds),
     Spare(Spare),
+    Withheld(Arc<Withheld>),
 }
 
 /// What the [`Record`] of release 4 has no fields for.

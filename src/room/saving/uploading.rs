@@ -45,6 +45,8 @@ pub(super) struct Uploads {
     /// Whether the running job belongs to this term and this name.
     is_awaiting: bool,
     pub pace: Pace,
+    /// Whether the last save may have something that the game would withhold.
+    has_unchecked_changes: bool,
     /// The entry that the next save has to include, once that save is due.
     goal: Option<LogIndex>,
     /// The last entry when the app asked this leader to leave.
@@ -142,7 +144,11 @@ impl Saving<'_, '_, '_> {
     pub(super) fn has_uploaded_all(&self) -> bool {
         let uploads = &self.saver.uploads;
         match self.switch().is_on() {
-            true => self.saved_until() >= Some(uploads.changed_at) && uploads.missing_blobs.is_empty(),
+            true => {
+                self.saved_until() >= Some(uploads.changed_at)
+                    && uploads.missing_blobs.is_empty()
+                    && !uploads.has_unchecked_changes
+            }
             false if self.switch() == Switch::default() => true,
             false if self.saver.names.present.is_stale => self.saver.setting.notes.emptied_at == self.switch(),
             false => self.saver.names.present.listing.heads.iter().all(|head| head.label.world.is_none()),
@@ -159,7 +165,7 @@ impl Saving<'_, '_, '_> {
         let has_to_tidy = self.has_to_tidy();
         let uploads = &mut self.saver.uploads;
         if blobs.is_empty() {
-            if saved >= Some(uploads.changed_at) && !has_to_tidy {
+            if saved >= Some(uploads.changed_at) && !has_to_tidy && !uploads.has_unchecked_changes {
                 uploads.pace.rest();
                 return None;
             }
@@ -172,11 +178,28 @@ impl Saving<'_, '_, '_> {
                 return None;
             }
         }
-        if self.rely_on_adopted_head() {
+        if self.rely_on_adopted_head() || !self.is_cleared(end) {
             return None;
         }
         let save = self.prepare_save(end, &blobs)?;
         Some(self.begin_upload(save))
+    }
+
+    /// Returns whether the game has withheld its past from those who will open the saved world. Other members need that past
+    /// to merge their work, so this waits only while there are none.
+    fn is_cleared(&mut self, end: LogIndex) -> bool {
+        let (node, uploads) = (&self.room.node.0, &mut self.saver.uploads);
+        if !node.config().holds_newcomers || node.membership().members.len() > 1 {
+            uploads.has_unchecked_changes = false;
+            return true;
+        }
+        let goal = *uploads.goal.get_or_insert(uploads.changed_at);
+        let is_cleared = self.room.newcomers.clears_upload(node, goal);
+        if is_cleared {
+            // Later changes get into this save unchecked, so another one has to follow.
+            uploads.has_unchecked_changes = uploads.changed_at.min(end) > goal;
+        }
+        is_cleared
     }
 
     /// Returns whether this leader should save only to replace needless heads. Of several groups, that with the best head does it.

@@ -21,6 +21,9 @@ pub(crate) trait Runner: Send + Sync {
     #[cfg(feature = "webrtc")]
     fn blobs(&self) -> Option<std::collections::BTreeSet<crate::blobs::BlobKey>>;
 
+    /// Returns `None` while the state machine is busy.
+    fn withholding(&self) -> Option<Withholding>;
+
     /// Returns the state once all updates that have been taken are carried out, unless it can't be encoded.
     fn capture(&self) -> Poll<Option<Capture>>;
 }
@@ -41,6 +44,13 @@ impl Summary {
         let Some((name, version)) = type_of(command) else { return false };
         self.too_new.iter().any(|(other, versions)| **other == *name && versions.contains(&version))
     }
+}
+
+/// The command that a leader has to give before it admits somebody.
+pub(crate) struct Withholding {
+    pub command: bytes::Bytes,
+    /// It says nothing about the entries after this one.
+    pub applied: LogIndex,
 }
 
 /// The game's state on a branch that this node is leaving.

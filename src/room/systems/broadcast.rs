@@ -3,7 +3,7 @@
 //! The setting isn't in the log, which programs without broadcasts have to agree on too. So it lasts as long as any editor
 //! stays in the room.
 
-use super::{blobs::Blobs, components::*, report::Reporter};
+use super::{blobs::Blobs, components::*, newcomers::Newcomers, report::Reporter};
 use crate::{
     feed::{Audience, Ending, Farewell, FeedError, Publisher, WatchLink},
     link::PeerSessions,
@@ -43,6 +43,8 @@ pub struct Broadcast {
     /// The link for the setting, and the epoch that it belongs to.
     link: Option<(u32, WatchLink)>,
     publisher: Option<Publisher>,
+    /// The end of the log when this leader wanted to start publishing, while it waits for that.
+    begins_at: Option<LogIndex>,
     /// The end of the previous feed, and when it is given up.
     farewell: Option<(Farewell, Moment)>,
     /// The kinds of the game's whispers to everybody. Any other may be meant for this node alone.
@@ -109,14 +111,27 @@ impl Broadcast {
         }
     }
 
-    fn publish(&mut self, clock: &Clock, node: &Node, sessions: &PeerSessions, blobs: &Blobs) {
+    fn publish(
+        &mut self,
+        clock: &Clock,
+        node: &Node,
+        sessions: &PeerSessions,
+        blobs: &Blobs,
+        newcomers: &mut Newcomers,
+    ) {
         let (now, leads, invitation) = (clock.now, node.role() == Role::Leader, sessions.invitation());
         self.publisher.take_if(|publisher| !leads || publisher.term != node.term());
         // A witness runs on somebody's server, which players must not send to addresses of their choice.
         let is_known = self.state.setting.1.as_ref().is_some_and(|server| invitation.rendezvous().contains(server));
         let Some((_, link)) = self.link.as_ref().filter(|_| leads && (is_known || !node.config().witness)) else {
+            self.begins_at = None;
             return;
         };
+        if self.publisher.is_none() && !newcomers.clears_upload(node, *self.begins_at.get_or_insert(node.last())) {
+            self.confirmed_at = now;
+            return;
+        }
+        self.begins_at = None;
         let publisher =
             self.publisher.get_or_insert_with(|| Publisher::new(invitation, link.clone(), node.term(), &clock.waker));
         let present = || [node.id()].into_iter().chain(editors(node, sessions)).collect();
@@ -139,9 +154,18 @@ fn editors(node: &Node, sessions: &PeerSessions) -> impl Iterator<Item = NodeId>
 
 pub fn follow(
     mut clock: ResMut<Clock>,
-    mut nodes: Query<(&ConsensusNode, &Sessions, &Blobs, &Notices, &Reporter, &mut Broadcast, &mut ViewState)>,
+    mut nodes: Query<(
+        &ConsensusNode,
+        &Sessions,
+        &Blobs,
+        &Notices,
+        &Reporter,
+        &mut Broadcast,
+        &mut Newcomers,
+        &mut ViewState,
+    )>,
 ) {
-    for (ConsensusNode(node), sessions, blobs, notices, reporter, broadcast, mut view) in &mut nodes {
+    for (ConsensusNode(node), sessions, blobs, notices, reporter, broadcast, mut newcomers, mut view) in &mut nodes {
         let (now, broadcast) = (clock.now, broadcast.into_inner());
         for (from, _, notice) in notices.0.iter().filter(|(_, permission, _)| permission.may_edit()) {
             if let Notice::Broadcast(bytes) = notice
@@ -156,7 +180,7 @@ pub fn follow(
         }
         let mut sessions = sessions.lock();
         broadcast.follow_invitation(now, node, sessions.invitation());
-        broadcast.publish(&clock, node, &sessions, blobs);
+        broadcast.publish(&clock, node, &sessions, blobs, &mut newcomers);
         if now >= broadcast.confirmed_at + LEADER_PATIENCE {
             broadcast.state.status.1 = Some(FeedError::NoPublisher);
         }

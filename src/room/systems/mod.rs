@@ -15,6 +15,7 @@ mod held_writes;
 pub(super) mod history;
 pub(super) mod members;
 mod messages;
+mod newcomers;
 pub(super) mod patches;
 mod publish;
 mod receive;
@@ -35,7 +36,7 @@ use super::branches::{self, Branches};
 use super::saving;
 use crate::raft::Moment;
 pub(super) use background::Background;
-pub(crate) use background::{Capture, Runner, Summary};
+pub(crate) use background::{Capture, Runner, Summary, Withholding};
 use bevy_ecs::prelude::*;
 pub(super) use blobs::{BLOBS_BYTES_MAX, Blobs};
 pub(crate) use blobs::{BlobReply, BlobRequest};
@@ -53,6 +54,7 @@ pub(crate) use history::{ABSENCE_MIN, MISSED_MAX};
 pub(super) use members::Members;
 pub(super) use messages::Messages;
 pub(crate) use messages::OutgoingMessage;
+pub(super) use newcomers::Newcomers;
 pub(crate) use patches::Patch;
 pub(super) use patches::Patches;
 pub(crate) use references::ReferenceReader;
@@ -94,7 +96,7 @@ pub(super) fn add_to(schedule: &mut Schedule, is_witness: bool) {
             (rules::follow, role::follow).chain(),
             expiry::withdraw,
             step::check_timers,
-            seats::review,
+            (seats::review, newcomers::clear).chain(),
             strangers::review,
             comparison::compare,
             early_marks::request,

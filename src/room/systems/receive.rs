@@ -8,6 +8,7 @@ use super::{
     history::History,
     members::Members,
     messages::Messages,
+    newcomers::Newcomers,
     patches::Patches,
     report::Reporter,
     role::Role,
@@ -52,6 +53,7 @@ pub struct Requested {
     messages: &'static mut Messages,
     expiry: &'static mut Expiry,
     role: &'static mut Role,
+    newcomers: &'static mut Newcomers,
     #[cfg(feature = "webrtc")]
     saver: Option<&'static mut crate::room::saving::Saver>,
     shutdown: &'static mut Shutdown,
@@ -150,6 +152,12 @@ impl RequestedItem<'_, '_> {
             Request::DeleteCopy(number) => self.branches.delete_copy(number),
             Request::CopyReported(number) => self.branches.shelf.note(|notes| _ = notes.unreported.remove(&number)),
             Request::KeepCopy(save, missing) => self.branches.keep_copy(save, missing),
+            Request::KeepWithheld(part) => {
+                node.withhold_entries(part.cutoff.index);
+                let branches = &mut *self.branches;
+                branches.own_past.add(*part, &mut branches.shelf);
+            }
+            Request::Withheld { serial, index, lets_in } => self.newcomers.hear(serial, index, lets_in),
             Request::Echo(ticket) => self.patches.held.answer(ticket),
             Request::Save(save) => app.notify(self.branches.add_blobs(save, &mut self.blobs.lock().transfers)),
             Request::Patched { ticket, index, bytes } => {

@@ -5,7 +5,7 @@ use crate::{
     room::StateError,
     state::{
         Age, Archived, Build, Change, Conflict, Delta, Describe, Envelope, ForgetBuilds, Load, OrReject, OwnerCommand,
-        Portable, Presence, Reject, RetireBuilds, SharedId, SharedPause, StateWorld, StreamCommand, Tick,
+        Portable, Presence, Reject, RetireBuilds, SharedId, SharedPause, StateWorld, StreamCommand, Tick, Withhold,
         handlers::{
             decided::Seed,
             handler::CommandValue,
@@ -222,6 +222,10 @@ impl StateWorld {
             }
             RetireBuilds::NAME => self.store.retire_builds(),
             Rules::NAME => self.store.set_rules(Rules::open(body).or_reject("the rules can't be decoded")?),
+            Withhold::NAME if !info.occasion.is_carried => {
+                accepted.push(self.run_command(envelope, info)?);
+                self.store.set_cutoff(info.index);
+            }
             StreamCommand::NAME => {
                 accepted.push(self.guard(envelope, info, |state| state.run_stream_command(envelope, info))?);
             }

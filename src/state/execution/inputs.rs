@@ -1,8 +1,8 @@
-//! What the room itself tells its game: who comes and goes, that time passes, and where its old commands are.
+//! What the room itself tells its game: who comes and goes, that time passes, and what becomes of its old commands.
 
 use crate::{
     raft::{NodeId, Term},
-    state::{Blob, Portable},
+    state::{Blob, Portable, Reject},
 };
 use bevy_ecs::prelude::*;
 use bytes::Bytes;
@@ -117,6 +117,58 @@ pub struct Archived {
     pub commands: Blob,
 }
 
+/// A built-in command that lets your game keep its past from a newcomer. If the game has a handler for it, the leader gives
+/// this command before it admits anybody new, and before it starts a broadcast.
+///
+/// The handler removes from the shared state whatever newcomers mustn't get, such as erased things. The room then takes a
+/// snapshot, and hands nobody the commands from before it. Each member's device keeps those commands and the removed
+/// entities as a [`Withheld`](crate::room::Withheld).
+///
+/// ```
+/// use bevy_ecs::prelude::*;
+/// use bevy_quorum::{prelude::*, state::Withhold};
+/// # use serde::{Deserialize, Serialize};
+/// # #[derive(Serialize, Deserialize, Portable)]
+/// # struct Post(String);
+///
+/// #[derive(Component, Serialize, Deserialize, Portable)]
+/// struct Deleted;
+///
+/// fn withhold(
+///     withhold: In<Decided<Withhold>>,
+///     deleted: Shared<&Deleted>,
+///     mut room: RoomCommands,
+/// ) -> Result<(), Reject> {
+///     if withhold.has_only(&[Post::NAME]) {
+///         return Err(Withhold::NEEDLESS);
+///     }
+///     deleted.iter().for_each(|(post, _)| room.despawn(post));
+///     Ok(())
+/// }
+///
+/// # use bevy_app::App;
+/// App::new().add_plugins(QuorumPlugins).replicate::<Deleted>().add_command(withhold);
+/// ```
+///
+/// If the handler rejects the command for any other reason than [`NEEDLESS`](Self::NEEDLESS), the newcomer waits, and the
+/// leader tries again after the next command.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Withhold {
+    /// The names of the game's commands since the last time, unless a snapshot has replaced some of them.
+    pub(crate) commands: Option<BTreeSet<String>>,
+}
+
+impl Withhold {
+    /// Return this from the handler if newcomers may have everything. They are then admitted without a snapshot.
+    pub const NEEDLESS: Reject = Reject::NOTHING_TO_WITHHOLD;
+
+    /// Returns whether all of the game's commands that a newcomer could get are known to have one of these names.
+    #[must_use]
+    pub fn has_only(&self, names: &[&str]) -> bool {
+        self.commands.as_ref().is_some_and(|commands| commands.iter().all(|name| names.contains(&name.as_str())))
+    }
+}
+
 /// With this command, a leader reports who is connected. It also makes log time pass.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Presence {
@@ -143,6 +195,10 @@ impl Portable for Tick {
 
 impl Portable for Archived {
     const NAME: &'static str = "room:archived";
+}
+
+impl Portable for Withhold {
+    const NAME: &'static str = "room:withhold";
 }
 
 impl Portable for Presence {

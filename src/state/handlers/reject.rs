@@ -35,6 +35,7 @@ impl Reject {
 impl Reject {
     /// The reason for a command that has expired. Snapshots contain it.
     pub(crate) const EXPIRED: Self = Self(Cow::Borrowed("the command expired before the room could decide on it"));
+    pub(crate) const NOTHING_TO_WITHHOLD: Self = Self(Cow::Borrowed("there is nothing to withhold"));
     pub(crate) const PANICKED: Self = Self(Cow::Borrowed("the command's handler panicked"));
     pub(crate) const NOT_KNOWN_TO_ALL: Self =
         Self(Cow::Borrowed("somebody plays a version of the game that doesn't know this yet"));

@@ -12,7 +12,7 @@ use crate::{
         execution::{lasting_ids::LASTING_IDS, work::Work},
         types::registry::StateRegistry,
     },
-    wire::{self, BlobKey, Rules},
+    wire::{self, BlobKey, Cutoff, Rules},
 };
 use bytes::Bytes;
 use serde::{Deserialize, Deserializer, Serialize, de::Error};
@@ -130,6 +130,27 @@ impl Store {
         wire::decode(self.find(SharedId::ROOM, Rules::NAME)?.1, usize::MAX).ok()
     }
 
+    /// Records that the past is withheld up to `index`. That is kept like the rules.
+    pub fn set_cutoff(&mut self, index: LogIndex) {
+        let cutoff = Cutoff { index, time: self.time, work: self.work.tally.decided.clone() };
+        let bytes = wire::encode(&cutoff).expect("a cutoff contains only numbers").into();
+        self.set(SharedId::ROOM, Cutoff::NAME, Some(&Value { version: 0, bytes }));
+    }
+
+    pub fn cutoff(&self) -> Option<Cutoff> {
+        wire::decode(self.find(SharedId::ROOM, Cutoff::NAME)?.1, usize::MAX).ok()
+    }
+
+    /// Returns the entities that are different in a `later` state, or are gone there.
+    pub fn replaced_in(&self, later: &Self) -> Self {
+        let is_replaced =
+            |(id, record): &(&SharedId, &Record)| **id != SharedId::ROOM && later.records.get(id) != Some(record);
+        let records: BTreeMap<_, _> =
+            self.records.iter().filter(is_replaced).map(|(id, it)| (*id, it.clone())).collect();
+        let bytes = records.values().map(|record| record.0.len() + ENTITY_BYTES).sum();
+        Self { types: self.types.clone(), last_id: self.last_id, records: records.into(), bytes, ..Self::default() }
+    }
+
     /// Skips a random number of ids, so that no id names different entities on two branches. A room's first branch shuts
     /// out older builds, so they no longer hold back new commands.
     pub fn begin_branch(&mut self, random: u64, is_first: bool) {
@@ -225,11 +246,15 @@ impl Store {
 
     /// Returns the blobs that entities refer to.
     pub fn blobs(&self) -> impl Iterator<Item = BlobKey> {
+        self.blobs_with_kinds().map(|blob| blob.key())
+    }
+
+    pub fn blobs_with_kinds(&self) -> impl Iterator<Item = Blob> {
         let has_any = self.types.iter().any(|of| *of.name == *Blob::NAME);
         self.records.values().take_while(move |_| has_any).flat_map(Record::values).filter_map(|(number, body)| {
             let StoredType { name, version } = &self.types[number];
             let envelope = Some(Envelope { name, version: *version, body }).filter(|value| value.name == Blob::NAME)?;
-            envelope.open::<Blob>().map(|blob| blob.key())
+            envelope.open::<Blob>()
         })
     }
 

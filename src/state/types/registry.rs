@@ -5,12 +5,13 @@ use crate::{
     room::StateError,
     state::{
         Age, Archived, Build, CommandHandler, Description, HandlerParam, Joined, Layout, Left, Owner, Portable, Tick,
+        Withhold,
         execution::inputs::UPGRADE,
         handlers::handler::{HandlerOf, RunHandler},
         layout::Mistake,
         schema::Converter,
     },
-    wire::{RESERVED, Rules},
+    wire::{Cutoff, RESERVED, Rules},
 };
 use bevy_ecs::prelude::*;
 use std::{
@@ -158,7 +159,7 @@ impl StateRegistry {
 
     /// Returns whether the stored values with this name have no type in this build, and need none.
     pub fn ignores(&self, name: &str) -> bool {
-        name == Rules::NAME || (self.retired.contains(&name) && self.by_name(name).is_none())
+        [Rules::NAME, Cutoff::NAME].contains(&name) || (self.retired.contains(&name) && self.by_name(name).is_none())
     }
 
     /// Adds a type that peers send each other outside of the log.
@@ -176,7 +177,7 @@ impl StateRegistry {
     /// # Panics
     /// Panics if the command's name is reserved for the room itself.
     pub fn add_handler<T: Portable, M: 'static>(&mut self, handler: impl CommandHandler<T, M>) {
-        let own = [TypeId::of::<Joined>(), TypeId::of::<Left>(), TypeId::of::<Archived>()];
+        let own = [TypeId::of::<Joined>(), TypeId::of::<Left>(), TypeId::of::<Archived>(), TypeId::of::<Withhold>()];
         let is_own = own.contains(&TypeId::of::<T>()) || T::NAME == UPGRADE;
         assert!(is_own || !T::NAME.starts_with(RESERVED), "names like {:?} are reserved for the room itself", T::NAME);
         self.add_layout::<T>(Usage::Command);
