@@ -97,11 +97,11 @@ pub type BoardParams<'w, 's> = (
 
 /// Changes a board on behalf of the author of a command.
 pub struct Editor<'w, 's> {
-    elements: SharedElements<'w, 's>,
-    people: Lookup<'w, Artist>,
-    timelines: Shared<'w, 's, &'static mut Timeline>,
-    author: NodeId,
-    index: LogIndex,
+    pub elements: SharedElements<'w, 's>,
+    pub people: Lookup<'w, Artist>,
+    pub timelines: Shared<'w, 's, &'static mut Timeline>,
+    pub author: NodeId,
+    pub index: LogIndex,
     /// Whether the author can undo the command.
     is_step: bool,
 }

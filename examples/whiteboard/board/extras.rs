@@ -53,6 +53,7 @@ pub struct Crop(pub [u16; 4]);
 
 impl Crop {
     pub const STEPS: u16 = u16::MAX;
+    pub const WHOLE: Self = Self([0, 0, Self::STEPS, Self::STEPS]);
 
     /// Takes shares of the picture's width and height.
     pub fn of(part: Rect) -> Self {

@@ -1,14 +1,19 @@
-//! The board's history: all commands since it was created, so that a time-lapse can show how it was drawn.
+//! The board's history: its commands, so that a time-lapse can show how it was drawn.
 
 use super::{
     Adopt, BoardPlugin, ElementId, Ink, KeepFields, Mark, MoreFields, Rename,
     apart::SpareText,
     editor::Totals,
     person::Introduce,
+    recall::Recall,
     sheets::{EditSheets, SheetChange},
+    trimmed::OfferTrimmed,
+    withhold::GiveHistory,
 };
 use bevy::prelude::*;
-use bevy_quorum::{prelude::*, replay::Rerun, replicate::ArchivedCommand, room::StateError, state::Archived};
+use bevy_quorum::{
+    prelude::*, raft::LogIndex, replay::Rerun, replicate::ArchivedCommand, room::StateError, state::Archived,
+};
 use serde::{Deserialize, Serialize};
 
 /// Once a board's history has this many bytes, it isn't continued. That is more than a full board takes.
@@ -29,6 +34,22 @@ pub(super) fn keep(
         return Err(Reject::because("the board's history is full"));
     }
     room.spawn((Chapter, archived.commands.clone()));
+    Ok(())
+}
+
+/// A part of the history that the board had withheld, and that its owner has given back. It comes before all [`Chapter`]s.
+#[derive(Component, Clone, Copy, Debug, Serialize, Deserialize, Portable)]
+pub struct EarlierChapter {
+    pub number: u32,
+    /// If the [`Blob`] of the same entity is a state, instead of commands, this is its index.
+    pub state_at: Option<LogIndex>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, Portable)]
+pub struct OfferChapter(pub EarlierChapter, pub Blob);
+
+pub(super) fn keep_earlier(offer: In<Decided<OfferChapter>>, mut room: RoomCommands) -> Result<(), Reject> {
+    room.spawn((offer.value.0, offer.value.1.clone()));
     Ok(())
 }
 
@@ -70,4 +91,8 @@ pub fn is_step(command: &ArchivedCommand) -> bool {
         && command.open::<Rename>().is_none()
         && command.open::<SpareText>().is_none()
         && command.open::<AnnounceRestore>().is_none()
+        && command.open::<Recall>().is_none()
+        && command.open::<OfferTrimmed>().is_none()
+        && command.open::<OfferChapter>().is_none()
+        && command.open::<GiveHistory>().is_none()
 }

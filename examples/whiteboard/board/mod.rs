@@ -12,6 +12,7 @@ mod connection;
 mod cost;
 mod drafts;
 mod drawn;
+mod earlier_steps;
 mod editor;
 mod edits;
 mod element;
@@ -20,6 +21,7 @@ mod file_fields;
 pub mod history;
 mod kept_texts;
 mod look;
+pub mod own_past;
 mod pages;
 pub mod path;
 mod permission;
@@ -27,6 +29,7 @@ mod person;
 mod picture;
 mod pressure;
 mod preview;
+mod recall;
 mod record;
 mod rice;
 mod route;
@@ -41,9 +44,11 @@ mod text;
 mod ties;
 mod title;
 pub mod together;
+pub mod trimmed;
 mod undo;
 mod upgrade;
 mod whispers;
+mod withhold;
 
 pub use append::Append;
 pub use area::Area;
@@ -84,8 +89,9 @@ pub use text::{Content, LINE_HEIGHT, TEXT_BYTES_MAX, Text};
 pub use ties::{Binding, GROUPS_MAX, Groups, Ties};
 pub use title::{Rename, TITLE_BYTES_MAX, Title};
 pub use whispers::{Cursor, DRAGGED_PART_MAX, Dragged, LivePiece, LiveStroke, LiveText, PIECE_POINTS_MAX};
+pub use withhold::Privacy;
 #[cfg(test)]
-pub use {connection::Remains, undo::UNDO_MAX};
+pub use {connection::Remains, recall::Recall, undo::UNDO_MAX, withhold::GiveHistory};
 
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
@@ -121,6 +127,9 @@ impl Plugin for BoardPlugin {
             .replicate::<Background>()
             .replicate::<Mark>()
             .replicate::<history::Chapter>()
+            .replicate::<history::EarlierChapter>()
+            .replicate::<trimmed::Trimmed>()
+            .replicate::<recall::Recalling>()
             .replicate::<Artist>()
             .replicate::<pages::PageId>()
             .replicate::<pages::Page>()
@@ -128,6 +137,7 @@ impl Plugin for BoardPlugin {
             .replicate::<person::Member>()
             .replicate::<Person>()
             .replicate_resource::<Totals>()
+            .replicate_resource::<Privacy>()
             .add_command(commands::add_stroke)
             .add_command(commands::add_shape)
             .add_command(commands::add_picture)
@@ -156,6 +166,11 @@ impl Plugin for BoardPlugin {
             .add_command(person::introduce)
             .add_command(title::rename)
             .add_command(history::keep)
+            .add_command(history::keep_earlier)
+            .add_command(withhold::withhold)
+            .add_command(withhold::give_history)
+            .add_command(trimmed::offer)
+            .add_command(recall::recall)
             .add_command(|_: In<Decided<history::AnnounceRestore>>| Ok(()))
             .add_command(upgrade::upgrade)
             .add_whisper::<Cursor>()
@@ -163,6 +178,8 @@ impl Plugin for BoardPlugin {
             .add_whisper::<Dragged>()
             .add_whisper::<LiveText>()
             .add_whisper::<Person>()
+            .init_resource::<own_past::OwnPast>()
+            .add_systems(PreUpdate, own_past::follow.after(QuorumSystems::Apply))
             .add_systems(Update, person::announce.run_if(resource_exists::<Myself>));
     }
 }

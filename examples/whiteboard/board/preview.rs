@@ -4,8 +4,10 @@ use super::{
     AddPicture, AddShape, AddStroke, Area, Background, Board, ElementId, Ink, KeepFields, MoreFields, Picture,
     Placement, Rgb, Shape, Style, Text,
     drawn::Origin,
+    earlier_steps::EarlierSteps,
     element::{Aspect, Elements, Property},
     pages::{Page, PageId, Pages},
+    recall::{Recalled, Whole},
     record::{Parts, Record},
     sheets::AddSheets,
     undo::{Timeline, Touch},
@@ -28,6 +30,7 @@ pub struct Preview {
 }
 
 /// The board with drafts applied on top.
+#[derive(Clone)]
 pub struct Overlay<'a> {
     board: &'a Board,
     changed: BTreeMap<ElementId, (Record, Instant)>,
@@ -98,6 +101,20 @@ impl<'a> Overlay<'a> {
         added
     }
 
+    pub fn recall(&mut self, recalled: &Recalled, timeline: &mut Timeline, index: LogIndex) {
+        for parts in recalled.elements.iter().filter_map(Whole::parts) {
+            if self.record(parts.id).is_none_or(|record| record.mark() == parts.mark) {
+                self.put(&parts);
+            }
+        }
+        for (id, file, crop) in &recalled.pictures {
+            let Some(mut record) = self.record(*id).cloned() else { continue };
+            (record.file, record.extras.crop) = (Some(file.clone()), *crop);
+            self.changed.insert(*id, (record, self.since));
+        }
+        timeline.recall(recalled, self, index);
+    }
+
     pub fn keep_fields(&mut self, keep: &KeepFields) {
         for (id, fields) in keep.entries() {
             if let Some((record, _)) = self.changed.get_mut(id) {
@@ -132,24 +149,31 @@ impl<'a> Overlay<'a> {
 
     fn add(&mut self, parts: &Parts) -> bool {
         let is_new = self.record(parts.id).is_none();
-        if let Some(record) = Record::new(parts).filter(|_| is_new) {
+        if is_new {
+            self.put(parts);
+        }
+        is_new
+    }
+
+    fn put(&mut self, parts: &Parts) {
+        if let Some(record) = Record::new(parts) {
             self.lines.extend(record.drawn.leaders().map(|shape| (shape, parts.id)));
             self.changed.insert(parts.id, (record, self.since));
         }
-        is_new
     }
 
     fn record(&self, id: ElementId) -> Option<&Record> {
         self.changed.get(&id).map(|(record, _)| record).or_else(|| self.board.get(id))
     }
 
-    pub fn finish(mut self, timeline: &Timeline) -> Preview {
+    pub fn finish(mut self, timeline: &Timeline, earlier: &EarlierSteps) -> Preview {
         self.aim();
         // A sheet moves shapes, and those move their arrows.
         if self.changed.values().any(|(record, _)| record.drawn.lies_on.is_some()) {
             self.aim();
         }
-        let (can_undo, can_redo) = (timeline.can_undo(&self), timeline.can_redo(&self));
+        let can_undo = timeline.can_undo(&self) || earlier.can_flip(true, &self);
+        let can_redo = timeline.can_redo(&self) || earlier.can_flip(false, &self);
         let is_on_board = |id: &ElementId| self.board.get(*id).is_some_and(Record::is_shown);
         let hidden = self.changed.keys().copied().filter(is_on_board).collect();
         let shown = self.changed.into_iter().filter(|(_, (record, _))| record.is_shown()).collect();

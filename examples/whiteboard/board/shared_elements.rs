@@ -1,7 +1,7 @@
 //! The shared entities of a board's elements, as handlers read and change them.
 
 use super::{
-    Appearance, Area, Background, Binding, Connection, Content, Drawn, ElementId, Extras, FileFields, Ink, Layer,
+    Appearance, Area, Background, Binding, Connection, Content, Crop, Drawn, ElementId, Extras, FileFields, Ink, Layer,
     Level, Look, Mark, Origin, Picture, Placement, Shape, Style, Text,
     connection::Remains,
     editor::{BOARD_BYTES_MAX, BOARD_COST_MAX, ELEMENTS_MAX, Totals},
@@ -192,12 +192,43 @@ impl SharedElements<'_, '_> {
                     self.room.insert(entity, Remains { writer });
                     continue;
                 }
-                let fields = self.fields.get(entity).map_or(0, |fields| fields.as_str().len());
-                self.totals.bytes -= (ink.map_or(0, |ink| ink.encoded.len()) + fields) as u32;
-                self.totals.bytes -= self.extras(entity).bytes();
+                self.totals.bytes -= self.bytes_of(entity);
                 self.room.despawn(entity);
             }
         }
+    }
+
+    /// Deletes all erased elements. Of a shape that a shown line takes its place from, the outline remains.
+    pub fn delete_erased(&mut self) {
+        let erased = self.marks.iter().filter(|(_, mark)| !mark.shown).map(|(entity, mark)| (entity, mark.writer));
+        for (entity, writer) in Vec::from_iter(erased) {
+            self.totals.bytes -= self.bytes_of(entity);
+            let lines = self.identities.get(entity).ok().and_then(|id| self.lines().get(id));
+            let is_held = lines.is_some_and(|lines| lines.iter().any(|line| self.is_shown(*line)));
+            if is_held && self.originals.get(entity).is_ok_and(|(ink, ..)| ink.is_none()) {
+                self.room.remove::<Text>(entity);
+                self.room.remove::<FileFields>(entity);
+                self.room.remove::<Extras>(entity);
+                self.room.remove::<Blob>(entity);
+                self.room.insert(entity, Remains { writer });
+            } else {
+                self.room.despawn(entity);
+            }
+        }
+    }
+
+    /// Returns what an element counts towards the board's size.
+    pub fn bytes_of(&self, entity: SharedId) -> u32 {
+        let ink = self.originals.get(entity).ok().and_then(|(ink, ..)| ink).map_or(0, |ink| ink.encoded.len());
+        let fields = self.fields.get(entity).map_or(0, |fields| fields.as_str().len());
+        (ink + fields) as u32 + self.extras(entity).bytes()
+    }
+
+    /// Changes a picture's file, together with the crop that makes it look the same. Undo doesn't count that as a change.
+    pub fn replace_picture(&mut self, entity: SharedId, file: &Blob, crop: Option<Crop>) {
+        let mut extras = self.extras(entity);
+        extras.crop = crop;
+        self.room.insert(entity, (file.clone(), extras));
     }
 }
 

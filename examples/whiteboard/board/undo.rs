@@ -12,6 +12,7 @@ use super::{
     ElementId, End, edits,
     element::{Aspect, Elements, Property},
     pages::{PAGE_LENGTH, Page, PageId, Pages},
+    recall::Recalled,
 };
 use bevy::prelude::Component;
 use bevy_quorum::{prelude::Portable, raft::LogIndex, wire};
@@ -68,6 +69,15 @@ pub struct Touch {
 }
 
 impl Touch {
+    /// Returns whether a command could have made this change. Stored boards have properties that commands no longer assign.
+    pub fn is_valid(&self) -> bool {
+        matches!(self.before, Property::Look(_) | Property::Ties(_)) || self.before.is_valid()
+    }
+
+    pub fn can_reverse(&self, elements: &dyn Elements) -> bool {
+        self.reverse(elements).is_some()
+    }
+
     /// Returns whether `next` changes the same property again, with no other change in between.
     fn is_continued_by(&self, next: &Self) -> bool {
         (self.id, self.writer) == (next.id, next.before_writer) && self.before.aspect() == next.before.aspect()
@@ -271,6 +281,28 @@ impl Timeline {
         unpack(&forgotten, board)
     }
 
+    /// Adds a part of a step that the board has withheld, as the next to take back. Returns `false` if that is too large.
+    pub fn recall(&mut self, part: &Recalled, board: &mut dyn Pages, writer: LogIndex) -> bool {
+        self.last = writer;
+        let actions = if part.is_undo { &mut self.done } else { &mut self.undone };
+        let begun = part.is_continued.then(|| actions.pop()).flatten().unwrap_or_default();
+        if count_touches(&begun) + part.touches.len() > ACTION_MAX {
+            return false;
+        }
+        actions.push(begun.into_iter().chain(part.touches.iter().cloned().map(Entry::Touch)));
+        actions.fill_pages(board, writer);
+        true
+    }
+
+    /// Returns the steps that can be undone, or those that can be redone. The latest come last.
+    pub fn steps(&self, is_undo: bool, board: &dyn Pages) -> Vec<Vec<Touch>> {
+        let Actions { entries, lengths } = if is_undo { &self.done } else { &self.undone };
+        let mut entries = entries.iter();
+        let step =
+            |length: &u16| entries.by_ref().take((*length).into()).flat_map(|it| it.touches(board)).cloned().collect();
+        lengths.iter().map(step).collect()
+    }
+
     /// Returns the person's last command.
     pub fn last(&self) -> LogIndex {
         self.last
@@ -331,12 +363,14 @@ impl Timeline {
 }
 
 /// What undo or redo has done.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default)]
 pub struct Flipped {
     pub has_changed: bool,
     /// Whether an element stayed because somebody else has worked on it.
     pub has_spared: bool,
     pub step: StepName,
+    /// The step itself, if the board has withheld it.
+    pub recalled: Vec<Recalled>,
 }
 
 /// Takes back the latest action of which something is left to restore. Its reverse can be taken back, too.
@@ -369,7 +403,7 @@ fn flip_latest(from: &mut Actions, to: &mut Actions, board: &mut dyn Pages, writ
         if !flipped.is_empty() {
             to.push(flipped);
             to.fill_pages(board, writer);
-            return Flipped { has_changed: true, has_spared, step };
+            return Flipped { has_changed: true, has_spared, step, recalled: Vec::new() };
         }
     }
     Flipped { has_spared, ..Flipped::default() }

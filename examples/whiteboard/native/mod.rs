@@ -84,7 +84,13 @@ fn run() -> Result<AppExit, errors::Failure> {
     app.insert_resource(board::Myself::called(args.name.as_deref()))
         .insert_resource(opened)
         .insert_resource(gaps)
-        .add_plugins((bevy_quorum::prelude::QuorumPlugins, BoardPlugin, SavePlugin, quit::QuitPlugin));
+        .add_plugins((
+            bevy_quorum::prelude::QuorumPlugins,
+            BoardPlugin,
+            SavePlugin,
+            crate::transfer::trimming::plugin,
+            quit::QuitPlugin,
+        ));
     app.insert_resource(elements).insert_resource(pictures);
     session::add_to(&mut app, args, setup);
     Ok(app.run())

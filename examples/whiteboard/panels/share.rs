@@ -8,7 +8,7 @@ use super::{
     widgets::{self, fact},
 };
 use crate::{
-    board::{self, Myself},
+    board::{self, Myself, Privacy, own_past::OwnPast},
     drawing::theme::{Theme, Tokens},
     editor::{
         Command, Notice, Open,
@@ -67,7 +67,7 @@ pub fn show(
     (mut notice, mut myself): (ResMut<Notice>, ResMut<Myself>),
     (mut name, waker, sharing): (Local<NameField>, Option<Res<AppWaker>>, Res<Sharing>),
     mut commands: MessageWriter<Command>,
-    save_status: Query<&SaveStatus>,
+    (save_status, privacy, own_past): (Query<&SaveStatus>, Res<Privacy>, Res<OwnPast>),
     (mut saving, mut choices): (Local<SavingSwitch>, Local<Choices>),
 ) -> Result {
     if *open != Open::Share {
@@ -118,6 +118,9 @@ pub fn show(
         room.into_iter().for_each(|room| online_switch(ui, tokens, room, &sharing, &mut notice));
         if let Some(room) = room.filter(|room| board::may_draw(room) && links.is_some()) {
             broadcast_switch(ui, tokens, (room, audience), &sharing, &mut notice);
+        }
+        if let Some(room) = room.filter(|room| board::may_manage(room)) {
+            history_switch(ui, room, *privacy, &own_past, &mut notice);
         }
         ui.add_space(10.0);
         name.show(ui, tokens, &mut myself, waker.as_deref());
@@ -201,6 +204,23 @@ fn broadcast_switch(
     link_row(ui, tokens, &sharing.audience_link(&audience.link), notice);
     if let Some(problem) = audience.problem {
         fact(ui, tokens, Icon::Alert, &format!("{}.", capitalised(&problem.to_string())));
+    }
+}
+
+fn history_switch(
+    ui: &mut Ui,
+    room: &Room,
+    Privacy { mut gives_history, .. }: Privacy,
+    past: &OwnPast,
+    notice: &mut Notice,
+) {
+    ui.add_space(6.0);
+    let switch = ui.checkbox(&mut gives_history, "Give new people the history, with erased things");
+    super::controls::name(&switch, "History");
+    if switch.changed()
+        && let Err(error) = past.give(room, gives_history)
+    {
+        notice.show(format!("That can't be changed now: {error}"));
     }
 }
 

@@ -10,8 +10,9 @@ pub use viewing::{Activity, Viewing};
 
 use crate::{
     board::{
-        Board, Drafts, ElementId, Ink,
-        history::{Chapter, HISTORY_BYTES_MAX},
+        Board, Drafts, ElementId, Ink, Privacy,
+        history::{Chapter, EarlierChapter, HISTORY_BYTES_MAX},
+        own_past::{Contents, OwnPast, Passage},
     },
     editor::{CanvasSystems, Command, Notice, Open, Past, Selection, ToolSystems},
 };
@@ -50,6 +51,9 @@ pub fn plugin(app: &mut App) {
 struct Present<'w, 's> {
     rooms: Query<'w, 's, (&'static Room, &'static Archive)>,
     chapters: Query<'w, 's, (&'static SharedId, &'static Blob), With<Chapter>>,
+    earlier: Query<'w, 's, (&'static EarlierChapter, &'static Blob)>,
+    own_past: Res<'w, OwnPast>,
+    privacy: Res<'w, Privacy>,
     strokes: Query<'w, 's, (&'static ElementId, &'static Ink)>,
     board: Res<'w, Board>,
 }
@@ -60,14 +64,36 @@ impl Present<'_, '_> {
         let (room, latest) = room.ok_or("The board is still loading. Open its time-lapse once it is here")?;
         let mut chapters: Vec<_> = self.chapters.iter().collect();
         chapters.sort_by_key(|(id, _)| **id);
-        let chapters: Vec<_> = chapters.into_iter().map(|(_, blob)| blob.clone()).collect();
-        let loading = chapters.iter().try_for_each(|blob| room.load_blob(blob.id()));
-        loading.map_err(|error| format!("The board's history can't be loaded: {error}"))?;
-        let is_full = chapters.iter().map(Blob::length).sum::<usize>() >= HISTORY_BYTES_MAX;
-        let strokes = self.strokes.iter().filter(|_| room.parent().is_some());
+        let is_full = chapters.iter().map(|(_, blob)| blob.length()).sum::<usize>() >= HISTORY_BYTES_MAX;
+        let later =
+            chapters.into_iter().map(|(_, blob)| Passage { contents: Contents::InBlob(blob.clone()), state_at: None });
+        let chapters: Vec<_> = self.withheld(room).into_iter().chain(later).collect();
+        for passage in &chapters {
+            if let Contents::InBlob(blob) = &passage.contents {
+                room.load_blob(blob.id()).map_err(|error| format!("The board's history can't be loaded: {error}"))?;
+            }
+        }
+        let begins_empty = chapters.first().is_none_or(|first| first.state_at.is_none());
+        let strokes = self.strokes.iter().filter(|_| room.parent().is_some() && begins_empty);
         let inherited = strokes.map(|(id, ink)| (*id, ink.clone())).collect();
         let source = Source { chapters, latest: (!is_full).then(|| latest.clone()), inherited };
         Viewing::new(source, room, &self.board).map_err(|error| format!("The time-lapse can't start: {error}"))
+    }
+
+    /// Returns the history before the board's chapters: what the owner has given back, or else what this person has seen.
+    fn withheld(&self, room: &Room) -> Vec<Passage> {
+        let mut given: Vec<_> = self.earlier.iter().collect();
+        given.sort_by_key(|(chapter, _)| chapter.number);
+        if !given.is_empty() || !self.privacy.has_withheld {
+            let passage = |(chapter, blob): (&EarlierChapter, &Blob)| Passage {
+                contents: Contents::InBlob(blob.clone()),
+                state_at: chapter.state_at,
+            };
+            return given.into_iter().map(passage).collect();
+        }
+        // Nobody hands out a chapter that hadn't arrived when it was withheld.
+        let is_here = |passage: &&Passage| !matches!(&passage.contents, Contents::InBlob(blob) if !room.has_blob(blob));
+        self.own_past.passages.iter().filter(is_here).cloned().collect()
     }
 }
 

@@ -6,10 +6,12 @@
 use crate::board::{
     ElementId, Ink,
     history::{self, Prologue},
+    own_past::{Contents, Passage},
 };
 use bevy::prelude::*;
 use bevy_quorum::{
     prelude::*,
+    raft::LogIndex,
     replay::{Bookmark, Rerun},
     replicate::{Archive, ArchivedCommand},
     room::StateError,
@@ -30,7 +32,7 @@ const PROLOGUE_STROKES: usize = 200;
 #[derive(Default)]
 pub struct Source {
     /// From first to last.
-    pub chapters: Vec<Blob>,
+    pub chapters: Vec<Passage>,
     /// The commands since the last chapter. `None` if the history is full, so that they may not follow that chapter.
     pub latest: Option<Archive>,
     /// The strokes that may be older than the history.
@@ -60,10 +62,26 @@ enum Pages {
     Loaded(Bytes),
 }
 
+struct Chapter {
+    blob: Option<Blob>,
+    pages: Pages,
+    /// If it is a state instead of commands, this is its index.
+    state_at: Option<LogIndex>,
+}
+
+impl From<Passage> for Chapter {
+    fn from(Passage { contents, state_at }: Passage) -> Self {
+        match contents {
+            Contents::InBlob(blob) => Self { blob: Some(blob), pages: Pages::Awaited, state_at },
+            Contents::Here(bytes) => Self { blob: None, pages: Pages::Loaded(bytes), state_at },
+        }
+    }
+}
+
 /// A board's history. A *step* is a command that has changed the drawing, and moment `n` follows the first `n` steps.
 pub struct Reel {
     rerun: Rerun,
-    chapters: Vec<(Blob, Pages)>,
+    chapters: Vec<Chapter>,
     latest: Option<Arc<Archive>>,
     /// Only one chapter is decoded at a time.
     decoded: Option<(u32, Arc<Archive>)>,
@@ -84,7 +102,7 @@ impl Reel {
     pub fn new(Source { chapters, latest, inherited }: Source) -> Result<Self, StateError> {
         Ok(Self {
             rerun: history::rerun()?,
-            chapters: chapters.into_iter().map(|blob| (blob, Pages::Awaited)).collect(),
+            chapters: chapters.into_iter().map(Chapter::from).collect(),
             latest: latest.map(Arc::new),
             decoded: None,
             inherited,
@@ -101,8 +119,9 @@ impl Reel {
 
     /// Takes the bytes of a chapter, or the news that they don't come for now. Ignores other blobs.
     pub fn receive(&mut self, id: BlobId, bytes: Option<&Bytes>) {
-        let is_wanted = |(blob, pages): &&mut (Blob, Pages)| blob.id() == id && !matches!(pages, Pages::Loaded(_));
-        for (_, pages) in self.chapters.iter_mut().filter(is_wanted) {
+        let is_wanted =
+            |it: &&mut Chapter| it.blob.as_ref().map(Blob::id) == Some(id) && !matches!(it.pages, Pages::Loaded(_));
+        for Chapter { pages, .. } in self.chapters.iter_mut().filter(is_wanted) {
             *pages = bytes.cloned().map_or(Pages::Missing, Pages::Loaded);
         }
     }
@@ -116,6 +135,11 @@ impl Reel {
         Some(self.steps.get(moment.checked_sub(1)?)?.1)
     }
 
+    /// Returns whether some of the board's time is missing, because it was withheld from this person.
+    pub fn has_gaps(&self) -> bool {
+        self.chapters.iter().any(|chapter| chapter.state_at.is_some())
+    }
+
     /// Returns whether the first moment has strokes that are older than the history.
     pub fn has_prologue(&self) -> bool {
         self.has_prologue
@@ -124,7 +148,7 @@ impl Reel {
     pub fn cut(&self) -> Option<Cut> {
         match self.chapters.get(self.end.chapter as usize) {
             _ if self.is_unreadable => Some(Cut::Unreadable),
-            Some((_, pages)) => matches!(pages, Pages::Missing).then_some(Cut::Missing),
+            Some(Chapter { pages, .. }) => matches!(pages, Pages::Missing).then_some(Cut::Missing),
             None => self.latest.is_none().then_some(Cut::Full),
         }
     }
@@ -136,7 +160,7 @@ impl Reel {
 
     /// Returns whether reading waits for a chapter that is on its way.
     pub fn is_waiting(&self) -> bool {
-        matches!(self.chapters.get(self.end.chapter as usize), Some((_, Pages::Awaited)))
+        matches!(self.chapters.get(self.end.chapter as usize), Some(Chapter { pages: Pages::Awaited, .. }))
     }
 
     /// Counts more steps.
@@ -222,23 +246,30 @@ impl Reel {
     /// accepted.
     fn advance<'a>(&mut self, archive: &'a Archive) -> Result<Option<&'a ArchivedCommand>, StateError> {
         let Some(command) = archive.commands().get(self.place.command as usize) else {
-            if let Some((blob, _)) = self.chapters.get(self.place.chapter as usize) {
-                self.rerun.finish_archive(archive, blob.clone());
+            match self.chapters.get(self.place.chapter as usize) {
+                Some(Chapter { state_at: Some(_), pages: Pages::Loaded(state), .. }) => self.rerun.restore(state)?,
+                Some(Chapter { blob: Some(blob), .. }) => self.rerun.finish_archive(archive, blob.clone()),
+                _ => {}
             }
             self.place = Place { chapter: self.place.chapter + 1, command: 0 };
             return Ok(None);
         };
-        let is_accepted = self.rerun.carry_out(command)?;
+        // A state already has the commands of the chapters that it refers to.
+        let resumed_at = self.chapters.iter().take(self.place.chapter as usize).rev().find_map(|it| it.state_at);
+        let is_accepted = Some(command.index) > resumed_at && self.rerun.carry_out(command)?;
         self.place.command += 1;
         Ok(is_accepted.then_some(command))
     }
 
     /// Returns `None` if the chapter isn't here, or can't be decoded.
     fn archive(&mut self, chapter: u32) -> Option<Arc<Archive>> {
-        let Some((_, pages)) = self.chapters.get(chapter as usize) else { return self.latest.clone() };
+        let Some(Chapter { pages, state_at, .. }) = self.chapters.get(chapter as usize) else {
+            return self.latest.clone();
+        };
         if self.decoded.as_ref().is_none_or(|(decoded, _)| *decoded != chapter) {
             let Pages::Loaded(bytes) = pages else { return None };
-            self.decoded = Some((chapter, Arc::new(Archive::read(bytes)?)));
+            self.decoded =
+                Some((chapter, Arc::new(if state_at.is_some() { Archive::default() } else { Archive::read(bytes)? })));
         }
         self.decoded.as_ref().map(|(_, archive)| archive.clone())
     }

@@ -1,6 +1,8 @@
 //! People draw, join late, look at the history and restore it, in virtual time.
 #![allow(clippy::unwrap_used)]
 
+mod newcomers;
+
 use super::*;
 use crate::board::{Area, BoardPlugin, Change, Content, Drawn, Look, Place, Revise, ShapeKind};
 use bevy_quorum::{
@@ -22,8 +24,14 @@ fn area(left: u16) -> Area {
 impl Lab {
     /// Returns a board with Ada and Bob, which takes a snapshot after a few commands.
     fn new() -> Self {
+        let mut party = Self::party(1).config(Config { mark_entries: 16, tail_bytes: 0, ..default() });
+        party.gather::<2>();
+        Self(party)
+    }
+
+    fn party(seed: u64) -> Party {
         let whiteboard = |app: &mut App| {
-            app.add_plugins((BoardPlugin, plugin))
+            app.add_plugins((BoardPlugin, plugin, crate::transfer::trimming::plugin))
                 .init_resource::<Time<Real>>()
                 .init_resource::<Open>()
                 .init_resource::<Notice>()
@@ -32,10 +40,14 @@ impl Lab {
                 .add_message::<RequestRedraw>()
                 .add_systems(First, |mut time: ResMut<Time<Real>>| time.advance_by(FRAME));
         };
-        let config = Config { mark_entries: 16, tail_bytes: 0, ..default() };
-        let mut party = Party::new(1, whiteboard).frame(FRAME).config(config);
-        party.gather::<2>();
-        Self(party)
+        Party::new(seed, whiteboard).frame(FRAME)
+    }
+
+    fn give_history(&mut self, owner: Guest) {
+        let past = std::mem::take(&mut *self.world(owner).resource_mut::<OwnPast>());
+        past.give(self.0.room(owner), true).unwrap();
+        self.world(owner).insert_resource(past);
+        self.0.run_for(10 * FRAME);
     }
 
     fn world(&mut self, person: Guest) -> &mut World {
@@ -118,8 +130,9 @@ fn elements(board: &Board) -> Vec<(u64, Area)> {
 }
 
 #[test]
-fn a_person_who_joins_after_three_snapshots_sees_erased_things_and_their_authors() {
+fn a_person_who_is_given_the_history_sees_erased_things_and_their_authors() {
     let mut lab = Lab::new();
+    lab.give_history(ADA);
     lab.add(ADA, 1);
     lab.add(BOB, 2);
     lab.erase(BOB, 1);

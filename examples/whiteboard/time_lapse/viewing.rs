@@ -127,6 +127,9 @@ impl Viewing {
             None if self.unexplained.is_some() => {
                 "Some steps weren't kept, so moments may differ from what people saw."
             }
+            None if self.reel.has_gaps() => {
+                "The time-lapse leaves out what happened before you joined, or while you were away."
+            }
             None if self.reel.has_prologue() || (self.has_parent && !self.has_chapters) => {
                 "This board is from a version that kept no history. The time-lapse begins with its upgrade."
             }

@@ -9,6 +9,7 @@ pub mod library;
 pub mod page_texts;
 pub mod pictures;
 pub mod save;
+pub mod trimming;
 
 pub use download::{download, request};
 pub use save::{Reason, Save, SavePlugin, Saved};

@@ -107,6 +107,7 @@ fn app(address: &Address, join: Join, settings: Settings, strokes: Vec<board::St
             QuorumPlugins,
             BoardPlugin,
             SavePlugin,
+            crate::transfer::trimming::plugin,
             MajorityPlugin,
             close_warning::CloseWarningPlugin,
             fonts::fetch_when_needed,

@@ -9,11 +9,13 @@ use super::{
     Reroute, Restack, Revert, Revise, Rewrite, Rgb, Undo,
     apart::{EraseSeen, SpareText, TakeBack},
     append::PIECE_BYTES,
+    earlier_steps::EarlierSteps,
     edits::{self, Edit},
     element::{Aspect, Property},
     kept_texts::KeptTexts,
     permission::propose,
     preview::{Overlay, Preview},
+    recall::{Recall, Recalled},
     sheets::{AddSheets, EditSheets, NewSheet},
     undo::{Flipped, Rule, Timeline},
 };
@@ -37,6 +39,7 @@ pub struct Drafts {
     sheets: BTreeMap<ElementId, Area>,
     /// Whether elements may be pinned, even if no sheet is left.
     has_pins: bool,
+    earlier: EarlierSteps,
 }
 
 struct Draft {
@@ -53,6 +56,7 @@ enum Action {
     Keep(Arc<KeepFields>),
     More(Arc<MoreFields>),
     Edit(Arc<dyn Edit>),
+    Recall(Arc<Recalled>),
     Undo(Rule),
     Redo(Rule),
 }
@@ -192,6 +196,10 @@ impl Drafts {
 
     /// Proposes what [`Self::try_undo`] or [`Self::try_redo`] has returned.
     pub fn take_back(&mut self, room: &Room, is_undo: bool, tried: Flipped) -> Result<(), ProposeError> {
+        for part in tried.recalled {
+            let last = Recall::all(&part).iter().try_fold(None, |_, piece| propose(room, piece).map(Some))?;
+            last.into_iter().zip([part]).for_each(|(last, part)| self.wait(last, Action::Recall(Arc::new(part))));
+        }
         let take = TakeBack { is_undo, step: tried.step };
         self.wait(propose(room, &take)?, Action::taking_back(&take));
         self.undos += u64::from(is_undo);
@@ -257,7 +265,7 @@ impl Drafts {
     /// Applies the drafts on top of the board.
     pub fn preview(&self, board: &Board, me: NodeId) -> Preview {
         let (overlay, timeline) = self.overlay(board, me);
-        overlay.finish(&timeline)
+        overlay.finish(&timeline, &self.earlier)
     }
 
     /// Returns what undo would do now, and whether it would skip this person's latest action.
@@ -265,13 +273,28 @@ impl Drafts {
         let (mut overlay, mut timeline) = self.overlay(board, me);
         let actions = timeline.count_actions();
         let flipped = timeline.undo(&mut overlay, LogIndex(u64::MAX / 2), &Rule::Sparing);
-        (flipped, timeline.count_actions() + 1 < actions)
+        let skips = timeline.count_actions() + usize::from(flipped.has_changed) < actions;
+        (self.or_earlier(flipped, true, &overlay), skips)
     }
 
     /// Returns what redo would do now.
     pub fn try_redo(&self, board: &Board, me: NodeId) -> Flipped {
         let (mut overlay, mut timeline) = self.overlay(board, me);
-        timeline.redo(&mut overlay, LogIndex(u64::MAX / 2), &Rule::Sparing)
+        let flipped = timeline.redo(&mut overlay, LogIndex(u64::MAX / 2), &Rule::Sparing);
+        self.or_earlier(flipped, false, &overlay)
+    }
+
+    /// Tries the withheld steps if the board's own have changed nothing.
+    fn or_earlier(&self, flipped: Flipped, is_undo: bool, overlay: &Overlay) -> Flipped {
+        match (!flipped.has_changed).then(|| self.earlier.try_flip(is_undo, overlay)).flatten() {
+            Some(earlier) => Flipped { has_spared: earlier.has_spared || flipped.has_spared, ..earlier },
+            None => flipped,
+        }
+    }
+
+    pub(super) fn earlier_steps(&mut self) -> &mut EarlierSteps {
+        self.version += 1;
+        &mut self.earlier
     }
 
     fn overlay<'a>(&self, board: &'a Board, me: NodeId) -> (Overlay<'a>, Timeline) {
@@ -288,6 +311,9 @@ impl Drafts {
 
     fn wait(&mut self, proposal: Proposal, action: Action) {
         self.version += 1;
+        if !matches!(action, Action::Recall(_) | Action::Undo(_) | Action::Redo(_)) {
+            self.earlier.forget_undone();
+        }
         self.latest = action.is_change().then_some(proposal).or(self.latest);
         self.waiting.insert(proposal, Draft { action, since: Instant::now() });
     }
@@ -318,6 +344,7 @@ impl Action {
                 return;
             }
             Self::Picture(add) => (add.id, overlay.add_picture(add, me, index), add.continued),
+            Self::Recall(part) => return overlay.recall(part, timeline, index),
             Self::Keep(keep) => return overlay.keep_fields(keep),
             Self::More(more) => return overlay.more_fields(more),
             Self::Edit(edit) => {

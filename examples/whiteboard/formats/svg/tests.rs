@@ -29,7 +29,8 @@ fn assert_like_png(items: &[Item], percent: usize) {
         &bevy::tasks::block_on(png::write(items, Some([255; 3]), png::SCALE, png::SIDE_MAX_PX)).unwrap(),
     )
     .unwrap();
-    let svg = rendered(&write(items, Some([255; 3]), 1.0, None), png.width(), png.height());
+    let svg =
+        rendered(&write(items, crate::formats::frame(items), Some([255; 3]), 1.0, None), png.width(), png.height());
     let pairs = || png.pixels().iter().zip(svg.pixels()).filter(|(_, pixel)| pixel.is_opaque());
     let inked = pairs().filter(|(png, _)| png.green() < 200).count();
     let differing = pairs().filter(|(png, svg)| png.green().abs_diff(svg.green()) > 128).count();

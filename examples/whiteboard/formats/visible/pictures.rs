@@ -45,7 +45,7 @@ pub async fn cut(item: &Item, file: &Bytes, sight: &Sight) -> Result<Option<Item
     let first_hidden = hidden.next().unwrap_or_default();
     let has_details =
         hidden.any(|color| color.iter().zip(first_hidden).any(|(own, first)| own.abs_diff(first) >= DETAIL_MIN));
-    if !has_details {
+    if !has_details && crop.size() == pixels.as_uvec2() {
         return Ok(Some(item.clone()));
     }
 

@@ -59,6 +59,7 @@ use std::process::ExitCode;
 const MAIN_PATHS: [&str; 9] = [
     "homework::a_pasted_page_brings_only_what_it_shows",
     "term::people_choose_search_and_rearrange_pages_and_find_their_place_again",
+    "term::a_deleted_page_reaches_no_newcomer_until_it_is_brought_back",
     "released::a_board_has_its_name_and_a_library_its_shape",
     "released::a_kept_copy_opens",
     "released::stored_steps_are_redone_and_undone_and_bring_an_erased_stroke_back",
@@ -135,6 +136,7 @@ fn trials() -> Vec<Trial> {
         homework::a_document_is_turned_and_highlighted,
         lesson::a_teacher_writes_on_a_pdf_presents_it_and_exports_it,
         term::people_choose_search_and_rearrange_pages_and_find_their_place_again,
+        term::a_deleted_page_reaches_no_newcomer_until_it_is_brought_back,
     });
     trials.extend(tests! { input_method: tools::people_write_with_dead_keys_an_input_method_and_the_clipboard, });
     trials.extend(tests! { relay: relayed::relay_only_peers_connect_through_a_relay_and_report_it, });

@@ -2,7 +2,11 @@
 
 use crate::{
     first_hour::{offers, open},
-    support::{DraggedFile, Lab, Person, VirtualScreen, eventually, poppler, term},
+    support::{
+        DraggedFile, Lab, Person, VirtualScreen, eventually,
+        pdf_files::{book, unpacked, unpacked_blobs},
+        poppler, term, wait_for_agreement,
+    },
 };
 use bevy_quorum::prelude::{Invitation, Permission};
 use image::{GrayImage, Luma};
@@ -51,6 +55,38 @@ pub fn people_choose_search_and_rearrange_pages_and_find_their_place_again() {
 
     ada.does(&["choose Menu", "choose Pages and slides", "choose worksheet", "choose Delete with the writing"]);
     ada.sees(&[]);
+}
+
+pub fn a_deleted_page_reaches_no_newcomer_until_it_is_brought_back() {
+    let screen = VirtualScreen::start();
+    let lab = Lab::new();
+    fs::write(lab.path("book.pdf"), book(3)).unwrap();
+    let [data, file] = ["window", "book.pdf"].map(|name| lab.path(name).display().to_string());
+    let ada = Person::start(&screen, &lab, &["--data", &data, "--listen", "127.0.0.1:0", "--open", &file]);
+    ada.sees(&[("frame", 3), ("picture", 3)]);
+    ada.does(&["choose Menu", "choose Pages and slides", "choose Page 2 · book", "key Delete"]);
+    ada.sees(&[("frame", 2), ("picture", 2)]);
+
+    let pupil = lab.whiteboard("pupil", &[&ada.window.invitation()]);
+    let has_pages = |count: usize| {
+        pupil.wait("the pages", |it| {
+            it.elements.get("picture") == Some(&count) && it.blobs.held > 0 && it.blobs.wanted == 0
+        });
+        wait_for_agreement(&[&ada.window, &pupil]);
+    };
+    let pages_in = |text: &str| [1, 2, 3].map(|page| text.contains(&format!("Text {page}.")));
+    has_pages(2);
+    assert_eq!(
+        eventually(|| Some(pages_in(&unpacked_blobs(&lab.path("pupil")))).filter(|it| it[0])),
+        Some([true, false, true])
+    );
+    assert!(!unpacked(&fs::read(lab.path("pupil/room.redb")).unwrap()).contains("Page 2"));
+
+    ada.press("ctrl+z");
+    has_pages(3);
+    ada.does(&["choose Menu", "choose Save", "choose Save as PDF"]);
+    ada.is_told("whiteboard.pdf");
+    assert_eq!(poppler::texts(&fs::read(lab.path("whiteboard.pdf")).unwrap()), ["Text 1.", "Text 2.", "Text 3."]);
 }
 
 pub fn thin_lines_stay_visible_on_pages_and_in_small_pictures() {

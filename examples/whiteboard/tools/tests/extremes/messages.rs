@@ -5,16 +5,18 @@
 use super::values::Extremes;
 use crate::board::{
     AddPicture, AddShape, AddStroke, Adopt, Append, Area, Assign, Change, Content, Crop, Cursor, DRAGGED_PART_MAX,
-    Dragged, ElementId, End, Introduce, KeepFields, LivePiece, LiveText, Look, MoreFields, Person, Place, PlaceEnd,
-    PlacePicture, Property, PutPicture, Reapply, Redo, Rename, Reroute, Restack, Revert, Revise, Rewrite, ShapeKind,
-    StackPosition, Undo,
+    Dragged, ElementId, End, GiveHistory, Introduce, KeepFields, LivePiece, LiveText, Look, Mark, MoreFields, Person,
+    Place, PlaceEnd, PlacePicture, Placement, Property, PutPicture, Reapply, Recall, Redo, Rename, Reroute, Restack,
+    Revert, Revise, Rewrite, ShapeKind, StackPosition, Style, Text, Undo,
     apart::{EraseSeen, SpareText, TakeBack},
-    history::AnnounceRestore,
+    history::{AnnounceRestore, EarlierChapter, OfferChapter},
+    sheets::Pinning,
     sheets::{AddSheets, EditSheets, MOVED_MAX, NewSheet, Pin, ROW_LENGTH, Sheet, SheetMove},
     together::{Outlook, SELECTED_MAX, Selected},
+    trimmed::{Cut, OfferTrimmed, ShownPart},
 };
 use bevy::prelude::*;
-use bevy_quorum::{prelude::*, wire};
+use bevy_quorum::{prelude::*, raft::LogIndex, wire};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error, ser::SerializeTuple};
 use std::{collections::BTreeSet, marker::PhantomData};
 
@@ -36,6 +38,15 @@ pub struct Arrived(pub BTreeSet<&'static str>);
 
 pub fn commands() -> Vec<MessageType> {
     vec![
+        command::<Recall, 0>(|any| bytes((!any.rarely(), !any.rarely(), recalled(any)))),
+        command::<GiveHistory, 0>(|any| bytes(any.flip())),
+        command::<OfferTrimmed, 0>(|any| bytes((shown_part(any), any.maybe(|any| picture(any).2)))),
+        command::<OfferChapter, 0>(|any| {
+            bytes((
+                EarlierChapter { number: any.integer() as u32, state_at: any.maybe(Extremes::long).map(LogIndex) },
+                picture(any).2,
+            ))
+        }),
         command::<AddStroke, 0>(|any| bytes((any.new_id(), any.flip(), any.stroke(), any.byte()))),
         command::<AddShape, 0>(|any| {
             let (shape, route) = (shape(any, Extremes::look), any.route());
@@ -191,6 +202,38 @@ fn property(any: &mut Extremes) -> Property {
         13 => Property::Pin(any.maybe(|any| Box::new(Pin { sheet: any.id(), seen: any.area(), area: any.area() }))),
         _ => Property::LookPart(any.pick(&look.parts())),
     }
+}
+
+/// Returns a step that has erased a shape and changed something else, which the next `Revert` takes back.
+fn recalled(any: &mut Extremes) -> Vec<u8> {
+    let (id, writer, absent) = (any.new_id(), LogIndex(any.long()), None::<()>);
+    let shape = crate::board::Shape {
+        author: NodeId(any.long()),
+        index: LogIndex(any.long()),
+        kind: any.variant(),
+        route: any.maybe(Extremes::route).map(Box::new),
+    };
+    let text = Text { content: Content::tidied(&any.name()), writer };
+    let (file, sheet) = (any.maybe(|any| picture(any).2), any.maybe(|any| Sheet { page: any.short() }));
+    let element = (
+        (id, (absent, Some(shape), absent), Mark { shown: any.rarely(), writer }),
+        (Some(Placement { area: any.area(), writer }), Some(Style::new(any.look())), absent, Some(text), absent),
+        (file, absent, absent, absent, sheet, Pinning::default()),
+    );
+    let touches = vec![
+        (id, property(any), LogIndex(any.long()), writer),
+        (id, Property::Shown(true), LogIndex(any.long()), writer),
+    ];
+    let pictures = any.list(&[0, 2], |any| (any.id(), picture(any).2, Some(Crop([(); 4].map(|()| any.short())))));
+    bytes((any.flip(), any.flip(), touches, vec![element], pictures, vec![(any.picture.id(), any.short())]))
+}
+
+fn shown_part(any: &mut Extremes) -> ShownPart {
+    let cut = match any.flip() {
+        true => Cut::Picture { id: any.id(), crop: None },
+        false => Cut::Pages { shown: any.list(&[0, 3], Extremes::short).into_iter().collect(), last: any.short() },
+    };
+    ShownPart { file: any.picture.id(), cut }
 }
 
 /// Returns the number of a variant, followed by its fields.

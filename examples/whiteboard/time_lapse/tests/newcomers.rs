@@ -1,0 +1,328 @@
+//! New people get the board as it is, and the others keep their undo steps and their time-lapse. `NEWCOMER_SEEDS=100` tries more.
+
+use super::*;
+use crate::{
+    board::{AddPicture, Assign, Crop, Property, Rewrite, apart},
+    formats::picture_file::encode_png,
+};
+use bevy_quorum::raft::Payload;
+use bevy_quorum_test_support::seeds::seeds;
+use std::collections::{BTreeMap, BTreeSet};
+
+fn secret(number: u64) -> String {
+    format!("secret{number:04}")
+}
+
+impl Lab {
+    fn alone(seed: u64, is_saved: bool) -> Self {
+        let rooms = move |room: Room| {
+            if is_saved { room.go_on(apart::rule()).saved_if_new() } else { room.go_on(apart::rule()) }
+        };
+        let mut party = Self::party(seed).rooms(rooms).without_restores();
+        party.gather::<1>();
+        Self(party)
+    }
+
+    /// Files are trimmed on a real thread, so this doesn't let virtual time run away.
+    #[track_caller]
+    fn wait(&mut self, mut condition: impl FnMut(&mut Party) -> bool) {
+        let slowly = |party: &mut Party| condition(party) || (std::thread::sleep(Duration::from_micros(50)), false).1;
+        assert!(self.0.run_until(PATIENCE, slowly));
+    }
+
+    fn settle(&mut self) {
+        self.wait(|party| {
+            let players = party.players();
+            let all = Vec::from_iter(
+                players.iter().map(|it| (party.room(*it).status().clone(), party.room(*it).is_caught_up())),
+            );
+            let digests = BTreeSet::from_iter(
+                players.iter().map(|it| *party.app(*it).world().resource::<Board>().digest().as_bytes()),
+            );
+            digests.len() == 1
+                && all.iter().all(|(it, is_here)| {
+                    *is_here && it.pending == 0 && it.leader.is_some() && it.leader == all[0].0.leader
+                })
+        });
+        self.0.run_for(Duration::from_secs(1));
+    }
+
+    fn invite(&mut self) -> Guest {
+        let newcomer = self.0.join();
+        self.settle();
+        newcomer
+    }
+
+    fn write(&mut self, person: Guest, id: u64) {
+        let drawn =
+            Drawn::shape(ShapeKind::Rectangle, area(0), Look::plain([0; 3], 16), Content::tidied(&secret(id))).unwrap();
+        self.propose(person, |drafts, room| drafts.add(room, ElementId(id), &drawn, false));
+    }
+
+    fn rewrite(&mut self, person: Guest, id: u64, number: u64) {
+        let rewrite = Rewrite::new(ElementId(id), Content::tidied(&secret(number)), area(0));
+        self.propose(person, |drafts, room| drafts.edit(room, [rewrite]));
+    }
+
+    fn hang(&mut self, person: Guest, id: u64) -> Blob {
+        let pixels = image::RgbaImage::from_fn(8, 8, |x, y| [x as u8, y as u8, id as u8, u8::MAX].into());
+        let file = self.0.room(person).add_blob(encode_png(&pixels).unwrap(), "png").unwrap();
+        let add = AddPicture { id: ElementId(id), area: area(0), file: file.clone(), continued: false };
+        self.propose(person, |drafts, room| drafts.add_picture(room, add, 100));
+        file
+    }
+
+    fn crop(&mut self, person: Guest, id: u64) {
+        let properties = vec![Property::Crop(Some(Crop::of(Rect::new(0.0, 0.0, 0.5, 1.0))))];
+        self.propose(person, |drafts, room| {
+            drafts.edit(room, [Assign { id: ElementId(id), properties, continued: false }])
+        });
+    }
+
+    /// Returns what each shown element says, and where it is.
+    fn texts(&mut self, person: Guest) -> BTreeMap<u64, (Option<Content>, Area)> {
+        let board = self.world(person).resource::<Board>();
+        board.shown().chain(board.pictures()).map(|(id, it)| (id.0, (it.drawn.text.clone(), it.drawn.area))).collect()
+    }
+
+    fn files(&mut self, person: Guest) -> Vec<Blob> {
+        self.world(person).resource::<Board>().pictures().filter_map(|(_, picture)| picture.file.clone()).collect()
+    }
+
+    fn stored(&mut self, person: Guest) -> String {
+        let mut store = self.0.disk(person).backup().open().unwrap();
+        let commands = store.durable.log.iter().filter_map(|entry| match &entry.payload {
+            Payload::Command(command) => Some(command.body.clone()),
+            _ => None,
+        });
+        let all = commands
+            .chain(store.durable.snapshot.map(|it| it.state.clone()))
+            .chain(store.storage.take_shelf().into_values());
+        all.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).collect()
+    }
+
+    fn restart(&mut self, person: Guest) {
+        self.0.leave(person);
+        self.0.restart(person);
+        self.settle();
+    }
+}
+
+#[test]
+fn a_newcomer_gets_only_the_present_and_the_others_keep_their_past() {
+    let mut lab = Lab::alone(1, false);
+    let bob = lab.invite();
+    lab.write(ADA, 1);
+    lab.write(bob, 2);
+    lab.rewrite(bob, 2, 3);
+    lab.erase(ADA, 1);
+    lab.0.leave(bob);
+    let cleo = lab.invite();
+    lab.place(cleo, 2, 70);
+    assert_eq!([1, 2, 3].map(|number| lab.stored(cleo).contains(&secret(number))), [false, false, true]);
+    assert_eq!(
+        (lab.open(cleo), lab.viewing(cleo).steps(), lab.go_to(cleo, 0)),
+        (vec![(2, area(70))], 1, vec![(2, area(0))])
+    );
+
+    // Bob was away at the time.
+    lab.0.restart(bob);
+    lab.restart(ADA);
+    for person in [ADA, bob] {
+        assert_eq!((lab.open(person), lab.viewing(person).steps()), (vec![(2, area(70))], 5));
+        assert_eq!(lab.go_to(person, 2), [(1, area(0)), (2, area(0))]);
+    }
+    assert_eq!(lab.viewing(ADA).remark(), None);
+    lab.undo(ADA);
+    lab.undo(bob);
+    let said = |lab: &mut Lab| {
+        Vec::from_iter(lab.texts(cleo).into_values().map(|(text, _)| text.unwrap().as_str().to_owned()))
+    };
+    assert_eq!(said(&mut lab), [secret(1), secret(2)]);
+    lab.redo(ADA);
+    assert_eq!(said(&mut lab), [secret(2)]);
+}
+
+#[test]
+fn an_owner_can_give_back_a_history_that_was_withheld() {
+    let mut lab = Lab::alone(1, false);
+    lab.write(ADA, 1);
+    lab.erase(ADA, 1);
+    lab.invite();
+    lab.write(ADA, 2);
+    lab.give_history(ADA);
+    let late = lab.invite();
+    assert_eq!((lab.open(late), lab.viewing(late).steps(), lab.viewing(late).remark()), (vec![(2, area(0))], 3, None));
+    assert_eq!(lab.go_to(late, 1), [(1, area(0))]);
+}
+
+#[test]
+fn a_cropped_picture_reaches_a_newcomer_without_the_rest_until_its_author_undoes_that() {
+    let mut lab = Lab::alone(1, false);
+    let whole = lab.hang(ADA, 1);
+    lab.crop(ADA, 1);
+    let bob = lab.invite();
+    let trimmed = lab.files(bob).remove(0);
+    assert_eq!([&whole, &trimmed].map(|file| lab.0.room(bob).has_blob(file)), [false, true]);
+    lab.undo(ADA);
+    lab.settle();
+    assert!(lab.files(bob) == [whole.clone()] && lab.0.room(bob).has_blob(&whole));
+    assert_eq!(lab.world(bob).resource::<Board>().get(ElementId(1)).unwrap().extras.crop, None);
+}
+
+#[test]
+fn a_large_erasure_is_no_part_of_the_download_and_is_undone_as_one_step() {
+    let sizes = [100, 1_000].map(|count| {
+        let mut lab = Lab::alone(1, false);
+        let drawn = Drawn::shape(ShapeKind::Ellipse, area(0), Look::plain([0; 3], 16), None).unwrap();
+        lab.propose(ADA, |drafts, room| {
+            (0..count).try_for_each(|id| drafts.add(room, ElementId(1 + id), &drawn, id > 0))
+        });
+        lab.settle();
+        lab.propose(ADA, |drafts, room| drafts.erase(room, (100..=count).map(|id| (ElementId(id), None))));
+        let bob = lab.invite();
+        let size = lab.0.node(bob, |node| node.snapshot().unwrap().state.len());
+        lab.undo(ADA);
+        lab.settle();
+        assert_eq!(lab.present(bob).len(), count as usize);
+        size
+    });
+    assert!(sizes[1] < sizes[0] + 100, "{sizes:?}");
+}
+
+#[test]
+fn a_board_that_one_person_has_saved_at_a_host_has_only_the_present() {
+    let mut lab = Lab::alone(1, true);
+    (1..=2).for_each(|id| lab.write(ADA, id));
+    lab.0.run_for(Duration::from_secs(5));
+    lab.erase(ADA, 1);
+    let invitation = lab.0.room(ADA).invitation().unwrap().clone();
+    lab.0.leave(ADA);
+    let bob = lab.0.join_with(&invitation);
+    lab.settle();
+    assert_eq!([1, 2].map(|number| lab.stored(bob).contains(&secret(number))), [false, true]);
+    lab.0.restart(ADA);
+    lab.settle();
+    lab.undo(ADA);
+    assert_eq!(lab.present(bob).len(), 2);
+}
+
+/// One seed's people, with what was gone before each of them joined.
+struct Evening {
+    lab: Lab,
+    dice: blake3::OutputReader,
+    numbers: u64,
+    files: Vec<Blob>,
+    gone: BTreeMap<usize, (BTreeSet<String>, Vec<Blob>)>,
+}
+
+impl Evening {
+    fn below(&mut self, end: usize) -> usize {
+        let mut byte = [0];
+        self.dice.fill(&mut byte);
+        usize::from(byte[0]) % end
+    }
+
+    fn anybody(&mut self) -> Guest {
+        let players = self.lab.0.players();
+        players[self.below(players.len())]
+    }
+
+    fn edit(&mut self) {
+        let person = self.anybody();
+        let shown = Vec::from_iter(self.lab.texts(person));
+        let chosen = shown.get(self.below(shown.len().max(1))).map(|(id, (text, _))| (*id, text.is_some()));
+        self.numbers += 1;
+        match (self.below(12), chosen) {
+            (0 | 1, Some((id, _))) => self.lab.erase(person, id),
+            (2 | 3, Some((id, true))) => self.lab.rewrite(person, id, self.numbers),
+            (2 | 3, Some((id, false))) => self.lab.crop(person, id),
+            (4, Some((id, _))) => self.lab.place(person, id, self.numbers as u16),
+            (5..8, _) => self.lab.undo(person),
+            (8, _) => self.lab.redo(person),
+            (9, _) => self.files.push(self.lab.hang(person, self.numbers)),
+            _ => self.lab.write(person, self.numbers),
+        }
+        self.forgive_what_is_shown();
+    }
+
+    /// An undo shows something again, and then everybody may have it.
+    fn forgive_what_is_shown(&mut self) {
+        for person in self.lab.0.players() {
+            let (texts, files) = (self.lab.texts(person), self.lab.files(person));
+            for (gone_texts, gone_files) in self.gone.values_mut() {
+                texts.values().flat_map(|(text, _)| text).for_each(|text| _ = gone_texts.remove(text.as_str()));
+                gone_files.retain(|file| !files.contains(file));
+            }
+        }
+    }
+
+    fn invite(&mut self) {
+        let newcomer = self.lab.invite();
+        let board = self.lab.world(newcomer).resource::<Board>();
+        let is_cropped = board.pictures().any(|(_, it)| it.extras.crop.is_some_and(|crop| crop != Crop::WHOLE));
+        assert!(!is_cropped || self.lab.world(newcomer).resource::<Privacy>().gives_history);
+        self.gone.insert(newcomer.0, ((0..=self.numbers).map(secret).collect(), self.files.clone()));
+        self.forgive_what_is_shown();
+    }
+
+    fn draw_apart(&mut self) {
+        let loner = self.anybody();
+        self.lab.0.network().partition(&[self.lab.0.address(loner)]);
+        self.lab.0.run_for(Duration::from_secs(6));
+        (0..4).for_each(|_| self.edit());
+        self.lab.0.network().heal();
+        self.lab.settle();
+        self.forgive_what_is_shown();
+    }
+
+    /// Returns the board after each turn.
+    fn play(&mut self, splits: bool) -> Vec<BTreeMap<u64, (Option<Content>, Area)>> {
+        let turn = |_| {
+            match self.below(16) {
+                0 | 1 if self.gone.len() < 3 => self.invite(),
+                2 if splits && !self.gone.is_empty() => self.draw_apart(),
+                3 if splits => {
+                    let person = self.anybody();
+                    self.lab.restart(person);
+                }
+                _ => self.edit(),
+            }
+            self.lab.texts(ADA)
+        };
+        (0..40).map(turn).collect()
+    }
+}
+
+#[test]
+fn nobody_has_what_was_gone_before_they_joined_and_undo_works_as_with_the_whole_history() {
+    let mut secrets = 0;
+    for seed in seeds("NEWCOMER_SEEDS", 4) {
+        let [has_host, splits] = [seed & 1 != 0, seed & 2 != 0];
+        let evening = || Evening {
+            lab: Lab::alone(seed, has_host),
+            dice: blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof(),
+            numbers: 0,
+            files: Vec::new(),
+            gone: BTreeMap::new(),
+        };
+        let mut private = evening();
+        let boards = private.play(splits);
+        private.lab.0.run_for(Duration::from_secs(20));
+        for (person, (texts, files)) in private.gone {
+            let stored = private.lab.stored(Guest(person));
+            assert_eq!(texts.iter().find(|text| stored.contains(*text)), None, "seed {seed}, person {person}");
+            assert_eq!(files.iter().find(|file| private.lab.0.room(Guest(person)).has_blob(file)), None, "seed {seed}");
+            secrets += texts.len();
+        }
+        // Which group's board stays depends on the timing.
+        if !splits {
+            let mut open = evening();
+            open.lab.give_history(ADA);
+            for (turn, (private, open)) in boards.iter().zip(open.play(false)).enumerate() {
+                assert_eq!(*private, open, "seed {seed}, turn {turn}");
+            }
+        }
+    }
+    assert!(secrets > 0);
+}
