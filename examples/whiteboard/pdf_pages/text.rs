@@ -19,7 +19,10 @@ use hayro::{
     },
     kurbo::{Affine, BezPath, Point, Rect, Shape, Size},
 };
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, LazyLock},
+};
 
 /// Limits on what a search knows of one page.
 const TEXT_BYTES_MAX: usize = 32 * 1024;
@@ -35,6 +38,25 @@ pub struct Reading {
     pub fallback_letters: BTreeSet<char>,
     /// Whether there are letters that no font can be found for.
     pub lacks_letters: bool,
+}
+
+/// The font that glyphs have if they need the fallback. The interpreter shares fonts with equal contents, so an additional byte
+/// keeps this one apart.
+static MARKER: LazyLock<FontData> = LazyLock::new(|| {
+    let (helvetica, _) = StandardFont::Helvetica.get_font_data();
+    Arc::new([(*helvetica).as_ref(), &[0]].concat())
+});
+
+/// Returns the settings with which [`uses_fallback`] works.
+pub fn marking_settings() -> InterpreterSettings {
+    InterpreterSettings {
+        font_resolver: Arc::new(|query| Some(resolve_font(query, Some(&MARKER)))),
+        ..Default::default()
+    }
+}
+
+pub fn uses_fallback(glyph: &Glyph) -> bool {
+    matches!(glyph, Glyph::Outline(glyph) if glyph.font_data().is_some_and(|font| Arc::ptr_eq(&font.data, &MARKER)))
 }
 
 /// Returns a font for one that the document doesn't contain. Only fonts with large character sets get the `fallback`.
@@ -95,24 +117,11 @@ fn collect<'a>(
     page_size: Size,
     interpret: impl FnOnce(&mut Context<'a>, &mut Collector),
 ) -> Reading {
-    // The interpreter shares fonts with equal contents, so an additional byte keeps this one apart.
-    let (helvetica, _) = StandardFont::Helvetica.get_font_data();
-    let marker: FontData = Arc::new([(*helvetica).as_ref(), &[0]].concat());
-    let fallback = marker.clone();
-    let settings = InterpreterSettings {
-        font_resolver: Arc::new(move |query| Some(resolve_font(query, Some(&fallback)))),
-        ..Default::default()
-    };
+    let settings = marking_settings();
     let cache = InterpreterCache::new();
     let mut context = Context::new(transform, page_size.to_rect(), &cache, page.xref(), settings);
-    let mut collector = Collector {
-        reading: Reading::default(),
-        marker,
-        page: page_size.to_rect(),
-        clips: Vec::new(),
-        line: None,
-        bytes: 0,
-    };
+    let mut collector =
+        Collector { reading: Reading::default(), page: page_size.to_rect(), clips: Vec::new(), line: None, bytes: 0 };
     interpret(&mut context, &mut collector);
     collector.end_line();
     collector.reading
@@ -120,8 +129,6 @@ fn collect<'a>(
 
 struct Collector {
     reading: Reading,
-    /// The font that glyphs have if they need the fallback.
-    marker: FontData,
     page: Rect,
     /// The boxes around the clipping paths.
     clips: Vec<Rect>,
@@ -140,11 +147,6 @@ struct Line {
 }
 
 impl Collector {
-    fn uses_fallback(&self, glyph: &Glyph) -> bool {
-        let Glyph::Outline(glyph) = glyph else { return false };
-        glyph.font_data().is_some_and(|font| Arc::ptr_eq(&font.data, &self.marker))
-    }
-
     fn check(&mut self, glyph: &Glyph, letters: &str, uses_fallback: bool) {
         let reading = &mut self.reading;
         if uses_fallback {
@@ -188,7 +190,7 @@ impl Collector {
 
 impl<'a> Device<'a> for Collector {
     fn draw_glyph_run(&mut self, run: &GlyphRun<'_, 'a>, properties: DrawProps<'a>, mode: &DrawMode) {
-        let uses_fallback = run.glyphs().first().is_some_and(|glyph| self.uses_fallback(glyph));
+        let uses_fallback = run.glyphs().first().is_some_and(|glyph| self::uses_fallback(glyph));
         for glyph in run.glyphs() {
             let advance = advance(glyph);
             let to_page = properties.transform * glyph.transform();

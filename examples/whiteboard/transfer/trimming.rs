@@ -27,9 +27,15 @@ struct Trimming {
     /// The parts that the board needs, and when to begin with them.
     needed: Vec<ShownPart>,
     due: Duration,
-    /// Those that this app has offered, each with whether it had the file.
-    offered: Vec<(ShownPart, bool)>,
+    offers: Vec<Offer>,
     current: Option<(ShownPart, Stage)>,
+}
+
+/// One that this app has made.
+struct Offer {
+    part: ShownPart,
+    had_file: bool,
+    at: Duration,
 }
 
 enum Stage {
@@ -90,13 +96,12 @@ impl Files<'_, '_> {
     }
 
     /// Returns whether this app should make an offer for a part.
-    fn is_open(&self, part: &ShownPart, room: &Room, offered: &[(ShownPart, bool)]) -> bool {
+    fn is_open(&self, part: &ShownPart, room: &Room, offers: &[Offer]) -> bool {
         let has_file = || self.uses.iter().any(|(_, _, file, ..)| file.id() == part.file && room.has_blob(file));
-        let own = offered.iter().rfind(|(other, _)| other == part).map(|(_, had_file)| *had_file);
+        let has_tried = || offers.iter().any(|offer| offer.part == *part && offer.had_file);
         match self.trimmed.iter().find(|(Trimmed(other), _)| other == part) {
-            Some((_, is_trimmed)) => !is_trimmed && own != Some(true) && has_file(),
-            // An offer is gone after the board has withheld it.
-            None => own.is_none() || room.status().pending == 0,
+            Some((_, is_trimmed)) => !is_trimmed && !has_tried() && has_file(),
+            None => true,
         }
     }
 }
@@ -117,15 +122,17 @@ fn work(
             let leads = room.status().leader == room.status().node;
             trimming.due = time.elapsed() + if leads { LEADER_PATIENCE } else { PATIENCE };
         }
-        trimming.offered.retain(|(part, _)| needed.contains(part));
+        trimming.offers.retain(|offer| needed.contains(&offer.part));
         trimming.needed = needed;
     }
     if trimming.current.is_some() {
         return trimming.finish(&room, time.elapsed());
     }
-    let Some(part) = trimming.needed.iter().find(|part| files.is_open(part, &room, &trimming.offered)) else { return };
+    let Some(part) = trimming.needed.iter().find(|part| files.is_open(part, &room, &trimming.offers)) else { return };
     redraw.write(RequestRedraw);
-    if time.elapsed() >= trimming.due && room.load_blob(part.file).is_ok() {
+    // The latest offer may still be on its way.
+    let again = trimming.offers.iter().rfind(|offer| offer.part == *part).map(|offer| offer.at + PATIENCE);
+    if time.elapsed() >= trimming.due.max(again.unwrap_or_default()) && room.load_blob(part.file).is_ok() {
         let crop = if let Cut::Picture { id, .. } = part.cut { files.board.get(id).map(shown_part) } else { None };
         trimming.current = Some((part.clone(), Stage::Loading(crop)));
     }
@@ -134,7 +141,7 @@ fn work(
 impl Trimming {
     /// Offers the current part once it is ready.
     fn finish(&mut self, room: &Room, now: Duration) {
-        let (outcome, has_file) = match &mut self.current {
+        let (outcome, had_file) = match &mut self.current {
             Some((_, Stage::Missing)) => (Some(Outcome::Unchanged), false),
             Some((_, Stage::Working(job))) => (job.take(), true),
             _ => return,
@@ -151,7 +158,7 @@ impl Trimming {
             Ok(())
         };
         match offer() {
-            Ok(()) => self.offered.push((part, has_file)),
+            Ok(()) => self.offers.push(Offer { part, had_file, at: now }),
             Err(error) => {
                 warn!("new people can't join until a file is trimmed to what the board shows: {error}");
                 self.due = now + RETRY_AFTER;

@@ -9,7 +9,7 @@ use std::{
     task::{Context, Poll, Waker},
 };
 
-#[cfg_attr(not(feature = "disk"), allow(dead_code))]
+#[cfg_attr(any(not(feature = "disk"), target_arch = "wasm32"), allow(dead_code))]
 pub(super) enum Job {
     Save(PartName, Bytes),
     Sync(BlobKey),

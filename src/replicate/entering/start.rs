@@ -124,7 +124,7 @@ fn fit_to_game(options: &mut NodeOptions, registry: &StateRegistry, is_witness: 
     options.config.witness |= is_witness;
     options.config.makes_snapshots = registry.has_types();
     options.config.holds_newcomers =
-        registry.handles(<state::Withhold as state::Portable>::NAME) && !options.config.witness;
+        registry.handles(<state::Withhold as state::Portable>::NAME) && registry.has_types() && !options.config.witness;
     options.rules_in_state = GameState::rules;
     options.reader = Some(ReferenceReader {
         in_state: GameState::blobs,

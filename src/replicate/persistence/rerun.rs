@@ -117,7 +117,7 @@ impl Rerun {
     /// # Errors
     /// Returns an error if this build can't read the state. The rerun is of no use after that.
     pub fn restore(&mut self, state: &[u8]) -> Result<(), StateError> {
-        self.go_to(&Bookmark(GameState::decode(state).ok_or(StateError::Malformed)?.shared))
+        self.go_to(&Bookmark(GameState::open(state)?.shared))
     }
 
     /// Returns a bookmark for the state after the commands so far.

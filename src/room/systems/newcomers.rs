@@ -49,6 +49,8 @@ impl Newcomers {
     /// Returns whether this leader may upload its entries up to `index`. If not, it works on that.
     #[cfg(feature = "webrtc")]
     pub fn clears_upload(&mut self, node: &Node, index: LogIndex) -> bool {
+        // The index may be from the branch that this node has just left.
+        let index = index.min(node.last());
         self.held_uploads = self.held_uploads.max(index);
         !node.config().holds_newcomers || (self.term == node.term() && self.cleared_uploads >= index)
     }

@@ -117,8 +117,9 @@ pub struct Archived {
     pub commands: Blob,
 }
 
-/// A built-in command that lets your game keep its past from a newcomer. If the game has a handler for it, the leader gives
-/// this command before it admits anybody new, and before it starts a broadcast.
+/// A built-in command that lets a game with shared state keep its past from newcomers. If the game has a handler for it, the
+/// leader gives this command before it admits anybody new, before it starts a broadcast, and before it saves at a host while it
+/// is the only member. A witness never gives it.
 ///
 /// The handler removes from the shared state whatever newcomers mustn't get, such as erased things. The room then takes a
 /// snapshot, and hands nobody the commands from before it. Each member's device keeps those commands and the removed

@@ -67,7 +67,7 @@ pub struct Caches<'a> {
 
 impl<'a> Caches<'a> {
     fn interpret(&self, page: &Page<'a>, transform: Affine, device: &mut impl Device<'a>) {
-        let settings = InterpreterSettings { render_content: RenderContent::PAGE, ..Default::default() };
+        let settings = InterpreterSettings { render_content: RenderContent::PAGE, ..crate::text::marking_settings() };
         let area = transform.transform_rect_bbox(crate::shown_area(page));
         let mut context = Context::new(transform, area, &self.interpreter, page.xref(), settings);
         interpret_page(page, &mut context, device);

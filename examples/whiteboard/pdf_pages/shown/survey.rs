@@ -192,7 +192,7 @@ impl<'a> Device<'a> for Survey<'_, 'a> {
             };
             let ink = self.ink_box(glyph, key, &properties.paint);
             let kind = match ink {
-                None if !is_missing(glyph) && text::letters(glyph).trim().is_empty() => Kind::Space,
+                None if text::letters(glyph).trim().is_empty() && !is_missing(glyph) => Kind::Space,
                 _ if matches!(mode, DrawMode::Invisible) => Kind::Inkless,
                 None if !is_missing(glyph) => Kind::Inkless,
                 _ => Kind::Letter,
@@ -253,6 +253,7 @@ impl<'a> Device<'a> for Survey<'_, 'a> {
 /// Returns whether no font has this glyph. Other readers, and the board's own fonts, may show it.
 pub fn is_missing(glyph: &Glyph) -> bool {
     matches!(glyph, Glyph::Outline(glyph) if glyph.glyph_id() == GlyphId::NOTDEF)
+        || (text::uses_fallback(glyph) && text::letters(glyph) != " ")
 }
 
 /// Returns where a glyph without an outline would be, in its own coordinates.

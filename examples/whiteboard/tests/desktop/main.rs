@@ -56,7 +56,7 @@ use std::process::ExitCode;
 
 /// The tests of windows and relays that always run. `.ci/whiteboard` runs the others, with `--include-ignored`.
 #[cfg(unix)]
-const MAIN_PATHS: [&str; 9] = [
+const MAIN_PATHS: [&str; 10] = [
     "homework::a_pasted_page_brings_only_what_it_shows",
     "term::people_choose_search_and_rearrange_pages_and_find_their_place_again",
     "term::a_deleted_page_reaches_no_newcomer_until_it_is_brought_back",

@@ -30,7 +30,10 @@ fn assert_exports_the_same(lab: &Lab, name: &str, more: &[&str]) {
     let exported = fs::read(file).unwrap();
     let released = fs::read(folder_of(FIFTH).join("board.pdf")).unwrap();
     assert_eq!(poppler::sizes(&exported), poppler::sizes(&released));
-    assert_eq!(poppler::texts(&exported), poppler::texts(&released));
+    // A tick on the first page covers two letters, which that release still exported as text.
+    let mut shown = poppler::texts(&released);
+    shown[0] = shown[0].replace("and 1/5.", "and /5.").replace("fractions 1/5", "fractio s 1/5");
+    assert_eq!(poppler::texts(&exported), shown);
 
     // This allows for other smoothing, but not for writing that has moved.
     const TOLERANCE: u8 = 64;

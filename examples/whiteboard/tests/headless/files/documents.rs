@@ -3,7 +3,7 @@
 use super::*;
 use crate::support::{
     export::{first_page, first_picture, ink},
-    pdf_files::{page_with, scan, stream},
+    pdf_files::{page_with, stream},
     term,
 };
 
@@ -57,14 +57,4 @@ fn an_invalid_fill_is_black_and_is_saved_as_it_came() {
         ["png", "excalidraw"].map(|ending| Export::of("--open", &term("note-head.excalidraw"), ending).file);
     assert_eq!(image::load_from_memory(&picture).unwrap().into_rgb8().get_pixel(80, 60).0, [0; 3]);
     assert_eq!(elements(&drawing)[0]["backgroundColor"], "00000");
-}
-
-#[test]
-fn a_cropped_or_patched_scan_gets_a_warning_when_it_is_added_and_exported() {
-    for (file, problem) in
-        [(scan(600, ""), "A picture is cropped on"), (scan(300, "1 g 50 50 90 20 re f"), "A box covers")]
-    {
-        let Export { code, messages, .. } = Export::of_contents(&file, "pdf");
-        assert_eq!((code, messages.matches(problem).count()), (Some(0), 2), "{messages}");
-    }
 }
