@@ -4,10 +4,11 @@ use crate::sources::{files, upward_imports};
 use bevy_quorum_test_support::in_repository;
 
 /// From the bottom up. Modules in one row don't import each other.
-const LAYERS: [&[&str]; 13] = [
+const LAYERS: [&[&str]; 14] = [
     &["raft", "mutex", "LOG_FILTER"],
     &["wire"],
-    &["blobs", "link", "storage"],
+    &["link", "storage"],
+    &["blobs"],
     &["feed", "signaling"],
     &["saved"],
     &["room"],

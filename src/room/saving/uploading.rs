@@ -34,6 +34,8 @@ pub(super) struct Uploads {
     /// The last entry that is worth a save, and the last one from another branch.
     pub changed_at: LogIndex,
     pub carried_at: LogIndex,
+    /// The same as `changed_at`, but leaving or hiding the page doesn't move it.
+    last_change: LogIndex,
     /// The last entry with work that was done on this branch.
     pub worked_at: LogIndex,
     /// The last head that the host has confirmed in this term.
@@ -69,6 +71,7 @@ impl Uploads {
         *self = Self {
             read: self.read,
             changed_at: self.changed_at,
+            last_change: self.last_change,
             carried_at: self.carried_at,
             worked_at: self.worked_at,
             ..Self::default()
@@ -119,6 +122,7 @@ impl Saving<'_, '_, '_> {
         }
         if uploads.changed_at != changed_before {
             uploads.pace.note_change(self.now);
+            uploads.last_change = uploads.changed_at;
         }
         if std::mem::take(&mut self.saver.setting.is_page_hidden) && self.saver.led.is_some() {
             // A phone may end a hidden page without a word, so what timers have done is saved now.
@@ -193,11 +197,12 @@ impl Saving<'_, '_, '_> {
             uploads.has_unchecked_changes = false;
             return true;
         }
-        let goal = *uploads.goal.get_or_insert(uploads.changed_at);
+        // A needless command on leaving would make this log later than the saved one, so it would win ties against that.
+        let goal = uploads.last_change.min(*uploads.goal.get_or_insert(uploads.changed_at));
         let is_cleared = self.room.newcomers.clears_upload(node, goal);
         if is_cleared {
             // Later changes get into this save unchecked, so another one has to follow.
-            uploads.has_unchecked_changes = uploads.changed_at.min(end) > goal;
+            uploads.has_unchecked_changes = uploads.last_change.min(end) > goal;
         }
         is_cleared
     }

@@ -1,7 +1,7 @@
 //! Holds newcomers, and uploads to a host, until the game has [withheld](crate::state::Withhold) its past from them.
 
 use super::{background::Background, components::*};
-use crate::raft::{LogIndex, Node, NodeId, Role, Serial, Term};
+use crate::raft::{LogIndex, NodeId, Role, Serial, Term};
 use bevy_ecs::prelude::*;
 use std::{collections::BTreeSet, time::Duration};
 
@@ -48,7 +48,7 @@ impl Newcomers {
 
     /// Returns whether this leader may upload its entries up to `index`. If not, it works on that.
     #[cfg(feature = "webrtc")]
-    pub fn clears_upload(&mut self, node: &Node, index: LogIndex) -> bool {
+    pub fn clears_upload(&mut self, node: &crate::raft::Node, index: LogIndex) -> bool {
         // The index may be from the branch that this node has just left.
         let index = index.min(node.last());
         self.held_uploads = self.held_uploads.max(index);

@@ -72,8 +72,9 @@ impl Lab {
         file
     }
 
-    fn crop(&mut self, person: Guest, id: u64) {
-        let properties = vec![Property::Crop(Some(Crop::of(Rect::new(0.0, 0.0, 0.5, 1.0))))];
+    /// Each `number` gives another crop, because repeating a crop is no step.
+    fn crop(&mut self, person: Guest, id: u64, number: u64) {
+        let properties = vec![Property::Crop(Some(Crop::of(Rect::new(0.0, 0.0, 0.5 + number as f32 / 1_000.0, 1.0))))];
         self.propose(person, |drafts, room| {
             drafts.edit(room, [Assign { id: ElementId(id), properties, continued: false }])
         });
@@ -160,7 +161,7 @@ fn an_owner_can_give_back_a_history_that_was_withheld() {
 fn a_cropped_picture_reaches_a_newcomer_without_the_rest_until_its_author_undoes_that() {
     let mut lab = Lab::alone(1, false);
     let whole = lab.hang(ADA, 1);
-    lab.crop(ADA, 1);
+    lab.crop(ADA, 1, 0);
     let bob = lab.invite();
     let trimmed = lab.files(bob).remove(0);
     assert_eq!([&whole, &trimmed].map(|file| lab.0.room(bob).has_blob(file)), [false, true]);
@@ -236,7 +237,7 @@ impl Evening {
         match (self.below(12), chosen) {
             (0 | 1, Some((id, _))) => self.lab.erase(person, id),
             (2 | 3, Some((id, true))) => self.lab.rewrite(person, id, self.numbers),
-            (2 | 3, Some((id, false))) => self.lab.crop(person, id),
+            (2 | 3, Some((id, false))) => self.lab.crop(person, id, self.numbers),
             (4, Some((id, _))) => self.lab.place(person, id, self.numbers as u16),
             (5..8, _) => self.lab.undo(person),
             (8, _) => self.lab.redo(person),
