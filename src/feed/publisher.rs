@@ -52,6 +52,8 @@ pub(crate) struct Publisher {
     stamped_at: Moment,
     /// When the last head was sent, and its commit index.
     published: (Moment, LogIndex),
+    /// The commit index in the last step.
+    pub seen: LogIndex,
     inventory_due: Moment,
     due: Moment,
     /// The whispers for the next head, their size, and when the last one arrived.
@@ -82,6 +84,7 @@ impl Publisher {
             era: era(term),
             stamped_at,
             published,
+            seen: LogIndex(0),
             inventory_due,
             due,
             whispers,
@@ -107,6 +110,7 @@ impl Publisher {
 
     /// Starts the uploads that are due. `present` returns the connected editors.
     pub fn step(&mut self, now: Moment, node: &Node, blobs: &mut Transfers, present: impl FnOnce() -> Vec<NodeId>) {
+        self.seen = node.commit();
         let receipts = [self.files.poll(now), self.log.poll(now)];
         let has_receipt = receipts.iter().any(Option::is_some);
         receipts.into_iter().flatten().for_each(|(batch, receipt)| self.record(batch, &receipt));
@@ -199,6 +203,8 @@ impl Publisher {
 
     fn head(&mut self, now: Moment, node: &Node, present: Vec<NodeId>) -> Head {
         let (_, before) = std::mem::replace(&mut self.published, (now, node.commit()));
+        // The entries before a cutoff are only for those who have watched them.
+        let before = if before == LogIndex(0) { node.snapshot_index() } else { before };
         let mut bytes = 0;
         let fits = |entry: &&Entry| {
             bytes += entry.bytes();

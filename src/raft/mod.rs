@@ -83,6 +83,7 @@ pub use persistence::entry::COMMAND_BYTES_MAX;
 pub use persistence::entry::{Command, Entry, Payload};
 #[doc(hidden)]
 pub use persistence::persistent_state::{Ballot, Durable, Write};
+pub(crate) use snapshots::cutoff::CutoffNote;
 pub(crate) use snapshots::snapshot::SnapshotImage;
 #[doc(hidden)]
 pub use snapshots::snapshot::{Digest, SNAPSHOT_BYTES_MAX, Snapshot};

@@ -34,6 +34,7 @@ impl Node {
             self.advance_commit();
             self.append_own_commands();
             self.review_membership();
+            self.append_cutoff_note();
             self.append_mark();
             self.append_agreement();
             self.request_read_index();

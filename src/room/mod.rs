@@ -69,7 +69,7 @@ pub(crate) use store::*;
 pub use systems::OpenVote;
 pub(crate) use systems::{
     ABSENCE_MIN, AppRole, BlobReply, BlobRequest, Capture, LONG_FRAME_MAX, MISSED_MAX, OutgoingMessage, Patch,
-    ReferenceReader, Runner, Summary, Withholding,
+    ReferenceReader, Runner, Summary, WithholdRequest, Withholding,
 };
 #[doc(hidden)]
 pub use systems::{LEAVE_TIMEOUT, RoomSystems};

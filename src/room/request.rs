@@ -1,6 +1,8 @@
 //! What the app and its state machine ask of the consensus world.
 
-use super::{AppRole, BlobReply, BlobRequest, OutgoingMessage, RoomSave, Shared, Ticket, Update, Withheld};
+use super::{
+    AppRole, BlobReply, BlobRequest, OutgoingMessage, RoomSave, Shared, Ticket, Update, Withheld, Withholding,
+};
 use crate::{
     blobs::BlobProblem,
     raft::{KeptIds, LogIndex, MemberChange, NodeId, NotAccepted, Serial},
@@ -47,7 +49,7 @@ pub(crate) enum Request {
     Withheld {
         serial: Serial,
         index: LogIndex,
-        lets_in: bool,
+        outcome: Withholding,
     },
     /// The state machine has carried out all updates before this `LogUpdate::Echo`.
     Echo(Ticket),

@@ -1,8 +1,16 @@
 //! What a device keeps of the past that its room withholds from newcomers.
 
-use crate::{blobs::BlobKey, raft::LogIndex, wire::Cutoff};
+use crate::{
+    blobs::BlobKey,
+    raft::{KeptIds, LogIndex},
+    wire::Cutoff,
+};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// The size of all parts on one device.
+const BYTES_MAX: usize = 128 * 1024 * 1024;
 
 /// What this device had when the room carried out a [`Withhold`](crate::state::Withhold).
 /// [`Room::withheld`](crate::replicate::Room::withheld) lists these. They never leave the device.
@@ -39,7 +47,27 @@ impl Withheld {
         self.resumed.as_ref().map(|(index, state)| (*index, state))
     }
 
-    pub(super) fn bytes(&self) -> usize {
+    pub(super) fn has_cutoff_of(&self, other: &Self) -> bool {
+        (self.cutoff.index, self.cutoff.time) == (other.cutoff.index, other.cutoff.time)
+    }
+
+    /// Takes out the ids of all earlier work, which grow with the room's age.
+    pub(super) fn without_work(mut self) -> (Self, KeptIds) {
+        let work = std::mem::take(&mut self.cutoff.work);
+        (self, work)
+    }
+
+    /// Returns how many of the oldest parts have to go. The latest always stays.
+    pub(super) fn count_excess(parts: &[Arc<Self>]) -> usize {
+        let mut bytes = 0;
+        let fits = |part: &&Arc<Self>| {
+            bytes += part.bytes();
+            bytes <= BYTES_MAX
+        };
+        parts.len().saturating_sub(parts.iter().rev().take_while(fits).count().max(1))
+    }
+
+    fn bytes(&self) -> usize {
         let own = [Some(&self.removed), self.commands(), self.resumed().map(|(_, state)| state)];
         own.into_iter().flatten().map(Bytes::len).chain(self.archives.iter().map(|blob| blob.length as usize)).sum()
     }

@@ -82,6 +82,8 @@ pub(crate) enum Notice {
     },
     /// The sender hears another process with the receiver's key, which was there first.
     TwinIsRunning,
+    /// Tells a witness that its room withholds the past, and up to which entry newcomers may get the room.
+    Cleared(LogPosition),
 }
 
 /// A member's votes, and the bans that it knows of.

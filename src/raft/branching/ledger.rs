@@ -1,8 +1,8 @@
 //! The ledger: which kept commands a branch has decided. Unlike sessions, it outlives memberships and never forgets.
 
 use crate::raft::{
-    ClientSessions, Command, Decision, Entry, IdRange, Kept, KeptId, KeptIds, LogIndex, LogPosition, LogTime,
-    Membership, NodeId, Permission, Serial,
+    ClientSessions, Command, CutoffNote, Decision, Entry, IdRange, Kept, KeptId, KeptIds, LogIndex, LogPosition,
+    LogTime, Membership, NodeId, Permission, Serial,
 };
 use bincode::{config::standard, serde as codec};
 use bytes::Bytes;
@@ -94,7 +94,8 @@ pub(crate) struct Chronicle {
     pub depth: u32,
     /// When the last of those was given.
     pub worked_at: LogTime,
-    /// The number of all rulings, and the latest ones.
+    /// The number of all rulings and cutoffs, and the latest rulings. Cutoffs raise the rank because few nodes can carry
+    /// what precedes them.
     pub ruling_count: u32,
     pub rulings: VecDeque<Ruling>,
 }
@@ -246,6 +247,10 @@ impl ClientSessions {
     ) -> bool {
         let founding = Founding::open(&command.body);
         if command.author == Founding::AUTHOR {
+            let chronicle = self.ledger.as_mut().and_then(|ledger| ledger.chronicle.as_mut());
+            if let Some(chronicle) = chronicle.filter(|_| CutoffNote::in_entry(entry).is_some()) {
+                chronicle.ruling_count = chronicle.ruling_count.saturating_add(1);
+            }
             return founding
                 .map(|founding| self.begin_branch(founding).begin_chronicle(&command.body, entry.time))
                 .is_some();

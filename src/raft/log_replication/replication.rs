@@ -13,6 +13,7 @@ impl Node {
     pub(in crate::raft) fn become_leader(&mut self) {
         assert_eq!(self.role(), Role::Candidate, "only a candidate can be elected");
         self.twins.held_after = None;
+        self.find_cutoff();
         let next = self.last().next();
         let peers = self.membership().members.keys().filter(|member| **member != self.id);
         let mut appended = Appended::new(&self.sessions);
@@ -81,12 +82,12 @@ impl Node {
         let is_told = |progress: &Progress| progress.commit_sent >= self.commit;
         let all_told = self.role.leadership().is_some_and(|leadership| leadership.peers.values().all(is_told));
         let may_be_known = announced.is_some() && !all_told && self.commits_early(self.commit);
-        let last = self.sendable();
+        let (last, cutoffs) = (self.sendable(), self.snapshots.cutoffs);
         let Self { role: RoleState::Leader(leadership), log, effects, config, now, commit, ballot, .. } = self else {
             return;
         };
-        let base = log.base().index;
         for (peer, progress) in &mut leadership.peers {
+            let base = log.base().index.max(cutoffs.withheld_from(*peer, log.membership()));
             let mut send =
                 |body| effects.push_back(Effect::Send { to: *peer, message: Message { term: ballot.term, body } });
             while progress.is_ready(base, last, *now, config) {

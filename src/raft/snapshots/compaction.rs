@@ -5,7 +5,7 @@
 //! the agreed snapshot stores it and compacts its log in one write. So every snapshot that is stored or sent has been
 //! agreed on, and at most one mark waits for an agreement.
 
-use super::snapshot::SnapshotImage;
+use super::{cutoff::Cutoffs, snapshot::SnapshotImage};
 use crate::raft::{
     Action, Digest, Effect, LogIndex, LogPosition, LogTime, Marked, Node, NodeId, Payload, SNAPSHOT_BYTES_MAX,
     Snapshot, Trouble,
@@ -38,8 +38,7 @@ pub(in crate::raft) struct Snapshots {
     is_requested: bool,
     /// Entries up to here had other effects before the game was updated. Set until a later snapshot is stored.
     outdated_until: Option<LogIndex>,
-    /// Entries up to here mustn't reach newcomers, so none of them stays once a snapshot covers them.
-    withheld_until: LogIndex,
+    pub cutoffs: Cutoffs,
 }
 
 impl Snapshots {
@@ -105,20 +104,6 @@ impl Node {
         self.snapshots.outdated_until
     }
 
-    /// Replaces the entries up to a committed `index` with a snapshot, and leaves no tail of them.
-    pub(crate) fn withhold_entries(&mut self, index: LogIndex) {
-        if index <= self.commit && index > self.snapshots.withheld_until {
-            self.snapshots.withheld_until = index;
-            self.compact_log();
-            self.dirty = true;
-        }
-    }
-
-    /// Returns whether the log still has such entries.
-    pub(crate) fn has_withheld_entries(&self) -> bool {
-        self.log.base().index < self.snapshots.withheld_until
-    }
-
     /// Returns the last index that the stored snapshot covers.
     pub(crate) fn snapshot_index(&self) -> LogIndex {
         self.snapshots.stored_index()
@@ -130,11 +115,18 @@ impl Node {
             .filter(|mark| self.config.makes_snapshots && *mark > self.snapshots.stored_index())
     }
 
-    /// Returns whether this leader hears a witness that has no snapshot from `index` on.
-    pub(crate) fn witness_lacks_snapshot(&self, index: LogIndex) -> bool {
+    /// Returns the witnesses that this leader hears, each with the index of its snapshot.
+    pub(crate) fn heard_witnesses(&self) -> impl Iterator<Item = (NodeId, Option<LogIndex>)> {
         let peers = self.role.leadership().into_iter().flat_map(|leadership| &leadership.peers);
-        let mut reports = peers.filter(|(peer, _)| self.hears(**peer)).filter_map(|(_, progress)| progress.marked);
-        reports.any(|marked| !marked.makes && marked.made.is_none_or(|(made, _)| made < index))
+        peers.filter_map(|(peer, progress)| {
+            let marked = progress.marked.filter(|marked| !marked.makes && self.hears(*peer))?;
+            Some((*peer, marked.made.map(|(made, _)| made)))
+        })
+    }
+
+    /// Returns whether one of them has no snapshot from `index` on.
+    pub(crate) fn witness_lacks_snapshot(&self, index: LogIndex) -> bool {
+        self.heard_witnesses().any(|(_, made)| made < Some(index))
     }
 
     /// Returns whether the others could agree on a snapshot although this leader and `peer` have different states.
@@ -157,7 +149,7 @@ impl Node {
         let bytes_max = self.config.mark_bytes.min(self.config.log_bytes_max / 2) as u64;
         let is_requested = std::mem::take(&mut self.snapshots.is_requested)
             || Some(mark) < self.snapshots.outdated_until
-            || mark.max(self.snapshots.stored_index()) < self.snapshots.withheld_until;
+            || mark.max(self.snapshots.stored_index()) < self.cutoff();
         let is_due = is_requested || bytes >= bytes_max || entries >= self.config.mark_entries;
         let RoleState::Leader(leadership) = &self.role else { return };
         let is_free = self.config.makes_snapshots && mark <= self.snapshots.agreed() && leadership.transfer.is_none();
@@ -304,9 +296,6 @@ impl Node {
             let heard = |peer: &&Progress| peer.is_heard(self.now, self.config.election_timeout_max);
             let needed = leadership.peers.values().filter(heard).filter_map(Progress::continues_after);
             base = needed.fold(base, LogIndex::min);
-        }
-        if self.snapshots.withheld_until <= stored.index() {
-            base = base.max(self.snapshots.withheld_until);
         }
         if base > self.log.base().index {
             self.log.compact(base);

@@ -30,7 +30,11 @@ impl Node {
         };
         let Some(stored) = &snapshots.stored else { return };
         for (peer, progress) in &mut leadership.peers {
-            progress.choose_shipment(stored, log.base().index);
+            let withheld = snapshots.cutoffs.withheld_from(*peer, log.membership());
+            if stored.index() < withheld {
+                continue;
+            }
+            progress.choose_shipment(stored, log.base().index.max(withheld));
             while let Some((image, offset, bytes)) = progress.next_chunk(*now, config) {
                 let (mark, digest, total) = (image.position(), image.digest, image.len());
                 let body = MessageBody::Snapshot { mark, digest, total, offset, bytes, sent: *now };

@@ -6,7 +6,7 @@
 use super::{Machine, Step};
 use crate::{
     mutex::lock,
-    room::{Capture, FRAME_PATIENCE, Runner, Summary, Withholding},
+    room::{Capture, FRAME_PATIENCE, Runner, Summary, WithholdRequest},
 };
 use std::{
     sync::{
@@ -80,8 +80,8 @@ impl Runner for MachineRunner {
         Some(machine.state.store().blobs().collect())
     }
 
-    fn withholding(&self) -> Option<Withholding> {
-        self.machine.try_lock().ok()?.withholding()
+    fn withhold_request(&self) -> Option<WithholdRequest> {
+        self.machine.try_lock().ok()?.withhold_request()
     }
 
     fn capture(&self) -> Poll<Option<Capture>> {

@@ -7,7 +7,7 @@ use crate::{
         Archive,
         persistence::{archive, game_state::GameState},
     },
-    room::{Request, Withheld, Withholding},
+    room::{Request, Withheld, WithholdRequest, Withholding},
     state::{Portable, Store, Withhold, seal},
     wire::{Worth, bare, type_of},
 };
@@ -32,11 +32,11 @@ impl Machine {
         self.state.registry().handles(Withhold::NAME)
     }
 
-    pub(super) fn withholding(&self) -> Option<Withholding> {
+    pub(super) fn withhold_request(&self) -> Option<WithholdRequest> {
         // The names of very many commands don't fit into one.
         let command = seal(&Withhold { commands: self.exposure.commands.clone() })
             .or_else(|_| seal(&Withhold { commands: None }));
-        (!self.is_busy()).then_some(Withholding { command: command.ok()?, applied: self.applied })
+        (!self.is_busy()).then_some(WithholdRequest { command: command.ok()?, applied: self.applied })
     }
 
     /// Returns the present state if this command may withhold a part of it.
@@ -60,8 +60,12 @@ impl Machine {
             executed.archive = ArchiveChange::Clear;
         }
         if self.horizon.node == Some(applied.command.author) {
-            let lets_in = executed.result.as_ref().err().is_none_or(|reason| *reason == Withhold::NEEDLESS);
-            self.request(Request::Withheld { serial: applied.command.serial, index: applied.index, lets_in });
+            let outcome = match &executed.result {
+                Ok(_) => Withholding::Done,
+                Err(reason) if *reason == Withhold::NEEDLESS => Withholding::Needless,
+                Err(_) => Withholding::Refused,
+            };
+            self.request(Request::Withheld { serial: applied.command.serial, index: applied.index, outcome });
         }
     }
 
@@ -87,7 +91,7 @@ impl Machine {
         self.exposure = Exposure { former: former.or_else(own), ..Exposure::default() };
     }
 
-    /// The driver ignores a cutoff that it knows, apart from compacting its log.
+    /// The driver doesn't keep a cutoff twice.
     fn keep_withheld(
         &self,
         before: &Store,

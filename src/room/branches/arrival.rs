@@ -91,6 +91,7 @@ impl BranchingItem<'_, '_> {
             return self.ask_for_chronicle(now, rule);
         }
         if !rule.drops_commands && self.branches.is_keeper(&self.node.0) {
+            self.note_new_members();
             self.backfill(now);
         }
         let (waiting, has_arrived) = (self.node.0.waiting(), self.branches.arrival.has_arrived);
@@ -111,9 +112,8 @@ impl BranchingItem<'_, '_> {
         }
         self.repeat_owners_will(now, rule);
         if self.branches.carrier.is_carrying() {
-            // Most of a group have the same commands, so its members take turns.
-            let has_turn = self.may_carry() && self.carriers(now).all(|other| other > self.node.0.id());
-            self.branches.carrier.feed(now, &mut self.node.0, has_turn);
+            let (has_turn, branches) = (self.has_turn(now), &mut *self.branches);
+            branches.carrier.feed(now, &mut self.node.0, |kept| has_turn && branches.shelf.privacy().may_carry(kept));
         }
         if self.may_carry() {
             self.branches.carrier.finish(now, &mut self.node.0);
@@ -156,10 +156,17 @@ impl BranchingItem<'_, '_> {
         }
     }
 
-    /// A player joins the game before its commands follow.
+    /// A player joins the game before its commands follow. A witness leaves private ones to the players.
     pub(super) fn may_carry(&self) -> bool {
         let node = &self.node.0;
-        node.leader().is_some() && node.can_found() && (self.reporter.has_caught_up || node.config().witness)
+        let is_ready =
+            if node.config().witness { !self.branches.needs_seclusion() } else { self.reporter.has_caught_up };
+        node.leader().is_some() && node.can_found() && is_ready
+    }
+
+    /// Most of a group have the same commands, so its members take turns.
+    pub(super) fn has_turn(&self, now: Moment) -> bool {
+        self.may_carry() && self.carriers(now).all(|other| other > self.node.0.id())
     }
 
     fn carriers(&self, now: Moment) -> impl Iterator<Item = NodeId> {

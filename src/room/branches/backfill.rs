@@ -118,14 +118,15 @@ impl BranchingItem<'_, '_> {
         let backfill = &mut branches.backfill;
         backfill.next_answers.retain(|_, next| now < *next);
         let ids = wanted.intersection(&branches.shelf.notes().journaled);
-        // A node that doesn't know this peer yet may not know what is withheld from it either.
-        let is_held =
-            self.node.0.config().holds_newcomers && !self.node.0.committed_membership().1.members.contains_key(&peer);
+        // A witness doesn't know what is withheld, and a node that doesn't know this peer yet may not know it either.
+        let (node, privacy) = (&self.node.0, branches.shelf.privacy());
+        let may_know = !node.config().witness && node.committed_membership().1.members.contains_key(&peer);
+        let is_held = node.config().holds_newcomers && (!may_know || privacy.is_secluded());
         if ids.is_empty() || is_held || backfill.next_answers.contains_key(&peer) {
             return;
         }
         backfill.next_answers.insert(peer, now + ASK_INTERVAL / 4);
-        let is_lent = |kept: &&Kept| ids.contains(kept.id()) && !branches.own_past.withholds(kept);
+        let is_lent = |kept: &&Kept| ids.contains(kept.id()) && !privacy.withholds(kept);
         let commands = branches.carrier.journal.commands().filter(is_lent).map(Kept::seal).collect();
         let bytes = Bytes::from(wire::encode(&Answer { ids, commands }).expect("numbers and bytes always encode"));
         let blob = BlobKey { id: BlobId::of(&bytes), length: bytes.len() as u32 };

@@ -308,7 +308,6 @@ impl Carrier {
     }
 
     /// Returns whether the branch has decided all that this node has for it.
-    #[cfg(feature = "webrtc")]
     pub fn is_idle(&self) -> bool {
         self.sent.is_empty() && self.backlog.as_ref().is_some_and(VecDeque::is_empty)
     }
@@ -401,14 +400,19 @@ impl Carrier {
     }
 
     /// Moves the next commands from the backlog to the outbox, unless it is another node's turn.
-    pub fn feed(&mut self, now: Moment, node: &mut Node, has_turn: bool) {
+    pub fn feed(&mut self, now: Moment, node: &mut Node, has_turn: impl Fn(&Kept) -> bool) {
         while let Some((backlog, ledger)) = self.backlog.as_mut().zip(node.ledger())
-            && let Some(kept) = backlog.pop_front_if(|it| (has_turn && node.waiting() < WINDOW) || ledger.covers(it))
+            && let Some(kept) =
+                backlog.pop_front_if(|it| (node.waiting() < WINDOW && has_turn(it)) || ledger.covers(it))
         {
             if !ledger.covers(&kept) {
                 self.sent.push_back((node.enqueue_at(now, kept.seal()), kept));
             }
         }
+    }
+
+    pub fn next_to_carry(&self) -> Option<&Kept> {
+        self.backlog.as_ref()?.front()
     }
 
     /// Returns whether commands of another branch are on their way.

@@ -10,6 +10,7 @@ mod meeting;
 mod moves;
 mod neighbours;
 mod own_past;
+mod privacy;
 mod reserved;
 mod rulings;
 mod shelf;
@@ -139,7 +140,8 @@ impl Branches {
                 | Item::Saving(_)
                 | Item::Bans(_)
                 | Item::ReservedIds(_)
-                | Item::Spare(_) => {}
+                | Item::Spare(_)
+                | Item::Privacy(_) => {}
             }
         }
         formers.new_copies.extend(&shelf.notes().unreported);
@@ -180,6 +182,7 @@ impl Branches {
         self.wanted = wanted;
         self.meeting.begin(now, self.dice.roll(), false);
         node.watch_for_twins();
+        node.seclude(self.shelf.privacy().is_secluded());
         self.leave_spare_branch(node);
         if self.has_rule(node) && !self.shelf.notes().has_pasts {
             self.migrate(node);

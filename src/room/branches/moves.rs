@@ -89,6 +89,9 @@ impl BranchingItem<'_, '_> {
         if let Some(rule) = self.rule_to_found_with(now, &own).filter(|_| !self.branches.waits_for_host) {
             return self.take_over(now, rule);
         }
+        if self.branches.shelf.privacy().is_secluded() || self.seclude(now) {
+            return;
+        }
         let may_move = self.believes_rule(now);
         let (node, meeting) = (&mut self.node.0, &mut self.branches.meeting);
         if may_move {
@@ -168,7 +171,8 @@ impl BranchingItem<'_, '_> {
             && branches.rule().is_some_and(|rule| rule.even_offline || was_left() || is_ahead());
         let mut own = meeting.neighbours.locate(now, node, branches.rule(), keys, may_found, work);
         own.rank.directed_work = meeting.directed(own.rank.work);
-        Where { is_carrying: branches.carrier.is_carrying() && self.may_carry(), ..own }
+        let is_carrying = branches.carrier.is_carrying() || branches.shelf.privacy().is_secluded();
+        Where { is_carrying: is_carrying && self.may_carry(), ..own }
     }
 
     fn exchange(&mut self, now: Moment, own: Where) {

@@ -1,6 +1,8 @@
 //! What a node stores beside its log: two records, the pages of its journal, its former worlds and past, and its patches.
 
-use super::{former::Former, reserved::ReservedIds, rulings::OwnRuling, spare::Spare, worlds::FormerWorld};
+use super::{
+    former::Former, privacy::Privacy, reserved::ReservedIds, rulings::OwnRuling, spare::Spare, worlds::FormerWorld,
+};
 use crate::{
     raft::{KeptId, KeptIds, MemberChange, Rule, Serial},
     room::{Patch, Withheld},
@@ -23,6 +25,7 @@ const SAVING: u32 = NOTES - 1;
 const BANS: u32 = NOTES - 2;
 const RESERVED_IDS: u32 = NOTES - 3;
 const SPARE: u32 = NOTES - 4;
+const PRIVACY: u32 = NOTES - 5;
 /// The largest item: a branch with a full snapshot and a full log.
 const ITEM_BYTES_MAX: usize = 512 * 1024 * 1024;
 
@@ -42,6 +45,7 @@ pub enum Item {
     ReservedIds(ReservedIds),
     Spare(Spare),
     Withheld(Arc<Withheld>),
+    Privacy(Privacy),
 }
 
 /// What the [`Record`] of release 4 has no fields for.
@@ -94,6 +98,7 @@ pub struct Shelf {
     saving: Option<Bytes>,
     bans: Vec<Ban>,
     spare: Option<Spare>,
+    privacy: Privacy,
     /// Changes stay in memory until [`store_reserved_ids`](Self::store_reserved_ids) is called.
     pub(super) reserved_ids: ReservedIds,
     /// Whether the store has notes, unlike those of earlier releases.
@@ -117,6 +122,7 @@ impl Shelf {
                 Item::Bans(bans) => shelf.bans = bans,
                 Item::ReservedIds(ids) => shelf.reserved_ids = ids,
                 Item::Spare(spare) => shelf.spare = Some(spare),
+                Item::Privacy(privacy) => shelf.privacy = privacy,
                 item => {
                     shelf.last = number;
                     items.push((number, item));
@@ -172,6 +178,15 @@ impl Shelf {
     pub(super) fn set_spare(&mut self, spare: Spare) {
         self.spare = Some(spare.clone());
         self.set(SPARE, &Item::Spare(spare));
+    }
+
+    pub fn privacy(&self) -> &Privacy {
+        &self.privacy
+    }
+
+    pub fn change_privacy(&mut self, change: impl FnOnce(&mut Privacy)) {
+        change(&mut self.privacy);
+        self.set(PRIVACY, &Item::Privacy(self.privacy.clone()));
     }
 
     pub(super) fn store_reserved_ids(&mut self) {

@@ -144,7 +144,7 @@ impl Saving<'_, '_, '_> {
     pub(super) fn encode_journal(&self) -> Bytes {
         let branches = &*self.room.branches;
         SavedJournal::encode(
-            branches.carrier.journal.commands().filter(|kept| !branches.own_past.withholds(kept)),
+            branches.carrier.journal.commands().filter(|kept| !branches.shelf.privacy().withholds(kept)),
             self.in_snapshot().intersection(&branches.shelf.notes().journaled),
         )
     }

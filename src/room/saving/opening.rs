@@ -109,7 +109,8 @@ impl Saving<'_, '_, '_> {
         let may_change = (self.is_saver() || self.needs_other_heads())
             && (self.now >= opening.next_adoption || self.saver.uploads.worked_at <= opening.adopted_until)
             && !self.room.branches.carrier.is_carrying();
-        if !(may_change || self.is_opening()) || self.is_shut_out() || self.room.shutdown.asked_at.is_some() {
+        let is_held = self.room.shutdown.asked_at.is_some() || self.room.branches.shelf.privacy().is_secluded();
+        if !(may_change || self.is_opening()) || self.is_shut_out() || is_held {
             return None;
         }
         let heads = self.saver.names.present.listing.heads.iter();

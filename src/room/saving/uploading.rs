@@ -9,7 +9,9 @@ use super::{
 };
 use crate::{
     blobs::BlobKey,
-    raft::{Entry, Founding, Kept, LogIndex, LogPosition, Membership, Moment, Node, Payload, Ruling, Stretch},
+    raft::{
+        CutoffNote, Entry, Founding, Kept, LogIndex, LogPosition, Membership, Moment, Node, Payload, Ruling, Stretch,
+    },
     saved::{
         Contents, FileId, Head, Job, Keys, Label, Listing, Rank, Save, SavingError, Section, Summary, Switch, Task,
         WorkId, WorldLabel,
@@ -189,14 +191,18 @@ impl Saving<'_, '_, '_> {
         Some(self.begin_upload(save))
     }
 
-    /// Returns whether the game has withheld its past from those who will open the saved world. Other members need that past
-    /// to merge their work, so this waits only while there are none.
+    /// Returns whether the game has withheld its past from those who will open the saved world.
     fn is_cleared(&mut self, end: LogIndex) -> bool {
-        let (node, uploads) = (&self.room.node.0, &mut self.saver.uploads);
-        if !node.config().holds_newcomers || node.membership().members.len() > 1 {
-            uploads.has_unchecked_changes = false;
+        let (node, saver) = (&self.room.node.0, &mut *self.saver);
+        if !node.config().holds_newcomers {
             return true;
         }
+        // Cutoffs raise the rank. Those of a node that is offline would displace the host's world, which it can't carry.
+        let may_be_offline = saver.failure.is_some() && saver.names.present.checked_at < saver.job_began;
+        if may_be_offline || self.room.branches.shelf.privacy().is_secluded() {
+            return false;
+        }
+        let uploads = &mut saver.uploads;
         // A needless command on leaving would make this log later than the saved one, so it would win ties against that.
         let goal = uploads.last_change.min(*uploads.goal.get_or_insert(uploads.changed_at));
         let is_cleared = self.room.newcomers.clears_upload(node, goal);
@@ -389,7 +395,7 @@ fn is_change(node: &Node, entry: &Entry) -> bool {
         Payload::Command(command) => {
             Kept::header(&command.body).is_some()
                 || Ruling::open(&command.body).is_some()
-                || command.author == Founding::AUTHOR
+                || (command.author == Founding::AUTHOR && CutoffNote::in_entry(entry).is_none())
         }
         Payload::Membership(next) => !has_same_rights(node.membership_at(LogIndex(entry.index.0 - 1)), next),
         Payload::Empty | Payload::Mark | Payload::Agreed { .. } => false,

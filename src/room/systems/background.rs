@@ -22,7 +22,7 @@ pub(crate) trait Runner: Send + Sync {
     fn blobs(&self) -> Option<std::collections::BTreeSet<crate::blobs::BlobKey>>;
 
     /// Returns `None` while the state machine is busy.
-    fn withholding(&self) -> Option<Withholding>;
+    fn withhold_request(&self) -> Option<WithholdRequest>;
 
     /// Returns the state once all updates that have been taken are carried out, unless it can't be encoded.
     fn capture(&self) -> Poll<Option<Capture>>;
@@ -47,7 +47,7 @@ impl Summary {
 }
 
 /// The command that a leader has to give before it admits somebody.
-pub(crate) struct Withholding {
+pub(crate) struct WithholdRequest {
     pub command: bytes::Bytes,
     /// It says nothing about the entries after this one.
     pub applied: LogIndex,

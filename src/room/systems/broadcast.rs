@@ -120,16 +120,24 @@ impl Broadcast {
         newcomers: &mut Newcomers,
     ) {
         let (now, leads, invitation) = (clock.now, node.role() == Role::Leader, sessions.invitation());
-        self.publisher.take_if(|publisher| !leads || publisher.term != node.term());
+        // Work from another branch can have things that were erased long ago, so it has to be cleared like the beginning.
+        let has_merged_since =
+            |index: LogIndex| node.config().holds_newcomers && node.has_carried(index.next(), node.commit());
+        self.publisher.take_if(|it| !leads || it.term != node.term() || has_merged_since(it.seen));
+        newcomers.is_broadcasting = self.publisher.is_some();
         // A witness runs on somebody's server, which players must not send to addresses of their choice.
         let is_known = self.state.setting.1.as_ref().is_some_and(|server| invitation.rendezvous().contains(server));
         let Some((_, link)) = self.link.as_ref().filter(|_| leads && (is_known || !node.config().witness)) else {
             self.begins_at = None;
             return;
         };
-        if self.publisher.is_none() && !newcomers.clears_upload(node, *self.begins_at.get_or_insert(node.last())) {
-            self.confirmed_at = now;
-            return;
+        if self.publisher.is_none() {
+            let start = self.begins_at.filter(|start| !has_merged_since(*start)).unwrap_or(node.last());
+            self.begins_at = Some(start);
+            if !newcomers.clears_upload(node, start) {
+                self.confirmed_at = now;
+                return;
+            }
         }
         self.begins_at = None;
         let publisher =

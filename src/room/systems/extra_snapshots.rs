@@ -1,6 +1,6 @@
 //! Has the leader take a snapshot after an update of the game, and before this node leaves a long log or a witness behind.
 
-use super::{background::Background, components::*, patches::Patches};
+use super::{background::Background, components::*, newcomers::Newcomers, patches::Patches};
 use crate::{
     raft::{Kept, LogIndex, LogPosition, Moment, Node, Payload, Role},
     wire::{Notice, Worth},
@@ -29,16 +29,17 @@ pub fn request(
         &Background,
         &Notices,
         &Sessions,
+        &Newcomers,
     )>,
 ) {
-    for (node, mut extra, mut shutdown, patches, background, notices, sessions) in &mut nodes {
+    for (node, mut extra, mut shutdown, patches, background, notices, sessions, newcomers) in &mut nodes {
         let node = &mut node.into_inner().0;
         for (_, _, notice) in notices.0.iter().filter(|(_, permission, _)| permission.may_edit()) {
             if let Notice::AskForSnapshot { covering, is_outdated } = *notice {
                 answer(node, covering, is_outdated);
             }
         }
-        if shutdown.asked_at.is_some() && !shutdown.has_snapshot {
+        if shutdown.asked_at.is_some() && !shutdown.has_snapshot && !newcomers.is_needed_by_witness(node) {
             let index = *extra.before_leaving.get_or_insert_with(|| needed_before_leaving(node, patches));
             let is_possible = node.leader().is_some() && background.runner().is_some_and(|it| !it.has_stopped());
             let is_missing =

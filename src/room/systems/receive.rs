@@ -157,7 +157,7 @@ impl RequestedItem<'_, '_> {
                 let branches = &mut *self.branches;
                 branches.own_past.add(*part, &mut branches.shelf);
             }
-            Request::Withheld { serial, index, lets_in } => self.newcomers.hear(serial, index, lets_in),
+            Request::Withheld { serial, index, outcome } => self.newcomers.hear(now, serial, index, outcome),
             Request::Echo(ticket) => self.patches.held.answer(ticket),
             Request::Save(save) => app.notify(self.branches.add_blobs(save, &mut self.blobs.lock().transfers)),
             Request::Patched { ticket, index, bytes } => {

@@ -3,7 +3,7 @@
 mod blobs;
 mod log;
 
-use super::{ReceivedWhisper, Request, RoomError, RoomSide, Shared, Update};
+use super::{ReceivedWhisper, Request, RoomError, RoomSide, Shared, Update, Withheld};
 use crate::{
     feed::{FeedWhisper, WatchLink},
     link::net::spawn,
@@ -60,11 +60,22 @@ async fn serve_requests(bridge: &RoomSide, bell: &Bell, blobs: &WatchedBlobs) {
                 Ok(Request::Leave) | Err(TryRecvError::Disconnected) => return Poll::Ready(()),
                 Err(TryRecvError::Empty) => return Poll::Pending,
                 Ok(Request::Blob(request)) => blobs.handle(request),
+                Ok(Request::KeepWithheld(part)) => keep(*part, &bridge.shared),
                 Ok(request) => request.refuse(&bridge.shared),
             }
         }
     })
     .await;
+}
+
+/// A watcher has no store, so it keeps what it has seen in memory.
+fn keep(part: Withheld, app: &Shared) {
+    let mut parts = app.withheld().to_vec();
+    if parts.iter().all(|known| !known.has_cutoff_of(&part)) {
+        parts.push(Arc::new(part.without_work().0));
+        parts.drain(..Withheld::count_excess(&parts));
+        app.set_withheld(parts);
+    }
 }
 
 /// Delivers whispers at about the pace at which they were sent, so that pointers move smoothly.

@@ -118,11 +118,11 @@ pub struct Archived {
 }
 
 /// A built-in command that lets a game with shared state keep its past from newcomers. If the game has a handler for it, the
-/// leader gives this command before it admits anybody new, before it starts a broadcast, and before it saves at a host while it
-/// is the only member. A witness never gives it.
+/// leader gives this command before it admits anybody new, saves at a host or starts a broadcast. While the room has a broadcast
+/// or a witness, it also does so shortly after each change.
 ///
 /// The handler removes from the shared state whatever newcomers mustn't get, such as erased things. The room then takes a
-/// snapshot, and hands nobody the commands from before it. Each member's device keeps those commands and the removed
+/// snapshot, and hands no newcomer the commands from before it. Each member's device keeps those commands and the removed
 /// entities as a [`Withheld`](crate::room::Withheld).
 ///
 /// ```

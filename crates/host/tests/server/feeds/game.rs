@@ -38,8 +38,13 @@ pub struct Apps(Vec<Option<(App, Entity)>>);
 impl Apps {
     /// Starts an app. Returns its number.
     pub fn start(&mut self, room: Room) -> usize {
+        self.start_with(room, |_| {})
+    }
+
+    pub fn start_with(&mut self, room: Room, more: fn(&mut App)) -> usize {
         let mut app = App::new();
         app.add_plugins(QuorumPlugins).replicate::<Number>().replicate::<Blob>().add_command(put).add_whisper::<Say>();
+        more(&mut app);
         app.init_resource::<Seen>()
             .add_observer(|it: On<Whispered<Say>>, mut seen: ResMut<Seen>| seen.said.push(it.value.0.clone()))
             .add_observer(|it: On<BlobLoaded>, mut seen: ResMut<Seen>| seen.loaded.push(it.bytes.to_vec()))

@@ -2,6 +2,7 @@
 
 mod cache;
 pub mod game;
+mod withholding;
 
 use crate::support::{get, host};
 use axum::http::{Method, StatusCode};
