@@ -5,6 +5,7 @@ use super::{
     editor::{BoardParams, Editor},
     edits::{EDITED_MAX, Edit},
     element::{Aspect, Elements, Property},
+    recall::Recalling,
     shared_elements::SharedElements,
     undo::{Rule, StepName},
 };
@@ -131,8 +132,13 @@ fn hash_of_text(text: &Content) -> u64 {
     u64::from_le_bytes(append::hash(text.as_str().trim_end()))
 }
 
-pub(super) fn take_back(take: In<Decided<TakeBack>>, board: BoardParams) -> Result<(), Reject> {
+pub(super) fn take_back(
+    take: In<Decided<TakeBack>>,
+    board: BoardParams,
+    recalling: Shared<&Recalling>,
+) -> Result<(), Reject> {
     let (mut editor, rule) = (Editor::new(board, &take), Rule::Named(take.step.clone()));
+    recalling.iter().filter(|(_, it)| it.author == take.author).for_each(|(it, _)| editor.elements.room.despawn(it));
     if take.is_undo { editor.undo(&rule) } else { editor.redo(&rule) }
 }
 

@@ -1,10 +1,11 @@
 //! This person's undo steps that the board has [withheld](super::withhold). Only this device has them.
 
 use super::{
-    Crop, ElementId,
+    Board, Crop, ElementId,
     element::{Aspect, Elements, Property},
     preview::Overlay,
     recall::{Recalled, Whole},
+    sheets::Sheet,
     undo::{Flipped, Rule, Timeline, Touch, UNDO_MAX},
 };
 use bevy_quorum::{blobs::BlobId, prelude::*, raft::LogIndex, wire};
@@ -12,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// A step is recalled in parts of about this size, because the board encodes an unfinished part again for each command.
 const PART_BYTES: usize = 16 * 1024;
+const SPARE_TOUCHES_MAX: usize = 256;
 /// Greater than the index of any command or draft.
 const TRIAL: LogIndex = LogIndex(u64::MAX / 2);
 
@@ -47,14 +49,42 @@ impl EarlierSteps {
             self.done.drain(..self.done.len().saturating_sub(UNDO_MAX));
             self.undone = undone.into_iter().map(step).collect();
         }
-        for (file, sheet) in elements.values().filter_map(|element| element.file.as_ref().zip(element.sheet)) {
-            let last = self.last_pages.entry(file.id()).or_default();
-            *last = sheet.page.max(*last);
-        }
+        elements.values().for_each(|element| self.note_page(element.file.as_ref(), element.sheet));
         self.elements.append(&mut elements);
         let touched: BTreeSet<_> =
             self.done.iter().chain(&self.undone).flat_map(|step| &step.touches).map(|it| it.id).collect();
         self.elements.retain(|id, element| touched.contains(id) && !element.mark.shown);
+    }
+
+    /// Returns the [spare](super::recall) of a step that is still on the board. Larger steps would take too long to send.
+    pub fn spare(is_undo: bool, touches: Vec<Touch>, board: &Board, overlay: &Overlay) -> Vec<Recalled> {
+        if touches.len() > SPARE_TOUCHES_MAX {
+            return Vec::new();
+        }
+        let elements: BTreeMap<_, _> =
+            touches.iter().filter_map(|touch| Some((touch.id, board.erased.get(&touch.id)?.clone()))).collect();
+        let mut steps = Self::default();
+        if elements.values().any(|element| element.sheet.is_some()) {
+            board.sheets().for_each(|(_, it)| steps.note_page(it.file.as_ref(), it.drawn.sheet));
+            board.erased.values().for_each(|it| steps.note_page(it.file.as_ref(), it.sheet));
+        }
+        let cropped = touches.iter().filter(|touch| touch.before.aspect() == Aspect::Crop);
+        let pictures = cropped.filter_map(|touch| {
+            let picture = board.get(touch.id)?;
+            Some((touch.id, (picture.file.clone()?, picture.extras.crop)))
+        });
+        let step = Step { pictures: pictures.collect(), touches };
+        steps.elements = elements;
+        if is_undo { &mut steps.done } else { &mut steps.undone }.push(step);
+        let parts = steps.try_flip(is_undo, overlay).into_iter().flat_map(|flipped| flipped.recalled);
+        parts.map(|part| Recalled { is_spare: true, ..part }).collect()
+    }
+
+    fn note_page(&mut self, file: Option<&Blob>, sheet: Option<Sheet>) {
+        if let Some((file, sheet)) = file.zip(sheet) {
+            let last = self.last_pages.entry(file.id()).or_default();
+            *last = sheet.page.max(*last);
+        }
     }
 
     /// Call this for each new action.
@@ -122,6 +152,7 @@ impl EarlierSteps {
                 pictures: pictures.collect(),
                 elements: elements.into_values().cloned().collect(),
                 touches,
+                is_spare: false,
             });
         }
         parts

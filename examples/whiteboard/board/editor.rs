@@ -16,6 +16,7 @@ use super::{
     pages::{PAGE_LENGTH, PAGES_MAX, Page, PageId, Pages},
     shared_elements::{Originals, SharedElements},
     sheets::{AddSheets, Pin, Pinning, Sheet},
+    steps::FirstEdit,
     undo::{Flipped, Rule, Timeline, Touch},
 };
 use bevy::prelude::*;
@@ -102,6 +103,7 @@ pub struct Editor<'w, 's> {
     pub timelines: Shared<'w, 's, &'static mut Timeline>,
     pub author: NodeId,
     pub index: LogIndex,
+    serial: Serial,
     /// Whether the author can undo the command.
     is_step: bool,
 }
@@ -145,7 +147,15 @@ impl<'w, 's> Editor<'w, 's> {
             totals,
             problem: None,
         };
-        Self { elements, people, timelines, author: command.author, index: command.index, is_step: true }
+        Self {
+            elements,
+            people,
+            timelines,
+            author: command.author,
+            index: command.index,
+            serial: command.serial,
+            is_step: true,
+        }
     }
 
     /// Draws a stroke on top.
@@ -320,7 +330,10 @@ impl<'w, 's> Editor<'w, 's> {
         self.elements.check()?;
         if !touched.is_empty() {
             self.make_space();
-            self.record(touched, edit.is_continued());
+            let person = self.record(touched, edit.is_continued());
+            if !edit.is_continued() {
+                self.elements.room.insert(person, FirstEdit(self.serial));
+            }
             return Ok(());
         }
         // Somebody else may also have made the same change.
@@ -347,22 +360,25 @@ impl<'w, 's> Editor<'w, 's> {
         step(&mut timeline, &mut self.elements, self.index, rule).has_changed.then_some(())
     }
 
-    /// Adds an action to its author's undo history.
-    fn record(&mut self, touched: Vec<Touch>, continued: bool) {
-        let person = self.people.get(&Artist(self.author));
-        if let Some(mut timeline) = person.and_then(|person| self.timelines.get_mut(person).ok()) {
+    /// Adds an action to its author's undo history. Returns the entity of that.
+    fn record(&mut self, touched: Vec<Touch>, continued: bool) -> SharedId {
+        if let Some(person) = self.people.get(&Artist(self.author))
+            && let Ok(mut timeline) = self.timelines.get_mut(person)
+        {
             let forgotten = timeline.record(touched, &mut self.elements, self.index, continued);
-            return self.elements.delete_unreachable(forgotten);
+            self.elements.delete_unreachable(forgotten);
+            return person;
         }
         let mut timeline = Timeline::default();
         timeline.record(touched, &mut self.elements, self.index, continued);
-        self.elements.room.spawn((Artist(self.author), timeline));
-        if self.people.len() >= PEOPLE_MAX {
-            let idle = self.timelines.iter().min_by_key(|(_, timeline)| timeline.last());
-            let Some((idle, _)) = idle else { return };
+        let person = self.elements.room.spawn((Artist(self.author), timeline));
+        if self.people.len() >= PEOPLE_MAX
+            && let Some((idle, _)) = self.timelines.iter().min_by_key(|(_, timeline)| timeline.last())
+        {
             self.forget(idle);
             self.elements.room.despawn(idle);
         }
+        person
     }
 
     /// Drops histories with large actions while there are too many pages, or while erased elements fill the board. The

@@ -7,6 +7,7 @@ use super::{
     person::Introduce,
     recall::Recall,
     sheets::{EditSheets, SheetChange},
+    steps::ContinueStep,
     trimmed::OfferTrimmed,
     withhold::GiveHistory,
 };
@@ -92,6 +93,7 @@ pub fn is_step(command: &ArchivedCommand) -> bool {
         && command.open::<SpareText>().is_none()
         && command.open::<AnnounceRestore>().is_none()
         && command.open::<Recall>().is_none()
+        && command.open::<ContinueStep>().is_none()
         && command.open::<OfferTrimmed>().is_none()
         && command.open::<OfferChapter>().is_none()
         && command.open::<GiveHistory>().is_none()

@@ -38,6 +38,7 @@ mod shared_elements;
 pub mod sheets;
 pub mod simplify;
 mod state;
+mod steps;
 mod stored;
 mod stroke;
 mod text;
@@ -91,7 +92,7 @@ pub use title::{Rename, TITLE_BYTES_MAX, Title};
 pub use whispers::{Cursor, DRAGGED_PART_MAX, Dragged, LivePiece, LiveStroke, LiveText, PIECE_POINTS_MAX};
 pub use withhold::Privacy;
 #[cfg(test)]
-pub use {connection::Remains, recall::Recall, undo::UNDO_MAX, withhold::GiveHistory};
+pub use {connection::Remains, recall::Recall, steps::ContinueStep, undo::UNDO_MAX, withhold::GiveHistory};
 
 use bevy::prelude::*;
 use bevy_quorum::prelude::*;
@@ -134,6 +135,7 @@ impl Plugin for BoardPlugin {
             .replicate::<pages::PageId>()
             .replicate::<pages::Page>()
             .replicate::<Timeline>()
+            .replicate::<steps::FirstEdit>()
             .replicate::<person::Member>()
             .replicate::<Person>()
             .replicate_resource::<Totals>()
@@ -171,6 +173,7 @@ impl Plugin for BoardPlugin {
             .add_command(withhold::give_history)
             .add_command(trimmed::offer)
             .add_command(recall::recall)
+            .add_command(steps::continue_step)
             .add_command(|_: In<Decided<history::AnnounceRestore>>| Ok(()))
             .add_command(upgrade::upgrade)
             .add_whisper::<Cursor>()

@@ -14,6 +14,7 @@ use bevy::prelude::*;
 use bevy_quorum::{
     prelude::*,
     raft::LogIndex,
+    replay::Rerun,
     room::{StateError, Withheld},
 };
 use bytes::Bytes;
@@ -41,8 +42,13 @@ pub enum Contents {
 }
 
 impl OwnPast {
-    fn read(&mut self, withheld: &Withheld, me: NodeId, steps: &mut EarlierSteps) -> Result<(), StateError> {
-        let mut rerun = history::rerun()?;
+    fn read(
+        &mut self,
+        withheld: &Withheld,
+        rerun: &mut Rerun,
+        me: NodeId,
+        steps: &mut EarlierSteps,
+    ) -> Result<(), StateError> {
         rerun.restore(withheld.removed())?;
         while rerun.show_more()? {}
         let world = rerun.world_mut();
@@ -91,12 +97,16 @@ pub(super) fn follow(room: Single<&Room>, board: Res<Board>, mut past: ResMut<Ow
     if !is_continued {
         (*past, *steps) = default();
     }
+    // A board can have thousands of parts, so they share one rerun until that fails.
+    let mut shared = None;
     for part in &withheld[past.read.len()..] {
-        if let Err(error) = past.read(part, me, steps) {
-            warn!("a part of this board's earlier history can't be read: {error}");
+        let rerun = shared.take().map_or_else(history::rerun, Ok);
+        match rerun.and_then(|mut rerun| past.read(part, &mut rerun, me, steps).map(|()| rerun)) {
+            Ok(rerun) => shared = Some(rerun),
+            Err(error) => warn!("a part of this board's earlier history can't be read: {error}"),
         }
     }
-    if board.timeline(me).count_actions() > 0 {
+    if board.timeline(me).count_steps(true) > 0 {
         steps.forget_undone();
     }
     past.read = withheld;

@@ -1,4 +1,7 @@
 //! Brings back an undo step that the board has [withheld](super::withhold), so that its author can take it back.
+//!
+//! The board may also withhold a step while its undo is on the way, or while its author draws apart. So an app sends a *spare*
+//! of the step even if it still sees that on the board.
 
 use super::{
     Appearance, Binding, Connection, Crop, Drawn, ElementId, Extras, FileFields, Ink, Layer, Mark, Picture, Placement,
@@ -12,15 +15,19 @@ use super::{
     sheets::{Pinning, Sheet},
     trimmed::{Cut, ShownPart, Trimmed},
     undo::{Timeline, Touch},
+    withhold::Privacy,
 };
 use bevy::prelude::*;
 use bevy_quorum::{blobs::BlobId, prelude::*, wire};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// How much of an encoded [`Recalled`] one command has.
 const PIECE_BYTES: usize = 3_500;
 /// This is more than the largest element with its longest text.
 const RECALLED_BYTES_MAX: usize = 256 * 1024;
+/// How long a recall may keep the board from withholding its past.
+const PATIENCE_MS: u64 = 5_000;
 
 /// An erased element with all of its components.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -186,6 +193,15 @@ pub struct Recalled {
     pub pictures: Vec<(ElementId, Blob, Option<Crop>)>,
     /// The last pages of the elements' documents, so that those are trimmed again.
     pub last_pages: Vec<(BlobId, u16)>,
+    pub is_spare: bool,
+}
+
+impl Recalled {
+    /// Returns whether a history has this step already.
+    fn is_in(&self, timeline: &Timeline, elements: &SharedElements) -> bool {
+        let ids: BTreeSet<_> = self.touches.iter().map(|touch| touch.id).collect();
+        timeline.can_flip_any(self.is_undo, elements, |touch| ids.contains(&touch.id))
+    }
 }
 
 /// A piece of an encoded [`Recalled`], which takes effect with the last one.
@@ -207,23 +223,42 @@ impl Recall {
     }
 }
 
-/// The pieces of a person's [`Recall`] so far.
+/// A person is between the first [`Recall`] and the [`TakeBack`](super::apart::TakeBack) that it is for.
 #[derive(Component, Clone, Debug, Serialize, Deserialize, Portable)]
-pub struct Recalling(NodeId, Vec<u8>);
+pub struct Recalling {
+    pub author: NodeId,
+    since: LogTime,
+    /// The pieces of the present part so far.
+    bytes: Vec<u8>,
+    /// Whether the board has taken the parts before it.
+    has_begun: bool,
+}
 
-pub(super) fn recall(piece: In<Decided<Recall>>, board: BoardParams, begun: Shared<&Recalling>) -> Result<(), Reject> {
+impl Recalling {
+    pub fn is_abandoned(&self, now: LogTime) -> bool {
+        now.0.saturating_sub(self.since.0) > PATIENCE_MS
+    }
+}
+
+pub(super) fn recall(
+    piece: In<Decided<Recall>>,
+    board: BoardParams,
+    begun: Shared<&Recalling>,
+    privacy: Res<Privacy>,
+) -> Result<(), Reject> {
     let Editor { mut elements, people, mut timelines, author, index, .. } = Editor::new(board, &piece);
-    let mut bytes = Vec::new();
-    for (entity, Recalling(_, earlier)) in begun.iter().filter(|(_, it)| it.0 == author) {
-        bytes.extend(earlier.iter().filter(|_| !piece.is_first));
+    let (mut bytes, mut has_begun) = (Vec::new(), false);
+    for (entity, earlier) in begun.iter().filter(|(_, it)| it.author == author) {
+        bytes.extend(earlier.bytes.iter().filter(|_| !piece.is_first));
+        has_begun = earlier.has_begun;
         elements.room.despawn(entity);
     }
     if (bytes.is_empty() && !piece.is_first) || bytes.len() > RECALLED_BYTES_MAX {
-        return Err(Reject::because("somebody joined during this undo; try it again"));
+        return Err(Reject::because("this undo was interrupted; try it again"));
     }
     bytes.extend(&piece.bytes);
     if !piece.is_last {
-        elements.room.spawn(Recalling(author, bytes));
+        elements.room.spawn(Recalling { author, since: piece.time, bytes, has_begun });
         return Ok(());
     }
 
@@ -235,6 +270,17 @@ pub(super) fn recall(piece: In<Decided<Recall>>, board: BoardParams, begun: Shar
     if !is_valid {
         return Err(Reject::because("the board can't show this"));
     }
+    let timeline = people.get(&Artist(author)).and_then(|person| timelines.get(person).ok());
+    let is_needed = match recalled.is_continued {
+        true => has_begun,
+        false => {
+            (privacy.has_withheld || !recalled.is_spare) && !timeline.is_some_and(|it| recalled.is_in(it, &elements))
+        }
+    };
+    if !is_needed {
+        return Ok(());
+    }
+    elements.room.spawn(Recalling { author, since: piece.time, bytes: Vec::new(), has_begun: true });
     recalled.elements.iter().for_each(|element| element.add_to(&mut elements));
     for (id, file, crop) in &recalled.pictures {
         if let Some(entity) = elements.ids.get(id).filter(|entity| elements.files.contains(*entity)) {

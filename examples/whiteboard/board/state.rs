@@ -5,6 +5,7 @@ use super::{
     changes::{Changes, Version},
     editor::Artist,
     pages::{Page, PageId},
+    recall::Whole,
     record::{Components, Parts, Rank, Record},
     sheets::{Pinning, Sheet},
     undo::Timeline,
@@ -23,6 +24,8 @@ use std::{
 #[derive(Resource, Clone, Debug, Default)]
 pub struct Board {
     records: BTreeMap<ElementId, Record>,
+    /// The erased elements, for [recalling](super::recall) them.
+    pub(super) erased: BTreeMap<ElementId, Whole>,
     /// What each person can undo.
     timelines: BTreeMap<NodeId, Timeline>,
     pages: BTreeMap<PageId, Page>,
@@ -145,6 +148,10 @@ impl Board {
     pub fn set(&mut self, parts: &Parts) {
         self.has_had_sheets |= parts.sheet.is_some() || parts.pinning.pin.is_some();
         self.unlink(parts.id);
+        match parts.mark.shown {
+            true => _ = self.erased.remove(&parts.id),
+            false => _ = self.erased.insert(parts.id, Whole::of(parts)),
+        }
         self.replace(parts);
         if let Some(record) = self.records.get(&parts.id) {
             self.followers.extend(record.drawn.leaders().map(|leader| (leader, parts.id)));
@@ -253,6 +260,7 @@ impl Board {
 
     fn delete(&mut self, id: ElementId) {
         self.unlink(id);
+        self.erased.remove(&id);
         let Some(record) = self.records.remove(&id) else { return };
         self.unstack(id, &record);
         // After a meeting, elements vanish without having been erased.

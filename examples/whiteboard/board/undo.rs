@@ -156,10 +156,6 @@ fn text_bytes(entries: &[Entry]) -> usize {
     entries.iter().map(Entry::text_bytes).sum()
 }
 
-fn can_flip(entries: &[Entry], board: &dyn Pages) -> bool {
-    entries.iter().rev().flat_map(|entry| entry.touches(board)).any(|touch| touch.reverse(board).is_some())
-}
-
 /// Returns the changes of entries that leave a history, and removes their pages.
 fn unpack(entries: &[Entry], board: &mut dyn Pages) -> Vec<Touch> {
     let mut touches = Vec::new();
@@ -336,16 +332,33 @@ impl Timeline {
     }
 
     pub fn can_undo(&self, board: &dyn Pages) -> bool {
-        can_flip(&self.done.entries, board)
+        self.can_flip_any(true, board, |_| true)
     }
 
-    /// Returns the number of actions that haven't been undone.
-    pub fn count_actions(&self) -> usize {
-        self.done.lengths.len()
+    /// Returns whether one of the changes that undo or redo could take back is of a kind.
+    pub fn can_flip_any(&self, is_undo: bool, board: &dyn Pages, is_of_kind: impl Fn(&Touch) -> bool) -> bool {
+        let entries = if is_undo { &self.done.entries } else { &self.undone.entries };
+        entries
+            .iter()
+            .rev()
+            .flat_map(|entry| entry.touches(board))
+            .any(|it| is_of_kind(it) && it.reverse(board).is_some())
+    }
+
+    /// Makes the next changes a step of their own, even if they are continued.
+    pub fn end_step(&mut self) {
+        if !self.done.last().is_empty() {
+            self.done.push([]);
+        }
+    }
+
+    /// Returns the number of steps that haven't been undone, or that have.
+    pub fn count_steps(&self, is_undo: bool) -> usize {
+        if is_undo { self.done.lengths.len() } else { self.undone.lengths.len() }
     }
 
     pub fn can_redo(&self, board: &dyn Pages) -> bool {
-        can_flip(&self.undone.entries, board)
+        self.can_flip_any(false, board, |_| true)
     }
 
     fn without_pages(version: u16, bytes: &[u8]) -> Option<Self> {
@@ -369,7 +382,7 @@ pub struct Flipped {
     /// Whether an element stayed because somebody else has worked on it.
     pub has_spared: bool,
     pub step: StepName,
-    /// The step itself, if the board has withheld it.
+    /// The step itself, if the board has withheld it or may yet do so.
     pub recalled: Vec<Recalled>,
 }
 
@@ -381,7 +394,7 @@ fn flip_latest(from: &mut Actions, to: &mut Actions, board: &mut dyn Pages, writ
         if let Rule::Named(step) = rule
             && let Some(start @ 1..) = touches.iter().position(|touch| step.has(touch))
         {
-            // If a step's first command was rejected, the others have joined the step before it.
+            // In stored boards, a step whose first command was rejected has joined the step before it.
             from.push(touches.drain(..start).map(Entry::Touch));
         }
         let mut step = StepName::default();

@@ -6,6 +6,7 @@ use super::{
     history::{Chapter, EarlierChapter},
     recall::Recalling,
     sheets::AddSheets,
+    steps::ContinueStep,
     trimmed::{self, Files},
 };
 use bevy::prelude::*;
@@ -13,7 +14,7 @@ use bevy_quorum::{prelude::*, state::Withhold};
 use serde::{Deserialize, Serialize};
 
 /// These commands add to the board or rearrange it. So they say nothing that it doesn't still show.
-const HARMLESS: [&str; 11] = [
+const HARMLESS: [&str; 12] = [
     AddStroke::NAME,
     AddShape::NAME,
     PlacePicture::NAME,
@@ -25,6 +26,7 @@ const HARMLESS: [&str; 11] = [
     Place::NAME,
     Restack::NAME,
     Introduce::NAME,
+    ContinueStep::NAME,
 ];
 
 #[derive(Resource, Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Portable)]
@@ -64,6 +66,9 @@ pub(super) fn withhold(
     let has_trimmed = trimmed::replace_files(&mut elements, &files).or_reject("a file has yet to be trimmed")?;
     if !has_trimmed && withhold.has_only(&HARMLESS) {
         return Err(Withhold::NEEDLESS);
+    }
+    if recalling.iter().any(|(_, it)| !it.is_abandoned(withhold.time)) {
+        return Err(Reject::because("somebody is undoing a step"));
     }
     elements.delete_erased();
     let history = chapters.iter().map(|it| it.0).chain(earlier.iter().map(|it| it.0));

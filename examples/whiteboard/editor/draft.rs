@@ -176,7 +176,7 @@ impl Draft {
         let (continued, Proposer { drafts, room }) = (self.is_continued(proposer), proposer);
         if let Some(area) = self.placed {
             let rewrite = Rewrite::new(self.id, drawn.text.clone(), drawn.area);
-            Drafts::spare_text(room, self.id, self.saved.as_ref(), &Drawn { area, ..drawn.clone() })?;
+            drafts.spare_text(room, self.id, self.saved.as_ref(), &Drawn { area, ..drawn.clone() })?;
             drafts.edit(room, [Rewrite { seen: self.placed, continued, ..rewrite }])?;
         } else {
             drafts.add(room, self.id, &drawn, false)?;

@@ -18,8 +18,8 @@ mod visible;
 
 pub use colors::typed_color;
 pub use excalidraw::{
-    Difference, Link, Loss, check_space_for_extras, drop_transparency, fields_of, had_id, is_transparent, shown_part,
-    visible_part, write_clipboard,
+    Difference, Link, Loss, check_space_for_extras, drop_transparency, fields_of, had_id, is_transparent, lacks_pages,
+    shown_part, visible_part, write_clipboard,
 };
 pub use image_options::ImageOptions;
 pub use open::{Contents, OpenError, open};

@@ -10,7 +10,7 @@ use std::{collections::BTreeSet, time::Duration};
 pub const MESSAGE_BYTES_MAX: usize = 512 << 20;
 
 /// Pages are counted from zero, in the document that was opened last.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub enum Request {
     /// Opens a document. The answer is [`Answer::Opened`] or [`Answer::NeedsPassword`].
     Open { file: Bytes, password: String },

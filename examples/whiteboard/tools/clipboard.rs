@@ -18,7 +18,8 @@ use bevy::{prelude::*, window::PrimaryWindow};
 use bevy_quorum::{blobs::BlobId, prelude::*};
 use std::collections::BTreeSet;
 
-const COPIED_PAGES: &str = "Copied. Other windows get empty pages; export a PDF for them";
+const COPIED_PAGES: &str = "Copied. These pages can be pasted only in this window";
+const PAGES_ELSEWHERE: &str = "PDF pages can't be pasted from another window. Export them there, and add that file";
 const COPIED_CROPPED: &str = "Copied. The copy of a cropped picture has the whole picture";
 const PAGES_MISSING: &str = "These pages hadn't arrived when you copied them. Copy them again";
 const ONLY_WATCHING: &str = "You can't paste while you only watch";
@@ -50,8 +51,8 @@ impl Clipboard {
 
     fn publish(&mut self, notice: &mut Notice) {
         let items = self.copies.items();
-        let text = formats::write_clipboard(&items);
-        let has_pages = items.iter().any(|item| item.drawn.sheet.is_some());
+        let has_pages = self.copies.documents().next().is_some();
+        let text = formats::write_clipboard(&items, has_pages);
         let is_cropped =
             items.iter().flat_map(|item| &item.fields).any(|fields| formats::visible_part(fields).is_some());
         let message = match (is_cropped, has_pages) {
@@ -66,6 +67,10 @@ impl Clipboard {
     /// Returns the elements for a text from elsewhere: those from Excalidraw, or the text itself.
     fn elements(text: &str, toolbox: &Toolbox, notice: &mut Notice) -> Option<Scene> {
         check_size(text.len() as u64).inspect_err(|reason| notice.show(reason)).ok()?;
+        if formats::lacks_pages(text) {
+            notice.show(PAGES_ELSEWHERE);
+            return None;
+        }
         let scene = match formats::read(text.as_bytes()) {
             Ok(scene) => scene,
             Err(error) if text.starts_with('{') && text.contains("\"excalidraw/clipboard\"") => {

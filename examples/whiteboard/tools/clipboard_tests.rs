@@ -175,7 +175,7 @@ fn a_file_waits_for_the_pictures_of_an_earlier_one() {
 #[test]
 fn pasted_elements_keep_their_order_and_are_one_undo_step() {
     let mut desk = Desk::new();
-    let text = formats::write_clipboard(&[ellipse(), picture(), ellipse()]);
+    let text = formats::write_clipboard(&[ellipse(), picture(), ellipse()], false);
     assert_eq!(desk.paste(FileDrag::Pasted(text)), ["ellipse", "picture", "ellipse"]);
     assert!(desk.undo().is_empty());
 }
@@ -185,6 +185,21 @@ fn a_copied_picture_can_be_pasted_on_another_board() {
     let mut desk = Desk::new();
     desk.open(vec![picture()]);
     assert_eq!(Desk::new().paste(FileDrag::Pasted(desk.copy())), ["picture"]);
+}
+
+#[test]
+fn a_page_from_another_window_is_refused_instead_of_arriving_empty() {
+    use crate::board::sheets::{AddSheets, DOCUMENT_KIND, NewSheet, Sheet};
+    let (mut desk, mut other) = (Desk::new(), Desk::new());
+    desk.propose(|drafts, room| {
+        let sheet = NewSheet { id: ElementId(1), sheet: Sheet { page: 0 }, area: ellipse().drawn.area, name: None };
+        let document = Some(room.add_blob(&b"%PDF"[..], DOCUMENT_KIND).unwrap());
+        drafts.add_sheets(room, AddSheets { document, sheets: vec![sheet], is_last: false, continued: false })
+    });
+    let text = desk.copy();
+    assert!(other.paste(FileDrag::Pasted(text.clone())).is_empty());
+    assert_eq!(other.world().resource::<Notice>().text(), Some(PAGES_ELSEWHERE));
+    assert_eq!(desk.paste(FileDrag::Pasted(text)).len(), 2);
 }
 
 #[test]

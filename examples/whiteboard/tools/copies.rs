@@ -75,9 +75,11 @@ impl Copies {
     /// Returns whether some sheets have documents that a room doesn't know.
     pub fn has_pages_from_elsewhere(&self, room: &Room) -> bool {
         let downloads = room.downloads();
-        let mut documents =
-            self.0.iter().filter(|copied| copied.item.drawn.sheet.is_some()).flat_map(|copied| &copied.file);
-        documents.any(|file| !room.has_blob(file) && !downloads.contains_key(&file.id()))
+        self.documents().any(|file| !room.has_blob(file) && !downloads.contains_key(&file.id()))
+    }
+
+    pub fn documents(&self) -> impl Iterator<Item = &Blob> {
+        self.0.iter().filter(|copied| copied.item.drawn.sheet.is_some()).flat_map(|copied| &copied.file)
     }
 
     /// Returns the elements with their sheets' whole documents, or `None` if one of those hasn't been loaded.

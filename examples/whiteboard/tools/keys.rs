@@ -191,7 +191,7 @@ fn switch(command: Command, mut toolbox: Mut<Toolbox>) -> Option<&'static str> {
 /// Says so if the step has another effect than this person may expect, because of what others have done.
 fn undo_or_redo(is_undo: bool, board: &Board, room: &Room, drafts: &mut Drafts, notice: &mut Notice) {
     let me = room.status().node.unwrap_or(NodeId(0));
-    let (flipped, skips) = if is_undo { drafts.try_undo(board, me) } else { (drafts.try_redo(board, me), false) };
+    let (flipped, skips) = drafts.try_flip(is_undo, board, me);
     match (flipped.has_changed && skips, flipped.has_spared) {
         (true, true) => {
             notice.show("Somebody else has worked on what you added. It stays, and an earlier step was undone")

@@ -215,6 +215,11 @@ pub fn is_backed_up(room: &Room) -> bool {
     room.status().commit.0.saturating_sub(room.status().applied.0) >= ELEMENTS_PER_FRAME_MAX as u64
 }
 
+/// Returns whether it is still unknown what is on the board.
+pub fn is_arriving(room: &Room) -> bool {
+    !room.is_caught_up() && (room.status().voters.len() <= 1 || room.status().leader.is_some())
+}
+
 /// Proposes the next elements, as fast as the room commits them.
 pub fn draw_next(
     mut queue: ResMut<DrawQueue>,
@@ -230,9 +235,7 @@ pub fn draw_next(
     if let Some(pages) = queue.documents.pop(&mut notice, waker.as_deref()) {
         queue.add_scene(pages);
     }
-    // Only a board that has arrived can be known to be empty.
-    let is_arriving = !room.is_caught_up() && (room.status().voters.len() <= 1 || room.status().leader.is_some());
-    while !(is_arriving && queue.files.needs_board())
+    while !(is_arriving(room) && queue.files.needs_board())
         && let Some(mut scene) = queue.files.pop(&mut notice, waker.as_deref())
     {
         if scene.is_document {

@@ -1,16 +1,16 @@
 //! Adds the files that people drop on the board or choose.
 
 use super::{
-    draw_queue::DrawQueue,
+    draw_queue::{DrawQueue, is_arriving},
     library::{LibraryChange, OwnLibrary},
-    pictures::PictureQueue,
+    pictures::{PictureQueue, needs_board},
 };
 use crate::{
     editor::{InputQueue, Notice, Open, Opened, ToolSystems, Toolbox, can_draw},
     formats::{self, Contents, Scene},
 };
 use bevy::prelude::*;
-use bevy_quorum::prelude::AppWaker;
+use bevy_quorum::prelude::{AppWaker, Room};
 use std::{
     collections::VecDeque,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -21,6 +21,7 @@ use std::{
 pub const DROPPED_BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// The maximum number of files to add at once.
 pub const DROPPED_FILES_MAX: u32 = 16;
+const LOADING: &str = "The board is still loading. Add this file again once it is there.";
 const EMPTY: &str = "This drawing is empty.";
 
 #[derive(Message, Clone, Debug, PartialEq)]
@@ -129,6 +130,7 @@ fn read_files(
     (mut notice, mut library, mut open): (ResMut<Notice>, ResMut<OwnLibrary>, ResMut<Open>),
     mut is_pasting: Local<bool>,
     toolbox: Option<Res<Toolbox>>,
+    rooms: Query<&Room>,
 ) {
     let can_draw = can_draw(toolbox);
     for file in files.read() {
@@ -147,7 +149,15 @@ fn read_files(
                 continue;
             }
         };
-        let (added, scene) = match formats::open(contents) {
+        let file = formats::open(contents);
+        // It would wait in memory, and be lost if the window were closed.
+        let has_to_wait =
+            matches!(&file, Ok(Contents::Pdf)) || matches!(&file, Ok(Contents::Scene(it)) if needs_board(it));
+        if has_to_wait && rooms.iter().any(is_arriving) {
+            notice.show(LOADING);
+            continue;
+        }
+        let (added, scene) = match file {
             Ok(Contents::Scene(scene)) => (formats::counted(scene.items.len()), scene),
             Ok(Contents::Strokes(strokes)) if strokes.len() == 1 => ("1 stroke".to_owned(), Scene::from_iter(strokes)),
             Ok(Contents::Strokes(strokes)) => (format!("{} strokes", strokes.len()), Scene::from_iter(strokes)),
@@ -252,6 +262,10 @@ mod tests {
 
     /// Drops a file. Returns the number of strokes to draw and the notice.
     fn dropped(contents: &[u8]) -> (usize, String) {
+        dropped_beside((), contents)
+    }
+
+    fn dropped_beside(room: impl Bundle, contents: &[u8]) -> (usize, String) {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("strokes.json");
         fs::write(&path, contents).unwrap();
@@ -263,6 +277,7 @@ mod tests {
             .init_resource::<PictureQueue>()
             .init_resource::<Opened>()
             .init_resource::<Notice>();
+        app.world_mut().spawn(room);
         let window = Entity::PLACEHOLDER;
         app.world_mut().write_message(FileDragAndDrop::HoveredFile { window, path_buf: path.clone() });
         app.update();
@@ -290,6 +305,11 @@ mod tests {
             let (strokes, text) = dropped(contents.as_bytes());
             assert!(strokes == 0 && text.contains(reason), "{text}");
         }
+    }
+
+    #[test]
+    fn a_file_that_would_have_to_wait_for_the_board_is_refused() {
+        assert_eq!(dropped_beside(Room::open("ws://in.process"), b"%PDF-1.7\n"), (0, LOADING.to_owned()));
     }
 
     #[test]

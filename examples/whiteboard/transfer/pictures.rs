@@ -76,6 +76,11 @@ pub struct SceneQueue {
     pub left_out: usize,
 }
 
+/// Returns whether a scene depends on what is on the board.
+pub fn needs_board(scene: &Scene) -> bool {
+    scene.background.is_some() || is_transparent(&scene.items, None) || scene.is_document
+}
+
 impl SceneQueue {
     pub fn push(&mut self, scene: Scene) {
         self.waiting.push_back(scene);
@@ -86,10 +91,8 @@ impl SceneQueue {
         self.in_job + self.waiting.iter().map(|scene| scene.items.len()).sum::<usize>()
     }
 
-    /// Returns whether a scene depends on what is on the board.
     pub fn needs_board(&self) -> bool {
-        let has_background = |scene: &Scene| scene.background.is_some() || is_transparent(&scene.items, None);
-        self.waiting.iter().any(|scene| has_background(scene) || scene.is_document)
+        self.waiting.iter().any(needs_board)
     }
 
     /// Returns the oldest scene once its pictures are prepared. Tells the person if one had to be left out.

@@ -17,6 +17,7 @@ use super::{
     preview::{Overlay, Preview},
     recall::{Recall, Recalled},
     sheets::{AddSheets, EditSheets, NewSheet},
+    steps::ContinueStep,
     undo::{Flipped, Rule, Timeline},
 };
 use bevy::prelude::*;
@@ -40,6 +41,8 @@ pub struct Drafts {
     /// Whether elements may be pinned, even if no sheet is left.
     has_pins: bool,
     earlier: EarlierSteps,
+    /// Whether the latest command is an edit that has begun a step.
+    has_first_edit: bool,
 }
 
 struct Draft {
@@ -71,7 +74,8 @@ impl Drafts {
             // A route can take most of the command.
             let rest = Append::split_off(id, &mut text, if route.is_some() { PIECE_BYTES / 3 } else { PIECE_BYTES });
             let add = AddShape { id, continued, kind, area, look, text, route, holds };
-            self.wait(propose(room, &add)?, Action::Shape(Arc::new(add)));
+            let proposal = self.propose_in_step(room, &add, continued)?;
+            self.wait(proposal, Action::Shape(Arc::new(add)));
             self.edit(room, rest)?;
             self.pin_new(room, id, area)?;
             return self.put_in_frame(room, id, drawn.frame);
@@ -80,7 +84,8 @@ impl Drafts {
             let add = AddStroke { continued: add.continued || continued, ..add };
             let id = add.id;
             let area = Area::around(add.stroke.grid());
-            self.wait(propose(room, &add)?, Action::Draw(Arc::new(add)));
+            let proposal = self.propose_in_step(room, &add, add.continued)?;
+            self.wait(proposal, Action::Draw(Arc::new(add)));
             self.pin_new(room, id, area)?;
             self.put_in_frame(room, id, drawn.frame)?;
         }
@@ -140,7 +145,7 @@ impl Drafts {
         // One property at a time, because a command sees a new component only after it has ended.
         for mut property in differing.filter_map(|aspect| value(then, aspect)) {
             let rest = if let Property::Text(text) = &mut property {
-                Self::spare_text(room, id, present.drawn.text.as_ref(), &then.drawn)?;
+                self.spare_text(room, id, present.drawn.text.as_ref(), &then.drawn)?;
                 Append::split_off(id, text, PIECE_BYTES)
             } else {
                 Vec::new()
@@ -155,7 +160,8 @@ impl Drafts {
     /// Proposes a picture with an opacity in percent.
     pub fn add_picture(&mut self, room: &Room, add: AddPicture, opacity: u8) -> Result<(), ProposeError> {
         let AddPicture { id, area, .. } = add;
-        self.wait(propose(room, &PlacePicture(add.clone()))?, Action::Picture(Arc::new(add)));
+        let proposal = self.propose_in_step(room, &PlacePicture(add.clone()), add.continued)?;
+        self.wait(proposal, Action::Picture(Arc::new(add)));
         self.pin_new(room, id, area)?;
         let change = (opacity < 100).then_some(Change::Look(LookChange::Opacity(opacity)));
         self.edit(room, change.into_iter().flat_map(|change| Revise::also([id], change)))
@@ -190,15 +196,32 @@ impl Drafts {
     }
 
     fn propose_edit<T: Edit + Portable>(&mut self, room: &Room, edit: T) -> Result<(), ProposeError> {
-        self.wait(propose(room, &edit)?, Action::Edit(Arc::new(edit)));
+        let continued = edit.is_continued();
+        let proposal = self.propose_in_step(room, &edit, continued)?;
+        self.wait(proposal, Action::Edit(Arc::new(edit)));
+        self.has_first_edit = !continued;
         Ok(())
     }
 
-    /// Proposes what [`Self::try_undo`] or [`Self::try_redo`] has returned.
+    fn propose_in_step<T: Portable>(
+        &mut self,
+        room: &Room,
+        command: &T,
+        continued: bool,
+    ) -> Result<Proposal, ProposeError> {
+        if self.has_first_edit && continued {
+            propose(room, &ContinueStep)?;
+        }
+        propose(room, command)
+    }
+
+    /// Proposes what [`Self::try_flip`] has returned.
     pub fn take_back(&mut self, room: &Room, is_undo: bool, tried: Flipped) -> Result<(), ProposeError> {
         for part in tried.recalled {
             let last = Recall::all(&part).iter().try_fold(None, |_, piece| propose(room, piece).map(Some))?;
-            last.into_iter().zip([part]).for_each(|(last, part)| self.wait(last, Action::Recall(Arc::new(part))));
+            if let Some(last) = last.filter(|_| !part.is_spare) {
+                self.wait(last, Action::Recall(Arc::new(part)));
+            }
         }
         let take = TakeBack { is_undo, step: tried.step };
         self.wait(propose(room, &take)?, Action::taking_back(&take));
@@ -211,7 +234,7 @@ impl Drafts {
     pub fn take_back_latest(world: &mut World, is_undo: bool) {
         let take_back = move |room: Single<&Room>, board: Res<Board>, mut drafts: ResMut<Self>| {
             let me = room.status().node.expect("the room is open");
-            let tried = if is_undo { drafts.try_undo(&board, me).0 } else { drafts.try_redo(&board, me) };
+            let (tried, _) = drafts.try_flip(is_undo, &board, me);
             drafts.take_back(&room, is_undo, tried).expect("this person may draw");
         };
         bevy::ecs::system::RunSystemOnce::run_system_once(world, take_back).expect("the app has a board");
@@ -219,9 +242,16 @@ impl Drafts {
 
     /// Call this before replacing the text that this person has `seen`, to keep any other version. A deleted element
     /// returns with the area of `new`, from which a following `Rewrite` resizes it.
-    pub fn spare_text(room: &Room, id: ElementId, seen: Option<&Content>, new: &Drawn) -> Result<(), ProposeError> {
+    pub fn spare_text(
+        &mut self,
+        room: &Room,
+        id: ElementId,
+        seen: Option<&Content>,
+        new: &Drawn,
+    ) -> Result<(), ProposeError> {
         if let Kind::Shape(kind) = new.kind {
             propose(room, &SpareText::new(id, [seen, new.text.as_ref()], (kind, new.area, new.look)))?;
+            self.has_first_edit = false;
         }
         Ok(())
     }
@@ -268,28 +298,20 @@ impl Drafts {
         overlay.finish(&timeline, &self.earlier)
     }
 
-    /// Returns what undo would do now, and whether it would skip this person's latest action.
-    pub fn try_undo(&self, board: &Board, me: NodeId) -> (Flipped, bool) {
-        let (mut overlay, mut timeline) = self.overlay(board, me);
-        let actions = timeline.count_actions();
-        let flipped = timeline.undo(&mut overlay, LogIndex(u64::MAX / 2), &Rule::Sparing);
-        let skips = timeline.count_actions() + usize::from(flipped.has_changed) < actions;
-        (self.or_earlier(flipped, true, &overlay), skips)
-    }
-
-    /// Returns what redo would do now.
-    pub fn try_redo(&self, board: &Board, me: NodeId) -> Flipped {
-        let (mut overlay, mut timeline) = self.overlay(board, me);
-        let flipped = timeline.redo(&mut overlay, LogIndex(u64::MAX / 2), &Rule::Sparing);
-        self.or_earlier(flipped, false, &overlay)
-    }
-
-    /// Tries the withheld steps if the board's own have changed nothing.
-    fn or_earlier(&self, flipped: Flipped, is_undo: bool, overlay: &Overlay) -> Flipped {
-        match (!flipped.has_changed).then(|| self.earlier.try_flip(is_undo, overlay)).flatten() {
-            Some(earlier) => Flipped { has_spared: earlier.has_spared || flipped.has_spared, ..earlier },
-            None => flipped,
+    /// Returns what undo or redo would do now, and whether undo would skip this person's latest action.
+    pub fn try_flip(&self, is_undo: bool, board: &Board, me: NodeId) -> (Flipped, bool) {
+        let (before, mut timeline) = self.overlay(board, me);
+        let (mut after, mut steps) = (before.clone(), timeline.steps(is_undo, &before));
+        let flip = if is_undo { Timeline::undo } else { Timeline::redo };
+        let mut flipped = flip(&mut timeline, &mut after, LogIndex(u64::MAX / 2), &Rule::Sparing);
+        let left = timeline.count_steps(is_undo);
+        let skips = is_undo && left + usize::from(flipped.has_changed) < steps.len();
+        if flipped.has_changed {
+            flipped.recalled = EarlierSteps::spare(is_undo, steps.swap_remove(left), board, &before);
+        } else if let Some(earlier) = self.earlier.try_flip(is_undo, &before) {
+            flipped = Flipped { has_spared: earlier.has_spared || flipped.has_spared, ..earlier };
         }
+        (flipped, skips)
     }
 
     pub(super) fn earlier_steps(&mut self) -> &mut EarlierSteps {
@@ -311,6 +333,7 @@ impl Drafts {
 
     fn wait(&mut self, proposal: Proposal, action: Action) {
         self.version += 1;
+        self.has_first_edit = false;
         if !matches!(action, Action::Recall(_) | Action::Undo(_) | Action::Redo(_)) {
             self.earlier.forget_undone();
         }

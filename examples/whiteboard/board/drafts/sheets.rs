@@ -5,7 +5,6 @@ use crate::board::{
     Area, Board, ElementId, Version,
     edits::{Areas, Ids},
     element::Elements,
-    permission::propose,
     sheets::{AddSheets, EditSheets, MOVED_MAX, SheetChange, SheetMove, layout, sheet_beneath},
 };
 use bevy::prelude::*;
@@ -14,7 +13,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 impl Drafts {
     pub fn add_sheets(&mut self, room: &Room, add: AddSheets) -> Result<(), ProposeError> {
-        let proposal = propose(room, &add)?;
+        let proposal = self.propose_in_step(room, &add, add.continued)?;
         // The room will move the new sheets away from those that they cover, and writing that is added now belongs to them.
         self.sheets.retain(|_, old| add.sheets.iter().all(|new| new.area.bounds().intersect(old.bounds()).is_empty()));
         self.sheets.extend(add.sheets.iter().map(|new| (new.id, new.area)));

@@ -29,7 +29,7 @@ pub use extras::{check_space_for_extras, fields_of, shown_part, without_crop};
 pub use kept::visible_part;
 pub use link::{Link, had_id};
 pub use read::read;
-pub use write::{write, write_clipboard};
+pub use write::{lacks_pages, write, write_clipboard};
 
 use std::f32::consts::FRAC_PI_2;
 

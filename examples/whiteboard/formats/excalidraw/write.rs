@@ -23,10 +23,20 @@ use std::collections::{BTreeMap, HashMap};
 const NAMES_PER_PICTURE_MAX: usize = 8;
 
 /// Returns the text that Excalidraw puts into the clipboard.
-pub fn write_clipboard(items: &[Item]) -> String {
+pub fn write_clipboard(items: &[Item], lacks_pages: bool) -> String {
     let mut scene = Object::default();
     scene.set("type", "excalidraw/clipboard");
+    if lacks_pages {
+        scene.set(LACKS_PAGES, true);
+    }
     with_elements(&scene, items)
+}
+
+/// Marks a clipboard whose frames stand for PDF pages. Their documents have other pages too, so they stay in the program.
+const LACKS_PAGES: &str = "lacksPages";
+
+pub fn lacks_pages(clipboard: &str) -> bool {
+    Object::parse(clipboard).is_some_and(|scene| scene.get(LACKS_PAGES).is_some())
 }
 
 /// Returns a file with these elements, which are ordered from bottom to top.

@@ -12,9 +12,18 @@ cfg_select! {
 }
 #[cfg_attr(target_arch = "wasm32", path = "browser.rs")]
 #[cfg_attr(not(target_arch = "wasm32"), path = "native.rs")]
+#[cfg_attr(test, expect(dead_code, reason = "a test program can't act as the reader"))]
 mod worker;
 
-pub use worker::Worker;
+cfg_select! {
+    test => {
+        mod in_process;
+        pub use in_process::Worker;
+    }
+    _ => {
+        pub use worker::Worker;
+    }
+}
 
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum PdfError {

@@ -2,12 +2,21 @@
 
 use super::*;
 use crate::{
-    board::{AddPicture, Assign, Crop, Property, Rewrite, apart},
+    board::{
+        AddPicture, Assign, Crop, Property, Rewrite, apart,
+        sheets::{AddSheets, DOCUMENT_KIND, NewSheet, Sheet},
+    },
     formats::picture_file::encode_png,
 };
-use bevy_quorum::raft::Payload;
+use bevy_quorum::{raft::Payload, saved::SaveStatus};
 use bevy_quorum_test_support::seeds::seeds;
 use std::collections::{BTreeMap, BTreeSet};
+
+#[expect(dead_code, reason = "the other test programs use the rest")]
+#[path = "../../tests/support/pdf_files.rs"]
+mod pdf_files;
+
+const PAGES: u16 = 3;
 
 fn secret(number: u64) -> String {
     format!("secret{number:04}")
@@ -72,6 +81,60 @@ impl Lab {
         file
     }
 
+    /// Adds a document whose pages have the ids from `first` on.
+    fn add_document(&mut self, person: Guest, first: u64) -> Blob {
+        let file = [pdf_files::book(PAGES.into()), format!("\n%{first}").into()].concat();
+        let file = self.0.room(person).add_blob(file, DOCUMENT_KIND).unwrap();
+        let sheets = (0..PAGES).zip(first..).map(|(page, id)| {
+            let corner = Vec2::new(f32::from(page) * 400.0, first as f32 * 300.0);
+            let area = Area::between(corner, corner + Vec2::new(300.0, 200.0)).unwrap();
+            NewSheet { id: ElementId(id), sheet: Sheet { page }, area, name: Sheet::name(&secret(id), "") }
+        });
+        let add =
+            AddSheets { document: Some(file.clone()), sheets: sheets.collect(), is_last: false, continued: false };
+        self.propose(person, |drafts, room| drafts.add_sheets(room, add));
+        file
+    }
+
+    fn delete_page(&mut self, person: Guest, id: u64) {
+        self.propose(person, |drafts, room| drafts.erase(room, [(ElementId(id), None)]));
+    }
+
+    fn isolate(&mut self, person: Guest) {
+        self.0.network().partition(&[self.0.address(person)]);
+        self.0.run_for(Duration::from_secs(6));
+    }
+
+    fn meet(&mut self) {
+        self.0.network().heal();
+        self.settle();
+    }
+
+    /// Lets somebody new in, while the others may be apart or away.
+    fn admit(&mut self, invitation: &Invitation) -> Guest {
+        let newcomer = self.0.join_with(invitation);
+        self.wait(|party| party.room(newcomer).is_caught_up());
+        newcomer
+    }
+
+    fn invitation(&self) -> Invitation {
+        self.0.room(ADA).invitation().unwrap().clone()
+    }
+
+    fn has<const N: usize>(&mut self, person: Guest, secrets: [u64; N]) -> [bool; N] {
+        let stored = self.stored(person);
+        secrets.map(|number| stored.contains(&secret(number)))
+    }
+
+    fn shown(&mut self, person: Guest) -> Vec<u64> {
+        self.texts(person).into_keys().collect()
+    }
+
+    fn assert_no_copies(&mut self) {
+        self.0.run_for(Duration::from_secs(15));
+        self.0.players().into_iter().for_each(|it| assert_eq!(self.0.room(it).copies().len(), 0, "{it:?}"));
+    }
+
     /// Each `number` gives another crop, because repeating a crop is no step.
     fn crop(&mut self, person: Guest, id: u64, number: u64) {
         let properties = vec![Property::Crop(Some(Crop::of(Rect::new(0.0, 0.0, 0.5 + number as f32 / 1_000.0, 1.0))))];
@@ -87,7 +150,8 @@ impl Lab {
     }
 
     fn files(&mut self, person: Guest) -> Vec<Blob> {
-        self.world(person).resource::<Board>().pictures().filter_map(|(_, picture)| picture.file.clone()).collect()
+        let board = self.world(person).resource::<Board>();
+        board.pictures().chain(board.sheets()).filter_map(|(_, element)| element.file.clone()).collect()
     }
 
     fn stored(&mut self, person: Guest) -> String {
@@ -120,7 +184,7 @@ fn a_newcomer_gets_only_the_present_and_the_others_keep_their_past() {
     lab.0.leave(bob);
     let cleo = lab.invite();
     lab.place(cleo, 2, 70);
-    assert_eq!([1, 2, 3].map(|number| lab.stored(cleo).contains(&secret(number))), [false, false, true]);
+    assert_eq!(lab.has(cleo, [1, 2, 3]), [false, false, true]);
     assert_eq!(
         (lab.open(cleo), lab.viewing(cleo).steps(), lab.go_to(cleo, 0)),
         (vec![(2, area(70))], 1, vec![(2, area(0))])
@@ -192,20 +256,89 @@ fn a_large_erasure_is_no_part_of_the_download_and_is_undone_as_one_step() {
 }
 
 #[test]
-fn a_board_that_one_person_has_saved_at_a_host_has_only_the_present() {
-    let mut lab = Lab::alone(1, true);
-    (1..=2).for_each(|id| lab.write(ADA, id));
-    lab.0.run_for(Duration::from_secs(5));
+fn a_board_that_is_saved_at_a_host_or_kept_by_a_witness_has_only_the_present() {
+    for (is_saved, has_colleague) in [(true, false), (true, true), (false, false), (false, true)] {
+        let mut lab = Lab::alone(1, is_saved);
+        let colleague = has_colleague.then(|| lab.invite());
+        (!is_saved).then(|| lab.0.join_as_witness());
+        (1..=2).for_each(|id| lab.write(ADA, id));
+        lab.0.run_for(Duration::from_secs(10));
+        lab.erase(ADA, 1);
+        let invitation = lab.invitation();
+        colleague.into_iter().chain([ADA]).for_each(|person| lab.0.leave(person));
+        let pupil = lab.admit(&invitation);
+        lab.settle();
+        assert_eq!(lab.has(pupil, [1, 2]), [false, true], "{is_saved} {has_colleague}");
+        lab.0.restart(ADA);
+        lab.settle();
+        assert_eq!(lab.has(pupil, [1]), [false]);
+        lab.undo(ADA);
+        assert_eq!(lab.shown(pupil), [1, 2]);
+    }
+}
+
+#[test]
+fn a_witness_holds_a_newcomer_if_the_last_editor_has_vanished_right_after_erasing() {
+    let mut lab = Lab::alone(1, false);
+    lab.0.join_as_witness();
+    lab.write(ADA, 1);
+    lab.0.run_for(Duration::from_secs(10));
     lab.erase(ADA, 1);
-    let invitation = lab.0.room(ADA).invitation().unwrap().clone();
-    lab.0.leave(ADA);
-    let bob = lab.0.join_with(&invitation);
-    lab.settle();
-    assert_eq!([1, 2].map(|number| lab.stored(bob).contains(&secret(number))), [false, true]);
+    let invitation = lab.invitation();
+    lab.0.kill(ADA);
+    let pupil = lab.0.join_with(&invitation);
+    lab.0.run_for(Duration::from_secs(30));
+    assert!(!lab.0.room(pupil).is_caught_up());
     lab.0.restart(ADA);
     lab.settle();
-    lab.undo(ADA);
-    assert_eq!(lab.present(bob).len(), 2);
+    assert_eq!(lab.has(pupil, [1]), [false]);
+}
+
+#[test]
+fn what_was_drawn_and_erased_apart_is_merged_without_reaching_a_newcomer() {
+    // The newcomer's side has more work or less, and a cutoff or none.
+    for (own_work, erases) in [(0, false), (0, true), (10, false), (10, true)] {
+        let mut lab = Lab::alone(1, false);
+        let bob = lab.invite();
+        lab.isolate(bob);
+        (1..=4).for_each(|id| lab.write(bob, id));
+        lab.erase(bob, 1);
+        (10..=10 + own_work).for_each(|id| lab.write(ADA, id));
+        erases.then(|| lab.erase(ADA, 10));
+        let pupil = lab.admit(&lab.invitation());
+        lab.write(pupil, 30);
+        lab.meet();
+        lab.assert_no_copies();
+        let all = Vec::from_iter((2..=4).chain(10 + u64::from(erases)..=10 + own_work).chain([30]));
+        assert_eq!((lab.shown(pupil), lab.has(pupil, [1, 10])), (all, [false, !erases]), "{own_work} {erases}");
+        lab.undo(bob);
+        assert!(lab.shown(pupil).contains(&1));
+    }
+}
+
+#[test]
+fn offline_work_and_undo_are_merged_with_a_saved_board_whose_past_is_withheld() {
+    let mut lab = Lab::alone(1, true);
+    let bob = lab.invite();
+    lab.write(ADA, 1);
+    lab.write(bob, 2);
+    lab.0.run_for(Duration::from_secs(10));
+    lab.0.host().is_down = true;
+    lab.erase(bob, 2);
+    lab.0.leave(ADA);
+    lab.undo(bob);
+    (10..20).for_each(|id| lab.write(bob, id));
+    lab.0.leave(bob);
+
+    lab.0.host().is_down = false;
+    lab.0.restart(ADA);
+    lab.settle();
+    lab.write(ADA, 3);
+    lab.erase(ADA, 1);
+    lab.0.leave(ADA);
+    lab.0.restart(bob);
+    lab.assert_no_copies();
+    assert_eq!(lab.shown(bob), Vec::from_iter([2, 3].into_iter().chain(10..20)));
 }
 
 /// One seed's people, with what was gone before each of them joined.
@@ -214,6 +347,7 @@ struct Evening {
     dice: blake3::OutputReader,
     numbers: u64,
     files: Vec<Blob>,
+    has_host: bool,
     gone: BTreeMap<usize, (BTreeSet<String>, Vec<Blob>)>,
 }
 
@@ -234,7 +368,15 @@ impl Evening {
         let shown = Vec::from_iter(self.lab.texts(person));
         let chosen = shown.get(self.below(shown.len().max(1))).map(|(id, (text, _))| (*id, text.is_some()));
         self.numbers += 1;
-        match (self.below(12), chosen) {
+        let board = self.lab.world(person).resource::<Board>();
+        let is_page = |id| board.get(ElementId(id)).is_some_and(|it| it.drawn.sheet.is_some());
+        let page = chosen.map(|(id, _)| id).filter(|id| is_page(*id));
+        match (self.below(13), chosen) {
+            (0..5, _) if let Some(page) = page => self.lab.delete_page(person, page),
+            (10, _) => {
+                self.files.push(self.lab.add_document(person, self.numbers));
+                self.numbers += u64::from(PAGES);
+            }
             (0 | 1, Some((id, _))) => self.lab.erase(person, id),
             (2 | 3, Some((id, true))) => self.lab.rewrite(person, id, self.numbers),
             (2 | 3, Some((id, false))) => self.lab.crop(person, id, self.numbers),
@@ -258,21 +400,45 @@ impl Evening {
         }
     }
 
-    fn invite(&mut self) {
-        let newcomer = self.lab.invite();
+    fn invite(&mut self, invitation: &Invitation) {
+        let newcomer = self.lab.admit(invitation);
+        let files = self.lab.files(newcomer);
         let board = self.lab.world(newcomer).resource::<Board>();
         let is_cropped = board.pictures().any(|(_, it)| it.extras.crop.is_some_and(|crop| crop != Crop::WHOLE));
-        assert!(!is_cropped || self.lab.world(newcomer).resource::<Privacy>().gives_history);
+        let mut documents = self.files.iter().filter(|file| file.kind() == DOCUMENT_KIND);
+        let has_deleted_page =
+            documents.any(|file| (1..PAGES.into()).contains(&files.iter().filter(|it| *it == file).count()));
+        assert!(!(is_cropped || has_deleted_page) || self.lab.world(newcomer).resource::<Privacy>().gives_history);
         self.gone.insert(newcomer.0, ((0..=self.numbers).map(secret).collect(), self.files.clone()));
         self.forgive_what_is_shown();
     }
 
+    fn may_invite(&self) -> bool {
+        self.gone.len() < 4
+    }
+
     fn draw_apart(&mut self) {
         let loner = self.anybody();
-        self.lab.0.network().partition(&[self.lab.0.address(loner)]);
-        self.lab.0.run_for(Duration::from_secs(6));
-        (0..4).for_each(|_| self.edit());
-        self.lab.0.network().heal();
+        self.lab.isolate(loner);
+        (0..6).for_each(|_| self.edit());
+        if self.may_invite() && self.below(2) == 0 {
+            self.invite(&self.lab.invitation());
+            (0..2).for_each(|_| self.edit());
+        }
+        self.lab.meet();
+        self.forgive_what_is_shown();
+    }
+
+    fn invite_while_all_are_away(&mut self) {
+        let (invitation, people) = (self.lab.invitation(), self.lab.0.players());
+        self.lab.wait(|party| {
+            let world = party.app(ADA).world_mut();
+            world.query::<&SaveStatus>().iter(world).any(|it| *it == SaveStatus::Saved)
+        });
+        people.iter().for_each(|person| self.lab.0.leave(*person));
+        self.invite(&invitation);
+        self.edit();
+        people.iter().for_each(|person| self.lab.0.restart(*person));
         self.lab.settle();
         self.forgive_what_is_shown();
     }
@@ -281,8 +447,12 @@ impl Evening {
     fn play(&mut self, splits: bool) -> Vec<BTreeMap<u64, (Option<Content>, Area)>> {
         let turn = |_| {
             match self.below(16) {
-                0 | 1 if self.gone.len() < 3 => self.invite(),
-                2 if splits && !self.gone.is_empty() => self.draw_apart(),
+                0 if self.may_invite() => {
+                    self.invite(&self.lab.invitation());
+                    self.lab.settle();
+                }
+                1 if splits && self.has_host && self.may_invite() => self.invite_while_all_are_away(),
+                1 | 2 if splits && !self.gone.is_empty() => self.draw_apart(),
                 3 if splits => {
                     let person = self.anybody();
                     self.lab.restart(person);
@@ -305,6 +475,7 @@ fn nobody_has_what_was_gone_before_they_joined_and_undo_works_as_with_the_whole_
             dice: blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof(),
             numbers: 0,
             files: Vec::new(),
+            has_host,
             gone: BTreeMap::new(),
         };
         let mut private = evening();

@@ -188,6 +188,24 @@ fn undoing_a_step_that_is_rejected_later_takes_back_no_other() {
 }
 
 #[test]
+fn a_step_whose_first_command_has_no_effect_is_undone_alone() {
+    for is_rejected in [false, true] {
+        let mut lab = Lab::going_on(2);
+        let [first, other] = [(); 2].map(|()| lab.add(ShapeKind::Rectangle, BOX));
+        let place = lab.record(first).drawn.area;
+        is_rejected.then(|| lab.erase(first));
+        let own = lab.bob().add(ShapeKind::Ellipse, BOX);
+        lab.propose(|drafts, room| {
+            drafts.edit(room, crate::board::Place::all([(first, place)]))?;
+            drafts.edit(room, Revise::also([other], Change::Erase))
+        });
+        assert!(!lab.wait().record(other).is_shown());
+        lab.run(Command::Undo).wait();
+        assert_eq!([own, other].map(|id| lab.record(id).is_shown()), [true; 2]);
+    }
+}
+
+#[test]
 fn three_versions_of_a_text_survive_above_each_other() {
     for kind in [ShapeKind::Text, ShapeKind::Rectangle, ShapeKind::Arrow, ShapeKind::Frame] {
         let mut lab = Lab::going_on(3);

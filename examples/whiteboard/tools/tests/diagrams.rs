@@ -48,7 +48,7 @@ impl Lab {
     }
 
     fn in_saved_file(&mut self, name: &str) -> Value {
-        element(formats::write_clipboard(&self.seen()).as_bytes(), name)
+        element(formats::write_clipboard(&self.seen(), false).as_bytes(), name)
     }
 
     /// Returns the points that an arrow would have in a saved file.

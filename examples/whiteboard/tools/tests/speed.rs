@@ -29,7 +29,8 @@ fn the_speed_of_a_large_board() {
         )
     };
     let (mut items, (board, shown)): (Vec<_>, _) = ((0..10_000).map(shape).collect(), default());
-    let entries: Vec<_> = items[..3_000].chunks(10).map(crate::formats::write_clipboard).collect();
+    let entries: Vec<_> =
+        items[..3_000].chunks(10).map(|items| crate::formats::write_clipboard(items, false)).collect();
     let file = format!(r#"{{"type":"excalidrawlib","libraryItems":[{}]}}"#, entries.join(","));
     measure("opening a library", |_| assert_eq!(Library::read(&file).unwrap().unwrap().0.len(), 300));
 

@@ -4,10 +4,10 @@
 
 use super::values::Extremes;
 use crate::board::{
-    AddPicture, AddShape, AddStroke, Adopt, Append, Area, Assign, Change, Content, Crop, Cursor, DRAGGED_PART_MAX,
-    Dragged, ElementId, End, GiveHistory, Introduce, KeepFields, LivePiece, LiveText, Look, Mark, MoreFields, Person,
-    Place, PlaceEnd, PlacePicture, Placement, Property, PutPicture, Reapply, Recall, Redo, Rename, Reroute, Restack,
-    Revert, Revise, Rewrite, ShapeKind, StackPosition, Style, Text, Undo,
+    AddPicture, AddShape, AddStroke, Adopt, Append, Area, Assign, Change, Content, ContinueStep, Crop, Cursor,
+    DRAGGED_PART_MAX, Dragged, ElementId, End, GiveHistory, Introduce, KeepFields, LivePiece, LiveText, Look, Mark,
+    MoreFields, Person, Place, PlaceEnd, PlacePicture, Placement, Property, PutPicture, Reapply, Recall, Redo, Rename,
+    Reroute, Restack, Revert, Revise, Rewrite, ShapeKind, StackPosition, Style, Text, Undo,
     apart::{EraseSeen, SpareText, TakeBack},
     history::{AnnounceRestore, EarlierChapter, OfferChapter},
     sheets::Pinning,
@@ -39,6 +39,7 @@ pub struct Arrived(pub BTreeSet<&'static str>);
 pub fn commands() -> Vec<MessageType> {
     vec![
         command::<Recall, 0>(|any| bytes((!any.rarely(), !any.rarely(), recalled(any)))),
+        command::<ContinueStep, 0>(|_| bytes(())),
         command::<GiveHistory, 0>(|any| bytes(any.flip())),
         command::<OfferTrimmed, 0>(|any| bytes((shown_part(any), any.maybe(|any| picture(any).2)))),
         command::<OfferChapter, 0>(|any| {
@@ -225,7 +226,15 @@ fn recalled(any: &mut Extremes) -> Vec<u8> {
         (id, Property::Shown(true), LogIndex(any.long()), writer),
     ];
     let pictures = any.list(&[0, 2], |any| (any.id(), picture(any).2, Some(Crop([(); 4].map(|()| any.short())))));
-    bytes((any.flip(), any.flip(), touches, vec![element], pictures, vec![(any.picture.id(), any.short())]))
+    bytes((
+        any.flip(),
+        any.flip(),
+        touches,
+        vec![element],
+        pictures,
+        vec![(any.picture.id(), any.short())],
+        any.rarely(),
+    ))
 }
 
 fn shown_part(any: &mut Extremes) -> ShownPart {
