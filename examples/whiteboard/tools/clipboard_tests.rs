@@ -197,6 +197,7 @@ fn a_page_from_another_window_is_refused_instead_of_arriving_empty() {
         drafts.add_sheets(room, AddSheets { document, sheets: vec![sheet], is_last: false, continued: false })
     });
     let text = desk.copy();
+    assert_eq!(desk.world().resource::<Notice>().to_copy.as_ref().unwrap().1, COPIED_PAGES);
     assert!(other.paste(FileDrag::Pasted(text.clone())).is_empty());
     assert_eq!(other.world().resource::<Notice>().text(), Some(PAGES_ELSEWHERE));
     assert_eq!(desk.paste(FileDrag::Pasted(text)).len(), 2);

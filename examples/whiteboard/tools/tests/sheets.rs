@@ -194,11 +194,3 @@ fn a_board_holds_a_thousand_pages() {
     assert_eq!(lab.get::<Notice>().text(), Some("a board can show at most 1000 pages"));
     assert_eq!(lab.bob().pages().len(), SHEETS_MAX);
 }
-
-#[test]
-fn copying_a_page_says_that_other_windows_do_not_get_it() {
-    let (mut lab, [page, ..]) = Lab::with_pages();
-    lab.select(&[page]).run(Command::Copy);
-    let (_, message) = lab.get::<Notice>().to_copy.as_ref().unwrap();
-    assert!(message.contains("export a PDF"), "{message}");
-}
