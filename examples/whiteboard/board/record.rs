@@ -72,6 +72,8 @@ struct Writers {
     written: LogIndex,
     tied: [LogIndex; 3],
     pinned: LogIndex,
+    /// An undo restores the writers, but leaves these two components, which count for the hash.
+    has_placement_and_style: [bool; 2],
 }
 
 /// Borrowed [`Components`].
@@ -182,6 +184,7 @@ impl<'a> Parts<'a> {
             written: self.text.map_or(added, |text| text.writer),
             tied: self.binding.unwrap_or_default().writers,
             pinned: self.pinning.writer,
+            has_placement_and_style: [self.placement.is_some(), self.style.is_some()],
         }
     }
 }
@@ -240,16 +243,19 @@ impl Record {
 
     /// Returns whether only the mark differs, if anything.
     pub(super) fn has_same_look(&self, parts: &Parts) -> bool {
-        // Adopting a line doesn't change its writers.
+        // Adopting a line doesn't change its writers. And on two branches, the same index stands for different commands.
         let text = parts.text.and_then(|text| text.content.as_ref());
+        let has = |property: Property| self.property(property.aspect()).is_some_and(|(own, _)| own == property);
         self.writers == parts.writers()
+            && self.drawn.text.as_ref() == text
+            && parts.placement.is_none_or(|it| has(Property::Area(it.area)))
+            && parts.style.is_none_or(|it| it.look == self.drawn.look)
+            && parts.binding.unwrap_or_default() == self.binding()
+            && parts.pinning.pin == self.pinned.as_ref().map(|it| it.pin)
             && self.drawn.sheet == parts.sheet
             && self.file.as_ref() == parts.file
             && self.extras == parts.extras.cloned().unwrap_or_default()
-            && self
-                .line
-                .as_ref()
-                .is_none_or(|line| line.connection.as_ref() == parts.connection && self.drawn.text.as_ref() == text)
+            && self.line.as_ref().is_none_or(|line| line.connection.as_ref() == parts.connection)
     }
 
     pub fn mark(&self) -> Mark {
@@ -367,7 +373,7 @@ impl Record {
 
     fn set_stored(&mut self, property: Property, writer: LogIndex) {
         let binding = self.binding();
-        let Writers { placed, styled, layered, written, tied, pinned } = &mut self.writers;
+        let Writers { placed, styled, layered, written, tied, pinned, .. } = &mut self.writers;
         match property {
             Property::Shown(shown) => self.mark = Mark { shown, writer },
             Property::Area(area) => {
