@@ -36,7 +36,10 @@ impl Lab {
     #[track_caller]
     fn wait(&mut self, mut condition: impl FnMut(&mut Party) -> bool) {
         let slowly = |party: &mut Party| condition(party) || (std::thread::sleep(Duration::from_micros(50)), false).1;
-        assert!(self.0.run_until(PATIENCE, slowly));
+        let has_ended = self.0.run_until(PATIENCE, slowly);
+        let statuses =
+            self.0.players().into_iter().map(|it| (self.0.room(it).is_caught_up(), self.0.room(it).status()));
+        assert!(has_ended, "seed {}: {:#?}", self.0.seed(), Vec::from_iter(statuses));
     }
 
     fn settle(&mut self) {
@@ -74,7 +77,7 @@ impl Lab {
     }
 
     fn hang(&mut self, person: Guest, id: u64) -> Blob {
-        let pixels = image::RgbaImage::from_fn(8, 8, |x, y| [x as u8, y as u8, id as u8, u8::MAX].into());
+        let pixels = image::RgbaImage::from_fn(256, 2, |x, y| [x as u8, y as u8, id as u8, u8::MAX].into());
         let file = self.0.room(person).add_blob(encode_png(&pixels).unwrap(), "png").unwrap();
         let add = AddPicture { id: ElementId(id), area: area(0), file: file.clone(), continued: false };
         self.propose(person, |drafts, room| drafts.add_picture(room, add, 100));
@@ -445,15 +448,16 @@ impl Evening {
 
     /// Returns the board after each turn.
     fn play(&mut self, splits: bool) -> Vec<BTreeMap<u64, (Option<Content>, Area)>> {
-        let turn = |_| {
-            match self.below(16) {
+        let turn = |turn| {
+            match if turn == 10 { 0 } else { self.below(16) } {
                 0 if self.may_invite() => {
                     self.invite(&self.lab.invitation());
                     self.lab.settle();
                 }
                 1 if splits && self.has_host && self.may_invite() => self.invite_while_all_are_away(),
                 1 | 2 if splits && !self.gone.is_empty() => self.draw_apart(),
-                3 if splits => {
+                // Simulated disks keep no files, so somebody else has to have them.
+                3 if splits && !self.gone.is_empty() => {
                     let person = self.anybody();
                     self.lab.restart(person);
                 }
