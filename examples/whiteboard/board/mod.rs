@@ -172,6 +172,7 @@ impl Plugin for BoardPlugin {
             .add_command(withhold::withhold)
             .add_command(withhold::give_history)
             .add_command(trimmed::offer)
+            .add_command(trimmed::crop)
             .add_command(recall::recall)
             .add_command(steps::continue_step)
             .add_command(|_: In<Decided<history::AnnounceRestore>>| Ok(()))

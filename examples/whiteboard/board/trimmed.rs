@@ -3,8 +3,9 @@
 //! Handlers can't read files. So apps prepare these in advance, and the board changes to them when somebody new comes.
 
 use super::{
-    Crop, ElementId, Extras, FileFields, Picture,
+    Area, Assign, Crop, ElementId, Extras, FileFields, Picture, Property,
     editor::{BoardParams, Editor},
+    edits::Edit,
     element::Elements,
     shared_elements::SharedElements,
     sheets::{DOCUMENT_KIND, Sheet},
@@ -39,6 +40,36 @@ pub struct Trimmed(pub ShownPart);
 pub struct OfferTrimmed {
     pub part: ShownPart,
     pub file: Option<Blob>,
+}
+
+/// Assigns a crop and its area. On a file that has been trimmed in the meantime, they would show something else.
+#[derive(Clone, Debug, Serialize, Deserialize, Portable)]
+pub struct CropPicture {
+    pub file: BlobId,
+    pub change: Assign,
+}
+
+impl Edit for CropPicture {
+    fn changes(&self, elements: &dyn Elements, index: LogIndex) -> Vec<(ElementId, Property)> {
+        self.change.changes(elements, index)
+    }
+
+    fn is_continued(&self) -> bool {
+        self.change.continued
+    }
+
+    fn areas(&self) -> Vec<(ElementId, Area)> {
+        self.change.areas()
+    }
+}
+
+pub(super) fn crop(crop: In<Decided<CropPicture>>, board: BoardParams) -> Result<(), Reject> {
+    let mut editor = Editor::new(board, &crop);
+    let file = editor.elements.ids.get(&crop.change.id).and_then(|entity| editor.elements.files.get(entity).ok());
+    if file.is_some_and(|file| file.id() != crop.file) {
+        return Err(Reject::because("the picture has just changed; crop it again"));
+    }
+    editor.edit(&*crop.value)
 }
 
 /// An element with a file.

@@ -1,4 +1,4 @@
-//! Crops a picture with the handles of its box. Its file stays whole, so the handles can also bring parts back.
+//! Crops a picture with the handles of its box. Until its file is trimmed, they can also bring parts back.
 
 use super::Handle;
 use crate::{

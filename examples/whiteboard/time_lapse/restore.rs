@@ -61,10 +61,15 @@ impl Restoring {
         };
         let next = waiting.split_off(waiting.len().saturating_sub(ELEMENTS_PER_FRAME_MAX));
         for (id, record) in next.into_iter().rev().filter_map(|id| Some((id, then.get(id)?))) {
-            // The history has only commands. A file goes with the last picture that anybody could undo or redo.
-            // A page that is still there may have changed to a trimmed document.
-            let has_page = record.drawn.sheet.is_some() && now.get(id).is_some_and(|present| present.file.is_some());
-            if !has_page && record.file.as_ref().is_some_and(|file| !has_file(file)) {
+            // The history has only commands. An element that is still there may have changed to a trimmed file.
+            let is_lost = |file: &Blob| match (now.get(id).and_then(|it| it.file.as_ref()), record.drawn.sheet) {
+                (Some(_), Some(_)) => false,
+                (Some(present), None) => present != file,
+                // Only a document that the board has is known to be trimmed to its shown pages.
+                (None, Some(_)) => !has_file(file),
+                (None, None) => !has_file(file) && !room.has_blob(file),
+            };
+            if record.file.as_ref().is_some_and(is_lost) {
                 self.lost_pictures += 1;
             } else {
                 self.has_begun |= drafts.restore(room, id, record, now.get(id), self.has_begun)?;

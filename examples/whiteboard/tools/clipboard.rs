@@ -2,7 +2,7 @@
 
 use super::{copies::Copies, pasted_text};
 use crate::{
-    board::Drafts,
+    board::{Drafts, ElementId},
     editor::{
         Notice, Open, Pointer, Selection, Tool, Toolbox, View,
         joining::{Joining, invitation_in},
@@ -109,8 +109,11 @@ pub fn paste(
     mut joining: ResMut<Joining>,
     mut open: ResMut<Open>,
     mut queue: ResMut<DrawQueue>,
+    files: Query<&Blob, With<ElementId>>,
 ) {
     let Some(room) = rooms.iter().next() else { return pasted.clear() };
+    // Such a document is from another board, or this one has withheld it because of its deleted pages.
+    let is_foreign = |document: &Blob| files.iter().all(|file| file != document);
     let mut ready = Vec::new();
     for event in pasted.read() {
         clipboard.place = if let FileDrag::Placed(_, at) = event { Some(*at) } else { None };
@@ -137,7 +140,7 @@ pub fn paste(
                 }
             }
             FileDrag::PasteDenied if clipboard.texts.is_empty() => notice.show(DENIED),
-            FileDrag::Pasted(_) | FileDrag::PasteDenied if clipboard.copies.has_pages_from_elsewhere(room) => {
+            FileDrag::Pasted(_) | FileDrag::PasteDenied if clipboard.copies.documents().any(is_foreign) => {
                 match clipboard.copies.with_whole_documents() {
                     Some(items) => queue.documents.push_pasted(items),
                     None => notice.show(PAGES_MISSING),

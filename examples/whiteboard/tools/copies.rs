@@ -72,12 +72,6 @@ impl Copies {
         complete.map(|copied| copied.item.clone()).collect()
     }
 
-    /// Returns whether some sheets have documents that a room doesn't know.
-    pub fn has_pages_from_elsewhere(&self, room: &Room) -> bool {
-        let downloads = room.downloads();
-        self.documents().any(|file| !room.has_blob(file) && !downloads.contains_key(&file.id()))
-    }
-
     pub fn documents(&self) -> impl Iterator<Item = &Blob> {
         self.0.iter().filter(|copied| copied.item.drawn.sheet.is_some()).flat_map(|copied| &copied.file)
     }

@@ -18,6 +18,7 @@ use super::{
     recall::{Recall, Recalled},
     sheets::{AddSheets, EditSheets, NewSheet},
     steps::ContinueStep,
+    trimmed::CropPicture,
     undo::{Flipped, Rule, Timeline},
 };
 use bevy::prelude::*;
@@ -436,6 +437,7 @@ pub(super) fn follow_proposals(app: &mut App) {
         edit::<Reroute>,
         edit::<Append>,
         edit::<EditSheets>,
+        edit::<CropPicture>,
     ] {
         add(app);
     }

@@ -5,6 +5,7 @@ use crate::{
     board::{
         AddPicture, Assign, Crop, Property, Rewrite, apart,
         sheets::{AddSheets, DOCUMENT_KIND, NewSheet, Sheet},
+        trimmed::CropPicture,
     },
     formats::picture_file::encode_png,
 };
@@ -236,6 +237,31 @@ fn a_cropped_picture_reaches_a_newcomer_without_the_rest_until_its_author_undoes
     lab.settle();
     assert!(lab.files(bob) == [whole.clone()] && lab.0.room(bob).has_blob(&whole));
     assert_eq!(lab.world(bob).resource::<Board>().get(ElementId(1)).unwrap().extras.crop, None);
+}
+
+#[test]
+fn a_crop_of_a_file_that_has_been_trimmed_meanwhile_is_refused() {
+    let mut lab = Lab::alone(1, false);
+    let whole = lab.hang(ADA, 1);
+    lab.crop(ADA, 1, 0);
+    lab.invite();
+    let crop = Crop::of(Rect::new(0.0, 0.0, 0.25, 1.0));
+    for (file, result) in [(whole, Crop::WHOLE), (lab.files(ADA).remove(0), crop)] {
+        let change = Assign { id: ElementId(1), properties: vec![Property::Crop(Some(crop))], continued: false };
+        lab.propose(ADA, |drafts, room| drafts.edit(room, [CropPicture { file: file.id(), change }]));
+        assert_eq!(lab.world(ADA).resource::<Board>().get(ElementId(1)).unwrap().extras.crop, Some(result));
+    }
+}
+
+#[test]
+fn a_withheld_picture_is_restored_from_this_device() {
+    let mut lab = Lab::alone(1, false);
+    let file = lab.hang(ADA, 1);
+    lab.erase(ADA, 1);
+    let bob = lab.invite();
+    lab.restore(ADA, 1);
+    lab.settle();
+    assert!(lab.files(bob) == [file.clone()] && lab.0.room(bob).has_blob(&file));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use super::Hands;
 use crate::{
-    board::{Area, Assign, Crop, Property},
+    board::{Area, Assign, Crop, Property, trimmed::CropPicture},
     editor::{Handle, crop},
     formats::check_space_for_extras,
 };
@@ -18,15 +18,14 @@ impl Hands<'_> {
     /// Returns `None` if there is nothing to propose.
     pub(super) fn crop(&mut self, handle: Handle, by: Vec2) -> Option<Result<(), String>> {
         let (id, (area, crop)) = (self.selection.cropped()?, self.cropped(handle, by)?);
-        if let Err(reason) = check_space_for_extras(self.shown.settled(self.board, id)?) {
+        let picture = self.shown.settled(self.board, id)?;
+        if let Err(reason) = check_space_for_extras(picture) {
             return Some(Err(reason.to_owned()));
         }
-        let properties = vec![Property::Area(area), Property::Crop(Some(crop))];
-        Some(
-            self.drafts
-                .edit(self.room?, [Assign { id, properties, continued: false }])
-                .map_err(|error| error.to_string()),
-        )
+        let change =
+            Assign { id, properties: vec![Property::Area(area), Property::Crop(Some(crop))], continued: false };
+        let crop = CropPicture { file: picture.file.as_ref()?.id(), change };
+        Some(self.drafts.edit(self.room?, [crop]).map_err(|error| error.to_string()))
     }
 
     fn cropped(&self, handle: Handle, by: Vec2) -> Option<(Area, Crop)> {

@@ -13,7 +13,7 @@ use crate::board::{
     sheets::Pinning,
     sheets::{AddSheets, EditSheets, MOVED_MAX, NewSheet, Pin, ROW_LENGTH, Sheet, SheetMove},
     together::{Outlook, SELECTED_MAX, Selected},
-    trimmed::{Cut, OfferTrimmed, ShownPart},
+    trimmed::{CropPicture, Cut, OfferTrimmed, ShownPart},
 };
 use bevy::prelude::*;
 use bevy_quorum::{prelude::*, raft::LogIndex, wire};
@@ -75,6 +75,10 @@ pub fn commands() -> Vec<MessageType> {
         command::<Assign, 0>(|any| {
             let id = if any.rarely() { ElementId::BOARD } else { any.id() };
             bytes(Assign { id, properties: any.list(&[0, 32, 33], property), continued: any.flip() })
+        }),
+        command::<CropPicture, 0>(|any| {
+            let change = Assign { id: any.id(), properties: any.list(&[0, 32, 33], property), continued: any.flip() };
+            bytes(CropPicture { file: any.picture.id(), change })
         }),
         command::<Append, 0>(|any| {
             let after = *blake3::hash(SHORT_TEXT.as_bytes()).as_bytes().first_chunk().unwrap();
