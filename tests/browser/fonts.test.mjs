@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { after, test } from "node:test";
-import { choose, follow } from "./input.mjs";
+import { choose, follow, includeDrawing } from "./input.mjs";
 import { Board, Host, Native, chromium, cleanUp, folder, settle, until } from "./lab.mjs";
 import { differences } from "./likeness.mjs";
 
@@ -75,6 +75,7 @@ test("fonts are fetched when needed, and what was written or saved without them 
     await page.focus("#board");
 
     await write(board, "t", [400, 200], "Hello, Grüße");
+    await includeDrawing(page);
     assert.deepEqual(requests, []);
 
     await write(board, "t", [400, 260], "你好，世界");

@@ -73,6 +73,13 @@ export async function follow(page, instruction) {
     if (["choose", "click", "menu", "release", "write"].includes(verb)) await settle(page);
 }
 
+/** Makes the pictures that are saved from now on contain the editable drawing. */
+export async function includeDrawing(page) {
+    for (const control of ["Menu", "Export with a preview…", "Include the editable drawing"]) await follow(page, `choose ${control}`);
+    await press(page, "Escape");
+    await settle(page);
+}
+
 async function paste(page) {
     await until("a text in the clipboard", () => page.evaluate(async () => (await navigator.clipboard.readText()) !== ""));
     await press(page, "ctrl+v", { commands: ["Paste"] });

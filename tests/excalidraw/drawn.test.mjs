@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { follow } from "../browser/input.mjs";
+import { follow, includeDrawing } from "../browser/input.mjs";
 import { Board, Host, chromium, cleanUp, folder, onCleanUp, until } from "../browser/lab.mjs";
 import { Excalidraw } from "./excalidraw.mjs";
 
@@ -49,6 +49,7 @@ before(async () => {
     const browser = await chromium({ downloadBehavior: { policy: "allow", downloadPath: downloads } });
     const board = await Board.open(browser, (await Host.start()).url, { viewport: { width: 760, height: 640 } });
     await draw(board);
+    await includeDrawing(board.page);
     const save = async (keys, ending) => {
         await follow(board.page, `key ${keys}`);
         const read = () => readFile(join(downloads, `whiteboard.${ending}`), "base64").catch(() => "");

@@ -102,7 +102,8 @@ pub fn people_add_files_draw_several_shapes_in_a_row_and_switch_boards() {
     ada.choose("Board");
     ada.window.wait("the first board", |status| status.digest == red);
 
-    // A saved picture has the drawing inside.
+    ada.choose_in_menu("Export with a preview…");
+    ada.does(&["choose Include the editable drawing", "key Escape"]);
     ada.press("ctrl+shift+e");
     let picture = lab.path("whiteboard.png");
     eventually(|| fs::read(&picture).ok().filter(|file| file.ends_with(b"IEND\xae\x42\x60\x82"))).unwrap();
