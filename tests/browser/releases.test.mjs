@@ -88,7 +88,7 @@ for (const [name, launch] of Object.entries({ chromium, firefox })) {
         await restore(browser, host, "b14225a9", "page");
         const board = await Board.open(browser, expected.link);
         assert.equal((await shows(board, expected)).node, expected.node);
-        // The page adds a trimmed version of each, for newcomers.
+        // The page adds two blobs: the trimmed picture, and the archive of the stored commands.
         await board.wait("the picture and the document", ({ blobs }) => blobs.held === 4 && blobs.wanted === 0);
         await board.page.focus("#board");
         for (const [keys, digest] of [["ctrl+shift+z", expected.redone], ["ctrl+z", expected.digest], ["ctrl+z", expected.undone]]) {
