@@ -98,7 +98,10 @@ impl RandomBoards {
         id
     }
 
-    pub fn finish(self) -> Vec<u8> {
+    pub fn finish(mut self) -> Vec<u8> {
+        // An image would begin at a frame's line, half a pixel off the grid of the pages.
+        let file = self.add_file(vec![0; 32 * 16]);
+        self.elements.push(json!({ "type": "image", "fileId": file, "x": -100, "y": -100, "width": 32, "height": 16 }));
         json!({ "type": "excalidraw", "elements": self.elements, "files": self.files }).to_string().into_bytes()
     }
 }

@@ -19,7 +19,9 @@ pub struct Secret {
 
 impl Secret {
     pub fn new(number: usize, seed: u64, is_word: bool) -> Self {
-        Self { token: format!("{}{:03}", char::from(LETTERS[number]).to_string().repeat(4), seed % 1_000), is_word }
+        // Three equal digits are also the channels of one grey pixel in another seed's token.
+        let digits = if (seed % 1_000).is_multiple_of(111) { seed + 50 } else { seed } % 1_000;
+        Self { token: format!("{}{digits:03}", char::from(LETTERS[number]).to_string().repeat(4)), is_word }
     }
 
     /// Returns the 16 by 16 grey pixels of a picture's half, with the token in the middle.
