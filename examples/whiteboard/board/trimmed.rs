@@ -30,7 +30,7 @@ pub enum Cut {
     Pages { shown: BTreeSet<u16>, last: u16 },
 }
 
-/// Its entity's [`Blob`] has only that part. Without a blob, the file is damaged or nobody has it, so it stays as it is.
+/// Its entity's [`Blob`] has only that part. Without a blob, the file is damaged or has no more, so it stays as it is.
 #[derive(Component, Clone, Debug, Serialize, Deserialize, Portable)]
 #[component(immutable)]
 pub struct Trimmed(pub ShownPart);

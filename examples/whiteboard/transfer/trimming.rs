@@ -7,19 +7,22 @@ use crate::{
         sheets::{DOCUMENT_KIND, Sheet},
         trimmed::{Cut, FileUse, OfferTrimmed, ShownPart, Trimmed, shown_parts},
     },
+    editor::Notice,
     formats::{pdf::Reader, picture_file, shown_part},
     platform::{job::Job, pdf_worker::PdfError},
 };
 use bevy::{ecs::system::SystemParam, prelude::*, window::RequestRedraw};
-use bevy_quorum::prelude::*;
+use bevy_quorum::{blobs::BlobId, prelude::*};
 use bytes::Bytes;
 use image::imageops;
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 /// How long a part has to stay the same, because people often delete several pages in a row. The others wait longer than the
 /// leader, so that usually only one app does the work.
 const LEADER_PATIENCE: Duration = Duration::from_secs(1);
 const PATIENCE: Duration = Duration::from_secs(4);
+pub const FILE_MISSING: &str = "A cropped picture or a document with deleted pages hasn't arrived. \
+    New people and saving online wait until it does, or until you delete it.";
 
 #[derive(Resource, Default)]
 struct Trimming {
@@ -29,19 +32,19 @@ struct Trimming {
     due: Duration,
     offers: Vec<Offer>,
     current: Option<(ShownPart, Stage)>,
+    /// The files that nobody here had. Newcomers would download them whole later, so they have to wait.
+    missing: BTreeSet<BlobId>,
 }
 
 /// One that this app has made.
 struct Offer {
     part: ShownPart,
-    had_file: bool,
     at: Duration,
 }
 
 enum Stage {
     /// A picture also has the shares of it that are shown.
     Loading(Option<Rect>),
-    Missing,
     Working(Job<Outcome>),
 }
 
@@ -57,13 +60,7 @@ pub fn plugin(app: &mut App) {
         .add_message::<RequestRedraw>()
         .add_systems(Update, work)
         .add_observer(begin)
-        .add_observer(|missing: On<BlobUnavailable>, mut trimming: ResMut<Trimming>| {
-            if let Some((_, stage @ Stage::Loading(_))) =
-                trimming.current.as_mut().filter(|(it, _)| it.file == missing.blob)
-            {
-                *stage = Stage::Missing;
-            }
-        });
+        .add_observer(set_aside);
 }
 
 type FileComponents = (
@@ -79,7 +76,7 @@ type FileComponents = (
 struct Files<'w, 's> {
     board: Res<'w, Board>,
     uses: Query<'w, 's, FileComponents>,
-    trimmed: Query<'w, 's, (&'static Trimmed, Has<Blob>)>,
+    trimmed: Query<'w, 's, &'static Trimmed>,
 }
 
 impl Files<'_, '_> {
@@ -92,17 +89,13 @@ impl Files<'_, '_> {
             extras,
             fields,
         });
-        shown_parts(uses, self.trimmed.iter().map(|(trimmed, _)| trimmed))
+        shown_parts(uses, self.trimmed.iter())
     }
 
     /// Returns whether this app should make an offer for a part.
-    fn is_open(&self, part: &ShownPart, room: &Room, offers: &[Offer]) -> bool {
+    fn is_open(&self, part: &ShownPart, room: &Room, missing: &BTreeSet<BlobId>) -> bool {
         let has_file = || self.uses.iter().any(|(_, _, file, ..)| file.id() == part.file && room.has_blob(file));
-        let has_tried = || offers.iter().any(|offer| offer.part == *part && offer.had_file);
-        match self.trimmed.iter().find(|(Trimmed(other), _)| other == part) {
-            Some((_, is_trimmed)) => !is_trimmed && !has_tried() && has_file(),
-            None => true,
-        }
+        self.trimmed.iter().all(|Trimmed(other)| other != part) && (!missing.contains(&part.file) || has_file())
     }
 }
 
@@ -128,7 +121,7 @@ fn work(
     if trimming.current.is_some() {
         return trimming.finish(&room, time.elapsed());
     }
-    let Some(part) = trimming.needed.iter().find(|part| files.is_open(part, &room, &trimming.offers)) else { return };
+    let Some(part) = trimming.needed.iter().find(|part| files.is_open(part, &room, &trimming.missing)) else { return };
     redraw.write(RequestRedraw);
     // The latest offer may still be on its way.
     let again = trimming.offers.iter().rfind(|offer| offer.part == *part).map(|offer| offer.at + PATIENCE);
@@ -141,12 +134,8 @@ fn work(
 impl Trimming {
     /// Offers the current part once it is ready.
     fn finish(&mut self, room: &Room, now: Duration) {
-        let (outcome, had_file) = match &mut self.current {
-            Some((_, Stage::Missing)) => (Some(Outcome::Unchanged), false),
-            Some((_, Stage::Working(job))) => (job.take(), true),
-            _ => return,
-        };
-        let Some(outcome) = outcome else { return };
+        let Some((_, Stage::Working(job))) = &mut self.current else { return };
+        let Some(outcome) = job.take() else { return };
         let Some((part, _)) = self.current.take() else { return };
         let offer = || -> Result<()> {
             let file = match outcome {
@@ -158,7 +147,7 @@ impl Trimming {
             Ok(())
         };
         match offer() {
-            Ok(()) => self.offers.push(Offer { part, had_file, at: now }),
+            Ok(()) => self.offers.push(Offer { part, at: now }),
             Err(error) => {
                 warn!("new people can't join until a file is trimmed to what the board shows: {error}");
                 self.due = now + RETRY_AFTER;
@@ -174,6 +163,13 @@ fn begin(loaded: On<BlobLoaded>, mut trimming: ResMut<Trimming>, waker: Option<R
         let mut job = Job::default();
         job.start(waker.as_deref(), trim(loaded.bytes.clone(), part.cut.clone(), crop));
         *stage = Stage::Working(job);
+    }
+}
+
+fn set_aside(missing: On<BlobUnavailable>, mut trimming: ResMut<Trimming>, mut notice: ResMut<Notice>) {
+    if trimming.current.take_if(|(part, stage)| part.file == missing.blob && matches!(stage, Stage::Loading(_))).is_some() {
+        trimming.missing.insert(missing.blob);
+        notice.show(FILE_MISSING);
     }
 }
 

@@ -8,6 +8,7 @@ use crate::{
         trimmed::CropPicture,
     },
     formats::picture_file::encode_png,
+    transfer::trimming::FILE_MISSING,
 };
 use bevy_quorum::{raft::Payload, saved::SaveStatus};
 use bevy_quorum_test_support::seeds::seeds;
@@ -250,6 +251,28 @@ fn a_crop_of_a_file_that_has_been_trimmed_meanwhile_is_refused() {
         let change = Assign { id: ElementId(1), properties: vec![Property::Crop(Some(crop))], continued: false };
         lab.propose(ADA, |drafts, room| drafts.edit(room, [CropPicture { file: file.id(), change }]));
         assert_eq!(lab.world(ADA).resource::<Board>().get(ElementId(1)).unwrap().extras.crop, Some(result));
+    }
+}
+
+#[test]
+fn a_newcomer_waits_for_a_cropped_file_that_nobody_has_until_it_arrives_or_is_deleted() {
+    for arrives in [true, false] {
+        let mut lab = Lab::alone(1, false);
+        let bytes = encode_png(&image::RgbaImage::new(8, 8)).unwrap();
+        let file = Lab::alone(2, false).0.room(ADA).add_blob(bytes.clone(), "png").unwrap();
+        let add = AddPicture { id: ElementId(1), area: area(0), file: file.clone(), continued: false };
+        lab.propose(ADA, |drafts, room| drafts.add_picture(room, add, 100));
+        lab.crop(ADA, 1, 0);
+        let bob = lab.0.join();
+        lab.wait(|party| party.app(ADA).world().resource::<Notice>().text() == Some(FILE_MISSING));
+        lab.0.run_for(Duration::from_secs(20));
+        assert!(!lab.0.room(bob).is_caught_up());
+        match arrives {
+            true => _ = lab.0.room(ADA).add_blob(bytes, "png").unwrap(),
+            false => lab.erase(ADA, 1),
+        }
+        lab.settle();
+        assert_eq!((lab.files(bob).len(), lab.0.room(bob).has_blob(&file)), (usize::from(arrives), false));
     }
 }
 
