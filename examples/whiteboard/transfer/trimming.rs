@@ -167,7 +167,11 @@ fn begin(loaded: On<BlobLoaded>, mut trimming: ResMut<Trimming>, waker: Option<R
 }
 
 fn set_aside(missing: On<BlobUnavailable>, mut trimming: ResMut<Trimming>, mut notice: ResMut<Notice>) {
-    if trimming.current.take_if(|(part, stage)| part.file == missing.blob && matches!(stage, Stage::Loading(_))).is_some() {
+    if trimming
+        .current
+        .take_if(|(part, stage)| part.file == missing.blob && matches!(stage, Stage::Loading(_)))
+        .is_some()
+    {
         trimming.missing.insert(missing.blob);
         notice.show(FILE_MISSING);
     }
