@@ -39,10 +39,10 @@ function fields(element, names) {
 }
 
 /** Opens a file on a new whiteboard, and saves the board in another format. */
-function convert(file, ending) {
+function convert(file, ending, ...options) {
     const [data, saved] = [join(folder, "board"), join(folder, `saved.${ending}`)];
     rmSync(data, { recursive: true, force: true });
-    execFileSync(WHITEBOARD, ["--headless", "--data", data, "--open", file, "--export", saved], { stdio: "ignore" });
+    execFileSync(WHITEBOARD, ["--headless", "--data", data, "--open", file, "--export", saved, ...options], { stdio: "ignore" });
     return readFileSync(saved).toString("base64");
 }
 
@@ -57,7 +57,8 @@ test("drawings are the same in Excalidraw and on the whiteboard", async () => {
     await excalidraw.assertAlike(svg, picture, "the same drawing as SVG");
     const types = (elements) => elements.map(({ type }) => type).sort();
     for (const ending of ["excalidraw", "png", "svg"]) {
-        const opened = await excalidraw.open(convert(drawing, ending), ending);
+        const options = ending === "excalidraw" ? [] : ["--with-drawing"];
+        const opened = await excalidraw.open(convert(drawing, ending, ...options), ending);
         assert.deepEqual(types(opened.elements), types(JSON.parse(file).elements));
         await excalidraw.assertAlike(opened.picture, picture, `a drawing that the whiteboard saved as .${ending}`);
     }
